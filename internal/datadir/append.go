@@ -168,6 +168,9 @@ var errOthers = errors.New("the request is for etcd's own applier")
 // all applies entries up to the first that is not for an appender.
 func (a *appender) all(ctx context.Context, t tail, r *Report, m *meter) error {
 	err := t.each(ctx, func(ref entryRef, raw rawEntry) error {
+		if t.reached(a.rev) {
+			return errOthers
+		}
 		k, ok, err := a.apply(raw, ref.index, ref.term)
 		if err != nil {
 			return fmt.Errorf("apply entry %d: %w", ref.index, err)

@@ -25,6 +25,8 @@ type Source struct {
 	DB string `json:"db"`
 	// WALDir is the folder of the log; empty salvages the db alone.
 	WALDir string `json:"walDir,omitempty"`
+	// Until ends the replay with a revision; 0 replays all.
+	Until int64 `json:"until,omitempty"`
 }
 
 // Report tells what a salvage produced.
@@ -223,6 +225,9 @@ func appendTail(ctx context.Context, f *os.File, p *pageFile, db examined, t tai
 	if err := a.finish(ctx); err != nil {
 		return 0, err
 	}
+	if t.reached(a.rev) {
+		a.applied = t.left() // the rest is not wanted
+	}
 	if a.pending && a.applied == t.left() {
 		a.keys = nil
 		db.walked.h.close()
@@ -257,7 +262,12 @@ type tail struct {
 	bytes int64
 	// revoked are the leases that it ends.
 	revoked map[int64]bool
+	// until is Source.Until.
+	until int64
 }
+
+// reached tells that a revision is the last one that is wanted.
+func (t tail) reached(revision int64) bool { return t.until > 0 && revision >= t.until }
 
 // left counts the entries.
 func (t tail) left() int {
@@ -280,7 +290,7 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (tail, error) {
 	if err != nil {
 		return tail{}, fmt.Errorf("read the log: %w", err)
 	}
-	t := tail{log: l}
+	t := tail{log: l, until: s.Until}
 	applied := db.ConsistentIndex
 	r, ok := l.from(applied)
 	if !ok {
@@ -344,6 +354,9 @@ func replay(ctx context.Context, work string, t tail, r *Report, m *meter) (err 
 		return fmt.Errorf("open the copy of the db: %w", err)
 	}
 	err = t.each(ctx, func(ref entryRef, raw rawEntry) error {
+		if t.until > 0 && t.reached(e.kv.Rev()) {
+			return nil
+		}
 		k, err := e.apply(ctx, raw.entry(ref))
 		if err != nil {
 			// Not closed: a panic inside etcd's packages leaves their locks held.

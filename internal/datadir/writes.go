@@ -1,0 +1,61 @@
+package datadir
+
+import (
+	"bytes"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// Write is a put or a deletion that an entry asks for. Whether it came true depends on
+// its guard, and on the db.
+type Write struct {
+	Key, Value []byte
+	Delete     bool
+	// End is that of a deleted range; empty for one key.
+	End []byte
+	// Guard is the revision at which the key must have been changed last: 0 if it must
+	// not exist, -1 without such a condition.
+	Guard int64
+}
+
+// Covers tells whether a write is about a key.
+func (w Write) Covers(key string) bool {
+	if len(w.End) == 0 {
+		return string(w.Key) == key
+	}
+	return string(w.Key) <= key && (key < string(w.End) || string(w.End) == "\x00")
+}
+
+// Writes lists what an entry asks for: of a transaction, what it does if it succeeds.
+func (e Entry) Writes() []Write {
+	if raftpb.EntryType(e.Type) != raftpb.EntryNormal || !requestWrites(e.Data) {
+		return nil
+	}
+	req, _, err := unmarshalRequest(e.Data)
+	if err != nil {
+		return nil
+	}
+	return writesOf(req.GetPut(), req.GetDeleteRange(), req.GetTxn())
+}
+
+func writesOf(put *etcdserverpb.PutRequest, del *etcdserverpb.DeleteRangeRequest, txn *etcdserverpb.TxnRequest) []Write {
+	switch {
+	case put != nil:
+		return []Write{{Key: put.Key, Value: put.Value, Guard: -1}}
+	case del != nil:
+		return []Write{{Key: del.Key, End: del.RangeEnd, Delete: true, Guard: -1}}
+	}
+	var all []Write
+	for _, op := range txn.GetSuccess() {
+		all = append(all, writesOf(op.GetRequestPut(), op.GetRequestDeleteRange(), op.GetRequestTxn())...)
+	}
+	for _, c := range txn.GetCompare() {
+		for i, w := range all {
+			if c.Target == etcdserverpb.Compare_MOD && c.Result == etcdserverpb.Compare_EQUAL && bytes.Equal(c.Key, w.Key) {
+				all[i].Guard = c.GetModRevision()
+			}
+		}
+	}
+	return all
+}
