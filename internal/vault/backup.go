@@ -196,6 +196,7 @@ type Facts struct {
 	Highest  int64 // that any member has been seen at; zero: not known
 	Source   string
 	Salvaged bool
+	Log      catalog.LogPlace
 	Members  []catalog.Member
 	Tools    map[string]string
 	Missing  []catalog.Note
@@ -210,7 +211,7 @@ type Facts struct {
 // nowhere.
 func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	m := &b.manifest
-	m.Revision, m.Source, m.Salvaged = facts.Revision, facts.Source, facts.Salvaged
+	m.Revision, m.Source, m.Salvaged, m.Log = facts.Revision, facts.Source, facts.Salvaged, facts.Log
 	m.Members, m.Missing, m.Tools, m.Highest = facts.Members, facts.Missing, maps.Clone(facts.Tools), facts.Highest
 	m.Cluster = cmp.Or(facts.Cluster, m.Cluster)
 	if err := m.Check(); err != nil {

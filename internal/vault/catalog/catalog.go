@@ -27,6 +27,13 @@ type Manifest struct {
 	Recipients []string          `json:"recipients,omitempty"` // fingerprints of who can open it; none: not encrypted
 	Tools      map[string]string `json:"tools,omitempty"`      // program → version
 	Missing    []Note            `json:"missing,omitempty"`    // what should be in it and is not
+	Log        LogPlace          `json:"log,omitzero"`         // absent where no log was shipped
+}
+
+// LogPlace is where a backup stands in the shipped log.
+type LogPlace struct {
+	Timeline string `json:"timeline"`
+	Index    uint64 `json:"index"` // of an entry that it holds, shortly before its last
 }
 
 // Cluster is whose backup it is.

@@ -22,6 +22,7 @@ const (
 	KindProof    Kind = "proof"
 	KindHold     Kind = "hold"
 	KindReceipts Kind = "receipts"
+	KindLog      Kind = "log"
 )
 
 // Why a document is not believed.

@@ -104,7 +104,11 @@ func fill(ctx context.Context, part string, r io.Reader, offset int64) error {
 		_, err = f.Seek(offset, io.SeekStart)
 	}
 	if err == nil {
-		_, err = io.CopyBuffer(struct{ io.Writer }{f}, target.WithContext(ctx, r), make([]byte, 1<<20))
+		size := 1 << 20
+		if known, ok := r.(interface{ Len() int }); ok {
+			size = min(size, known.Len()+1)
+		}
+		_, err = io.CopyBuffer(struct{ io.Writer }{f}, target.WithContext(ctx, r), make([]byte, size))
 	}
 	if err == nil {
 		err = f.Sync()

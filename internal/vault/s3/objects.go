@@ -60,9 +60,13 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 
 // List gives objects and interrupted uploads; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
-	whole, err := t.list(ctx, prefix)
+	oldest, err := t.versions(ctx, prefix)
 	if err != nil {
 		return nil, t.wrap("list", prefix, err)
+	}
+	var whole []target.Object
+	for key, o := range oldest {
+		whole = append(whole, target.Object{Key: key, Size: o.Size, Modified: o.LastModified})
 	}
 	uploads, err := t.uploads(ctx, prefix)
 	if err != nil {
@@ -80,12 +84,20 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 	return whole, nil
 }
 
-func (t *Target) list(ctx context.Context, prefix string) ([]target.Object, error) {
+// stored is one version of an object.
+type stored struct {
+	VersionID    string
+	Size         int64
+	LastModified time.Time
+}
+
+// versions gives the oldest version of each object below a prefix.
+func (t *Target) versions(ctx context.Context, prefix string) (map[string]stored, error) {
 	versioned, err := t.isVersioned(ctx)
 	if err != nil {
 		return nil, err
 	}
-	oldest := map[string]minio.ObjectInfo{}
+	oldest := map[string]stored{}
 	for o := range t.core.ListObjectsIter(ctx, t.bucket, minio.ListObjectsOptions{
 		Prefix: t.prefix + prefix, Recursive: true, WithVersions: versioned}) {
 		if o.Err != nil {
@@ -95,21 +107,26 @@ func (t *Target) list(ctx context.Context, prefix string) ([]target.Object, erro
 		if o.IsDeleteMarker || target.CheckKey(key) != nil {
 			continue
 		}
-		// Versions come newest first; the last seen of equal times is older.
-		if old, ok := oldest[key]; !ok || !o.LastModified.After(old.LastModified) {
-			oldest[key] = o
+		// Versions come newest first. Their times do not tell: a server may date a version
+		// anew when it is replaced.
+		if _, seen := oldest[key]; !seen || !o.IsLatest {
+			oldest[key] = stored{o.VersionID, o.Size, o.LastModified}
 		}
 	}
-	var found []target.Object
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	for key := range t.oldest { // an agent lives for months, and others delete too
+		if _, there := oldest[key]; !there && strings.HasPrefix(key, prefix) {
+			delete(t.oldest, key)
+			delete(t.fresh, key)
+		}
+	}
 	for key, o := range oldest {
-		found = append(found, target.Object{Key: key, Size: o.Size, Modified: o.LastModified})
 		if versioned {
 			t.oldest[key] = o.VersionID
 		}
 	}
-	return found, nil
+	return oldest, nil
 }
 
 // version gives the version to read of an object: the oldest; empty if the
@@ -125,14 +142,15 @@ func (t *Target) version(ctx context.Context, key string) (string, error) {
 	if id, ok := t.known(key); ok {
 		return id, nil
 	}
-	if _, err := t.list(ctx, key); err != nil {
+	oldest, err := t.versions(ctx, key)
+	if err != nil {
 		return "", err
 	}
-	id, ok := t.known(key)
+	o, ok := oldest[key]
 	if !ok {
 		return "", minio.ErrorResponse{Code: minio.NoSuchKey, Message: "no such key"}
 	}
-	return id, nil
+	return o.VersionID, nil
 }
 
 func (t *Target) known(key string) (string, bool) {
@@ -146,6 +164,17 @@ func (t *Target) forget(key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.oldest, key)
+	delete(t.fresh, key)
+}
+
+// remember notes the one version of an object that was put under a new name, which
+// spares a list when it is read and two when it is deleted.
+func (t *Target) remember(key, id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if id != "" || t.versioned != nil && !*t.versioned {
+		t.oldest[key], t.fresh[key] = id, true
+	}
 }
 
 // isVersioned asks the bucket once. A server that knows no versions makes a bucket
@@ -197,6 +226,13 @@ func (t *Target) listsVersions(ctx context.Context) (bool, error) {
 func (t *Target) Delete(ctx context.Context, key string) error {
 	if err := target.CheckKey(key); err != nil {
 		return t.wrap("delete", key, err)
+	}
+	t.mu.Lock()
+	id, fresh := t.oldest[key], t.fresh[key]
+	t.mu.Unlock()
+	if fresh {
+		defer t.forget(key)
+		return t.wrap("delete", key, t.deleteVersion(ctx, key, id))
 	}
 	if err := t.abort(ctx, key); err != nil {
 		return t.wrap("delete", key, err)

@@ -29,6 +29,9 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutO
 	if err := target.CheckKey(key); err != nil {
 		return err
 	}
+	if small, ok := r.(*bytes.Reader); ok && o.Fresh && int64(small.Len()) < t.part {
+		return t.putSmall(ctx, key, small, o)
+	}
 	_, err := t.Stat(ctx, key)
 	switch {
 	case err == nil:
@@ -53,7 +56,7 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutO
 		return err
 	}
 	if errors.Is(err, io.EOF) {
-		return t.putSmall(ctx, key, first, o)
+		return t.putSmall(ctx, key, bytes.NewReader(first), o)
 	}
 	u := upload{key: key}
 	if u.id, err = t.core.NewMultipartUpload(ctx, t.bucket, t.prefix+key, t.options(o)); err != nil {
@@ -64,15 +67,19 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutO
 
 // putSmall writes an object in one request, which the server takes whole or
 // not at all.
-func (t *Target) putSmall(ctx context.Context, key string, b []byte, o target.PutOptions) error {
-	md, sha := sums(b)
+func (t *Target) putSmall(ctx context.Context, key string, r *bytes.Reader, o target.PutOptions) error {
+	md, sha := sums(*r)
 	return t.once(ctx, key, func(only func(*minio.PutObjectOptions)) error {
 		opts := t.options(o)
 		if o.Passing && t.locksByItself(ctx) {
 			t.lockBriefly(&opts)
 		}
 		only(&opts)
-		_, err := t.core.PutObject(ctx, t.bucket, t.prefix+key, bytes.NewReader(b), int64(len(b)), md, sha, opts)
+		body := *r
+		info, err := t.core.PutObject(ctx, t.bucket, t.prefix+key, &body, int64(body.Len()), md, sha, opts)
+		if err == nil && o.Fresh {
+			t.remember(key, info.VersionID)
+		}
 		return err
 	})
 }
@@ -209,7 +216,7 @@ func (s *sender) send(n int, b []byte) {
 	s.wg.Add(1)
 	go func() {
 		defer func() { <-s.slots; s.wg.Done() }()
-		md, sha := sums(b)
+		md, sha := sums(*bytes.NewReader(b))
 		part, err := s.t.core.PutObjectPart(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, n,
 			bytes.NewReader(b), int64(len(b)), minio.PutObjectPartOptions{Md5Base64: md, Sha256Hex: sha})
 		s.mu.Lock()
@@ -241,7 +248,8 @@ func readPart(r io.Reader, size int64) ([]byte, error) {
 	}
 }
 
-func sums(b []byte) (md5Base64, sha256Hex string) {
-	m, s := md5.Sum(b), sha256.Sum256(b)
-	return base64.StdEncoding.EncodeToString(m[:]), hex.EncodeToString(s[:])
+func sums(r bytes.Reader) (md5Base64, sha256Hex string) {
+	m, s := md5.New(), sha256.New()
+	_, _ = r.WriteTo(io.MultiWriter(m, s)) // neither fails
+	return base64.StdEncoding.EncodeToString(m.Sum(nil)), hex.EncodeToString(s.Sum(nil))
 }

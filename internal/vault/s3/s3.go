@@ -56,6 +56,7 @@ type Target struct {
 	locks     *bool             // by itself, whatever names no time; nil until it was asked
 	replaces  bool              // the server knows no conditional writes
 	oldest    map[string]string // version of an object, as far as known
+	fresh     map[string]bool   // objects that were put here in one request, under a new name
 }
 
 var (
@@ -74,7 +75,7 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	if o.Bucket == "" || o.Endpoint == "" {
 		return nil, fmt.Errorf("target %s: endpoint and bucket are needed", name)
 	}
-	t := &Target{name: name, props: props, bucket: o.Bucket, part: o.PartSize, oldest: map[string]string{}}
+	t := &Target{name: name, props: props, bucket: o.Bucket, part: o.PartSize, oldest: map[string]string{}, fresh: map[string]bool{}}
 	t.mode = minio.RetentionMode(strings.ToUpper(o.Lock))
 	if t.mode != "" && !t.mode.IsValid() {
 		return nil, fmt.Errorf("target %s: lock is governance or compliance, not %q", name, o.Lock)

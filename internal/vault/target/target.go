@@ -71,6 +71,7 @@ type PutOptions struct {
 	Offset      int64     // where r begins: the size of the partial that List showed
 	RetainUntil time.Time // locked until then where the target can; zero: as the target does by itself
 	Passing     bool      // it is removed again soon: what the target locks by itself must not keep it
+	Fresh       bool      // its name was never used: a target that pays for each request need not look first
 }
 
 // What a target answers; the error around it says which target, which key and

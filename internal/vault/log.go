@@ -1,0 +1,24 @@
+package vault
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/seal"
+)
+
+// Log gives the raft log of a cluster. It lies on the targets that are always there and
+// take backups at once, and can be written if backups can.
+func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err error) {
+	s = &raftlog.Store{Cluster: cluster, Prepared: v.prepared, Signer: v.cfg.Signer}
+	s.Trusted, _ = v.trusted(ctx)
+	for _, t := range v.cfg.Targets {
+		if !t.Properties().Absent && !v.cfg.Later[t.Name()] {
+			s.Targets = append(s.Targets, t)
+		}
+	}
+	if v.cfg.Signer != nil && (len(v.cfg.Recipients) > 0 || v.cfg.Plain) {
+		s.Sealer, err = seal.NewSealer(v.cfg.Recipients)
+	}
+	return s, err
+}

@@ -1,0 +1,157 @@
+package raftlog
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/seal"
+)
+
+// Format is the version of blocks. Readers refuse a higher one.
+const Format = 1
+
+// ErrBad says that a segment is not what it claims: damaged, forged or misplaced.
+var ErrBad = errors.New("the segment cannot be trusted")
+
+// Entry is one committed entry of raft's log.
+type Entry struct {
+	Index, Term uint64
+	Type        int32
+	Data        []byte
+}
+
+// Sum identifies an entry. Requests carry unique IDs, so another history has other sums.
+func (e Entry) Sum() string { return digest(e.appendTo(binary.AppendUvarint(nil, e.Index))) }
+
+func (e Entry) appendTo(b []byte) []byte {
+	for _, n := range []uint64{e.Term, uint64(e.Type), uint64(len(e.Data))} {
+		b = binary.AppendUvarint(b, n)
+	}
+	return append(b, e.Data...)
+}
+
+func digest(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:])
+}
+
+// Mark ties the log to the clock: by At the entries up to Index were committed, and they
+// lead to Revision at least. The index orders; the time is only a label.
+type Mark struct {
+	Index    uint64    `json:"index"`
+	Revision int64     `json:"revision"`
+	At       time.Time `json:"at"`
+}
+
+// Header describes a block.
+type Header struct {
+	Format   int      `json:"format"`
+	Cluster  string   `json:"cluster"`
+	Timeline Timeline `json:"timeline"`
+	First    uint64   `json:"first"`
+	Last     uint64   `json:"last"`
+	Term     uint64   `json:"term"` // of the last entry
+	// Prev is the Sum of the entry before the first, Sum that of the last: the chain.
+	Prev string `json:"prev,omitempty"`
+	Sum  string `json:"sum"`
+	// Gap says why the entries before the first were not shipped.
+	Gap string `json:"gap,omitempty"`
+	// Marks end with one for the last entry.
+	Marks     []Mark         `json:"marks"`
+	Encrypted bool           `json:"encrypted,omitempty"`
+	Key       []byte         `json:"key,omitempty"`
+	Sealed    catalog.Digest `json:"sealed"`
+}
+
+// End is the mark of the last entry.
+func (h Header) End() Mark { return h.Marks[len(h.Marks)-1] }
+
+// block is a header that was verified, with its sealed entries.
+type block struct {
+	Header
+	sealed []byte
+}
+
+// encode completes a header and writes the block: the length of the signed header in
+// four bytes, big-endian, the signed header, the sealed entries.
+func encode(h *Header, entries []Entry, sealer *seal.Sealer, signer ed25519.PrivateKey) ([]byte, error) {
+	size := 0
+	for _, e := range entries {
+		size += len(e.Data) + 16
+	}
+	plain := make([]byte, 0, size)
+	for _, e := range entries {
+		plain = e.appendTo(plain)
+	}
+	sealed, err := sealer.Seal(plain)
+	if err != nil {
+		return nil, err
+	}
+	last := entries[len(entries)-1]
+	h.Format, h.First, h.Last, h.Term, h.Sum = Format, entries[0].Index, last.Index, last.Term, last.Sum()
+	h.Encrypted, h.Key, h.Sealed = sealer.Encrypts(), sealer.Key, catalog.Digest{Size: int64(len(sealed)), SHA256: digest(sealed)}
+	signed, err := catalog.Sign(catalog.KindLog, h, signer)
+	if err != nil {
+		return nil, err
+	}
+	return append(append(binary.BigEndian.AppendUint32(nil, uint32(len(signed))), signed...), sealed...), nil
+}
+
+// decode verifies the block at the beginning of b.
+func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err error) {
+	if len(b) < 4 || int64(binary.BigEndian.Uint32(b)) > int64(len(b)-4) {
+		return k, nil, errors.New("it ends within a header")
+	}
+	end := 4 + int(binary.BigEndian.Uint32(b))
+	if err := catalog.Verify(catalog.KindLog, b[4:end], trusted, &k.Header); err != nil {
+		return k, nil, err
+	}
+	switch b = b[end:]; {
+	case k.Format > Format:
+		return k, nil, fmt.Errorf("it has format %d: this salvor reads up to %d, take a newer one", k.Format, Format)
+	case k.First == 0 || k.Last < k.First || len(k.Marks) == 0:
+		return k, nil, errors.New("its header lacks entries or times")
+	case k.Sealed.Size < 0 || k.Sealed.Size > int64(len(b)) || digest(b[:k.Sealed.Size]) != k.Sealed.SHA256:
+		return k, nil, errors.New("its entries are not those that were signed")
+	}
+	k.sealed = b[:k.Sealed.Size]
+	return k, b[k.Sealed.Size:], nil
+}
+
+// open gives a block's entries.
+func (k block) open(o *seal.Opener) ([]Entry, error) {
+	plain, err := o.Open(k.sealed, k.Encrypted, k.Key)
+	if err != nil {
+		return nil, fmt.Errorf("open the log's entries %d to %d: %w", k.First, k.Last, err)
+	}
+	entries := parseEntries(plain, k.First)
+	if len(entries) == 0 || entries[len(entries)-1].Sum() != k.Sum {
+		return nil, fmt.Errorf("%w: entries %d to %d are not what their header says", ErrBad, k.First, k.Last)
+	}
+	return entries, nil
+}
+
+// parseEntries reads what appendTo wrote; nil where b is something else.
+func parseEntries(b []byte, index uint64) (all []Entry) {
+	for ; len(b) > 0; index++ {
+		var field [3]uint64
+		for i := range field {
+			var n int
+			if field[i], n = binary.Uvarint(b); n <= 0 {
+				return nil
+			}
+			b = b[n:]
+		}
+		if field[2] > uint64(len(b)) {
+			return nil
+		}
+		all, b = append(all, Entry{index, field[0], int32(field[1]), b[:field[2]]}), b[field[2]:]
+	}
+	return all
+}

@@ -1,0 +1,113 @@
+package raftlog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// Reader reads one timeline from whichever targets hold it right.
+type Reader struct {
+	Timeline Timeline
+	Segments Segments
+
+	store *Store
+	// failures counts by target: the one with the fewest is asked first.
+	failures map[string]int
+}
+
+// Reader reads a timeline, of which all lists the segments.
+func (s *Store) Reader(all Segments, t Timeline) *Reader {
+	return &Reader{Timeline: t, Segments: all.Of(t), store: s, failures: map[string]int{}}
+}
+
+// blocks gives the blocks of a segment from the one on that holds an entry.
+func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
+	failed := []error{fmt.Errorf("no target gives entry %d of the log", index)}
+	for range 3 {
+		holding := r.Segments.Where(func(s Segment) bool { return s.Has(index) })
+		slices.SortStableFunc(holding, func(a, b Segment) int {
+			return cmp.Or(cmp.Compare(r.failures[a.Target.Name()], r.failures[b.Target.Name()]), cmp.Compare(b.Last, a.Last))
+		})
+		merged := false
+		for _, one := range holding {
+			_, blocks, err := r.store.fetch(ctx, one)
+			if err == nil {
+				return slices.DeleteFunc(blocks, func(k block) bool { return k.Last < index }), nil
+			}
+			r.failures[one.Target.Name()]++
+			failed, merged = append(failed, err), merged || errors.Is(err, target.ErrNotFound)
+		}
+		if !merged {
+			break
+		}
+		all, _ := r.store.ListAll(ctx) // an agent has merged it since it was listed
+		r.Segments = all.Of(r.Timeline)
+	}
+	return nil, errors.Join(failed...)
+}
+
+// Headers gives the header of the block that holds an entry, and of those behind it in
+// the same segment.
+func (r *Reader) Headers(ctx context.Context, index uint64) (all []Header, err error) {
+	blocks, err := r.blocks(ctx, index)
+	for _, k := range blocks {
+		all = append(all, k.Header)
+	}
+	return all, err
+}
+
+// HeadersOf gives the headers of a segment or, where that is gone or damaged, of others
+// that hold its entries.
+func (r *Reader) HeadersOf(ctx context.Context, one Segment) ([]Header, error) {
+	all, _ := r.store.Headers(ctx, one)
+	for next := one.First; len(all) == 0 || all[len(all)-1].Last < one.Last; next = all[len(all)-1].Last + 1 {
+		more, err := r.Headers(ctx, next)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+	return all, nil
+}
+
+// ErrChain says that two segments of a timeline hold different histories.
+var ErrChain = errors.New("the log's segments do not fit together")
+
+// Read visits the entries of a span block by block, each once and in order. An error
+// of visit ends it and is returned as it is.
+func (r *Reader) Read(ctx context.Context, o *seal.Opener, s Span, visit func(Header, []Entry) error) error {
+	sum := "" // of the entry before s.First
+	for s.First <= s.Last {
+		blocks, err := r.blocks(ctx, s.First)
+		if err != nil {
+			return err
+		}
+		for _, k := range blocks {
+			if s.First > s.Last {
+				break
+			}
+			entries, err := k.open(o)
+			if err != nil {
+				return err
+			}
+			prev, skip := k.Prev, s.First-k.First
+			if skip > 0 {
+				prev = entries[skip-1].Sum()
+			}
+			if sum != "" && prev != "" && prev != sum {
+				return fmt.Errorf("%w at entry %d", ErrChain, s.First-1)
+			}
+			if err := visit(k.Header, entries[skip:min(k.Last, s.Last)-k.First+1]); err != nil {
+				return err
+			}
+			s.First, sum = k.Last+1, k.Sum
+		}
+	}
+	return nil
+}

@@ -1,0 +1,217 @@
+package raftlog
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+const (
+	// requestLimit is how long a target may take for a list or a segment.
+	requestLimit = time.Minute
+	// maxSegment bounds what is read into memory; no agent writes as much.
+	maxSegment = 128 << 20
+)
+
+// Store is the log of one cluster on the targets of a vault. Its methods may be called
+// at the same time.
+type Store struct {
+	Cluster string // its name
+	Targets []target.Target
+	Trusted []ed25519.PublicKey
+	// Prepared refuses a target that is not the vault's, such as an empty mount point.
+	Prepared func(context.Context, target.Target) error
+	// Signer and Sealer are needed to write.
+	Signer ed25519.PrivateKey
+	Sealer *seal.Sealer
+	// LockFor is how long merged segments are locked where a target can.
+	LockFor time.Duration
+
+	bad sync.Map // place → error, of segments that were read and cannot be trusted
+}
+
+type place struct{ target, key string }
+
+func (s Segment) place() place { return place{s.Target.Name(), s.Key} }
+
+func (s *Store) folder() string {
+	if catalog.CheckName(s.Cluster) != nil {
+		return "log/" + digest([]byte(s.Cluster))[:16] + "/"
+	}
+	return "log/" + s.Cluster + "/"
+}
+
+// List gives what a target holds. Segments that were found bad count as missing.
+func (s *Store) List(ctx context.Context, t target.Target) (Segments, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	if err := s.Prepared(ctx, t); err != nil {
+		return nil, err
+	}
+	objects, err := t.List(ctx, s.folder())
+	if err != nil {
+		return nil, err
+	}
+	var all Segments
+	for _, o := range objects {
+		if one, ok := parseName(t, s.folder(), o); ok && !o.Partial && s.usable(one) {
+			all = append(all, one)
+		}
+	}
+	all.sort()
+	return all, nil
+}
+
+func (s *Store) usable(one Segment) bool {
+	_, bad := s.bad.Load(one.place())
+	return !bad
+}
+
+// ListAll asks all targets at once, and names those that gave no list in time.
+func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]error) {
+	type answer struct {
+		target string
+		found  Segments
+		err    error
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	answers := make(chan answer, len(s.Targets))
+	down = map[string]error{}
+	for _, t := range s.Targets {
+		down[t.Name()] = fmt.Errorf("target %s does not answer", t.Name())
+		go func() {
+			found, err := s.List(ctx, t)
+			answers <- answer{t.Name(), found, err}
+		}()
+	}
+	for range s.Targets {
+		select {
+		case a := <-answers:
+			if all, down[a.target] = append(all, a.found...), a.err; a.err == nil {
+				delete(down, a.target)
+			}
+		case <-ctx.Done():
+		}
+	}
+	all.sort()
+	return all, down
+}
+
+// Put stores entries as one segment and reads it back. Of the header, Timeline, Prev,
+// Gap and Marks are the caller's; it is given back complete.
+func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []Entry) (Header, error) {
+	h.Cluster = s.Cluster
+	b, err := encode(&h, entries, s.Sealer, s.Signer)
+	if err != nil {
+		return h, err
+	}
+	one := Segment{Target: t, Timeline: h.Timeline, Span: Span{h.First, h.Last}}
+	for _, m := range h.Marks {
+		one.widen(m.At)
+	}
+	return h, s.put(ctx, one, b)
+}
+
+func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	t, key := one.Target, one.name(s.folder())
+	// A disk can be unmounted at any moment. A bucket cannot, and each request costs.
+	if _, bucket := t.(target.Retainer); !bucket {
+		if err := s.Prepared(ctx, t); err != nil {
+			return err
+		}
+	}
+	o := target.PutOptions{Fresh: true, Passing: one.Level < Final}
+	if one.Level == Final && s.locks(t) {
+		o.RetainUntil = time.Now().Add(s.LockFor)
+	}
+	err := t.Put(ctx, key, bytes.NewReader(b), o)
+	if err == nil {
+		err = readBack(ctx, t, key, b)
+	}
+	if err != nil {
+		_ = t.Delete(ctx, key) // our own failed try; what stays goes when it is old
+	}
+	return err
+}
+
+func (s *Store) locks(t target.Target) bool { return t.Properties().Immutable && s.LockFor > 0 }
+
+func readBack(ctx context.Context, t target.Target, key string, want []byte) error {
+	r, err := t.Get(ctx, key, 0, -1)
+	if err != nil {
+		return fmt.Errorf("read back: %w", err)
+	}
+	defer r.Close()
+	h := sha256.New()
+	if _, err := io.Copy(h, r); err != nil {
+		return fmt.Errorf("read back %s on target %s: %w", key, t.Name(), err)
+	}
+	if hex.EncodeToString(h.Sum(nil)) != digest(want) {
+		return fmt.Errorf("read back %s on target %s: it is not what was written", key, t.Name())
+	}
+	return nil
+}
+
+// Headers reads and verifies a segment, which needs no private key.
+func (s *Store) Headers(ctx context.Context, one Segment) (all []Header, err error) {
+	_, blocks, err := s.fetch(ctx, one)
+	for _, k := range blocks {
+		all = append(all, k.Header)
+	}
+	return all, err
+}
+
+func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	b, err := target.ReadAll(ctx, one.Target, one.Key, maxSegment)
+	if err != nil {
+		return nil, nil, err
+	}
+	blocks, err := s.verify(one, b)
+	if errors.Is(err, catalog.ErrKey) {
+		err = fmt.Errorf("%w; vault.trusted has to name the keys of all agents", err)
+	}
+	if err != nil {
+		err = fmt.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
+		s.bad.Store(one.place(), err)
+	}
+	return b, blocks, err
+}
+
+// verify holds a segment's bytes against its name, and gives the blocks that each add
+// something to those before.
+func (s *Store) verify(one Segment, b []byte) (blocks []block, err error) {
+	last := one.First - 1
+	for len(b) > 0 {
+		var k block
+		switch k, b, err = decode(b, s.Trusted); {
+		case err != nil:
+			return nil, err
+		case k.Cluster != s.Cluster || k.Timeline != one.Timeline:
+			return nil, fmt.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
+		case k.First > last+1:
+			return nil, fmt.Errorf("it lacks the entries %d to %d", last+1, k.First-1)
+		case k.Last > last:
+			blocks, last = append(blocks, k), k.Last
+		}
+	}
+	if last != one.Last {
+		return nil, fmt.Errorf("it ends with entry %d", last)
+	}
+	return blocks, nil
+}
