@@ -79,7 +79,8 @@ type Config struct {
 // POST to the URL in backup.webhookFile.
 type Event struct {
 	// Event is "failure" or "recovery" of backups as a whole, "target-failure" or
-	// "target-recovery" of one target, of which the newest backup has no copy.
+	// "target-recovery" of one target, of which the newest backup has no copy;
+	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target.
 	Event   string    `json:"event"`
 	Cluster string    `json:"cluster"`
 	Agent   string    `json:"agent"`
@@ -89,7 +90,7 @@ type Event struct {
 	// Failures is how many there were in a row.
 	Failures int    `json:"failures"`
 	Backup   string `json:"backup,omitempty"`
-	// Target is that of the last two events.
+	// Target is the one that an event is about, if any.
 	Target string `json:"target,omitempty"`
 }
 
@@ -97,6 +98,7 @@ type Event struct {
 type Agent struct {
 	c       Config
 	hanging chan struct{} // closed when what did not end in time has ended; nil: nothing hangs
+	busy    sync.Mutex    // one backup at a time
 
 	mu   sync.Mutex
 	seen Seen
@@ -170,7 +172,9 @@ func (a *Agent) Run(ctx context.Context) error {
 		if !due.Equal(jittered) {
 			jittered, jitter = due, a.draw()
 		}
+		a.busy.Lock()
 		at := a.when(ctx, due, jitter, now)
+		a.busy.Unlock()
 		a.note(func(s *Seen) { s.Due, s.Next = due, at })
 		if wait := at.Sub(now); wait > 0 {
 			if err := sleep(ctx, min(wait, maxSleep)); err != nil {
@@ -178,7 +182,10 @@ func (a *Agent) Run(ctx context.Context) error {
 			}
 			continue
 		}
-		if err := a.round(ctx, due); err != nil && ctx.Err() == nil {
+		a.busy.Lock()
+		err := a.round(ctx, due, a.c.Rank)
+		a.busy.Unlock()
+		if err != nil && ctx.Err() == nil {
 			a.c.Log("%v", err)
 		}
 	}
@@ -247,10 +254,21 @@ func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
 
 // Once makes one backup now, whether one is due or not. ErrTaken says that
 // another agent is at it.
-func (a *Agent) Once(ctx context.Context) error { return a.round(ctx, time.Time{}) }
+func (a *Agent) Once(ctx context.Context) error { return a.round(ctx, time.Time{}, a.c.Rank) }
+
+// Extra makes a backup beside the schedule while Run runs, if it is still wanted once
+// the one that may be under way has ended.
+func (a *Agent) Extra(ctx context.Context, wanted func() bool) error {
+	a.busy.Lock()
+	defer a.busy.Unlock()
+	if !wanted() {
+		return nil
+	}
+	return a.round(ctx, time.Time{}, 0) // no other agent wants it
+}
 
 // round tries one backup; due zero means whatever the vault holds.
-func (a *Agent) round(ctx context.Context, due time.Time) error {
+func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 	turn, err := a.take(ctx)
 	if errors.Is(err, ErrTaken) {
 		return a.taken(ctx, due, err)
@@ -258,7 +276,7 @@ func (a *Agent) round(ctx context.Context, due time.Time) error {
 	a.note(func(s *Seen) { s.Taken = time.Time{} })
 	if err != nil {
 		a.c.Log("no turn is to be had, as without a quorum: %v; going on after those before us", err)
-		if err := sleep(ctx, time.Duration(a.c.Rank)*a.c.Apart); err != nil {
+		if err := sleep(ctx, time.Duration(rank)*a.c.Apart); err != nil {
 			return err
 		}
 	}

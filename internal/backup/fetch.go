@@ -122,25 +122,6 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 	return Candidate{}, fmt.Errorf("there is no backup %q in the vault; `salvor vault ls` lists what there is", id)
 }
 
-// ChooseAt finds the newest backup of a cluster's name that was made until a time and can be
-// had now.
-func (v *Vault) ChooseAt(ctx context.Context, cluster string, at, now time.Time) (Candidate, error) {
-	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, now)
-	if err != nil {
-		return Candidate{}, err
-	}
-	var best Candidate
-	for _, c := range all {
-		if (cluster == "" || c.Cluster.Name == cluster) && len(c.Here) > 0 && !c.Created.After(at) && c.Created.After(best.Created) {
-			best = c
-		}
-	}
-	if best.ID == "" {
-		return best, fmt.Errorf("no backup was made until %s that can be had now; `salvor vault ls` lists what there is", at.Format(time.RFC3339))
-	}
-	return best, nil
-}
-
 func candidate(e catalog.Entry, level int, now time.Time) Candidate {
 	m := e.Manifest
 	c := Candidate{ID: m.ID, Created: m.Created, Age: max(0, now.Sub(m.Created)), Cluster: m.Cluster, Revision: m.Revision,

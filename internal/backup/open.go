@@ -50,6 +50,8 @@ type Options struct {
 	Bandwidth int64
 	// Believe is how long a prune takes what was read as still right.
 	Believe time.Duration
+	// ListWithin is how long a target may take for its list; zero: five minutes.
+	ListWithin time.Duration
 	// Progress and Now are the vault's.
 	Progress func(target, object string, bytes int64)
 	Now      func() time.Time
@@ -65,7 +67,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		return nil, ErrNoVault
 	}
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO)}
-	cfg := vault.Config{Plain: c.Plain, Prepared: true, Believe: o.Believe, Progress: o.Progress, Now: o.Now}
+	cfg := vault.Config{Plain: c.Plain, Prepared: true, Believe: o.Believe, Quiet: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&pace{rate: o.Bandwidth}).wait
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // The parts of a backup.
@@ -278,6 +279,9 @@ func (a *attempt) note(ctx context.Context) {
 		return
 	}
 	f.Revision, f.Highest = max(s.live.Revision, a.made.Revision), max(s.highest, a.made.Revision)
+	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) {
+		f.Log = catalog.LogPlace{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
+	}
 	f.Tools["etcd"] = s.live.Version
 	if s.live.Members.OK {
 		f.Members = entries(s.live.Members.Value, s.live.Version)

@@ -19,6 +19,7 @@ type Data struct {
 	Encrypted     []Encrypted       `json:"encrypted,omitempty"`   // one for each key that something is encrypted with
 	Tokens        []string          `json:"tokens,omitempty"`      // of service accounts, some
 	Sealed        []Encrypted       `json:"sealed,omitempty"`      // some secrets, which may be tokens
+	Timeline      []byte            `json:"timeline,omitempty"`    // what the agents have noted of the log that they ship
 }
 
 // Encrypted is a value with what it was encrypted with.

@@ -21,6 +21,9 @@ that has stood still cannot finish what another has taken over. Without a quorum
 they go one after the other. A backup that was missed is made up for. A failure
 is tried again, with growing pauses, and told to the webhook, as is the recovery.
 
+With vault.log.every in salvor.yaml they also ship etcd's log between backups, so
+that the worst day loses about a second (docs/LOG.md).
+
 With --once it makes one backup now and exits: 0 also when another agent is at it.
 
 ` + exitCodes,

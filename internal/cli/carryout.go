@@ -22,7 +22,7 @@ func (a *app) workflow() *workflow.Workflow {
 		Quiet:    a.output == "json",
 		Fetching: func() func(done, total int64) { return a.bytesProgress("fetch") },
 		By:       workflow.Operator(),
-		At:       a.at, TurnTTL: a.turnTTL,
+		At:       a.at, TurnTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
 	}
 }
 

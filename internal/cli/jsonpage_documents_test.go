@@ -19,8 +19,10 @@ import (
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/timeline"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -57,6 +59,7 @@ func documents() []pagetest.Document {
 		{Kind: "VaultInit", By: "`vault init`", Of: reflect.TypeFor[vaultInitDocument]()},
 		{Kind: "VaultList", By: "`vault ls`", Of: reflect.TypeFor[listDocument]()},
 		{Kind: "VaultStatus", By: "`vault status`", Of: reflect.TypeFor[statusDocument]()},
+		{Kind: "Timeline", By: "`timeline`", Of: reflect.TypeFor[timelineDocument]()},
 		{Kind: "VaultGet", By: "`vault get`", Of: reflect.TypeFor[fetchedDocument]()},
 		{Kind: "VaultPutBack", By: "`vault put-back`", Of: reflect.TypeFor[putBackDocument]()},
 		{Kind: "VaultCheck", By: "`vault check`", Of: reflect.TypeFor[checkDocument]()},
@@ -136,6 +139,11 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
+		reflect.TypeFor[timeline.Event]():          "Timeline event",
+		reflect.TypeFor[timeline.Kind]():           "Kind of a timeline event",
+		reflect.TypeFor[raftlog.Standing]():        "Log on a target",
+		reflect.TypeFor[raftlog.State]():           "State of a log",
+		reflect.TypeFor[raftlog.Gap]():             "Gap in a log",
 		reflect.TypeFor[action.Action]():           "What a step does",
 		reflect.TypeFor[cluster.HostFacts]():       "Host",
 		reflect.TypeFor[cluster.MemberFacts]():     "Member",

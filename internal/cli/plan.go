@@ -11,7 +11,7 @@ import (
 )
 
 func (a *app) planCommand() *cobra.Command {
-	var source string
+	var from momentFlags
 	var observe observeFlags
 	c := &cobra.Command{
 		Use:   "plan",
@@ -24,9 +24,13 @@ of the vault from which it would recover is fetched to a member's machine.
 		Args: args(cobra.NoArgs),
 	}
 	observe.addFlags(c)
-	c.Flags().StringVar(&source, "source", "", "recover from this candidate instead of the recommended one (see diagnose)")
+	from.addFlags(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text", "json"); err != nil {
+			return err
+		}
+		source, err := from.name(c)
+		if err != nil {
 			return err
 		}
 		cfg, err := observe.load(a)

@@ -41,6 +41,10 @@ type orders struct {
 	Away []string
 	// TurnTTL is how long an agent keeps its turn when it stands still.
 	TurnTTL time.Duration
+	// LogRound is how often it merges the log.
+	LogRound time.Duration
+	// ClockBack is a file: once it exists, the agent's clock is an hour back.
+	ClockBack string
 }
 
 // gone tells whether a host side is one of a machine that is away.

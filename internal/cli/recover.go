@@ -17,7 +17,7 @@ import (
 
 func (a *app) recoverCommand() *cobra.Command {
 	var k approval
-	var source string
+	var from momentFlags
 	var observe observeFlags
 	c := &cobra.Command{
 		Use:   "recover",
@@ -27,17 +27,25 @@ Nothing is deleted: whatever is replaced is set aside, and ` + "`salvor rollback
 puts it back. It may be interrupted at any moment; ` + "`salvor resume`" + ` goes on. A
 closed terminal or a broken connection does not stop it once it repairs.
 
+Where the agents ship etcd's log, lost data comes back up to its last second.
+--at, --revision and --before put the whole cluster back to an earlier moment,
+also one that is healthy; ` + "`salvor timeline`" + ` finds the moment.
+
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 	}
 	k.addFlags(c)
 	observe.addFlags(c)
-	c.Flags().StringVar(&source, "source", "", "recover from this candidate instead of the recommended one (see diagnose)")
+	from.addFlags(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text", "json"); err != nil {
 			return err
 		}
 		if err := k.check(); err != nil {
+			return err
+		}
+		source, err := from.name(c)
+		if err != nil {
 			return err
 		}
 		cfg, err := observe.load(a)

@@ -51,6 +51,9 @@ type app struct {
 	// turnTTL is how long an agent that stands still keeps its turn; 0 is the
 	// default; only tests set it.
 	turnTTL time.Duration
+	// logRound is how often an agent merges the log, logClock its clock; only tests set them.
+	logRound time.Duration
+	logClock func() time.Time
 	// childEnv is given to child processes; only tests set it.
 	childEnv []string
 }
@@ -110,7 +113,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 		a.initCommand(), a.diagnoseCommand(), a.explainCommand(), a.certsCommand(), a.undeleteCommand(), a.planCommand(), a.recoverCommand(), a.applyCommand(), a.resumeCommand(),
 		a.rollbackCommand(), a.cleanupCommand(), a.verifyCommand(), a.reportCommand(), a.evidenceCommand(), a.casesCommand(),
 		a.knownHostsCommand(), a.backupCommand(), a.vaultCommand(), a.agentCommand(), a.guardCommand(),
-		a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
+		a.timelineCommand(), a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
 	} {
 		root.AddCommand(c)
 	}

@@ -10,15 +10,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/replay"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -54,7 +57,8 @@ downgrade do not come back; leases do.
 vault:BACKUP, or vault:newest for the newest proven one, restores from the vault
 of salvor.yaml, or of --target, while it is fetched; nothing is put in place
 before all of it was found right. With --compact the whole snapshot lies beside
-the result meanwhile, in a file without a name.
+the result meanwhile, in a file without a name. vault:newest@MOMENT replays the
+shipped log up to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.
 
 Example:
   salvor snapshot restore snap.db --all-members /var/lib/restored \
@@ -207,7 +211,10 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 	if name == "newest" {
 		name = ""
 	}
-	return a.withVault(ctx, &o.vault, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+	return a.withVault(ctx, &o.vault, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		if replay.Names(name) {
+			return a.restoreMoment(ctx, v, cfg.Cluster, name, o.how(list))
+		}
 		c, err := a.workflow().ChooseBackup(ctx, v, workflow.Choice{Name: name})
 		if err != nil {
 			return err
@@ -224,6 +231,25 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 		}
 		return a.showRestored(restored{r.Restored, o.token, r.Backup})
 	})
+}
+
+// restoreMoment restores a backup with the shipped log replayed on it.
+func (a *app) restoreMoment(ctx context.Context, v *backup.Vault, of, name string, how datadir.RestoreOptions) error {
+	m, err := replay.Parse(name, time.Now())
+	if err != nil {
+		return usageError{err}
+	}
+	img, done, err := a.workflow().Replay(ctx, v, catalog.Cluster{Name: of}, m, existing(filepath.Dir(filepath.Clean(how.Members[0].Dir))))
+	if err != nil {
+		return err
+	}
+	defer done()
+	how.Source = img.Image
+	r, err := datadir.Restore(ctx, how, a.bytesProgress("restore"))
+	if err != nil {
+		return err
+	}
+	return a.showRestored(restored{r, how.Token, img.Base.ID})
 }
 
 // existing is the nearest folder above a path that exists, or the path itself.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -125,9 +124,9 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 
 // openPool opens what the objects are to be taken from.
 func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, error) {
-	at, err := undelete.ParseTime(f.at, time.Now())
+	at, err := timeFlag("at", f.at)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, err
 	}
 	return undelete.Open(ctx, undelete.From{Source: f.from, At: at, Config: a.load, Fleet: a.workflow().Fleet,
 		Remark: func(s string) { fmt.Fprintln(a.err, s) }})

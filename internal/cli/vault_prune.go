@@ -49,15 +49,24 @@ func (a *app) vaultPruneCommand(o *vaultFlags) *cobra.Command {
 backup, all that is newer, and what is held or locked. With --dry-run it only
 says what it would do. While a target does not answer it drops nothing: a hold
 or a proof may lie there. What interrupted uploads and prunes have left is
-removed too.
+removed too, and so is the shipped log that is older than vault.log.keep.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 	}
 	c.Flags().BoolVar(&dry, "dry-run", false, "say what would be dropped and why, and drop nothing")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.withVault(c.Context(), o, backup.Options{Write: !dry}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
-			return a.vaultPrune(ctx, v, dry)
+		return a.withVault(c.Context(), o, backup.Options{Write: !dry}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			if err := a.vaultPrune(ctx, v, dry); err != nil {
+				return err
+			}
+			n, err := v.PruneLog(ctx, cfg.Cluster, time.Now(), dry)
+			if n > 0 && dry {
+				a.remark("would drop %s of the log", say.Count(n, "segment"))
+			} else if n > 0 {
+				a.remark("dropped %s of the log", say.Count(n, "segment"))
+			}
+			return err
 		})
 	}
 	return c

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // statusDocument is how a vault stands.
@@ -24,6 +25,8 @@ type statusDocument struct {
 	// OK is true when every objective is met and nothing is wrong.
 	OK       bool          `json:"ok"`
 	Problems []problemLine `json:"problems"`
+	// Log is how the shipped log stands on each target; absent where none is shipped.
+	Log []raftlog.Standing `json:"log,omitempty"`
 }
 
 func (a *app) vaultStatusCommand(o *vaultFlags) *cobra.Command {
@@ -33,6 +36,7 @@ func (a *app) vaultStatusCommand(o *vaultFlags) *cobra.Command {
 		Long: `Status says of the newest backup and of the newest proven one: copies, media,
 offsite, offline, under a lock, age; and what is missing. It exits with 0 only
 if nothing is, and with 3 otherwise: fit for cron. -o prometheus writes metrics.
+Where the log is shipped, it has to be current on every target.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
@@ -42,22 +46,29 @@ if nothing is, and with 3 otherwise: fit for cron. -o prometheus writes metrics.
 	}
 }
 
-func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 	s, err := v.Status(ctx, time.Now())
 	if err != nil {
 		return err
 	}
+	log, err := a.workflow().LogStatus(ctx, v, cfg)
+	if err != nil {
+		return err
+	}
+	for _, l := range log {
+		s.OK = s.OK && l.State == raftlog.UpToDate
+	}
 	switch a.output {
 	case "prometheus":
-		if err := a.say("%s", s.Metrics()); err != nil {
+		if err := a.say("%s", s.Metrics()+backup.LogMetrics(log)); err != nil {
 			return err
 		}
 	case "json":
-		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems)}); err != nil {
+		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems), log}); err != nil {
 			return err
 		}
 	default:
-		if err := a.showStatus(v, s); err != nil {
+		if err := a.showStatus(v, s, log); err != nil {
 			return err
 		}
 	}
@@ -67,7 +78,7 @@ func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, _ cluster.Config
 	return nil
 }
 
-func (a *app) showStatus(v *backup.Vault, s backup.Status) error {
+func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standing) error {
 	for _, c := range s.Clusters {
 		name := c.Cluster.Name
 		if name == "" {
@@ -90,6 +101,11 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status) error {
 		}
 		if err := a.missing(c); err != nil {
 			return err
+		}
+	}
+	for _, l := range log {
+		for _, line := range backup.LogText(l) {
+			fmt.Fprintln(a.out, cluster.PrintableLine(line.In(a.language())))
 		}
 	}
 	var serious []vault.Problem

@@ -25,6 +25,8 @@ import (
 type keeping struct {
 	*scene
 	recipient string
+	// always changes every salvor.yaml; it may be nil.
+	always func(*cluster.Config)
 }
 
 func newKeeping(t *testing.T) *keeping {
@@ -60,6 +62,9 @@ func (k *keeping) configure(change func(*cluster.Config)) {
 		Targets:    []cluster.VaultTarget{{Name: "disk1", Dir: k.path("disk1")}, {Name: "disk2", Dir: k.path("disk2"), Media: "nfs"}},
 		Objectives: cluster.VaultObjectives{Copies: &one, Media: &one, Offsite: &zero, Offline: &zero}}
 	cfg.Backup = &cluster.Backup{Absent: []string{"/etc/kubernetes"}}
+	if k.always != nil {
+		k.always(&cfg)
+	}
 	change(&cfg)
 	if _, err := config.Save(k.path("salvor.yaml"), cfg, config.SaveOptions{Force: true}); err != nil {
 		k.t.Fatal(err)

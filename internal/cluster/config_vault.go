@@ -34,6 +34,8 @@ type Vault struct {
 	// Tiers are how long backups are kept; hot for 7 days, cold for 30 days,
 	// archive for 5 years if left out.
 	Tiers []VaultTier `json:"tiers,omitempty" yaml:"tiers,omitempty"`
+	// Log has the agents ship etcd's log between backups.
+	Log VaultLog `json:"log,omitzero" yaml:"log,omitempty"`
 	// Objectives are what `salvor vault status` judges by.
 	Objectives VaultObjectives `json:"objectives,omitzero" yaml:"objectives,omitempty"`
 }
@@ -162,6 +164,9 @@ func (s *Span) UnmarshalText(b []byte) error {
 	wrong := fmt.Errorf("read time span %q: write it like 7d, 12h, 1d12h or 5y", b)
 	if rest == "" {
 		return wrong
+	}
+	if rest == "0" {
+		rest = "0s"
 	}
 	for rest != "" {
 		n := strings.IndexFunc(rest, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })

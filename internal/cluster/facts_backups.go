@@ -36,6 +36,12 @@ type BackupFacts struct {
 	Bytes int64 `json:"bytes"`
 	// SHA256 is the digest of the snapshot file.
 	SHA256 string `json:"sha256,omitempty"`
+	// LastTerm and LastIndex are set for "newest@end" alone, which is the newest backup
+	// with the log that was shipped behind it: they, Created and Revision tell that log's end.
+	LastTerm  uint64 `json:"lastTerm,omitempty"`
+	LastIndex uint64 `json:"lastIndex,omitempty"`
+	// Superseded says that the cluster was restored since, and its log began a new timeline.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // CopyFacts is a data dir that is no member's: somebody has copied it, or moved it
@@ -75,4 +81,16 @@ func (f Facts) Copy(host, path string) (CopyFacts, bool) {
 		}
 	}
 	return CopyFacts{}, false
+}
+
+// replayedName is the layout of the name of a snapshot that was replayed from the vault.
+const replayedName = "replayed-20060102T150405Z.db"
+
+// ReplayedName names such a file by the moment that it holds.
+func ReplayedName(at time.Time) string { return at.UTC().Format(replayedName) }
+
+// ReplayedAt gives the moment back, if a file is one of them.
+func ReplayedAt(path string) (time.Time, bool) {
+	at, err := time.Parse(replayedName, filepath.Base(path))
+	return at, err == nil
 }

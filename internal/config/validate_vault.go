@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cron"
@@ -62,6 +63,9 @@ func (j *judge) vault() {
 		if t.For <= 0 {
 			j.add(at(path, "tiers", i, "for"), "is missing: how old a backup may get in it, such as 7d")
 		}
+	}
+	if every := time.Duration(v.Log.Every); every != 0 && (every < 100*time.Millisecond || every > time.Minute) {
+		j.add(at(path, "log", "every"), "must lie between 100ms and 1m; 1s is usual, and 0 ships no log")
 	}
 	for _, n := range []struct {
 		name  string

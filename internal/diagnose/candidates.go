@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -16,10 +18,18 @@ func (v view) candidates() []Candidate {
 	if c, ok := v.disksCandidate(); ok {
 		out = append(out, c)
 	}
+	var behindLog []Candidate
 	if !v.alive {
-		out = append(out, v.survivors()...)
+		for _, c := range v.survivors() {
+			if v.overtaken(c) {
+				c.Loss.Proven = false
+				behindLog = append(behindLog, c)
+			} else {
+				out = append(out, c)
+			}
+		}
 	}
-	out = append(append(out, v.kept(highest)...), v.remains()...)
+	out = slices.Concat(out, v.kept(highest), behindLog, v.remains())
 	if c, ok := firstUsable(out); ok && c.stored() {
 		if newest, unread := v.unreadBefore(c); unread {
 			wait(out, newest)
@@ -80,6 +90,9 @@ func choose(cs []Candidate) {
 		case i == chosen:
 			c.Chosen = true
 			c.Why = say.New("candidate.chosen." + string(c.Kind))
+			if c.Kind == FromVault && c.LastIndex > 0 {
+				c.Why = say.New("candidate.chosen.log")
+			}
 			if c.Kind == FromDisks && !c.Loss.Proven {
 				c.Why = say.New("candidate.chosen.disks-unproven")
 			}
@@ -94,6 +107,8 @@ func choose(cs []Candidate) {
 			c.Why = say.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
 		case chosen >= 0 && c.stored() && cs[chosen].stored():
 			c.Why = say.New("candidate.older", cs[chosen].place())
+		case c.Kind == FromVault && c.Revision.Value > cs[chosen].Revision.Value:
+			c.Why = say.New("candidate.has-more", cs[chosen].ID, c.ID)
 		default:
 			c.Why = say.New("candidate.loses-more", cs[chosen].ID)
 		}

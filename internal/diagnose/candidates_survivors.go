@@ -84,7 +84,11 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 		Path: m.cfg.DataDir, LastTerm: p.term, LastIndex: p.index, At: modified(m),
 		Revision: revisionOf(m), Log: m.cfg.Name, Integrity: Sound, Loss: loss}
 	db, ok := v.dbFor(m)
-	switch {
+	switch base, replayed := v.replayedFor(m); {
+	case !ok && replayed:
+		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.host, Path: base.Path}
+		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
+		return c
 	case !ok:
 		c.Integrity = Unusable
 		c.Why = say.New("candidate.no-db", m.cfg.Name)

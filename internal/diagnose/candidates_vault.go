@@ -17,6 +17,7 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 	strange := v.strangeBackups()
 	for _, b := range v.facts.Backups.Value {
 		c := Candidate{ID: "vault:" + b.ID, Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
+			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
 			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Why),
 				Objects: cluster.Unknown[int64]("it was not fetched")}}
 		if highest.OK {
@@ -112,12 +113,17 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 		if doubted {
 			out[i].Loss.Doubt = &doubt
 		}
+		v.dateReplayed(&out[i])
 	}
 	v.cautionAll(out)
+	superseded := v.superseded()
 	sort.SliceStable(out, func(i, j int) bool {
 		a, b := out[i], out[j]
 		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
 			return a.Integrity != Unusable
+		}
+		if superseded[a.ID] != superseded[b.ID] {
+			return superseded[b.ID]
 		}
 		return a.Revision.Value > b.Revision.Value
 	})

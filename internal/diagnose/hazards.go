@@ -49,6 +49,9 @@ func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].Hazards
 	}
+	if c.Base != nil {
+		return v.files[snapshotID(c.Base.Host, c.Base.Path)].Hazards
+	}
 	if c.Kind == FromSurvivor {
 		for _, m := range v.members {
 			if m.cfg.Name == c.DB {

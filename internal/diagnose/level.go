@@ -30,6 +30,8 @@ func (v view) data(d Diagnosis) Data {
 		return DUnknown
 	case len(v.usable()) > 0:
 		return D1
+	case v.logAhead():
+		return D2
 	case v.unseen() > 0, v.unread():
 		return DUnknown // what was not read is not lost
 	}

@@ -84,7 +84,7 @@ func (v view) ownBackups() []cluster.BackupFacts {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(v.facts.Backups.Value), func(b cluster.BackupFacts) bool {
-		return b.Untrusted || b.ClusterID != v.lineage.Value.String()
+		return b.Untrusted || b.Superseded || b.ClusterID != v.lineage.Value.String()
 	})
 }
 

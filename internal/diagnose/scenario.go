@@ -31,6 +31,8 @@ func (v view) scenario(fs []Finding) Scenario {
 		return MajorityLost
 	case len(v.usable()) > 0:
 		return DataDamaged
+	case v.logAhead():
+		return AllLost
 	case v.unseen() > 0, v.unread():
 		return Unreachable
 	}
@@ -281,7 +283,7 @@ func lockedOut(m memberView) bool {
 func (v view) usable() []Candidate {
 	var out []Candidate
 	for _, c := range v.survivors() {
-		if c.Integrity != Unusable {
+		if c.Integrity != Unusable && !v.overtaken(c) {
 			out = append(out, c)
 		}
 	}

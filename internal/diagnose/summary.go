@@ -27,6 +27,9 @@ func (v view) summary(d Diagnosis) say.Text {
 		}
 		return say.New("scenario.vault-silent", len(v.members))
 	}
+	if s == AllLost && v.logAhead() {
+		return say.New("scenario.log-ahead")
+	}
 	if back := v.with(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
 		return say.New("scenario.reverted", names(back))
 	}

@@ -107,3 +107,16 @@ func (c *Client) Put(ctx context.Context, key, value string) error {
 	_, err := c.c.Put(ctx, key, value)
 	return failed("write key "+key, err)
 }
+
+// ReadAll gives the few keys of Salvor's own below a prefix; it needs a quorum.
+func (c *Client) ReadAll(ctx context.Context, prefix string) (map[string]string, error) {
+	r, err := c.c.Get(ctx, prefix, clientv3.WithPrefix())
+	if err != nil {
+		return nil, failed("read keys below "+prefix, err)
+	}
+	all := map[string]string{}
+	for _, kv := range r.Kvs {
+		all[string(kv.Key)] = string(kv.Value)
+	}
+	return all, nil
+}

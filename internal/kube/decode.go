@@ -35,6 +35,8 @@ type Object struct {
 	// Written is the newest time that its managed fields have: when somebody wrote it.
 	// Some writes leave none.
 	Written time.Time
+	// Manager is the field manager that did.
+	Manager string
 	// Generation counts the changes of the object's spec; 0 for kinds that do not.
 	Generation int64
 	// Deleting tells that the object has a deletion timestamp; Owners are the
@@ -121,7 +123,7 @@ func (o *Object) take(m metav1.ObjectMeta) {
 	o.Generation = m.Generation
 	for _, f := range m.ManagedFields {
 		if f.Time != nil && f.Time.After(o.Written) {
-			o.Written = f.Time.UTC()
+			o.Written, o.Manager = f.Time.UTC(), f.Manager
 		}
 	}
 	o.Deleting, o.Labels, o.Annotations = m.DeletionTimestamp != nil, m.Labels, m.Annotations

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/machine"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/replay"
 	"github.com/salvor-project/salvor/internal/scratch"
 )
 
@@ -39,7 +40,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 		}
 		defer remove() // the open file stays readable
 		if applied > 0 {
-			o.remark("%s: %d entries of the log behind its db are taken in", path, applied)
+			o.remark("%s: %d entries of the log after its db are taken in", path, applied)
 		}
 		db, s.moment.What = image, "data dir "+path
 	} else if o.WALDir != "" {
@@ -89,28 +90,48 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 		return err
 	}
 	defer v.Close()
-	c, err := v.Choose(ctx, id, cfg.Cluster, time.Now())
-	if err != nil {
-		return err
-	}
-	b, err := v.Bundle(ctx, c)
-	if err != nil { // its snapshot may be whole
-		o.remark("backup %s: its keys and the description of its API are missing: %v", c.ID, err)
-	}
-	s.keys.has(b.Encryption())
-	s.description = b.API
 	folder, done, err := scratch.Make(o.Scratch, "salvor-objects-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	file := filepath.Join(folder, "snapshot.db")
-	if _, err := v.Fetch(ctx, c, file); err != nil {
+	img, err := fetch(ctx, v, cfg.Cluster, id, folder, o)
+	if err != nil {
 		return err
 	}
-	s.moment.What, s.moment.At = backupName(c), c.Created.UTC()
+	b, err := v.Bundle(ctx, img.Base)
+	if err != nil { // its snapshot is whole
+		o.remark("backup %s: its keys and the description of its API are missing: %v", img.Base.ID, err)
+	}
+	s.keys.has(b.Encryption())
+	s.description = b.API
+	s.moment.What, s.moment.At = backupName(img.Base), img.At.UTC()
+	if img.Applied > 0 {
+		s.moment.What += " with the log after it"
+	}
 	s.moment.Estimated = o.Revision != 0
-	return s.openDB(ctx, file, o.Revision)
+	return s.openDB(ctx, img.Image, o.Revision)
+}
+
+// fetch puts a backup, or a moment of the shipped log, into a folder.
+func fetch(ctx context.Context, v *backup.Vault, cluster, name, folder string, o Options) (img replay.Image, err error) {
+	if !replay.Names(name) {
+		if img.Base, err = v.Choose(ctx, name, cluster, time.Now()); err == nil {
+			img.Image, img.At = filepath.Join(folder, "snapshot.db"), img.Base.Created
+			_, err = v.Fetch(ctx, img.Base, img.Image)
+		}
+		return img, err
+	}
+	m, err := replay.Parse(name, time.Now())
+	if err != nil {
+		return img, err
+	}
+	log, err := replay.Open(ctx, v, cluster)
+	if err != nil {
+		return img, err
+	}
+	log.Remark = o.remark
+	return log.Image(ctx, m, folder)
 }
 
 func backupName(c backup.Candidate) string {

@@ -44,6 +44,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	}
 	b := &builder{facts: f, reset: reset, diag: d, choices: c, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
 		Source: source, Loss: lossOf(f, source), Config: f.Config}}
+	if c.Rewind {
+		b.rewind()
+	}
 	switch {
 	case source.Kind == diagnose.FromSurvivor || source.Kind == diagnose.FromSnapshot || source.Kind == diagnose.FromCopy || source.Kind == diagnose.FromPages:
 		b.rebuild()
@@ -78,6 +81,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 
 // refusal says why a scenario has no plan.
 func refusal(d diagnose.Diagnosis, c Choices) error {
+	if c.Rewind && d.Level.Data == diagnose.D0 {
+		return rewindRefusal(d)
+	}
 	switch d.Scenario {
 	case diagnose.Healthy:
 		return ErrHealthy

@@ -84,10 +84,13 @@ func (b *builder) salvage(stops []StepID) StepID {
 	if has {
 		s.WALDir = log.WAL()
 	}
+	if src.Base != nil {
+		db.Name, db.Host, s.DB = "vault", src.Base.Host, src.Base.Path
+	}
 	needs := stops
-	if db.Host != log.Host {
+	if from := s.DB; db.Host != log.Host {
 		s.DB = b.caseFile(log.Host, "source.db")
-		needs = []StepID{b.add(log.Host, db.Name+"-db", action.CopyFiles{FromHost: db.Host, From: db.DB(), To: s.DB}, stops...)}
+		needs = []StepID{b.add(log.Host, db.Name+"-db", action.CopyFiles{FromHost: db.Host, From: from, To: s.DB}, stops...)}
 	}
 	return b.add(log.Host, log.Name, s, needs...)
 }

@@ -92,6 +92,8 @@ type Choices struct {
 	// Source is the ID of the candidate that the operator wants instead of
 	// the one that the diagnosis recommends; empty follows the diagnosis.
 	Source string
+	// Rewind says that Source is an earlier moment, wanted even though the data is intact.
+	Rewind bool
 	// Bump is added to the source's revision when a cluster is rebuilt;
 	// DefaultBump when 0.
 	Bump int64

@@ -11,6 +11,8 @@ var errorTexts = []entry{
 	{"it was rolled back by case %s", "它已被 case %s 回滚"},
 	{"cluster %s serves, and this case has not brought it back", "集群 %s 正在服务，但不是由该 case 恢复的"},
 	{"nothing was done yet: begin again with the same command", "尚未做任何改动：请重新执行同一命令"},
+	{"--revision N stops earlier in the log; --source %s does without it", "--revision N 只重放到更早的位置；--source %s 则不使用日志"},
+	{"the vault does not reach that moment", "备份库中没有该时刻的数据"},
 	{"nothing was done yet: `salvor apply %s` carries the plan out", "尚未做任何改动：执行 `salvor apply %s` 即可实施该计划"},
 	{"`salvor cases` names the case: resume it or roll it back, then renew", "`salvor cases` 列出该 case：先继续或回滚它，再续签证书"},
 	{"`salvor diagnose` says what the cluster needs now", "`salvor diagnose` 说明集群现在需要什么"},

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/objects"
@@ -54,11 +53,7 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 	switch {
 	case f.At.IsZero() || f.Source == "" || f.Source == live:
 	case f.Source == newest:
-		var err error
-		if f.Source, err = f.backup(ctx); err != nil {
-			return nil, err
-		}
-		f.At = time.Time{}
+		f.Source, f.At = newest+"@"+f.At.Format(time.RFC3339Nano), time.Time{}
 	default:
 		return nil, &Missing{"--at chooses a time of etcd's own history, or a backup with --from vault:newest", "leave it out: " + f.Source + " is of one moment"}
 	}
@@ -71,6 +66,10 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 			return &Opened{Pool: r.Pool()}, nil
 		}
 		if o.Revision = r.clock.Revision(f.At); o.Revision < r.From {
+			if cfg, err := f.Config(); err == nil && f.Source == "" && cfg.Vault != nil && cfg.Vault.Log.Every > 0 {
+				f.Source = newest // the shipped log reaches further
+				return Open(ctx, f)
+			}
 			return nil, &Missing{fmt.Sprintf("etcd's own history reaches back to about %s only", r.Since.Local().Format(time.DateTime)), "--from vault:newest looks into the newest backup, and `salvor vault ls` lists all"}
 		}
 		f.Source = live
@@ -86,21 +85,6 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 	return &Opened{p, s}, nil
 }
 
-// backup names the newest backup that had been made at the time.
-func (f From) backup(ctx context.Context) (string, error) {
-	cfg, err := f.Config()
-	if err != nil {
-		return "", err
-	}
-	v, err := backup.Open(cfg.Vault, backup.Options{})
-	if err != nil {
-		return "", err
-	}
-	defer v.Close()
-	c, err := v.ChooseAt(ctx, cfg.Cluster, f.At, time.Now())
-	return "vault:" + c.ID, err
-}
-
 func (f From) recent(ctx context.Context) (Recent, error) {
 	cfg, err := f.Config()
 	if err != nil {
@@ -112,33 +96,6 @@ func (f From) recent(ctx context.Context) (Recent, error) {
 	}
 	defer fleet.Close()
 	return ReadRecent(ctx, fleet)
-}
-
-// ParseTime reads a time as people type it: a time of today, a date with a time, or how
-// long ago. The empty string is no time.
-func ParseTime(s string, now time.Time) (time.Time, error) {
-	if s == "" {
-		return time.Time{}, nil
-	}
-	if d, err := time.ParseDuration(s); err == nil && d > 0 {
-		return now.Add(-d), nil
-	}
-	for _, form := range []string{time.TimeOnly, "15:04"} {
-		if t, err := time.ParseInLocation(form, s, now.Location()); err == nil {
-			y, m, d := now.Date()
-			t = time.Date(y, m, d, t.Hour(), t.Minute(), t.Second(), 0, now.Location())
-			if t.After(now) { // shortly after midnight
-				t = t.AddDate(0, 0, -1)
-			}
-			return t, nil
-		}
-	}
-	for _, form := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if t, err := time.ParseInLocation(form, s, now.Location()); err == nil {
-			return t, nil
-		}
-	}
-	return time.Time{}, fmt.Errorf("--at %q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
 }
 
 // Elsewhere describes a cluster that a kubeconfig leads to, as seen from this machine, which

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -87,23 +86,5 @@ func TestPick(t *testing.T) {
 	}
 	if _, err := p.Pick(t.Context(), Wanted{Labels: "a=b=c"}); err == nil {
 		t.Error("a selector that is none was taken")
-	}
-}
-
-// TestParseTime reads times as people type them.
-func TestParseTime(t *testing.T) {
-	now := time.Date(2026, 3, 2, 0, 10, 0, 0, time.UTC)
-	for text, want := range map[string]time.Time{
-		"": {}, "10m": now.Add(-10 * time.Minute), "00:05": now.Add(-5 * time.Minute), "23:50": now.Add(-20 * time.Minute), "23:50:30": now.Add(-19*time.Minute - 30*time.Second),
-		"2026-03-01T12:00:00Z": now.Add(-12*time.Hour - 10*time.Minute), "2026-03-01 12:00": now.Add(-12*time.Hour - 10*time.Minute),
-	} {
-		if got, err := ParseTime(text, now); err != nil || !got.Equal(want) {
-			t.Errorf("%q: %s, %v, want %s", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"noon", "-5m", "25:00"} {
-		if got, err := ParseTime(text, now); err == nil {
-			t.Errorf("%q was read as %s", text, got)
-		}
 	}
 }

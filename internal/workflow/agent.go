@@ -51,15 +51,25 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		w.log("another agent is at it")
 		return nil
 	}
+	logMetrics, stopShipping, err := w.shipLog(ctx, cfg, conf, one)
+	if err != nil {
+		return err
+	}
+	defer stopShipping()
+	w.log("schedule %s (UTC), state in %s", cfg.Backup.Schedule, state)
+	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() })
+}
+
+// serveAgent runs an agent, and answers for its health where it has an address.
+func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics func() string) error {
 	serving := make(chan error, 1)
-	if cfg.Backup.Listen != "" {
-		go func() { serving <- agent.Serve(ctx, cfg.Backup.Listen, one.Handler(work.metrics)) }()
+	if listen != "" {
+		go func() { serving <- agent.Serve(ctx, listen, one.Handler(metrics)) }()
 	}
 	working, stop := context.WithCancel(ctx)
 	defer stop()
 	done := make(chan error, 1)
 	go func() { done <- one.Run(working) }()
-	w.log("schedule %s (UTC), state in %s", cfg.Backup.Schedule, state)
 	select {
 	case err := <-serving: // an agent that nobody can ask would be taken for dead
 		stop()

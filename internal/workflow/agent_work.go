@@ -170,6 +170,9 @@ func (w *agentWork) care(ctx context.Context, v *backup.Vault) {
 			w.log("dropped %s from %s%s", d.Backup, d.Target, because(d.Err))
 		}
 	}
+	if _, err := v.PruneLog(ctx, w.cfg.Cluster, time.Now(), false); err != nil {
+		w.log("old segments of the log stay: %v", err)
+	}
 	if _, err := v.Collect(ctx); err != nil {
 		w.log("clean up: %v", err)
 	}

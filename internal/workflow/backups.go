@@ -16,9 +16,11 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/replay"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // FromVault begins the ID of a candidate that lies in the vault.
@@ -27,13 +29,14 @@ const FromVault = "vault:"
 // withBackups adds what the vault holds to an observation that has found the
 // data neither alive nor on the members' disks, and diagnoses again.
 func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
-	if cfg.Vault == nil || s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 {
+	if cfg.Vault == nil {
 		return s
 	}
-	ctx, cancel := context.WithTimeout(ctx, budget)
-	defer cancel()
-	all, down, err := w.backups(ctx, cfg)
-	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(factsOf(all), err), down
+	if s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 {
+		return w.withLog(ctx, cfg, s, budget/2)
+	}
+	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
+	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
 }
@@ -41,8 +44,8 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 // backups lists the vault's backups of this cluster's name, those of others left
 // out, and the targets that do not answer. An error says that nothing is known
 // of the vault, which is not the same as that it is empty.
-func (w *Workflow) backups(ctx context.Context, cfg cluster.Config) (ours []backup.Candidate, down []string, err error) {
-	v, err := OpenVault(cfg, backup.Options{})
+func (w *Workflow) backups(ctx context.Context, cfg cluster.Config, remains cluster.ID, budget time.Duration) (found []cluster.BackupFacts, down []string, err error) {
+	v, err := OpenVault(cfg, backup.Options{ListWithin: budget})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,6 +57,7 @@ func (w *Workflow) backups(ctx context.Context, cfg cluster.Config) (ours []back
 	if down, err = backup.Down(cat); err != nil {
 		return nil, nil, err
 	}
+	var ours []backup.Candidate
 	others := map[string]bool{}
 	for _, c := range all {
 		if c.Cluster.Name == "" || c.Cluster.Name == cfg.Cluster {
@@ -68,7 +72,13 @@ func (w *Workflow) backups(ctx context.Context, cfg cluster.Config) (ours []back
 			err = fmt.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", cfg.Cluster, strings.Join(names, ", "))
 		}
 	}
-	return ours, down, err
+	listing, cancel := context.WithTimeout(ctx, budget)
+	defer cancel()
+	log, failed := replay.Of(listing, v, cfg.Cluster, ours, down)
+	if failed != nil {
+		return nil, nil, failed
+	}
+	return append(w.logEnd(ctx, log, ours, remains), factsOf(ours)...), log.Down, err
 }
 
 // unbelieved names what lies in a vault and would be a backup, were it right.
@@ -88,10 +98,17 @@ func unbelieved(problems []vault.Problem) error {
 
 func factsOf(all []backup.Candidate) []cluster.BackupFacts {
 	var out []cluster.BackupFacts
+	newest := map[string]raftlog.Timeline{} // by cluster: another may bear the same name
+	for _, c := range all {
+		if !c.Failed && len(c.Here) > 0 {
+			newest[c.Cluster.KubeSystemUID] = max(newest[c.Cluster.KubeSystemUID], c.Timeline())
+		}
+	}
 	for _, c := range all {
 		b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
 			Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256,
 			Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID}
+		b.Superseded = c.Timeline() != "" && c.Timeline() < newest[c.Cluster.KubeSystemUID]
 		if c.Proven != nil {
 			b.Proven = c.Proven.When
 		}
@@ -117,6 +134,10 @@ func (w *Workflow) FetchBackup(ctx context.Context, fleet *remote.Fleet, caseNam
 	if !ok {
 		return s, source, nil
 	}
+	moment, err := replay.Parse(id, time.Now())
+	if err != nil && replay.Names(id) {
+		return s, source, UsageError{err}
+	}
 	h, err := landing(fleet, s.Facts)
 	if err != nil {
 		return s, source, err
@@ -126,7 +147,12 @@ func (w *Workflow) FetchBackup(ctx context.Context, fleet *remote.Fleet, caseNam
 	if _, err := w.writeSeen(caseName, s); err != nil {
 		return s, source, err
 	}
-	path, err := w.bring(ctx, fleet, h, caseName, id)
+	var path string
+	if replay.Names(id) {
+		path, err = w.bringMoment(ctx, fleet, h, caseName, s, moment)
+	} else {
+		path, err = w.bring(ctx, fleet, h, caseName, id)
+	}
 	if err != nil {
 		return s, source, err
 	}
@@ -138,7 +164,7 @@ func (w *Workflow) FetchBackup(ctx context.Context, fleet *remote.Fleet, caseNam
 		source = fmt.Sprintf("snapshot:%s:%s", h.Name, path)
 	}
 	s = w.Look(ctx, fleet)
-	s.Brought = h.Name + ":" + path
+	s.Brought, s.Rewind = h.Name+":"+path, !moment.IsEnd()
 	return s, source, nil
 }
 
@@ -176,31 +202,42 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 	if err != nil {
 		return "", err
 	}
-	h, err := fleet.Host(to.Name)
-	if err != nil {
-		return "", err
-	}
-	client, err := h.Client(ctx)
-	if err != nil {
-		return "", err
-	}
 	w.tell("fetching backup %s (%s) from the vault to %s …", id, say.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
 	path = filepath.Join(to.Fetched(), caseName, id+".db")
-	stored, err := client.PutContent(ctx, host.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, nil)
+	err = w.land(ctx, fleet, to.Name, host.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+		w.tell("fetched %s from %s in %s; it lies in %s on %s until `salvor cleanup %s`",
+			say.Size(in.Size), backup.Sources(in.Fetched()), say.Took(time.Since(begin)), path, to.Name, caseName)
+	})
 	if err != nil {
 		return "", AdviseFetch(fmt.Errorf("put backup %s on %s: %w", id, to.Name, err))
 	}
-	w.tell("fetched %s from %s in %s; it lies in %s on %s until `salvor cleanup %s`",
-		say.Size(in.Size), backup.Sources(in.Fetched()), say.Took(time.Since(begin)), path, to.Name, caseName)
-	notice := time.AfterFunc(silence, func() { w.tell("checking it on %s …", to.Name) })
+	return path, nil
+}
+
+// land stores a snapshot on a machine, says so, and has it checked there.
+func (w *Workflow) land(ctx context.Context, fleet *remote.Fleet, to string, c host.Content, path string, arrived func()) error {
+	h, err := fleet.Host(to)
+	if err != nil {
+		return err
+	}
+	client, err := h.Client(ctx)
+	if err != nil {
+		return err
+	}
+	stored, err := client.PutContent(ctx, c, path, nil)
+	if err != nil {
+		return err
+	}
+	arrived()
+	notice := time.AfterFunc(silence, func() { w.tell("checking it on %s …", to) })
 	defer notice.Stop()
 	if err := h.Land(ctx, fleet.Config, path, stored); err != nil {
 		if ctx.Err() != nil {
-			return "", err
+			return err
 		}
-		w.tell("%s looks at it again before it is used: %s", to.Name, err)
+		w.tell("%s looks at it again before it is used: %s", to, err)
 	}
-	return path, nil
+	return nil
 }

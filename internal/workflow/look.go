@@ -26,6 +26,8 @@ type Seen struct {
 	Diagnosis diagnose.Diagnosis
 	// Brought is where a backup of the vault was put, HOST:PATH; empty: none was.
 	Brought string
+	// Rewind tells that it is an earlier moment, which the operator has asked for.
+	Rewind bool
 }
 
 // Observe observes and diagnoses, and does nothing else.

@@ -35,7 +35,7 @@ func Plan(s Seen, caseName, source string) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.Build(s.Facts, s.Diagnosis, plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source})
+	return plan.Build(s.Facts, s.Diagnosis, plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind})
 }
 
 func randomHex(n int) (string, error) {

@@ -62,9 +62,11 @@ type Workflow struct {
 	By string
 
 	// At is handed to run, TurnTTL is how long an agent that stands still keeps its
-	// turn (0 is the default): only tests set them.
-	At      func(run.Point, plan.StepID)
-	TurnTTL time.Duration
+	// turn, LogRound how often it merges the log (0 is the default): only tests set them.
+	At                func(run.Point, plan.StepID)
+	TurnTTL, LogRound time.Duration
+	// LogClock labels the log's entries; only tests set it.
+	LogClock func() time.Time
 }
 
 // Fleet prepares the machines of a configuration.

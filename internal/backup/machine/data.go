@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // Data asks a living member what its data says of the control plane, by every key or only by
@@ -27,7 +28,9 @@ func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bun
 			return bundle.Data{}, err
 		}
 	}
-	return r.Data(), nil
+	data := r.Data()
+	data.Timeline, _, _ = c.Get(ctx, raftlog.TimelineKey) // a user who may not read it ships no log
+	return data, nil
 }
 
 func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client, error) {

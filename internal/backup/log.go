@@ -1,0 +1,110 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/seal"
+)
+
+// Log gives the raft log that was shipped of a cluster.
+func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error) {
+	s, err := v.Vault.Log(ctx, cluster)
+	if err == nil {
+		s.LockFor = min(time.Duration(v.Config.LockFor), v.Config.Log.Kept())
+	}
+	return s, err
+}
+
+// LogOpener opens the log's entries; it needs the private key.
+func (v *Vault) LogOpener() (*seal.Opener, error) {
+	keys, err := v.Identities()
+	if err != nil {
+		return nil, err
+	}
+	return seal.NewOpener(keys)
+}
+
+// Timeline is that of the log which was shipped when a backup was made, if any was.
+func (c Candidate) Timeline() raftlog.Timeline {
+	return raftlog.Timeline(c.entry.Manifest.Log.Timeline)
+}
+
+// Index is the entry that a backup holds at least.
+func (c Candidate) Index() uint64 { return c.entry.Manifest.Log.Index }
+
+// Bases are the backups at hand on which a timeline can be replayed, the newest first.
+func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
+	bases := slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool {
+		return t == "" || c.Timeline() != t || c.Failed || len(c.Here) == 0
+	})
+	slices.SortStableFunc(bases, func(a, b Candidate) int { return cmp.Compare(b.Index(), a.Index()) })
+	return bases
+}
+
+// HasBase tells whether a backup exists that is not before an entry of a timeline.
+func (v *Vault) HasBase(ctx context.Context, t raftlog.Timeline, index uint64) (bool, error) {
+	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	bases := Bases(all, t)
+	return len(bases) > 0 && bases[0].Index() >= index, err
+}
+
+// PruneLog drops the segments that no moment within vault.log.keep needs, unless dry,
+// and counts them. Whatever its age, the log behind the last proven backup stays. While a target
+// does not answer nothing is dropped: the backup that needs a segment may lie there.
+func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry bool) (dropped int, err error) {
+	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
+	if err != nil || slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err != nil && !t.Properties.Absent }) {
+		return 0, err
+	}
+	s, err := v.Log(ctx, cluster)
+	if err != nil {
+		return 0, err
+	}
+	segments, down := s.ListAll(ctx)
+	all = slices.DeleteFunc(all, func(c Candidate) bool { return c.Cluster.Name != cluster || c.Failed })
+	if len(all) == 0 || len(segments) == 0 || len(down) > 0 {
+		return 0, nil
+	}
+	before := now.Add(-v.Config.Log.Kept())
+	from := neededFrom(all, segments, before)
+	needed := func(one raftlog.Segment) bool {
+		first, ok := from[one.Timeline]
+		return ok && one.Last >= first
+	}
+	if dry {
+		return len(segments.Where(func(one raftlog.Segment) bool { return one.Latest.Before(before) && !needed(one) })), nil
+	}
+	for _, t := range s.Targets {
+		n, failed := s.Drop(ctx, t, before, needed)
+		dropped, err = dropped+n, errors.Join(err, failed)
+	}
+	return dropped, err
+}
+
+// neededFrom gives the first entry that is needed of each timeline, for all moments
+// since a time and for the best backup, which is the first of all.
+func neededFrom(all []Candidate, segments raftlog.Segments, since time.Time) map[raftlog.Timeline]uint64 {
+	from := map[raftlog.Timeline]uint64{}
+	for i, t := range segments.Timelines() {
+		if i > 0 && segments.Of(t).Furthest().Latest.Before(since) {
+			continue
+		}
+		for _, base := range Bases(all, t) {
+			if from[t] = base.Index(); base.Created.Before(since) {
+				break
+			}
+		}
+	}
+	best := all[0]
+	if first, ok := from[best.Timeline()]; !ok || best.Index() < first {
+		from[best.Timeline()] = best.Index()
+	}
+	return from
+}

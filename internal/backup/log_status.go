@@ -1,0 +1,139 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// LogStatus judges a cluster's log on each target by what lies there; no agent is asked.
+// live is what a member said just before. Without it only the clock can tell, and a
+// cluster that writes nothing looks as if it were behind.
+func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Standing, error) {
+	backups, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	store, err := v.Log(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	j := logJudge{store, backups, live, time.Duration(v.Config.Log.Every)}
+	all := make([]raftlog.Standing, len(store.Targets))
+	var wg sync.WaitGroup
+	for i, t := range store.Targets {
+		wg.Go(func() { all[i] = j.await(ctx, t) })
+	}
+	wg.Wait()
+	return all, ctx.Err()
+}
+
+type logJudge struct {
+	store   *raftlog.Store
+	backups []Candidate
+	live    cluster.Known[cluster.LiveMember]
+	every   time.Duration
+}
+
+// await judges a target, and gives entries that may be on their way the time to come.
+func (j logJudge) await(ctx context.Context, t target.Target) raftlog.Standing {
+	for begin := time.Now(); ; {
+		s, err := j.judge(ctx, t, time.Since(begin))
+		if err != nil {
+			s.State, s.Why = raftlog.Stopped, err.Error()
+		}
+		coming := err == nil && j.live.OK && s.Last < j.live.Value.AppliedIndex || errors.Is(err, target.ErrNotFound)
+		if !coming || time.Since(begin) > j.every+raftlog.Slack+time.Second {
+			return s
+		}
+		select {
+		case <-time.After(time.Second / 2):
+		case <-ctx.Done():
+			return s
+		}
+	}
+}
+
+func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Standing, error) {
+	s := raftlog.Standing{Target: t.Name()}
+	all, err := j.store.List(ctx, t)
+	if err != nil {
+		return s, err
+	}
+	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
+		return s, errors.New("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
+	}
+	s.Timeline = all.Timelines()[0]
+	all = all.Of(s.Timeline)
+	headers, err := j.store.Headers(ctx, all.Furthest())
+	if err != nil {
+		return s, err
+	}
+	end, spans := headers[len(headers)-1].End(), all.Spans()
+	s.Last, s.Gap = end.Index, j.store.LastGap(ctx, all)
+	age := time.Since(end.At)
+	switch {
+	case !j.live.OK:
+		s.Why = "no member answers: " + j.live.Why
+	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
+		return s, fmt.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", say.Ago(age), end.Index, j.live.Value.AppliedIndex)
+	case end.Index >= j.live.Value.AppliedIndex:
+		age, waited = 0, 0
+	}
+	bases := Bases(j.backups, s.Timeline)
+	s.Judge(max(age, waited), j.every, len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First)
+	return s, nil
+}
+
+// LogText puts a standing into words.
+func LogText(s raftlog.Standing) []say.Text {
+	var all []say.Text
+	switch behind := say.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
+	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
+		all = append(all, say.New("log.absent", s.Target))
+	case s.State == raftlog.Stopped || s.State == raftlog.Behind:
+		all = append(all, say.New("log."+string(s.State), s.Target, behind))
+	default:
+		all = append(all, say.New("log."+string(s.State), s.Target))
+	}
+	if g := s.Gap; g != nil {
+		all = append(all, say.New("log.missing", g.From, g.To, g.Why))
+	}
+	if s.Why != "" && s.State != raftlog.UpToDate {
+		all = append(all, say.New("log.why", s.Why))
+	}
+	return all
+}
+
+// LogMetrics writes standings in the text format of Prometheus.
+func LogMetrics(all []raftlog.Standing) string {
+	var m metrics
+	for _, s := range all {
+		m.add("salvor_log_unshipped_seconds", "age of the oldest entry that was not seen on the target", s.BehindSeconds, "target", s.Target)
+		m.add("salvor_log_last_index", "last entry that was seen on the target", float64(s.Last), "target", s.Target)
+		for _, state := range []raftlog.State{raftlog.UpToDate, raftlog.Behind, raftlog.Gapped, raftlog.Stopped} {
+			m.add("salvor_log_state", "1 for the state in which the target's log is", number(s.State == state), "target", s.Target, "state", string(state))
+		}
+		if s.Gap != nil {
+			m.add("salvor_log_gap_from_index", "first entry of the newest gap", float64(s.Gap.From), "target", s.Target)
+			m.add("salvor_log_gap_to_index", "last entry of the newest gap", float64(s.Gap.To), "target", s.Target)
+		}
+	}
+	return m.String()
+}
+
+// ShipperMetrics writes what only an agent knows of its shipping.
+func ShipperMetrics(shipping bool, spooled int64) string {
+	var m metrics
+	m.add("salvor_log_shipping", "1 while this agent has the turn to ship", number(shipping))
+	m.add("salvor_log_spool_bytes", "size of the files that are kept for targets which lack them", float64(spooled))
+	return m.String()
+}

@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/datadir"
+)
+
+// equalsAMember holds an image against a real etcd that applies a lost member's own log,
+// up to the same entry, on a snapshot from before. It has no quorum, so no lease expires.
+func (s *shipping) equalsAMember(image, earlier string) {
+	t := s.t
+	db, err := datadir.Head(t.Context(), image)
+	check(t, err)
+	cfg := embed.NewConfig()
+	cfg.Dir, cfg.ZapLoggerBuilder = s.memberAt(earlier, db.ConsistentIndex), embed.NewZapLoggerBuilder(zap.NewNop())
+	cfg.ListenClientUrls, cfg.ListenPeerUrls = nil, []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	e, err := embed.StartEtcd(cfg)
+	check(t, err)
+	s.eventually(func() error {
+		if at := e.Server.AppliedIndex(); at != db.ConsistentIndex {
+			return fmt.Errorf("the member is at entry %d, the image at %d", at, db.ConsistentIndex)
+		}
+		return nil
+	})
+	want, _, err := e.Server.KV().HashStorage().HashByRev(0)
+	e.Server.HardStop()
+	e.Close()
+	check(t, err)
+	got, err := datadir.HashKVOf(t.Context(), image, 0)
+	if check(t, err); got.Hash != want.Hash || got.Revision != want.Revision {
+		t.Errorf("the image has %+v, a member %+v", got, want)
+	}
+	for _, name := range []string{"lease", "authUsers", "alarm"} {
+		if got, want := s.bucket(image, name), s.bucket(filepath.Join(cfg.Dir, "member", "snap", "db"), name); !maps.Equal(got, want) {
+			t.Errorf("%s of the image: %q\nof a member: %q", name, got, want)
+		}
+	}
+}
+
+// memberAt cuts the log of a lost member behind an entry, and puts an earlier db beside it.
+func (s *shipping) memberAt(earlier string, index uint64) string {
+	t, quiet := s.t, zap.NewNop()
+	db, err := datadir.Head(t.Context(), earlier)
+	check(t, err)
+	for _, name := range allMembers {
+		dir := s.path("lost", name, "member", "wal")
+		records, err := wal.ValidSnapshotEntries(quiet, dir)
+		check(t, err)
+		records = slices.DeleteFunc(records, func(r *walpb.Snapshot) bool { return r.GetIndex() > db.ConsistentIndex })
+		if len(records) == 0 {
+			continue
+		}
+		from := records[len(records)-1]
+		old, err := wal.OpenForRead(quiet, dir, from)
+		check(t, err)
+		metadata, state, entries, err := old.ReadAll()
+		old.Close()
+		if err != nil || state.GetCommit() < index && name != "m3" {
+			continue
+		}
+		check(t, os.RemoveAll(dir))
+		w, err := wal.Create(quiet, dir, metadata)
+		check(t, err)
+		check(t, w.SaveSnapshot(from))
+		check(t, w.Save(&raftpb.HardState{Term: state.Term, Commit: &index}, entries[:index-from.GetIndex()]))
+		check(t, w.Close())
+		check(t, os.Rename(earlier, s.path("lost", name, "member", "snap", "db")))
+		return s.path("lost", name)
+	}
+	t.Fatalf("no member's log has entry %d", index)
+	return ""
+}
+
+func (s *shipping) bucket(path, name string) map[string]string {
+	db, err := bbolt.Open(path, 0o400, &bbolt.Options{ReadOnly: true})
+	check(s.t, err)
+	defer db.Close()
+	all := map[string]string{}
+	check(s.t, db.View(func(tx *bbolt.Tx) error {
+		return tx.Bucket([]byte(name)).ForEach(func(k, v []byte) error { all[string(k)] = string(v); return nil })
+	}))
+	return all
+}

@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// momentFlags say what a recovery starts from: a candidate, or a moment of the shipped log.
+type momentFlags struct {
+	source, at, before string
+	revision           int64
+}
+
+func (m *momentFlags) addFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&m.source, "source", "", "recover from this candidate instead of the recommended one (see diagnose)")
+	f.StringVar(&m.at, "at", "", "put the whole cluster back to this time: 15:04:05, 2006-01-02T15:04:05Z, or how long ago (10m)")
+	f.Int64Var(&m.revision, "revision", 0, "put it back to this revision (see timeline)")
+	f.StringVar(&m.before, "before", "", "put it back to just before a deletion: delete/namespaces/NAME, delete/RESOURCE/NAMESPACE/NAME")
+}
+
+// name gives the source that the flags mean; empty is the recommended one.
+func (m momentFlags) name(c *cobra.Command) (string, error) {
+	given, n := c.Flags().Changed, 0
+	for _, is := range []bool{m.source != "", given("at"), given("revision"), given("before")} {
+		if is {
+			n++
+		}
+	}
+	const newest = workflow.FromVault + "newest@"
+	switch {
+	case n > 1:
+		return "", usageError{errors.New("--source, --at, --revision and --before exclude each other")}
+	case given("revision") && m.revision < 1:
+		return "", usageError{errors.New("--revision: revisions begin with 1")}
+	case given("revision"):
+		return newest + strconv.FormatInt(m.revision, 10), nil
+	case given("before"):
+		if _, err := replay.ParseDeletion(m.before); err != nil {
+			return "", usageError{fmt.Errorf("--before %w", err)}
+		}
+		return newest + m.before, nil
+	case given("at") && m.at == "":
+		return "", usageError{errors.New("--at is empty")}
+	case given("at"):
+		t, err := timeFlag("at", m.at)
+		return newest + t.Format(time.RFC3339Nano), err
+	}
+	return m.source, nil
+}
+
+// timeFlag reads the time of a flag; one that was not given is zero.
+func timeFlag(name, value string) (time.Time, error) {
+	t, err := replay.ParseTime(value, time.Now())
+	if err != nil {
+		return t, usageError{fmt.Errorf("--%s %w", name, err)}
+	}
+	return t, nil
+}

@@ -1,0 +1,40 @@
+package diagnose_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+)
+
+// TestShippedLogAgainstASurvivor: the vault wins only with more of the same history.
+func TestShippedLogAgainstASurvivor(t *testing.T) {
+	const log, disk = "vault:newest@end", "survivor:m1"
+	for name, c := range map[string]struct {
+		change func(*cluster.BackupFacts)
+		want   string
+	}{
+		"one entry more":                   {func(*cluster.BackupFacts) {}, log},
+		"as far":                           {func(b *cluster.BackupFacts) { b.LastIndex-- }, disk},
+		"less, of a later leader":          {func(b *cluster.BackupFacts) { b.LastIndex -= 2; b.LastTerm++ }, log},
+		"nobody vouches for it":            {func(b *cluster.BackupFacts) { b.Untrusted = true }, disk},
+		"of an ended timeline":             {func(b *cluster.BackupFacts) { b.Superseded = true }, disk},
+		"of another cluster ID":            {func(b *cluster.BackupFacts) { b.ClusterID = "abc" }, disk},
+		"from before a restore by etcdutl": {func(b *cluster.BackupFacts) { b.Created = b.Created.Add(-time.Hour) }, disk},
+		"from before a bump":               {func(b *cluster.BackupFacts) { b.Revision -= 1e9 }, disk},
+	} {
+		w := stories.Serving().Dead("m1").Gone("m2", "m3")
+		before := diagnose.Diagnose(w.Facts)
+		s, _ := before.Chosen()
+		b := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,
+			Revision: s.Revision.Value, LastTerm: s.LastTerm, LastIndex: s.LastIndex + 1}
+		c.change(&b)
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{b})
+		d := diagnose.Diagnose(w.Facts)
+		if got, _ := d.Chosen(); got.ID != c.want || got.Loss.Proven || (d.Level.Data == diagnose.D2) != (c.want == log) {
+			t.Errorf("%s: %s at %s, loss %+v; want %s", name, got.ID, d.Level, got.Loss, c.want)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package say
+
+// logs are the words about the shipped log and the moments in it.
+var logs = map[string]entry{
+	"log.current": {"The log on target %[1]s is current.", "目标 %[1]s 上的日志是最新的。"},
+	"log.behind":  {"The log on target %[1]s is %[2]s behind.", "目标 %[1]s 上的日志落后 %[2]s。"},
+	"log.stopped": {
+		"The log on target %[1]s has stopped: it is %[2]s behind. See what `salvor agent` logs.",
+		"目标 %[1]s 上的日志已停止更新，落后 %[2]s。请查看 `salvor agent` 的输出。"},
+	"log.absent": {"The log on target %[1]s has stopped.", "目标 %[1]s 上的日志已停止更新。"},
+	"log.gap": {
+		"The log on target %[1]s has a gap: what follows it needs a new backup. The agent makes one; so does `salvor backup`.",
+		"目标 %[1]s 上的日志有缺口，其后的内容需要一份新备份才能使用。agent 会自动备份，也可执行 `salvor backup`。"},
+	"log.missing": {"Entries %[1]s to %[2]s are missing: %[3]s.", "缺少第 %[1]s 至 %[2]s 条日志：%[3]s。"},
+	"log.why":     {"Reason: %[1]s", "原因：%[1]s"},
+
+	"candidate.chosen.log": {
+		"chosen: the newest backup with the log that was shipped after it; it is fetched, replayed and checked before anything changes",
+		"已选：最新的备份加上其后归档的日志；改动任何东西之前，会先取回、重放并检查"},
+	"candidate.has-more": {
+		"not chosen, though it goes further than %[1]s: if it is the history that counts, take it with --source %[2]s",
+		"未选，但它比 %[1]s 更新：若应以这段历史为准，请用 --source %[2]s"},
+	"candidate.log-end": {
+		"The shipped log ends at %[1]s. What was acknowledged after that is lost.",
+		"归档日志止于 %[1]s，此后已确认的写入将丢失。"},
+	"scenario.log-ahead": {
+		"The quorum is lost for good, and the log in the vault goes further than every surviving disk.",
+		"仲裁已永久丢失，且备份库中的日志比所有幸存磁盘上的都新。"},
+	"warning.rewind": {
+		"The whole cluster goes back to %[1]s: every write since is undone, in all namespaces. `salvor undelete` brings single objects back and undoes nothing.",
+		"整个集群将回到 %[1]s：此后所有命名空间的写入都会被撤销。若只需找回个别对象，请用 `salvor undelete`，它不会撤销任何写入。"},
+
+	"timeline.reach":         {"Any moment from %[1]s to %[2]s %[3]s can be recovered.", "可恢复到 %[1]s 至 %[2]s（%[3]s）之间的任意时刻。"},
+	"timeline.read":          {"Writes since %[2]s: %[1]s.", "自 %[2]s 起共有 %[1]s 次写入。"},
+	"timeline.column.when":   {"when", "时间"},
+	"timeline.column.before": {"revision before", "此前的 REVISION"},
+	"timeline.column.what":   {"what", "事件"},
+	"timeline.column.writes": {"writes", "写入次数"},
+	"timeline.column.writer": {"resource (field manager)", "资源（字段管理器）"},
+
+	"timeline.namespace-deleted": {"delete/%[1]s, with its objects: %[2]s", "delete/%[1]s，连同其中的 %[2]s 个对象"},
+	"timeline.deleted":           {"delete/%[1]s", "delete/%[1]s（单个对象）"},
+	"timeline.deleted-many":      {"delete/%[1]s and %[2]s more", "delete/%[1]s 及另外 %[2]s 个对象"},
+	"timeline.range-deleted":     {"keys from %[1]s on deleted in etcd itself", "直接在 etcd 中删除了从 %[1]s 起的一批键"},
+	"timeline.burst":             {"%[1]s writes in %[2]s, mostly %[3]s", "%[2]s 内写入 %[1]s 次，主要是 %[3]s"},
+
+	"timeline.hidden": {"Smaller events that --all shows: %[1]s.", "另有 %[1]s 个较小的事件，加 --all 可查看。"},
+	"timeline.none":   {"No deletion and no burst. --since looks further back.", "没有删除，也没有突发写入。用 --since 可查看更早的时段。"},
+	"timeline.next": {
+		"Bring objects back:    salvor undelete --from vault:newest@REVISION --all-in NAMESPACE\nPut the cluster back:  salvor recover --revision REVISION",
+		"找回对象：salvor undelete --from vault:newest@REVISION --all-in NAMESPACE\n回退整个集群：salvor recover --revision REVISION"},
+}

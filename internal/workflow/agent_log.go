@@ -1,0 +1,112 @@
+package workflow
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/ship"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// shipLog ships the log of this machine's member beside an agent, where salvor.yaml asks
+// for that. It gives the metrics of it, and what ends it.
+func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.Config, one *agent.Agent) (metrics func() string, stop func(), err error) {
+	member, found := localMember(cfg, conf.Rank)
+	spool := filepath.Join(agentState(cfg), "log-spool")
+	if cfg.Vault.Log.Every == 0 || !found {
+		if cfg.Vault.Log.Every > 0 {
+			w.log("log: this agent ships none, since no member's host is local in its salvor.yaml")
+		}
+		return func() string { return "" }, func() {}, os.RemoveAll(spool)
+	}
+	v, err := backup.Open(cfg.Vault, backup.Options{Seal: true})
+	if err != nil {
+		return nil, nil, err
+	}
+	store, err := v.Log(ctx, cfg.Cluster)
+	if err == nil && len(store.Targets) == 0 {
+		err = errors.New("vault.log needs a target that is not removable and holds the first tier")
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, v.Close())
+	}
+	s := ship.New(ship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
+		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
+		Base: baseBackup(v, one), Notify: notifyLog(conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer v.Close()
+		s.Run(ctx)
+	}()
+	metrics = func() string {
+		return backup.LogMetrics(s.Standings()) + backup.ShipperMetrics(s.Shipping(), s.Spooled())
+	}
+	return metrics, func() { cancel(); <-done }, nil
+}
+
+// localMember is the member on this machine; of several, each agent takes that of its rank.
+func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
+	own := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool {
+		h, _ := cfg.Host(m.Host)
+		return !local(h)
+	})
+	if len(own) == 0 {
+		return cluster.Member{}, false
+	}
+	return own[rank%len(own)], true
+}
+
+// baseBackup has the agent make a backup out of its schedule, where the log lacks one.
+func baseBackup(v *backup.Vault, one *agent.Agent) func(context.Context, raftlog.Timeline, uint64) error {
+	return func(ctx context.Context, t raftlog.Timeline, index uint64) error {
+		lacking := func() bool {
+			has, err := v.HasBase(ctx, t, index)
+			return err != nil || !has
+		}
+		if err := one.Extra(ctx, lacking); err != nil || !lacking() {
+			return err
+		}
+		return fmt.Errorf("no backup has entry %d of timeline %s", index, t)
+	}
+}
+
+func notifyLog(conf agent.Config) func(context.Context, raftlog.Standing) error {
+	if conf.Notify == nil {
+		return nil
+	}
+	return func(ctx context.Context, s raftlog.Standing) error {
+		var text []string
+		for _, t := range backup.LogText(s) {
+			text = append(text, t.String())
+		}
+		return conf.Notify(ctx, agent.Event{Event: "log-" + string(s.State), Cluster: conf.Cluster, Agent: conf.Who,
+			At: time.Now().UTC(), Text: strings.Join(text, " "), Target: s.Target})
+	}
+}
+
+// LogStatus holds the log on each target against the living cluster; it gives nothing
+// where salvor.yaml asks for no log.
+func (w *Workflow) LogStatus(ctx context.Context, v *backup.Vault, cfg cluster.Config) ([]raftlog.Standing, error) {
+	if v.Config.Log.Every == 0 {
+		return nil, nil
+	}
+	var live cluster.LiveMember
+	fleet, err := w.Fleet(cfg)
+	if err == nil {
+		defer fleet.Close()
+		_, _, live, err = backup.Living(ctx, fleet)
+	}
+	return v.LogStatus(ctx, cfg.Cluster, cluster.From(live, err))
+}

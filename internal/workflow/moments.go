@@ -1,0 +1,153 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// withLog holds the disks of a cluster that stands still against the end of its shipped
+// log: they may be behind it.
+func (w *Workflow) withLog(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
+	c, _ := s.Diagnosis.Chosen()
+	named := cfg.Vault.SigningKey == "" // by flags, which do not tell whether it holds a log
+	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound || cfg.Vault.Log.Every == 0 && !named {
+		return s
+	}
+	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
+	end := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
+	if len(end) == 0 && (cfg.Vault.Log.Every == 0 || err == nil && len(down) == 0) {
+		return s
+	}
+	if s.Facts.BackupsDown = down; len(end) > 0 || err != nil {
+		s.Facts.Backups = cluster.From(end, err)
+	}
+	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be newer still
+		s.Facts.Backups = cluster.Is(all)
+		s.Diagnosis = diagnose.Diagnose(s.Facts)
+	}
+	return s
+}
+
+// logEnd describes the newest moment of the shipped log like a backup, if there is one.
+// Of several clusters with one name, that of the members' remains counts.
+func (w *Workflow) logEnd(ctx context.Context, log *replay.Log, backups []backup.Candidate, remains cluster.ID) []cluster.BackupFacts {
+	if i := slices.IndexFunc(backups, func(c backup.Candidate) bool { return c.Cluster.ID == remains.String() }); i >= 0 {
+		log.Only(sameCluster(backups[i].Cluster))
+	}
+	log.Remark = w.tell
+	end, err := log.End(ctx)
+	if err != nil {
+		if !errors.Is(err, replay.ErrOutOfReach) {
+			w.tell("the vault holds a log that goes beyond its backups, and it cannot be read: %s", err)
+		}
+		return nil
+	}
+	b := factsOf(append([]backup.Candidate{end.Base}, backups...))[0]
+	if b.Superseded {
+		return nil
+	}
+	b.ID, b.SHA256, b.Created, b.Revision = replay.Newest, "", end.At, max(b.Revision, end.Revision)
+	b.LastTerm, b.LastIndex, b.Superseded = end.Term, end.Index, end.Superseded
+	return []cluster.BackupFacts{b}
+}
+
+// sameCluster tells the backups of a Kubernetes cluster; all, where its UID is not known.
+func sameCluster(of catalog.Cluster) func(backup.Candidate) bool {
+	return func(c backup.Candidate) bool { return of.KubeSystemUID == "" || c.Cluster.Match(of) == nil }
+}
+
+// Replay makes a snapshot file of a moment in a scratch folder below dir, which done
+// removes. With a UID, only that Kubernetes cluster's backups and log count.
+func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m replay.Moment, dir string) (img replay.Image, done func() error, err error) {
+	log, err := replay.Open(ctx, v, of.Name)
+	if err != nil {
+		return img, nil, err
+	}
+	log.Remark = w.tell
+	log.Only(sameCluster(of))
+	if dir, done, err = scratch.Make(datadir.TempDir(dir), "salvor-replay-"); err != nil {
+		return img, nil, err
+	}
+	w.remark("fetching a backup and the log after it from the vault …")
+	if img, err = log.Image(ctx, m, dir); err != nil {
+		return img, nil, errors.Join(err, done())
+	}
+	w.remark("replayed %s", img)
+	if img.Base.Trust != catalog.TrustConfigured {
+		w.tell("only a key that lies in the vault itself speaks for it: vault.trusted is not set")
+	}
+	return img, done, nil
+}
+
+// bringMoment replays the log here, puts the result on a machine and gives its path there.
+func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s Seen, m replay.Moment) (string, error) {
+	cfg := fleet.Config
+	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
+	if err != nil {
+		return "", err
+	}
+	defer v.Close()
+	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
+	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == replay.Newest {
+		of.KubeSystemUID = known[0].KubeSystemUID
+	} else {
+		of, _ = backup.Identity(ctx, fleet) // a dead cluster does not tell
+	}
+	if cfg.Backup != nil {
+		dir = backup.Expand(cfg.Backup.Scratch)
+	}
+	img, done, err := w.Replay(ctx, v, of, m, dir)
+	if err != nil {
+		return "", adviseReplay(err, s.Diagnosis)
+	}
+	defer done()
+	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(img.At))
+	content := host.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
+	err = w.land(ctx, fleet, to.Name, content, path, func() {
+		w.tell("it lies in %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
+	})
+	if err != nil {
+		return "", fmt.Errorf("put the replayed data on %s: %w", to.Name, err)
+	}
+	return path, nil
+}
+
+// adviseReplay names the best that can be had without the log.
+func adviseReplay(err error, d diagnose.Diagnosis) error {
+	if errors.Is(err, replay.ErrOutOfReach) {
+		err = noCandidate{err}
+	}
+	var best diagnose.Candidate
+	for _, c := range d.Candidates {
+		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && c.ID != FromVault+replay.Newest && c.Revision.Value > best.Revision.Value {
+			best = c
+		}
+	}
+	if best.ID == "" || d.Level.Data == diagnose.D0 {
+		return err
+	}
+	return advise.With(err, "--revision N stops earlier in the log; --source %s does without it", best.ID)
+}
+
+// noCandidate is plan.ErrNoCandidate in other words.
+type noCandidate struct{ error }
+
+func (noCandidate) Is(target error) bool { return target == plan.ErrNoCandidate }
