@@ -77,7 +77,7 @@ lint: linter ## Run the linters
 # One lab at a time, on this box, as root; it is put up when it is not there. What it
 # consists of is built before the test's time begins to count: half an hour, once.
 # The last line that each prints is how the time of the recovery was spent.
-LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod
+LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod last-second
 # Every fault, diagnosed, and the rarer ones: an hour more, and therefore not in lab-test.
 LAB_MORE  := diagnosed diagnosed-more
 LAB_KUBEADM  := $(addprefix lab-kubeadm-,$(LAB_TESTS))
@@ -88,6 +88,7 @@ LAB_TIMEOUT ?= 20m
 .PHONY: lab-test
 lab-test: ## Wreck and recover real machines in every way, on both layouts (root, Linux)
 	SALVOR_EVERY_KILL=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli -run '^TestKilled'
+	SALVOR_DISASTERS=100 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(WorstDay|LongOutages|CostOfShipping)$$'
 	@for t in $(LAB_KUBEADM) $(LAB_EXTERNAL); do $(MAKE) --no-print-directory $$t || exit 1; done
 
 # One fault after the other, each with its healing.

@@ -77,7 +77,7 @@ spec:
             - {name: units, mountPath: /etc/systemd/system, readOnly: true}
             - {name: vendor-units, mountPath: /usr/lib/systemd/system, readOnly: true}
             - {name: kubelet, mountPath: /var/lib/kubelet, readOnly: true}
-            - {name: etcd, mountPath: /var/lib/etcd, readOnly: true} # with etcd down it is salvaged
+            - {name: etcd, mountPath: /var/lib/etcd, readOnly: true} # its log is shipped; mount a --wal-dir too
             - {name: state, mountPath: /var/lib/salvor}
             # etcd as kubespray sets it up:
             # - {name: etcd-env, mountPath: /etc/etcd.env, readOnly: true}

@@ -28,20 +28,7 @@ const daemonSets = "/apis/apps/v1/namespaces/kube-system/daemonsets"
 func TestAgentPod(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
-	for _, m := range b.lab.ControlPlanes() {
-		v.equip(m)
-	}
-	body := v.daemonSet()
-	remove := func() error {
-		if err := b.api(http.MethodDelete, daemonSets+"/salvor-agent", nil, nil); err != nil && !missing(err) {
-			return err
-		}
-		return nil
-	}
-	t.Cleanup(func() { _ = remove() }) // the lab is used again
-	b.until(time.Minute, "apply the manifest", func() error {
-		return errors.Join(remove(), b.api(http.MethodPost, daemonSets, body, nil))
-	})
+	v.startAgents()
 	begin := time.Now()
 	b.until(3*time.Minute, "a proven backup", func() error {
 		all, err := v.list()
@@ -65,6 +52,24 @@ func TestAgentPod(t *testing.T) {
 	if err != nil || len(all) != 1 || len(all[0].Missing) != 0 {
 		t.Errorf("%d agents made %+v, %v", len(b.planes()), all, err)
 	}
+}
+
+// startAgents runs the agent's pod on every control-plane node until the test ends.
+func (v *safe) startAgents() {
+	for _, m := range v.lab.ControlPlanes() {
+		v.equip(m)
+	}
+	body := v.daemonSet()
+	remove := func() error {
+		if err := v.api(http.MethodDelete, daemonSets+"/salvor-agent", nil, nil); err != nil && !missing(err) {
+			return err
+		}
+		return nil
+	}
+	v.Cleanup(func() { _ = remove() }) // the lab is used again
+	v.until(time.Minute, "apply the manifest", func() error {
+		return errors.Join(remove(), v.api(http.MethodPost, daemonSets, body, nil))
+	})
 }
 
 // backedUp is a backup in the list.
