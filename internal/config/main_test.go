@@ -2,7 +2,6 @@ package config
 
 import (
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdmain"
+
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // TestMain lets this test binary be a real etcd, under the name etcd or as a
@@ -126,20 +127,11 @@ func awaitPort(t *testing.T, address, log string) {
 // that Linux gives to outgoing connections.
 func freePorts(t *testing.T, n int) []string {
 	t.Helper()
-	var ports []string
-	for try := 0; len(ports) < n; try++ {
-		port := strconv.Itoa(15000 + rand.IntN(15000))
-		l, err := net.Listen("tcp", "127.0.0.1:"+port)
-		if err != nil && try < 1000 {
-			continue
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		ports = append(ports, port)
+	var out []string
+	for _, port := range ports.Several(t, n) {
+		out = append(out, strconv.Itoa(port))
 	}
-	return ports
+	return out
 }
 
 func write(t *testing.T, path, text string) string {

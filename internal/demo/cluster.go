@@ -13,9 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"math/rand/v2"
-
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/loopback"
 	"github.com/salvor-project/salvor/internal/pki"
 )
 
@@ -39,6 +38,8 @@ type Cluster struct {
 	members   []memberPorts
 	authority *pki.Authority
 	guard     *guard
+	// ports is nil where a template holds them.
+	ports *loopback.Reservation
 }
 
 type memberPorts struct {
@@ -54,15 +55,30 @@ func (m memberPorts) peerURL() string   { return "https://127.0.0.1:" + strconv.
 // line that runs RunMember in a new process, without RunMember's arguments:
 // {"/path/to/salvor", "demo-member"}. Close the cluster in the end.
 func NewCluster(dir string, command []string) (*Cluster, error) {
-	ports, err := freePorts(2 * len(Names()))
+	members, ports, err := reservePorts()
 	if err != nil {
 		return nil, err
 	}
+	c, err := layOut(dir, command, members)
+	if err != nil {
+		ports.Release()
+		return nil, err
+	}
+	c.ports = ports
+	return c, nil
+}
+
+// reservePorts finds ports that stay the members' own while those are down.
+func reservePorts() ([]memberPorts, *loopback.Reservation, error) {
+	r, err := loopback.Reserve(2 * len(Names()))
+	if err != nil {
+		return nil, nil, err
+	}
 	var members []memberPorts
 	for i, name := range Names() {
-		members = append(members, memberPorts{name: name, client: ports[2*i], peer: ports[2*i+1]})
+		members = append(members, memberPorts{name: name, client: r.Ports[2*i], peer: r.Ports[2*i+1]})
 	}
-	return layOut(dir, command, members)
+	return members, r, nil
 }
 
 func layOut(dir string, command []string, members []memberPorts) (*Cluster, error) {
@@ -111,6 +127,9 @@ func (c *Cluster) prepare() error {
 // Close gives up the guard: every member that still runs ends by itself within
 // seconds. Files stay.
 func (c *Cluster) Close() error {
+	if c.ports != nil {
+		c.ports.Release()
+	}
 	if c.guard == nil {
 		return nil
 	}
@@ -184,28 +203,6 @@ func (c *Cluster) Config() cluster.Config {
 func (c *Cluster) memberCommand(name string) []string {
 	command := append([]string{}, c.command...)
 	return append(command, "--config-file", c.configPath(name), "--guard", c.path("guard"))
-}
-
-// Ports are taken from below the range that Linux gives to outgoing
-// connections (32768 by default): a member that is down for a while must find
-// its port free again.
-const firstPort, lastPort = 15000, 30000
-
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	for try := 0; try < 1000 && len(ports) < n; try++ {
-		p := firstPort + rand.IntN(lastPort-firstPort)
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
-		if err != nil {
-			continue
-		}
-		defer l.Close() // all are held until all are found, so that none comes twice
-		ports = append(ports, p)
-	}
-	if len(ports) < n {
-		return nil, fmt.Errorf("find free ports: only %d of %d between %d and %d", len(ports), n, firstPort, lastPort)
-	}
-	return ports, nil
 }
 
 // portsFree fails when something else listens on a port of the cluster.

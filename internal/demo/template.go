@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/loopback"
 )
 
 // Template is a filled and cleanly stopped cluster from which others are
@@ -17,6 +19,7 @@ type Template struct {
 	dir     string
 	command []string
 	members []memberPorts
+	ports   *loopback.Reservation
 }
 
 // NewTemplate makes a cluster in dir (see NewCluster), fills it (see Fill) and
@@ -27,7 +30,8 @@ func NewTemplate(ctx context.Context, dir string, command []string, objects, rev
 	if err != nil {
 		return nil, err
 	}
-	t := &Template{dir: c.dir, command: command, members: c.members}
+	t := &Template{dir: c.dir, command: command, members: c.members, ports: c.ports}
+	c.ports = nil
 	t.Filled, err = fillOnce(ctx, c, objects, revisions)
 	if err != nil {
 		err = errors.Join(fmt.Errorf("make template: %w", err), c.KillAll())
@@ -84,5 +88,8 @@ func (t *Template) copyData(c *Cluster) error {
 	return nil
 }
 
-// Remove deletes the template's files; its copies need it no more.
-func (t *Template) Remove() error { return os.RemoveAll(t.dir) }
+// Remove deletes the template's files and gives up the ports of its copies.
+func (t *Template) Remove() error {
+	t.ports.Release()
+	return os.RemoveAll(t.dir)
+}

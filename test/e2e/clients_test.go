@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // TestWrongClientFiles: a cluster in good health that Salvor cannot ask,
 // because its own certificate, key or authority is wrong, is left alone.
 func TestWrongClientFiles(t *testing.T) {
 	l := labOf(t, 3)
-	other := newLab(t, t.TempDir(), 1, freePorts(t, 2))
+	other := newLab(t, t.TempDir(), 1, ports.Several(t, 2))
 	other.issue()
 	l.write()
 	l.start(l.names()...)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // sameBytes demands that every file that was there is there unchanged; beside
@@ -104,7 +106,7 @@ func TestStateDirIsAFile(t *testing.T) {
 // TestBadConfiguration: an error in salvor.yaml is named with its line, and
 // nothing is looked at.
 func TestBadConfiguration(t *testing.T) {
-	l := newLab(t, t.TempDir(), 3, freePorts(t, 6))
+	l := newLab(t, t.TempDir(), 3, ports.Several(t, 6))
 	l.write()
 	good, err := os.ReadFile(l.salvorYAML())
 	must(t, err)

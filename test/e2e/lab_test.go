@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -213,26 +211,6 @@ func (l *lab) plain() []cluster.Member {
 		}
 	}
 	return out
-}
-
-// freePorts gives ports below the range of outgoing connections, so that they
-// are still free when a member comes back.
-func freePorts(t *testing.T, n int) []int {
-	t.Helper()
-	var ports []int
-	for try := 0; try < 1000 && len(ports) < n; try++ {
-		p := 12000 + rand.IntN(15000)
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
-		if err != nil {
-			continue
-		}
-		defer l.Close()
-		ports = append(ports, p)
-	}
-	if len(ports) < n {
-		t.Fatalf("only %d of %d free ports", len(ports), n)
-	}
-	return ports
 }
 
 func must(t *testing.T, err error) {

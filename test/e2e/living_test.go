@@ -19,6 +19,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // raw is etcd's own client of a member, for what Salvor does not do.
@@ -46,7 +48,7 @@ func TestAVoteForNobody(t *testing.T) {
 	l.ready(l.names()...)
 	c, why := l.raw("m1"), ""
 	l.eventually(30*time.Second, func() bool { // etcd wants its members to have known one another for 5 s
-		_, err := c.MemberAdd(within(t, 5*time.Second), []string{local(freePorts(t, 1)[0])})
+		_, err := c.MemberAdd(within(t, 5*time.Second), []string{local(ports.Free(t))})
 		why = fmt.Sprint(err)
 		return err == nil
 	}, func() string { return "no member could be added: " + why })

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // identity is everything of a cluster that an old member could harm.
@@ -35,9 +36,9 @@ func (l *lab) whole(names ...string) (identity, int64) {
 func (l *lab) ghost(of, dataDir string) string {
 	l.t.Helper()
 	old := *l.node(of)
-	ports := freePorts(l.t, 2)
+	other := ports.Several(l.t, 2)
 	home := l.t.TempDir()
-	old.quiet, old.listen, old.gone = true, [2]int{ports[0], ports[1]}, true
+	old.quiet, old.listen, old.gone = true, [2]int{other[0], other[1]}, true
 	old.dataDir, old.log, old.file, old.stateDir = dataDir, home+"/old.log", home+"/old.json", home+"/state"
 	old.fresh = cluster.InitialCluster(l.plain())
 	name := "old-" + of

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/loopback"
 )
 
 // templates is the folder of the clusters that labs are copied from.
@@ -22,7 +24,7 @@ const (
 // template is a cluster that was filled and killed once for all tests.
 type template struct {
 	dir   string
-	ports []int
+	ports *loopback.Reservation
 }
 
 var made = map[int]template{}
@@ -33,15 +35,17 @@ func templateOf(t *testing.T, n int) template {
 	if tm, ok := made[n]; ok {
 		return tm
 	}
-	tm := template{dir: filepath.Join(templates, fmt.Sprint(n)), ports: freePorts(t, 2*n)}
+	ports, err := loopback.Reserve(2 * n)
+	must(t, err)
+	tm := template{dir: filepath.Join(templates, fmt.Sprint(n)), ports: ports}
 	must(t, os.MkdirAll(tm.dir, 0o700))
-	l := newLab(t, tm.dir, n, tm.ports)
+	l := newLab(t, tm.dir, n, tm.ports.Ports)
 	l.issue()
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
 	l.put("m1", "before", keys-lateKeys)
-	_, err := l.dial("m1").SaveSnapshot(within(t, 20*time.Second), filepath.Join(l.snapshots(), "good.db"), nil)
+	_, err = l.dial("m1").SaveSnapshot(within(t, 20*time.Second), filepath.Join(l.snapshots(), "good.db"), nil)
 	must(t, err)
 	for i := keys - lateKeys; i < keys; i++ {
 		_, err := l.dial("m1").PutSeen(within(t, 10*time.Second), fmt.Sprintf("/registry/configmaps/default/before-%03d", i), "before", time.Hour)
@@ -67,7 +71,7 @@ func labOf(t *testing.T, n int) *lab {
 func labIn(t *testing.T, dir string, n int) *lab {
 	t.Helper()
 	tm := templateOf(t, n)
-	l := newLab(t, dir, n, tm.ports)
+	l := newLab(t, dir, n, tm.ports.Ports)
 	copyAll(t, filepath.Join(tm.dir, "pki"), l.pki)
 	for _, x := range l.nodes {
 		copyAll(t, filepath.Join(tm.dir, x.name, "etcd"), x.dataDir)
