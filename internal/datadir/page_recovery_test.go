@@ -130,9 +130,9 @@ func (w wreck) pagesOf(t *testing.T, kind uint16) []uint64 {
 	return list
 }
 
-// TestScavenge: whatever the tree lost, what is called proven is the truth, and
+// TestPageRecovery: whatever the tree lost, what is called proven is the truth, and
 // where no record is lost, all is found.
-func TestScavenge(t *testing.T) {
+func TestPageRecovery(t *testing.T) {
 	w := newWreck(t, 1)
 	size := w.p.meta.pageSize
 	branches, leaves := w.pagesOf(t, branchPage), w.pagesOf(t, leafPage)
@@ -182,8 +182,8 @@ func TestScavenge(t *testing.T) {
 	})
 }
 
-// TestScavengeRandom: damage of every size at every place.
-func TestScavengeRandom(t *testing.T) {
+// TestPageRecoveryRandom: damage of every size at every place.
+func TestPageRecoveryRandom(t *testing.T) {
 	w := newWreck(t, 2)
 	random := rand.New(rand.NewPCG(5, 6))
 	proven := int64(0)
@@ -201,8 +201,8 @@ func TestScavengeRandom(t *testing.T) {
 	}
 }
 
-// TestScavengeNothing: what is no db is said to be none.
-func TestScavengeNothing(t *testing.T) {
+// TestPageRecoveryNothing: what is no db is said to be none.
+func TestPageRecoveryNothing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x")
 	if err := os.WriteFile(path, []byte(strings.Repeat("hello\n", 9999)), 0o600); err != nil {
 		t.Fatal(err)

@@ -45,7 +45,7 @@ func (v view) highest() cluster.Known[int64] {
 }
 
 // maxLead is how far a witness may be ahead of everything else before it is
-// disbelieved: a few rebuilds, each of which moves a thousand million ahead.
+// disbelieved: a few rebuilds, each of which moves one billion ahead.
 const maxLead = 10_000_000_000
 
 // testimonies gives the revisions that witnesses and snapshots of this cluster have

@@ -6,9 +6,9 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
 
-// TestParkedManifests: what Salvor holds back is named with folder and case,
+// TestDisabledManifests: what Salvor holds back is named with folder and case,
 // and not called missing; what lies live again beside it is not held back.
-func TestParkedManifests(t *testing.T) {
+func TestDisabledManifests(t *testing.T) {
 	m := newMaster(t, authority(t))
 	live, kept := "/etc/kubernetes/manifests/kube-apiserver.yaml", "/etc/kubernetes/manifests.salvor/kube-apiserver.yaml"
 	b, err := m.read(live)

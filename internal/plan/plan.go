@@ -101,7 +101,7 @@ type Choices struct {
 
 // DefaultBump is the number of revisions by which a rebuilt cluster is moved
 // ahead, so that no client has seen a higher one: etcd's own documentation
-// advises a thousand million.
+// advises one billion.
 const DefaultBump = 1_000_000_000
 
 // seal computes the plan's ID.

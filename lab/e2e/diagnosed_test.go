@@ -177,7 +177,7 @@ func TestDiagnosed(t *testing.T) {
 // TestDiagnosedMore: the same with faults that are rarer, or mild.
 func TestDiagnosedMore(t *testing.T) {
 	b := standing(t)
-	b.all(moreFaults(b))
+	b.all(rareFaults(b))
 }
 
 // all makes faults one after the other.

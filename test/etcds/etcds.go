@@ -34,7 +34,7 @@ const (
 // All lists the versions, oldest first.
 func All() []string { return []string{V3_4, V3_5_4, V3_5_21, V3_5, V3_6, V3_7} }
 
-// requiredEnv set to 1 makes a program that cannot be had a failure instead
+// requiredEnv set to 1 makes a program that is not available a failure instead
 // of a skipped test, for machines that must run everything.
 const requiredEnv = "SALVOR_ETCDS_REQUIRED"
 
@@ -55,7 +55,7 @@ func Program(t testing.TB, version, name string) string {
 	case os.Getenv(requiredEnv) == "1":
 		t.Fatalf("etcd %s: %v", version, err)
 	default:
-		t.Skipf("etcd %s cannot be had here: %v", version, err)
+		t.Skipf("etcd %s is not available here: %v", version, err)
 	}
 	return ""
 }

@@ -27,7 +27,7 @@ const (
 	SecretKey = "salvor-test-secret"
 )
 
-// requiredEnv set to 1 makes a server that cannot be had a failure instead of a
+// requiredEnv set to 1 makes a server that is not available a failure instead of a
 // skipped test, for machines that must run everything.
 const requiredEnv = "SALVOR_S3SERVER_REQUIRED"
 
@@ -67,7 +67,7 @@ func start(t testing.TB, address, region string) *Server {
 	case os.Getenv(requiredEnv) == "1":
 		t.Fatalf("S3 server: %v", err)
 	default:
-		t.Skipf("S3 server cannot be had here: %v", err)
+		t.Skipf("S3 server is not available here: %v", err)
 	}
 	dir := t.TempDir()
 	s := &Server{Root: filepath.Join(dir, "root"), program: path}

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
 
-// moreFaults are rarer ones, and mild ones that only warn.
-func moreFaults(b *bench) []fault {
+// rareFaults are the rare ones, and mild ones that only warn.
+func rareFaults(b *bench) []fault {
 	p, m := b.planes(), b.members()
 	var all []fault
 	add := func(f fault) { all = append(all, f) }

@@ -47,10 +47,10 @@ func filled(t *testing.T) *lab {
 	return l
 }
 
-// TestRemainsOfBrokenDBs: every db is broken in its tree, every log is gone, and
+// TestPageRecoveryOfBrokenDBs: every db is broken in its tree, every log is gone, and
 // there is no snapshot. Nothing is taken by itself; named, what the pages still
 // hold comes back, with its doubt spelled out.
-func TestRemainsOfBrokenDBs(t *testing.T) {
+func TestPageRecoveryOfBrokenDBs(t *testing.T) {
 	l := filled(t)
 	l.withoutTree(false)
 	before := l.kept()
@@ -63,8 +63,8 @@ func TestRemainsOfBrokenDBs(t *testing.T) {
 	l.comesBack()
 }
 
-// TestRemainsWithoutLogs: the dbs hold, but every log is gone.
-func TestRemainsWithoutLogs(t *testing.T) {
+// TestPageRecoveryWithoutLogs: the dbs hold, but every log is gone.
+func TestPageRecoveryWithoutLogs(t *testing.T) {
 	l := filled(t)
 	l.withoutTree(true)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "the log is gone")
