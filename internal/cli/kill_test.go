@@ -17,15 +17,15 @@ import (
 	"github.com/salvor-project/salvor/internal/run/action"
 )
 
-// wrecks are the scenarios whose repair is killed at every step: four in every run, all of
-// them in `make lab-test`.
+// wrecks are the scenarios whose repair is killed at every step: a rebuild and a repair of
+// a living cluster in every run, all of them in `make lab-test`.
 func wrecks() []string {
 	all := []string{"majority-lost", "member-lost", "no-space", "stopped", "power-cut", "all-lost", "impostor"}
 	switch {
 	case testing.Short():
 		return all[:1]
-	case os.Getenv("SALVOR_EVERY_KILL") == "":
-		return all[:4]
+	case os.Getenv("SALVOR_EXHAUSTIVE") == "":
+		return all[:2]
 	}
 	return all
 }

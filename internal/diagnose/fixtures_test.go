@@ -3,9 +3,11 @@ package diagnose_test
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -171,8 +173,17 @@ func TestTakenFacts(t *testing.T) {
 			}
 		})
 	}
-	for i, x := range worlds(t) {
-		if !testing.Short() || i%10 == 0 {
+	every := 5
+	switch {
+	case testing.Short():
+		every = 10
+	case os.Getenv("SALVOR_EXHAUSTIVE") != "":
+		every = 1
+	}
+	list := worlds(t)
+	slices.SortFunc(list, func(a, b world) int { return strings.Compare(a.name, b.name) })
+	for i, x := range list {
+		if i%every == 0 {
 			all <- x
 		}
 	}

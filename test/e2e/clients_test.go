@@ -15,6 +15,7 @@ import (
 // TestWrongClientFiles: a cluster in good health that Salvor cannot ask,
 // because its own certificate, key or authority is wrong, is left alone.
 func TestWrongClientFiles(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	other := newLab(t, t.TempDir(), 1, ports.Several(t, 2))
 	other.issue()
@@ -58,6 +59,7 @@ func unsaid(other *lab) func(*cluster.Config) {
 // TestWrongClientFilesOfTheDead: before anything is done to dead members it
 // must be clear that they can be asked afterwards.
 func TestWrongClientFilesOfTheDead(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.change = func(c *cluster.Config) { c.Client.Key = filepath.Join(l.pki, "member.key") }
@@ -69,6 +71,7 @@ func TestWrongClientFilesOfTheDead(t *testing.T) {
 
 // TestBadSnapshots: nothing is left but a snapshot that is none.
 func TestBadSnapshots(t *testing.T) {
+	t.Parallel()
 	good := snapshot(t, 3)
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)/2] ^= 1
@@ -99,6 +102,7 @@ func TestBadSnapshots(t *testing.T) {
 // TestPackedSnapshot: nothing is left but a snapshot that has to be unpacked first. That
 // is said, and not that all is lost.
 func TestPackedSnapshot(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m1", "m2", "m3")
 	l.write()
@@ -118,6 +122,7 @@ func TestPackedSnapshot(t *testing.T) {
 // TestSnapshotOfAnotherCluster: it is sound, but none of its members is ours.
 // That it loses so and so many revisions cannot be said.
 func TestSnapshotOfAnotherCluster(t *testing.T) {
+	t.Parallel()
 	for name, lost := range map[string][]string{"nothing left": {"m1", "m2", "m3"}, "a survivor left": {"m2", "m3"}} {
 		t.Run(name, func(t *testing.T) {
 			l := labOf(t, 3)

@@ -24,6 +24,7 @@ func (l *lab) sameBytes(before map[string]string) {
 
 // TestForeignFolder: where a data dir ought to be lies something else.
 func TestForeignFolder(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.write()
@@ -38,6 +39,7 @@ func TestForeignFolder(t *testing.T) {
 // TestLinkedDataDir: a data dir is a symbolic link. The new data has to lie on
 // the disk to which it leads.
 func TestLinkedDataDir(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.write()
@@ -74,6 +76,7 @@ func separateWAL(t *testing.T) *lab {
 
 // TestSeparateWAL: log and data dir are swapped together, and back.
 func TestSeparateWAL(t *testing.T) {
+	t.Parallel()
 	l := separateWAL(t)
 	n := l.node("m1")
 	data, wal := tree(t, n.dataDir), tree(t, n.walDir)
@@ -92,6 +95,7 @@ func TestSeparateWAL(t *testing.T) {
 
 // TestStateDirIsAFile: Salvor has nowhere to keep its lock and its case.
 func TestStateDirIsAFile(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.node("m2").stateDir = filepath.Join(l.dir, "state-m2")
@@ -106,6 +110,7 @@ func TestStateDirIsAFile(t *testing.T) {
 // TestBadConfiguration: an error in salvor.yaml is named with its line, and
 // nothing is looked at.
 func TestBadConfiguration(t *testing.T) {
+	t.Parallel()
 	l := newLab(t, t.TempDir(), 3, ports.Several(t, 6))
 	l.write()
 	good, err := os.ReadFile(l.salvorYAML())

@@ -42,6 +42,7 @@ func (l *lab) raw(name string) *clientv3.Client {
 // TestAVoteForNobody: a voter was added and never started, and then another member
 // lost its disk. Two of four are no quorum, and what they hold is everything.
 func TestAVoteForNobody(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
@@ -71,6 +72,7 @@ func TestAVoteForNobody(t *testing.T) {
 // TestEtcdWithPasswords: Salvor says what it lacks, and with it a cluster that has
 // users is recovered like any other.
 func TestEtcdWithPasswords(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)

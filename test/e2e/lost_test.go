@@ -11,6 +11,7 @@ import (
 // TestWhatARestoreHasUndone: somebody insists on a snapshot although a disk has more. The
 // report names the command that lists the rest, and the command does.
 func TestWhatARestoreHasUndone(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start("m1", "m2", "m3")

@@ -53,6 +53,7 @@ func (l *lab) holdsAll() {
 // TestFullDisk: the disk of one member is full, or becomes full while its new
 // data dir is built.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -72,6 +73,7 @@ func TestFullDisk(t *testing.T) {
 
 // TestFullStateDir: there is no room for the case's mirror.
 func TestFullStateDir(t *testing.T) {
+	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -86,6 +88,7 @@ func TestFullStateDir(t *testing.T) {
 
 // TestReadOnlyFolder: the disk of a lost data dir cannot be written.
 func TestReadOnlyFolder(t *testing.T) {
+	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -104,6 +107,7 @@ func TestReadOnlyFolder(t *testing.T) {
 // TestMountedDataDir: data dirs are mount points and cannot be renamed; what is
 // in them is swapped.
 func TestMountedDataDir(t *testing.T) {
+	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
 	gone := l.lose("m1", "m2", "m3")
@@ -138,6 +142,7 @@ func same(t *testing.T, was map[string]string, from, to string) {
 // TestMountedWALDir: a WAL dir that is a mount point cannot be swapped, and
 // that is said before anything is done.
 func TestMountedWALDir(t *testing.T) {
+	t.Parallel()
 	skipUnlessRoot(t)
 	l := separateWAL(t)
 	wal := l.node("m3").walDir

@@ -12,6 +12,7 @@ import (
 // TestMovedWhileRunning: two data dirs are moved away under their processes,
 // which go on serving from files that nobody finds any more.
 func TestMovedWhileRunning(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
@@ -34,6 +35,7 @@ func TestMovedWhileRunning(t *testing.T) {
 // and ends; here just when the other one has been taken out. The run is broken off,
 // and a new recovery starts from the only disk that is left.
 func TestMovedAndDying(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)

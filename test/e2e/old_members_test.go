@@ -121,6 +121,7 @@ func (l *lab) sameAs(was identity, rev int64, names ...string) {
 // TestOldMembersStayOut: all old disks come back, more than a quorum of the old
 // cluster, while the new members run. They join nothing and take no client.
 func TestOldMembersStayOut(t *testing.T) {
+	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)
 	was, rev := l.whole("m1", "m2", "m3")
@@ -138,6 +139,7 @@ func TestOldMembersStayOut(t *testing.T) {
 // TestOldMemberStartsFirst: the old member is there before any new one, on its
 // own ports. This is how a reused token let it become the leader of them all.
 func TestOldMemberStartsFirst(t *testing.T) {
+	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)
 	was, rev := l.whole("m1", "m2", "m3")

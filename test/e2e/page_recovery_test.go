@@ -51,6 +51,7 @@ func filled(t *testing.T) *lab {
 // there is no snapshot. Nothing is taken by itself; named, what the pages still
 // hold comes back, with its doubt spelled out.
 func TestPageRecoveryOfBrokenDBs(t *testing.T) {
+	t.Parallel()
 	l := filled(t)
 	l.withoutTree(false)
 	before := l.kept()
@@ -65,6 +66,7 @@ func TestPageRecoveryOfBrokenDBs(t *testing.T) {
 
 // TestPageRecoveryWithoutLogs: the dbs hold, but every log is gone.
 func TestPageRecoveryWithoutLogs(t *testing.T) {
+	t.Parallel()
 	l := filled(t)
 	l.withoutTree(true)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "the log is gone")

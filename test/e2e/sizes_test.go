@@ -9,6 +9,7 @@ import (
 // TestFiveMembersThreeLost: the majority of five is rebuilt from the two that
 // are left.
 func TestFiveMembersThreeLost(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 5)
 	l.lose("m3", "m4", "m5")
 	l.write()
@@ -25,6 +26,7 @@ func TestFiveMembersThreeLost(t *testing.T) {
 // TestFiveMembersTwoLost: a quorum of three lives on; the two are replaced one
 // after the other, and the cluster stays the one it is.
 func TestFiveMembersTwoLost(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 5)
 	l.lose("m4", "m5")
 	l.write()
@@ -48,6 +50,7 @@ func TestFiveMembersTwoLost(t *testing.T) {
 // TestOneMemberDamagedLog: a cluster of one has nobody to ask. What its log
 // holds behind the damage may be lost, and that is said.
 func TestOneMemberDamagedLog(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 1)
 	l.write()
 	wals, err := filepath.Glob(filepath.Join(l.node("m1").dataDir, "member", "wal", "*.wal"))

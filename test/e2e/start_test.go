@@ -10,6 +10,7 @@ import (
 
 // TestPortTaken: something else took a member's port while it was down.
 func TestPortTaken(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.write()
@@ -24,6 +25,7 @@ func TestPortTaken(t *testing.T) {
 // TestMemberDiesAtStart: a member's certificate cannot be read, so that its
 // process ends at once.
 func TestMemberDiesAtStart(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	n := l.node("m3")

@@ -21,23 +21,22 @@ const (
 	lateKeys = 20
 )
 
-// template is a cluster that was filled and killed once for all tests.
+// template is a cluster that was filled and killed once for all tests of a stage.
 type template struct {
 	dir   string
 	ports *loopback.Reservation
 }
 
-var made = map[int]template{}
-
 // templateOf fills a cluster of n members, saves a snapshot and kills it.
 func templateOf(t *testing.T, n int) template {
 	t.Helper()
+	made := stageOf(t)
 	if tm, ok := made[n]; ok {
 		return tm
 	}
 	ports, err := loopback.Reserve(2 * n)
 	must(t, err)
-	tm := template{dir: filepath.Join(templates, fmt.Sprint(n)), ports: ports}
+	tm := template{dir: filepath.Join(templates, fmt.Sprint(ports.Ports[0])), ports: ports}
 	must(t, os.MkdirAll(tm.dir, 0o700))
 	l := newLab(t, tm.dir, n, tm.ports.Ports)
 	l.issue()

@@ -18,6 +18,7 @@ import (
 // nothing there but the program that it runs, and the next one nothing at all;
 // whether the data is whole, broken, or gone.
 func TestDiagnoseLeavesOnlyItsProgram(t *testing.T) {
+	t.Parallel()
 	machine := sshtest.Start(t)
 	l := labOf(t, 3)
 	l.change = func(cfg *cluster.Config) {

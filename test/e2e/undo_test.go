@@ -11,6 +11,7 @@ import (
 // nothing was; a clean-up refuses a case whose cluster is no longer the one
 // that was proven, and otherwise leaves nothing behind.
 func TestRollbackAndCleanup(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.write()
@@ -56,6 +57,7 @@ func (l *lab) compact(name string) {
 
 // TestHealthy: where nothing is wrong, recover does nothing and says so.
 func TestHealthy(t *testing.T) {
+	t.Parallel()
 	l := labOf(t, 1)
 	l.write()
 	l.start("m1")

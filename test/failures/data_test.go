@@ -19,6 +19,7 @@ import (
 // TestRewound: everything was restored from an older snapshot, and a newer one
 // of the same cluster shows it.
 func TestRewound(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	first, place := filepath.Join(l.dir, "first.db"), filepath.Join(l.dir, "backups")
 	l.must(os.Mkdir(place, 0o700))
@@ -36,6 +37,7 @@ func TestRewound(t *testing.T) {
 
 // TestOldFiles: files that were put back from an older copy.
 func TestOldFiles(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up("--snapshot-count=10")
 	old := filepath.Join(l.dir, "old")
 	l.kill("m3")
@@ -72,6 +74,7 @@ func TestOldFiles(t *testing.T) {
 
 // TestStands: processes that are there and do not work.
 func TestStands(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
 	d := l.shows(diagnose.MemberStuck)
@@ -116,6 +119,7 @@ func TestFullOfData(t *testing.T) {
 // TestCorruptAlarm: members that differ, and an etcd that is told to look. It
 // only sees what differs at the same revision.
 func TestCorruptAlarm(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	base, one, other := filepath.Join(l.dir, "base.db"), filepath.Join(l.dir, "one.db"), filepath.Join(l.dir, "other.db")
 	l.put("m1", 3)

@@ -19,6 +19,7 @@ import (
 // TestAtRest breaks the files of one stopped cluster in every way; each way has
 // a copy of its own.
 func TestAtRest(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 30)
 	l.kill("m1", "m2", "m3")
@@ -87,6 +88,7 @@ func TestAtRest(t *testing.T) {
 
 // TestQuorum: temporary and permanent losses are told apart by the disks.
 func TestQuorum(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m2", "m3")
 	d := l.under(diagnose.MemberStopped).shows(diagnose.QuorumLost, diagnose.QuorumGone)
@@ -108,6 +110,7 @@ func TestQuorum(t *testing.T) {
 
 // TestWipedMember comes back in the three wrong ways that operators try.
 func TestWipedMember(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	wipe := func() {
@@ -144,6 +147,7 @@ func TestWipedMember(t *testing.T) {
 
 // TestMembership: learners, removals.
 func TestMembership(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up("--max-learners=2")
 	time.Sleep(6 * time.Second) // etcd refuses changes until its members have known one another for 5 s
 	if out, err := l.ctl("m1", "member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"); err != nil {
@@ -177,6 +181,7 @@ func TestMembership(t *testing.T) {
 
 // TestRefusesToStart: flags, ports, names.
 func TestRefusesToStart(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	again := func(flags ...string) {
 		l.kill("m3")
@@ -215,6 +220,7 @@ func TestQuota(t *testing.T) {
 
 // TestAuth locks everybody out; every health check stays green.
 func TestAuth(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	for _, args := range [][]string{{"user", "add", "root", "--no-password"}, {"user", "grant-role", "root", "root"}, {"auth", "enable"}} {
 		if out, err := l.ctl("m1", args...); err != nil {
@@ -244,6 +250,7 @@ func (l *lab) names(n string) []string {
 
 // TestWrongRestores restores in the three ways that end badly.
 func TestWrongRestores(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 3)
 	first, second := filepath.Join(l.dir, "first.db"), filepath.Join(l.dir, "second.db")
@@ -292,6 +299,7 @@ func TestWrongRestores(t *testing.T) {
 // TestDisks fills a disk and takes the right to write away: it takes a file
 // system of its own.
 func TestDisks(t *testing.T) {
+	t.Parallel()
 	l := newLab(t)
 	dir := l.member("m3").DataDir
 	l.must(os.Mkdir(dir, 0o700))

@@ -10,6 +10,7 @@ import (
 // TestForcedAlone starts one member with --force-new-cluster: it lacks the last write that
 // the others have acknowledged, and has more than they have soon after.
 func TestForcedAlone(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	alone := ""

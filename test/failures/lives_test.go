@@ -14,6 +14,7 @@ import (
 // TestLogLeftBehind restores a member whose log has a folder of its own, and forgets
 // to say so: the new db lies beside the old log.
 func TestLogLeftBehind(t *testing.T) {
+	t.Parallel()
 	l := newLab(t)
 	wal := filepath.Join(l.dir, "m3-wal")
 	m3 := &l.cfg.Members[2]

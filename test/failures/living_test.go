@@ -133,6 +133,7 @@ func TestFewFiles(t *testing.T) {
 
 // TestIsolated cuts one member off from its peers, and then all.
 func TestIsolated(t *testing.T) {
+	t.Parallel()
 	l := newLab(t)
 	between := l.apart()
 	l.up()
@@ -169,6 +170,7 @@ func TestAir(t *testing.T) {
 // TestUnreachable: a machine that refuses every connection, and one that is
 // given up.
 func TestUnreachable(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m3")
 	h := &l.cfg.Hosts[2]
@@ -201,6 +203,7 @@ func TestOlderProgram(t *testing.T) {
 
 // TestShortData: a snapshot that ends before what a watcher has seen.
 func TestShortData(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).alone().up()
 	place := l.file("backups")
 	l.must(os.Mkdir(place, 0o700))

@@ -11,6 +11,7 @@ import (
 
 // TestLists: what a list of members says and the configuration does not.
 func TestLists(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	all := l.cfg
 	l.cfg.Members, l.cfg.Hosts = all.Members[:2], all.Hosts[:2]
@@ -34,6 +35,7 @@ func TestLists(t *testing.T) {
 
 // TestForeignCluster: a member that was given another cluster's identity.
 func TestForeignCluster(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 3)
 	first := filepath.Join(l.dir, "first.db")

@@ -34,6 +34,7 @@ func (l *lab) copies(name string) string {
 // TestDisksPutBackInTime: members whose disks come from snapshots of volumes are
 // sound one by one, and together they have forgotten writes.
 func TestDisksPutBackInTime(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m1", "m2", "m3")
@@ -104,6 +105,7 @@ func TestDisksPutBackInTime(t *testing.T) {
 // TestAllDisksPutBackTogether: the disks agree with one another; a snapshot that was
 // saved later knows better.
 func TestAllDisksPutBackTogether(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m1", "m2", "m3")
@@ -140,6 +142,7 @@ func TestAllDisksPutBackTogether(t *testing.T) {
 // TestPutBackBesideAQuorum: the others ask a member for what it once had, and it ends.
 // It is replaced.
 func TestPutBackBesideAQuorum(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m3")

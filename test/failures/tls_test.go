@@ -92,6 +92,7 @@ func (l *lab) healthy() {
 // TestCertificates lets certificates end, and begin too late, under real
 // members: one of three first, then all.
 func TestCertificates(t *testing.T) {
+	t.Parallel()
 	l, ca := newTLSLab(t)
 	for _, m := range l.cfg.Members {
 		l.start(m.Name, l.tls(m.Name)...)
@@ -198,6 +199,7 @@ func (l *lab) foreign(n string, ca *pki.Authority) {
 // TestCertificateNames: members that speak to one another at an address which
 // their certificates do not name.
 func TestCertificateNames(t *testing.T) {
+	t.Parallel()
 	own := address(t)
 	l, _ := newTLSLab(t)
 	l.words = map[string]string{own: "192.0.2.1"}
@@ -229,6 +231,7 @@ func address(t *testing.T) string {
 
 // TestBackups damages a real snapshot in every way that was seen.
 func TestBackups(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 20)
 	place := l.file("backups")
