@@ -17,10 +17,11 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// objectsBudget bounds all questions to an API server's objects together;
-// endingLong is how long a namespace may be ending before it is told.
+// objectsBudget bounds all questions to an API server's objects together, cachedBudget
+// those to one without etcd; endingLong is how long a namespace may be ending before it is told.
 const (
 	objectsBudget = 4 * time.Second
+	cachedBudget  = 300 * time.Millisecond
 	endingLong    = 5 * time.Minute
 )
 
@@ -67,9 +68,20 @@ func (m machine) objects(ctx context.Context, k cluster.Known[cluster.Kubernetes
 		return cluster.Unknown[cluster.APIObjects]("%v", err)
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, objectsBudget)
+	ctx, cancel := context.WithTimeout(ctx, objectsLimit(apis, server))
 	defer cancel()
 	return cluster.Is(m.askObjects(ctx, c, server, control))
+}
+
+// objectsLimit is how long the API server at a URL may take for its objects. One that has
+// just reported its etcd as failed answers from its caches, at once, or not at all.
+func objectsLimit(apis []cluster.APIServer, server string) time.Duration {
+	for _, a := range apis {
+		if a.URL == server && slices.Contains(a.Ready.Value.Failed, "etcd") {
+			return cachedBudget
+		}
+	}
+	return objectsBudget
 }
 
 // bestServer is the API server to ask: one that says how it is, before one that wants

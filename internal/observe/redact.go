@@ -26,8 +26,9 @@ func Redact(b []byte) []byte {
 }
 
 func redactText(s string) string {
+	lower := strings.ToLower(s)
 	for _, f := range forms() {
-		if strings.Contains(s, f.hint) {
+		if f.hinted(lower) {
 			s = f.cutOut(s)
 		}
 	}
@@ -36,8 +37,9 @@ func redactText(s string) string {
 
 // form is one shape of secrets that is known without a name before it.
 type form struct {
-	// hint is in every text that the expression matches.
-	hint string
+	// hints are in lower case, with | between them. One is in every text that the
+	// expression matches: looking for them is much faster than running it.
+	hints string
 	// find has one group: what is secret. Without a group everything is.
 	find *regexp.Regexp
 	// is tells whether a match is a secret; nil for always.
@@ -74,17 +76,27 @@ var (
 
 func forms() []form {
 	return []form{
-		{"PRIVATE KEY", pemKey, nil}, {"PRIVATE KEY", pemBegin, nil}, {"PRIVATE KEY", pemEnd, nil},
-		{"LS0tLS1CRUdJTi", pem64, holdsKey},
-		{"eyJ", jwtForm, nil}, {"eyJ", json64, holdsLogin},
-		{".", bootstrap, nil}, {"AGE-", ageKey, nil}, {"A", awsKey, nil}, {"", vendorKey, nil},
-		{"hooks.slack.com", slackHook, nil}, {"=", signedURL, nil},
-		{"", bearerForm, notAWord}, {"", basicForm, isPair64},
+		{"private key", pemKey, nil}, {"private key", pemBegin, nil}, {"private key", pemEnd, nil},
+		{"ls0tls1crudjti", pem64, holdsKey},
+		{"eyj", jwtForm, nil}, {"eyj", json64, holdsLogin},
+		{".", bootstrap, nil}, {"age-", ageKey, nil}, {"akia|asia", awsKey, nil},
+		{"ghp_|gho_|ghu_|ghs_|ghr_|_pat_|glpat-|npm_|xox|hvs.|hvb.|hvr.|sk_live_|aiza|ya29.|sg.", vendorKey, nil},
+		{"hooks.slack.com", slackHook, nil}, {"sig=|signature=|credential=|security-token=", signedURL, nil},
+		{"bearer", bearerForm, notAWord}, {"basic", basicForm, isPair64},
 		{"://", urlPair, isNoPort}, {"://", urlToken, nil}, {"@", dsnPair, isNoPort},
 		{"$", hashForm, nil}, {"{", ldapHash, nil},
-		{"user", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"-p", mysqlP, nil}, {"redis-cli", redisA, nil},
+		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
 		{"</", xmlForm, nil},
 	}
+}
+
+func (f form) hinted(lower string) bool {
+	for hint := range strings.SplitSeq(f.hints, "|") {
+		if strings.Contains(lower, hint) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f form) cutOut(s string) string {

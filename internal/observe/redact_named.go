@@ -11,6 +11,7 @@ import (
 func cutNamed(s string) string {
 	var out strings.Builder
 	done := 0
+	names := map[string]bool{} // a log repeats its words, and judging one takes long
 	for i := 0; i < len(s); {
 		if !wordByte(s[i]) {
 			i++
@@ -20,7 +21,13 @@ func cutNamed(s string) string {
 		for end < len(s) && wordByte(s[end]) {
 			end++
 		}
-		from, to := secretOf(s, word{i, end})
+		if _, judged := names[s[i:end]]; !judged {
+			names[s[i:end]] = mayNameSecret(s[i:end])
+		}
+		var from, to int
+		if names[s[i:end]] {
+			from, to = secretOf(s, word{i, end})
+		}
 		if to <= from {
 			i = end
 			continue
@@ -36,6 +43,14 @@ func cutNamed(s string) string {
 	return out.String()
 }
 
+func mayNameSecret(name string) bool {
+	return namesPair(name) || namesSecret(name, false) || namesUser(name)
+}
+
+func namesPair(name string) bool {
+	return name == "name" || name == "value" || name == "Name" || name == "Value"
+}
+
 // word is where a word of a text begins and ends.
 type word struct{ from, to int }
 
@@ -46,7 +61,7 @@ func secretOf(s string, w word) (from, to int) {
 	switch {
 	case w.from > 0 && s[w.from-1] == '*' && strings.Contains(name, "."):
 		return 0, 0 // a type of Go in an error, *core.Secret: what follows decides diagnoses
-	case name == "name" || name == "value" || name == "Name" || name == "Value":
+	case namesPair(name):
 		return pairedValue(s, w)
 	case namesSecret(name, false):
 		v, ok := valueAfter(s, w)
@@ -303,7 +318,7 @@ var (
 // cutSecretObjects cuts the values out of Kubernetes' Secrets in YAML: there any
 // name stands before a secret.
 func cutSecretObjects(s string) string {
-	if !secretKind.MatchString(s) {
+	if !strings.Contains(s, "kind:") || !secretKind.MatchString(s) {
 		return s
 	}
 	docs := strings.Split(s, "\n---")

@@ -32,3 +32,17 @@ func TestBestServer(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyAServerWithoutEtcdIsNotWaitedFor: any other failed check leaves it able to answer.
+func TestOnlyAServerWithoutEtcdIsNotWaitedFor(t *testing.T) {
+	failing := func(check string) cluster.APIServer {
+		return cluster.APIServer{URL: check, Ready: cluster.Is(cluster.APIHealth{Failed: []string{check}})}
+	}
+	all := []cluster.APIServer{failing("etcd"), failing("informer-sync")}
+	if got := objectsLimit(all, "etcd"); got != cachedBudget {
+		t.Errorf("without etcd it gets %s, want %s", got, cachedBudget)
+	}
+	if got := objectsLimit(all, "informer-sync"); got != objectsBudget {
+		t.Errorf("with etcd it gets %s, want %s", got, objectsBudget)
+	}
+}
