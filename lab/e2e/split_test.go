@@ -70,6 +70,9 @@ func (b *bench) split(begin time.Time) {
 			line += fmt.Sprintf(" %s %.1f s", what, t.Sub(begin).Seconds())
 		}
 	}
+	steps := spans(entries)
+	line += floor(steps, begin, at["serving"])
+	b.Log(timeline(steps, begin))
 	b.Log(line)
 	if path := os.Getenv("SALVOR_LAB_RTO"); path != "" {
 		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)

@@ -1,0 +1,65 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+)
+
+// span is when a step of a recovery ran.
+type span struct {
+	step       string
+	begin, end time.Time
+}
+
+// spans gives the steps that were carried out, in the order in which they ended.
+func spans(journal []casefile.Entry) []span {
+	var out []span
+	began := map[string]time.Time{}
+	for _, e := range journal {
+		step := string(e.Step)
+		if e.Event == casefile.EventStarted {
+			began[step] = e.At
+		}
+		if e.Event == casefile.EventDone && !e.Found {
+			out = append(out, span{step, began[step], e.At})
+		}
+	}
+	return out
+}
+
+// timeline lists the steps with their seconds since the command began.
+func timeline(steps []span, begin time.Time) string {
+	var out strings.Builder
+	for _, s := range steps {
+		fmt.Fprintf(&out, "\n%5.1f to %5.1f s  %s", s.begin.Sub(begin).Seconds(), s.end.Sub(begin).Seconds(), s.step)
+	}
+	return out.String()
+}
+
+// floor compares the time until the first write with what the programs took to start in
+// this run: the fastest kubelet until it was healthy, the fastest etcd until it answered
+// its peers, the API server until it took the write. Empty where no API server was started.
+func floor(steps []span, begin, serving time.Time) string {
+	fastest := func(prefix string) (best span) {
+		for _, s := range steps {
+			if strings.HasPrefix(s.step, prefix) && s.end.Before(serving) && (best.step == "" || s.seconds() < best.seconds()) {
+				best = s
+			}
+		}
+		return best
+	}
+	api := fastest("release-component@kube-apiserver")
+	if api.step == "" {
+		return ""
+	}
+	api.end = serving
+	kubelet, etcd := fastest("restart-kubelet@").seconds(), fastest("start-member@").seconds()
+	sum := kubelet + etcd + api.seconds()
+	return fmt.Sprintf("; floor %.1f s (kubelet %.1f, etcd %.1f, API server %.1f), serving takes %.1f times that",
+		sum, kubelet, etcd, api.seconds(), serving.Sub(begin).Seconds()/sum)
+}
+
+func (s span) seconds() float64 { return s.end.Sub(s.begin).Seconds() }
