@@ -5,6 +5,8 @@ export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+BIN       = bin/salvor
+ARCHS    ?= amd64 arm64
 LDFLAGS   = -s -w -X main.version=$(VERSION)
 
 # The linter is built once for its version and that of Go, outside the tree.
@@ -13,7 +15,8 @@ LINTER_MOD := github.com/golangci/golangci-lint/v2
 LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*\).*$$|\1|p' tools/go.mod)-$(shell $(GO) env GOVERSION)/golangci-lint
 
 TEST_TIMEOUT ?= 30m
-TEST_FLAGS   ?=
+# The tests wait for real servers more than they compute: one package more than processors.
+TEST_FLAGS   ?= -p $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 # The packages whose tests take longest begin first; the others run beside them.
 PKGS         ?= ./internal/cli ./test/e2e ./test/failures ./...
 FUZZTIME     ?= 20s
@@ -29,12 +32,22 @@ help: ## List the targets
 
 .PHONY: build
 build: ## Build bin/salvor: static, reproducible
-	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o bin/salvor ./cmd/salvor
+	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
+
+.PHONY: release
+release: ## Write archives, Debian packages and checksums into dist/ (needs dpkg-deb)
+	packaging/release.sh '$(VERSION)' $(ARCHS)
+
+# The tests that run these are skipped without them. They are built once, in a quarter of
+# an hour on two cores, and only for a run of all packages.
+.PHONY: programs
+programs: ## Build the Kubernetes programs that tests run
+	$(GO) run ./lab programs kube-apiserver kubectl kubeadm
 
 # With CI=true the same tests run under a reporter that lists every skipped
 # test and fails on one whose reason is not in .ci/skips.txt.
 .PHONY: test
-test: vet ## Run the tests (PKGS=./internal/plan for some)
+test: vet $(if $(findstring ./...,$(PKGS)),programs) ## Run the tests (PKGS=./internal/plan for some)
 ifeq ($(CI),true)
 	$(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -json -timeout $(TEST_TIMEOUT) $(TEST_FLAGS) $(PKGS)
 else
@@ -85,9 +98,12 @@ LAB_EXTERNAL := $(addprefix lab-external-,$(LAB_TESTS))
 LAB_ALL      := $(LAB_KUBEADM) $(LAB_EXTERNAL) $(addprefix lab-kubeadm-,$(LAB_MORE)) $(addprefix lab-external-,$(LAB_MORE))
 LAB_TIMEOUT ?= 20m
 
+.PHONY: exhaustive
+exhaustive: ## Run in full the tests of which make test runs a sample
+	SALVOR_EXHAUSTIVE=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli ./internal/diagnose -run '^Test(Killed|TakenFacts)'
+
 .PHONY: lab-test
-lab-test: ## Wreck and recover real machines in every way, on both layouts (root, Linux)
-	SALVOR_EVERY_KILL=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli -run '^TestKilled'
+lab-test: exhaustive ## Wreck and recover real machines in every way, on both layouts (root, Linux)
 	SALVOR_DISASTERS=100 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(WorstDay|LongOutages|CostOfShipping)$$'
 	@for t in $(LAB_KUBEADM) $(LAB_EXTERNAL); do $(MAKE) --no-print-directory $$t || exit 1; done
 
@@ -155,4 +171,4 @@ demo: build ## Wreck a real etcd and bring it back (DEMO_FLAGS='--scenario all')
 
 .PHONY: clean
 clean: ## Remove what the build made
-	rm -rf bin
+	rm -rf bin dist

@@ -21,6 +21,7 @@ const usage = `usage: go run ./lab COMMAND
                               the same, whole and unbroken, and --reuse was said
   build [--layout …] [--etcd VERSION]
                               only build what up needs
+  programs NAME…              only build these, such as kube-apiserver; needs no root
   down                        take everything down again, also after a crash
   status                      machines, load balancer, nodes, faults
   ssh HOST [COMMAND…]         log in as root, or run a command
@@ -56,7 +57,7 @@ func main() {
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	commands := map[string]func(context.Context, []string, io.Writer, io.Writer) error{
-		"up": up, "build": buildOnly, "down": down, "status": status, "ssh": ssh,
+		"up": up, "build": buildOnly, "programs": buildPrograms, "down": down, "status": status, "ssh": ssh,
 		"kubectl": kubectl, "break": breakIt, "heal": heal, "power": power,
 	}
 	if len(args) == 0 || args[0] == "help" || args[0] == "-h" || args[0] == "--help" {
