@@ -25,7 +25,8 @@ const (
 	// podsSettle is how long pods may take when all else is well: those that have
 	// crashed without an API are started again after a pause that grows.
 	podsSettle = 3 * time.Minute
-	podsPause  = 5 * time.Second
+	// podsPause is the longest pause between looks at them; most are ready within seconds.
+	podsPause = 5 * time.Second
 )
 
 // prove verifies until the verdict is passed or the patience is over.
@@ -45,7 +46,7 @@ func prove(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p p
 		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
 		pause := settlePause
 		if patience == Settle && nothingElse(v, "pods") && time.Since(begin) < podsSettle {
-			well, pause = time.Now(), podsPause
+			well, pause = time.Now(), min(settlePause+time.Since(begin)/8, podsPause)
 		}
 		if v.Passed || time.Since(well) > patience || ctx.Err() != nil {
 			return v, ctx.Err()
