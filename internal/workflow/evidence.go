@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -64,19 +65,29 @@ func preserve(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder) 
 	return errors.Join(errs...)
 }
 
+// evidenceWriters is how many of a host's files are written at the same time.
+const evidenceWriters = 16
+
 // keep stores one host's evidence, or why there is none. A host names its
 // files itself; a name that leads out of its folder is not followed.
 func keep(folder casefile.Folder, host string, files []observe.EvidenceFile, missing error) error {
 	if missing != nil {
 		return folder.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
 	}
-	for _, f := range files {
+	// Side by side, the files share the file system's flushes.
+	errs := make([]error, len(files))
+	slots := make(chan struct{}, evidenceWriters)
+	var wg sync.WaitGroup
+	for i, f := range files {
 		if !filepath.IsLocal(f.Name) {
 			continue
 		}
-		if err := folder.WriteBytes("evidence/"+host+"/"+f.Name, f.Data); err != nil {
-			return err
-		}
+		slots <- struct{}{}
+		wg.Go(func() {
+			errs[i] = folder.WriteBytes("evidence/"+host+"/"+f.Name, f.Data)
+			<-slots
+		})
 	}
-	return nil
+	wg.Wait()
+	return cmp.Or(errs...)
 }

@@ -106,19 +106,24 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 	var since time.Time
 	var last error
 	for {
+		pause := 3 * look
 		t, err := c.Traces(ctx)
 		switch {
 		case err != nil:
 			return fmt.Errorf("disable %s: %w", c.Name, err)
 		case !t.Gone():
 			since = time.Time{}
-			last = stop()
+			if last = stop(); last == nil {
+				pause = look
+			}
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) > disableSettle:
 			return nil
+		default:
+			pause = min(pause, disableSettle-time.Since(since))
 		}
-		if serr := sleep(ctx, 3*look); serr != nil {
+		if serr := sleep(ctx, pause); serr != nil {
 			if last != nil {
 				return fmt.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, last)
 			}
