@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -49,11 +50,11 @@ func (v view) weigh(c *Candidate, lesser bool) {
 const testimony = time.Minute
 
 // testified tells whether a witness that looked until the end has seen nothing
-// that the survivor lacks. One on the survivor's own host ended with it, and the others
-// may have gone on.
+// that the survivor lacks. Its machine may have gone off together with the survivor's,
+// so it counts only where the others could not have gone on without the two.
 func (v view) testified(c Candidate) bool {
 	for _, h := range v.facts.Hosts {
-		if h.Name == c.Host {
+		if h.Name == c.Host || v.quorumWithout(c.Host, h.Name) {
 			continue
 		}
 		for _, w := range h.Witnesses {
@@ -63,6 +64,20 @@ func (v view) testified(c Candidate) bool {
 		}
 	}
 	return false
+}
+
+// quorumWithout tells whether the voters outside some hosts are a quorum.
+func (v view) quorumWithout(hosts ...string) bool {
+	left := v.voters
+	for _, m := range v.members {
+		votes := len(v.list) == 0 || slices.ContainsFunc(v.list, func(e cluster.MemberEntry) bool {
+			return !e.Learner && cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs)
+		})
+		if votes && slices.Contains(hosts, m.cfg.Host) {
+			left--
+		}
+	}
+	return left >= v.quorum
 }
 
 func (c Candidate) betterThan(o Candidate) bool {
