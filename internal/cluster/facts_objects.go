@@ -37,6 +37,9 @@ type APIObjects struct {
 	// Missing are objects of kube-system and kube-public that kubeadm made and that
 	// are not there; not asked where kubeadm did not make the machine.
 	Missing Known[Names] `json:"missing,omitzero"`
+	// KubeadmForces is true when the ConfigMap kubeadm-config gives etcd
+	// --force-new-cluster; not asked where kubeadm did not make the machine.
+	KubeadmForces Known[bool] `json:"kubeadmForces,omitzero"`
 	// Namespaces and Definitions (custom resource definitions) are the names of
 	// all that the API has, in order, those that are being deleted included;
 	// unknown where there are more than MaxListed. System is the uid of namespace

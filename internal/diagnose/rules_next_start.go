@@ -9,6 +9,7 @@ import (
 const (
 	NodeReset       Code = "node-reset"
 	ForceLeft       Code = "etcd-force-new-cluster-left"
+	ForceInKubeadm  Code = "kubeadm-config-forces-new-cluster"
 	DataNotMounted  Code = "static-pod-data-not-mounted"
 	StartsElsewhere Code = "etcd-starts-on-other-data"
 	StartDeletes    Code = "etcd-start-deletes-data"
@@ -59,6 +60,24 @@ func nextStartRules() []rule {
 			},
 			messages:   []string{"discarding uncommitted WAL entries", "forced to create a new cluster", "the member has been permanently removed from the cluster"},
 			references: []string{"etcd-io/etcd#14009", "etcd-io/etcd#9630"},
+		},
+		{
+			code: ForceInKubeadm, severity: Warning, needs: []Need{NeedObjects},
+			find:    findForceInKubeadm,
+			passing: true,
+			title:   text{"kubeadm would bring --force-new-cluster back", "kubeadm 会重新加上 --force-new-cluster"},
+			finding: text{
+				"The ConfigMap kubeadm-config gives etcd --force-new-cluster. The next `kubeadm upgrade` or `kubeadm join --control-plane` writes it into a manifest, and that member then removes all others from the cluster.",
+				"ConfigMap kubeadm-config 为 etcd 设置了 --force-new-cluster。下次执行 `kubeadm upgrade` 或 `kubeadm join --control-plane` 时它会被写入清单，该成员随后会把其他成员全部踢出集群。",
+			},
+			repair: text{
+				"`kubectl -n kube-system edit configmap kubeadm-config`: under etcd.local, delete force-new-cluster from extraArgs and ETCD_FORCE_NEW_CLUSTER from extraEnvs. Do the same in any file that you give kubeadm with --config.",
+				"执行 `kubectl -n kube-system edit configmap kubeadm-config`：在 etcd.local 下删除 extraArgs 中的 force-new-cluster 和 extraEnvs 中的 ETCD_FORCE_NEW_CLUSTER。通过 --config 传给 kubeadm 的文件也要同样修改。",
+			},
+			wrong: text{
+				"Upgrading or joining a control plane node first, or removing the flag from the manifests only.",
+				"先升级或加入控制平面节点，或只从清单中去掉该参数。",
+			},
 		},
 		{
 			code: DataNotMounted, severity: Critical, needs: []Need{NeedStart},
@@ -142,6 +161,15 @@ func findForceLeft(v view) []sighting {
 		}
 	}
 	return out
+}
+
+func findForceInKubeadm(v view) []sighting {
+	for _, o := range v.objects() {
+		if o.KubeadmForces.Value {
+			return []sighting{{subject: "kubernetes", evidence: []string{o.URL + ": kube-system/kubeadm-config sets force-new-cluster under etcd.local"}}}
+		}
+	}
+	return nil
 }
 
 func findNotMounted(v view) []sighting {

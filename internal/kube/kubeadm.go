@@ -2,7 +2,12 @@ package kube
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
 	"regexp"
+	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -47,4 +52,55 @@ func StoredCertificateValidity(value []byte) time.Duration {
 		return 0
 	}
 	return d
+}
+
+// KubeadmForcesNewCluster tells whether the ConfigMap kubeadm-config has kubeadm write
+// --force-new-cluster into etcd's manifests. One that does not exist does not.
+func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
+	var config struct {
+		Data map[string]string `json:"data"`
+	}
+	_, err := c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config", nil, &config)
+	if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	return forcesNewCluster(config.Data["ClusterConfiguration"])
+}
+
+// forcesNewCluster reads etcd.local of a ClusterConfiguration.
+func forcesNewCluster(text string) (bool, error) {
+	var c struct {
+		Etcd struct {
+			Local struct {
+				Args extras `yaml:"extraArgs"`
+				Envs extras `yaml:"extraEnvs"`
+			} `yaml:"local"`
+		} `yaml:"etcd"`
+	}
+	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
+		return false, fmt.Errorf("read kubeadm-config: %w", err)
+	}
+	// With a value that is no boolean etcd does not start at all.
+	flag, _ := strconv.ParseBool(c.Etcd.Local.Args["force-new-cluster"])
+	env, _ := strconv.ParseBool(c.Etcd.Local.Envs["ETCD_FORCE_NEW_CLUSTER"])
+	return flag || env, nil
+}
+
+// extras are values by name: a map up to kubeadm.k8s.io/v1beta3, a list since v1beta4.
+type extras map[string]string
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (e *extras) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind != yaml.SequenceNode {
+		return n.Decode((*map[string]string)(e))
+	}
+	var list []struct{ Name, Value string }
+	err := n.Decode(&list)
+	*e = extras{}
+	for _, x := range list {
+		(*e)[x.Name] = x.Value
+	}
+	return err
 }

@@ -221,6 +221,7 @@ func (c *control) leases() {
 		c.t.Errorf("missing: %+v", f)
 	}
 	c.keep(diagnose.EssentialsMissing, diagnose.EssentialsMissing)
+	c.kubeadmForces()
 	if err := os.Remove(filepath.Join(c.root, "var/lib/kubelet/kubeadm-flags.env")); err != nil {
 		c.t.Fatal(err)
 	}

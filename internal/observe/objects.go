@@ -152,6 +152,7 @@ func (m machine) askObjects(ctx context.Context, c *kube.Client, server string, 
 		wg.Go(func() { o.Hooks = got(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if m.byKubeadm() {
 			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missing(ctx, c) })
+			wg.Go(func() { o.KubeadmForces = got(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) }) })
 		}
 		names(&o.LostClaims, c.LostClaims)
 		names(&o.Unavailable, c.Unavailable)
