@@ -394,6 +394,8 @@ type SnapshotFacts struct {
 	Path     string    `json:"path"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified"`
+	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	PathBytes []byte `json:"pathBytes,omitempty"`
 	// SHA256 is the digest of the whole file.
 	SHA256 string `json:"sha256,omitempty"`
 	// Trailer tells whether the file ends in the digest that etcd's server

@@ -48,6 +48,8 @@ type BackupFacts struct {
 // out of the way.
 type CopyFacts struct {
 	Path string `json:"path"`
+	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	PathBytes []byte `json:"pathBytes,omitempty"`
 	// Disk is what its files say.
 	Disk Known[DataDir] `json:"disk"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.

@@ -74,3 +74,17 @@ func Inexact(s string) []byte {
 	}
 	return []byte(s)
 }
+
+// ShellBytes gives a word of plain ASCII that a POSIX shell reads as exactly the bytes
+// of an absolute path, whatever their encoding.
+func ShellBytes(path string) string {
+	var b strings.Builder
+	for _, c := range []byte(path) {
+		if c < ' ' || c > '~' || strings.IndexByte("%\\'\"`$!", c) >= 0 {
+			fmt.Fprintf(&b, `\%03o`, c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return `"$(printf '` + b.String() + `')"`
+}

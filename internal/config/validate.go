@@ -107,6 +107,8 @@ func (j *judge) absolute(path []any, value string) bool {
 		j.add(path, "%q must be an absolute path", value)
 	case strings.ContainsRune(value, 0):
 		j.add(path, "%q holds a zero byte", value)
+	case unwritable(value) != "":
+		j.add(path, "%s", unwritable(value))
 	case value != filepath.Clean(value):
 		j.add(path, "write %q as %q: names are made by adding to it", value, filepath.Clean(value))
 	default:

@@ -106,6 +106,10 @@ func (j *judge) component(path []any, n cluster.Node, r cluster.Role, files map[
 
 // manifest wants a file that a kubelet would read.
 func (j *judge) manifest(path []any, value string) {
+	if unwritable(value) != "" { // a link to it would leave the file itself with the kubelet
+		j.add(path, "%q is not UTF-8, and no plan could name it: rename the manifest, or name it through a link to its folder", value)
+		return
+	}
 	if !j.absolute(path, value) {
 		return
 	}

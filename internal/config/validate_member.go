@@ -19,11 +19,6 @@ func (j *judge) members() {
 	clients, peers := map[string]string{}, map[string]string{}
 	for i, m := range j.cfg.Members {
 		path := []any{"members", i}
-		for field, dir := range map[string]string{"dataDir": m.DataDir, "walDir": m.WALDir} {
-			if problem := unwritable(dir); problem != "" {
-				j.add(at(path, field), "%s", problem)
-			}
-		}
 		j.name(at(path, "name"), "member", m.Name, names, i)
 		j.hostExists(path, m.Host)
 		j.urls(at(path, "clientURLs"), m.Name, m.ClientURLs, clients)
@@ -97,18 +92,7 @@ func unwritable(path string) string {
 	if utf8.ValidString(path) {
 		return ""
 	}
-	var b strings.Builder
-	for _, c := range []byte(path) {
-		switch {
-		case c == '%':
-			b.WriteString("%%")
-		case c < ' ' || c > '~' || strings.IndexByte("\\'\"`$!", c) >= 0:
-			fmt.Fprintf(&b, `\%03o`, c)
-		default:
-			b.WriteByte(c)
-		}
-	}
-	return fmt.Sprintf("%q is not UTF-8, and no plan could name it: give the folder a second name on its machine, and write that here, as in\n  ln -s \"$(printf '%s')\" /var/lib/etcd-link", path, b.String())
+	return fmt.Sprintf("%q is not UTF-8, and no plan could name it: give it a second name on its machine, and write that here, as in\n  ln -s %s /var/lib/etcd-link", path, cluster.ShellBytes(path))
 }
 
 func within(dir, parent string) bool {
@@ -204,7 +188,7 @@ func (j *judge) process(path []any, p cluster.Process) {
 		j.absolute(at(path, "command", 0), p.Command[0])
 	}
 	for i, a := range p.Command {
-		if _, value, _ := strings.Cut(a, "="); !utf8.ValidString(a) {
+		if _, value, _ := strings.Cut(a, "="); i > 0 && !utf8.ValidString(a) {
 			j.add(at(path, "command", i), "%s", unwritable(value))
 		}
 		if i > 0 && dangerous(strings.TrimLeft(a, "-"), strings.HasPrefix(a, "-")) {

@@ -23,7 +23,7 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 		if !ok {
 			d = tooLate[cluster.DataDir]()
 		}
-		out[i] = cluster.CopyFacts{Path: c.path, Disk: d, Stray: c.stray}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.Inexact(c.path), Disk: d, Stray: c.stray}
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value

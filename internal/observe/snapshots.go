@@ -100,7 +100,7 @@ func (m machine) readSnapshots(ctx context.Context, files []shelved) []cluster.S
 	plain := r.plain(ctx)
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
-		f.Stray = files[i].stray
+		f.Stray, f.PathBytes = files[i].stray, cluster.Inexact(files[i].path)
 		if !f.DB.OK && !files[i].claims(f) || plain[r.packed[i]] {
 			continue // something else that lies there, or the same as a plain file
 		}

@@ -42,6 +42,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+	if err := unnameable(f, source); err != nil {
+		return Plan{}, err
+	}
 	b := &builder{facts: f, reset: reset, diag: d, choices: c, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
 		Source: source, Loss: lossOf(f, source), Config: f.Config}}
 	if c.Rewind {

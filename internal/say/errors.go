@@ -35,6 +35,7 @@ var errorTexts = []entry{
 	{"%s holds files, and nothing is overwritten: name a new folder", "%s 中已有文件，不会覆盖任何东西：请指定新目录"},
 	{"say where to: --to FOLDER", "请指明写到哪里：--to FOLDER"},
 	{"a command stands behind --", "命令要写在 -- 之后"},
+	{"the path of the source is not UTF-8: rename it on %s with `mv -n %s` and try again", "数据源的路径不是 UTF-8：请在 %s 上用 `mv -n %s` 改名后重试"},
 	{"no plan repairs %s", "没有方案可以修复 %s"},
 	{"the members may hold different histories (D?): find out which one counts before anything is recovered from %s", "各成员的历史可能不同（D?）：先查明以哪一份为准，再从 %s 恢复"},
 	{"the data is intact (D0); recovering from %s would throw acknowledged writes away", "数据完好（D0）；从 %s 恢复会丢弃已确认的写入"},
