@@ -45,7 +45,7 @@ func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (clus
 		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
 	}
 	d.State = state
-	d.MountPoint = mountPoint(dataDir)
+	d.MountPoint = MountPoint(dataDir)
 	if d.Bytes, err = bytesBelow(ctx, dataDir, walDir); err != nil {
 		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
 	}
@@ -344,8 +344,8 @@ func bytesBelow(ctx context.Context, dirs ...string) (int64, error) {
 	return sum, nil
 }
 
-// mountPoint tells whether dir is the root of a file system, or bound there.
-func mountPoint(dir string) bool {
+// MountPoint tells whether dir is the root of a file system, or bound there.
+func MountPoint(dir string) bool {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return false

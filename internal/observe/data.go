@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -173,21 +172,11 @@ func place(d *cluster.DataDir, m cluster.Member) {
 	}
 }
 
-// fixed tells whether a folder is a symbolic link or lies on another device
-// than the folder that it is in.
+// fixed tells whether a folder is a mount point, or a symbolic link that leads somewhere.
 func fixed(dir string) bool {
-	own, err := os.Lstat(dir)
-	if err != nil {
-		return false
+	if _, err := os.Readlink(dir); err != nil {
+		return datadir.MountPoint(dir)
 	}
-	if own.Mode()&os.ModeSymlink != 0 {
-		return true
-	}
-	parent, err := os.Stat(filepath.Dir(dir))
-	if err != nil {
-		return false
-	}
-	a, aok := own.Sys().(*syscall.Stat_t)
-	b, bok := parent.Sys().(*syscall.Stat_t)
-	return aok && bok && a.Dev != b.Dev
+	_, err := os.Stat(dir)
+	return err == nil
 }

@@ -151,8 +151,8 @@ func (b *builder) swap(m cluster.Member, builds []StepID) []StepID {
 }
 
 func (b *builder) swapOne(m cluster.Member, subject string, mv move, builds []StepID) StepID {
-	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside}, builds...)
-	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live}, aside)
+	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside, LogFiles: mv.logFiles}, builds...)
+	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.logFiles}, aside)
 }
 
 // prove ends a plan: quorum, then a canary through every member.

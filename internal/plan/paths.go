@@ -8,11 +8,15 @@ import (
 
 // move is one folder of a member that is swapped: where it is, where it is set
 // aside, where its successor is built and what of that is put in place.
-type move struct{ live, aside, build, built string }
+type move struct {
+	live, aside, build, built string
+	// logFiles tells that the folder stays and the files of the log in it move.
+	logFiles bool
+}
 
 // moves gives the folders that a member's swap has to rename. A data dir that
 // is a mount point cannot be renamed, and one that is a symbolic link would
-// move to another disk; then its member folder is.
+// move to another disk; then its member folder is. In such a WAL dir the files are.
 func (b *builder) moves(m cluster.Member) (data move, wal *move) {
 	tag := ".salvor-" + b.choices.Case
 	data = move{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
@@ -24,6 +28,10 @@ func (b *builder) moves(m cluster.Member) (data move, wal *move) {
 	}
 	if m.WALDir != "" {
 		wal = &move{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
+	}
+	if b.memberFacts(m.Name).Disk.Value.WALFixed {
+		inside := filepath.Join(m.WALDir, "wal"+tag)
+		wal = &move{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
 	}
 	return data, wal
 }

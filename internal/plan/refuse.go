@@ -44,8 +44,8 @@ func outdated(m cluster.MemberFacts, h cluster.HostFacts) bool {
 }
 
 // foreign refuses a plan that would move a folder which is not etcd's (the
-// path is wrong, or the right volume is not mounted there) or one that cannot
-// be moved.
+// path is wrong, or the right volume is not mounted there) or have a member
+// join whose WAL dir etcd cannot replace (etcd: server/storage/wal, renameWAL).
 func (p Plan) foreign(f cluster.Facts) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
@@ -54,8 +54,8 @@ func (p Plan) foreign(f cluster.Facts) error {
 		}
 		for _, m := range p.Config.Members {
 			mf, seen := f.Member(m.Name)
-			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.WALFixed && a.From == m.WALDir {
-				return fmt.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link and cannot be replaced by a rename: mount it one level higher, so that the WAL dir is a folder in it",
+			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.WALFixed && a.From == m.WALDir && !a.LogFiles {
+				return fmt.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, and etcd deletes that folder when it joins a cluster: mount it one level higher, so that the WAL dir is a folder in it",
 					ErrRefused, m.WALDir, m.Name)
 			}
 			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && a.From == m.DataDir {

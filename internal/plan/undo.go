@@ -184,12 +184,14 @@ func (b *builder) returning(p Plan, members []cluster.Member, effects map[StepID
 }
 
 // lostData tells whether the undone plan has found no data dir of a member, or
-// an empty one.
+// an empty one; or no log in a WAL dir that stays, which etcd would empty of all that
+// is set aside there.
 func lostData(p Plan, m cluster.Member, effects map[StepID]Effect) bool {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
-		if ok && s.Host == m.Host && (a.From == m.DataDir || a.From == filepath.Join(m.DataDir, "member")) {
-			return effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty
+		its := a.From == m.DataDir || a.From == filepath.Join(m.DataDir, "member") || a.LogFiles && a.From == m.WALDir
+		if ok && s.Host == m.Host && its && (effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty) {
+			return true
 		}
 	}
 	return false
@@ -208,11 +210,11 @@ func anyStarted(p Plan, effects map[StepID]Effect) bool {
 // was one, back.
 func (b *builder) putBack(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
 	subject := string(s.ID)[len(action.KindSetAside)+1:]
-	away := b.add(s.Host, subject, action.SetAside{From: a.From, To: a.To + ".undone"}, stops...)
-	if e == EffectNothingThere {
+	away := b.add(s.Host, subject, action.SetAside{From: a.From, To: a.To + ".undone", LogFiles: a.LogFiles}, stops...)
+	if e == EffectNothingThere || a.LogFiles && e == EffectEmpty {
 		return away
 	}
-	return b.add(s.Host, subject, action.PutInPlace{From: a.To, To: a.From}, away)
+	return b.add(s.Host, subject, action.PutInPlace{From: a.To, To: a.From, LogFiles: a.LogFiles}, away)
 }
 
 // brought tells a file that was fetched for the case from one that was there.

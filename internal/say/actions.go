@@ -18,6 +18,7 @@ var actions = map[string]entry{
 	"action.copy-files":      {"Copy %[1]s from %[2]s and compare checksums", "从 %[2]s 拷贝 %[1]s 并核对校验和"},
 	"action.build-member":    {"Build the new data dir of %[1]s beside the old one: %[2]s", "在旧数据目录旁为 %[1]s 建立新数据目录：%[2]s"},
 	"action.set-aside":       {"Rename %[1]s to %[2]s; nothing is deleted", "把 %[1]s 改名为 %[2]s；不删除任何内容"},
+	"action.set-aside-log":   {"Move the log's files from %[1]s to %[2]s; nothing is deleted", "把 WAL 文件从 %[1]s 移到 %[2]s；不删除任何内容"},
 	"action.put-in-place":    {"Move the new data dir into place: %[1]s", "把新数据目录移动到位：%[1]s"},
 	"action.await-quorum":    {"Wait until %[1]s can read with a quorum of %[2]s voting members", "等待 %[1]s 能在 %[2]s 个投票成员的 quorum 下读取"},
 	"action.save-snapshot":   {"Save a snapshot from %[1]s before anything changes", "改动之前，先从 %[1]s 保存快照"},

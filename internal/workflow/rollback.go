@@ -42,6 +42,9 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *remote.Fleet, folder
 	if err := stillAside(ctx, fleet, p, effects, away); err != nil {
 		return plan.Plan{}, err
 	}
+	if err := logsWhole(ctx, fleet, p, away); err != nil {
+		return plan.Plan{}, err
+	}
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
 		if why := away[h.Name]; why != nil {
@@ -106,6 +109,30 @@ func stillAside(ctx context.Context, fleet *remote.Fleet, p plan.Plan, effects m
 		if gone {
 			return advise.With(fmt.Errorf("case %s %w: %s on %s is not there any more", p.Case, plan.ErrNoWayBack, a.To, s.Host),
 				"`salvor cleanup` deletes it; `salvor diagnose` says what the cluster needs now")
+		}
+	}
+	return nil
+}
+
+// logsWhole demands that no log was left half set aside: its member would be started
+// on the other half.
+func logsWhole(ctx context.Context, fleet *remote.Fleet, p plan.Plan, away map[string]error) error {
+	for _, s := range p.Steps {
+		a, ok := s.Action.(action.SetAside)
+		if !ok || !a.LogFiles || away[s.Host] != nil {
+			continue
+		}
+		h, err := fleet.Host(s.Host)
+		if err != nil {
+			return err
+		}
+		gone, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: a.Unfinished(), Case: p.Case})
+		if err != nil {
+			return fmt.Errorf("look for %s: %w", a.Unfinished(), err)
+		}
+		if gone != action.Yes {
+			return advise.With(fmt.Errorf("case %s %w: only a part of the log in %s on %s is set aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
+				"`salvor resume` finishes that; the case can be rolled back afterwards")
 		}
 	}
 	return nil

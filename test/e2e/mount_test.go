@@ -139,16 +139,31 @@ func same(t *testing.T, was map[string]string, from, to string) {
 	unchanged(t, moved, now)
 }
 
-// TestMountedWALDir: a WAL dir that is a mount point cannot be swapped, and
-// that is said before anything is done.
+// TestMountedWALDir: a WAL dir that is a mount point or a link stays what it is; the
+// files in it are swapped, and back.
 func TestMountedWALDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := separateWAL(t)
-	wal := l.node("m3").walDir
-	tmpfs(t, wal, 1<<20)
-	l.write()
-	before := l.kept()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, wal, "mount point", "mount it one level higher")
-	unchanged(t, before, l.kept())
+	wal, disk := l.node("m1").walDir, filepath.Join(l.dir, "fast-disk")
+	must(t, syscall.Mount(wal, wal, "", syscall.MS_BIND, ""))
+	t.Cleanup(func() { must(t, syscall.Unmount(wal, syscall.MNT_DETACH)) })
+	must(t, os.Mkdir(disk, 0o700))
+	must(t, os.Symlink(disk, l.node("m2").walDir))
+	tmpfs(t, l.node("m3").walDir, 1<<30)
+	was := tree(t, wal)
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
+	l.holdsAll()
+	if logs, _ := filepath.Glob(filepath.Join(disk, "*.wal")); len(logs) == 0 {
+		t.Error("m2's log has left the disk that its link leads to")
+	}
+	l.kill(l.names()...)
+	recovery := l.lastCase()
+	aside := filepath.Join(wal, "wal.salvor-"+filepath.Base(recovery))
+	must(t, os.Mkdir(aside+".gathering", 0o700)) // as a power cut between two files leaves it
+	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 3, "only a part of the log")
+	must(t, os.Remove(aside+".gathering"))
+	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 0)
+	must(t, os.RemoveAll(aside+".undone"))
+	unchanged(t, was, tree(t, wal))
 }

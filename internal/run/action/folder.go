@@ -39,6 +39,9 @@ const KindSetAside Kind = "set-aside"
 type SetAside struct {
 	From string `json:"from"`
 	To   string `json:"to"`
+	// LogFiles is true where From is a WAL dir that cannot be renamed: the files of
+	// the log are moved instead.
+	LogFiles bool `json:"logFiles,omitempty"`
 }
 
 // Kind implements Action.
@@ -51,7 +54,12 @@ func (SetAside) Risk() Risk { return RiskLow }
 func (a SetAside) Traits() Traits { return Traits{Empties: a.From, Spare: NeededForQuorum} }
 
 // Text implements Action.
-func (a SetAside) Text() say.Text { return say.New("action.set-aside", a.From, a.To) }
+func (a SetAside) Text() say.Text {
+	if a.LogFiles {
+		return say.New("action.set-aside-log", a.From, a.To)
+	}
+	return say.New("action.set-aside", a.From, a.To)
+}
 
 // done: To exists. A rename is atomic and To belongs to this case alone,
 // so that a From beside it is a later one. Where there was nothing to set aside
@@ -109,7 +117,11 @@ func (a SetAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("set %s aside: %w", a.From, err)
 	}
-	if err := env.move(ctx, a.From, a.To); err != nil {
+	move := env.move
+	if a.LogFiles {
+		move = env.gatherLog
+	}
+	if err := move(ctx, a.From, a.To); err != nil {
 		return nil, fmt.Errorf("set %s aside: %w", a.From, err)
 	}
 	return Moved{From: a.From, To: a.To, Empty: !holdsFiles(a.To)}, nil
@@ -122,6 +134,9 @@ const KindPutInPlace Kind = "put-in-place"
 type PutInPlace struct {
 	From string `json:"from"`
 	To   string `json:"to"`
+	// LogFiles is true where To is a WAL dir that cannot be replaced: the files of
+	// the log are moved into it.
+	LogFiles bool `json:"logFiles,omitempty"`
 }
 
 // Kind implements Action.
@@ -148,6 +163,8 @@ func (a PutInPlace) done(_ context.Context, _ Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	switch {
+	case a.LogFiles && to:
+		return a.logPlaced(from)
 	case !from && to:
 		return Yes, Moved{From: a.From, To: a.To}, nil
 	case from && to && !durable.EmptyDir(a.To):
@@ -166,7 +183,11 @@ func (a PutInPlace) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if n, ok := result.(note); ok {
 		return nil, fmt.Errorf("put %s in place: %s", a.To, n.Note)
 	}
-	if err := env.move(ctx, a.From, a.To); err != nil {
+	move := env.move
+	if a.LogFiles {
+		move = env.placeLog
+	}
+	if err := move(ctx, a.From, a.To); err != nil {
 		return nil, fmt.Errorf("put %s in place: %w", a.To, err)
 	}
 	return Moved{From: a.From, To: a.To}, nil
