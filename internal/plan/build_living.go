@@ -353,6 +353,7 @@ func (b *builder) memberList() []cluster.MemberEntry {
 // the leader last, and only then disarm.
 func (b *builder) makeRoom() {
 	b.keepIdentity()
+	b.count()
 	through := b.voice()
 	if b.err != nil {
 		return
