@@ -15,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
 )
 
@@ -27,6 +28,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
+	nodetest.Main()
 	os.Exit(m.Run())
 }
 

@@ -109,12 +109,16 @@ func (a Defragment) done(ctx context.Context, env Env) (State, any, error) {
 	if err != nil {
 		return Unsure, nil, err
 	}
-	full := s.DBQuota > 0 && s.DBSize*10 > s.DBQuota*8
-	dense := s.DBSize > 0 && s.DBInUse*100 >= s.DBSize*85
-	if full || (!dense && s.DBSize-s.DBInUse >= 1<<20) {
+	if worthDefragmenting(s) {
 		return No, nil, nil
 	}
 	return Yes, Defragmented{BytesAfter: s.DBSize}, nil
+}
+
+func worthDefragmenting(s cluster.LiveMember) bool {
+	full := s.DBQuota > 0 && s.DBSize*10 > s.DBQuota*8
+	dense := s.DBInUse*100 >= s.DBSize*85
+	return full || !dense && s.DBSize-s.DBInUse >= 1<<20
 }
 
 // do rewrites the db of one member. A leader hands its office over

@@ -11,13 +11,13 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/systemd"
 )
 
 // TestSystemd runs a real unit.
 func TestSystemd(t *testing.T) {
-	comm, err := os.ReadFile("/proc/1/comm")
-	if err != nil || strings.TrimSpace(string(comm)) != "systemd" || os.Geteuid() != 0 {
-		t.Skipf("process 1 is %s, user %d: this needs systemd and root", strings.TrimSpace(string(comm)), os.Geteuid())
+	if !systemd.Inside(t) {
+		return
 	}
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
 	name := "salvor-test.service"

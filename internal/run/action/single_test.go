@@ -1,0 +1,144 @@
+package action
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/ports"
+)
+
+// oneEtcd describes a real etcd that is a cluster by itself.
+func oneEtcd(t *testing.T) cluster.Member {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "etcd")
+	client, peer := fmt.Sprint("http://127.0.0.1:", ports.Free(t)), fmt.Sprint("http://127.0.0.1:", ports.Free(t))
+	return cluster.Member{Name: "m1", DataDir: dir, ClientURLs: []string{client}, PeerURLs: []string{peer}, Run: cluster.Supervisor{Process: &cluster.Process{
+		Command: []string{etcds.Path(t, etcds.V3_7), "--name=m1", "--data-dir=" + dir, "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
+			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=m1=" + peer, "--unsafe-no-fsync"}}}}
+}
+
+// serving is a machine on which such an etcd has taken two writes.
+func serving(t *testing.T) machine {
+	t.Helper()
+	e := oneEtcd(t)
+	m := machineOf(t, cluster.Node{}, e)
+	cmd := exec.CommandContext(t.Context(), e.Run.Process.Command[0], e.Run.Process.Command[1:]...)
+	m.must(cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() })
+	m.do(AwaitQuorum{Member: "m1", Voters: 1})
+	for range 2 {
+		m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"})
+	}
+	return m
+}
+
+func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
+	t.Parallel()
+	m := serving(t)
+	add := AddLearner{Through: "m1", Name: "m2", PeerURLs: oneEtcd(t).PeerURLs}
+	add.NotID = m.once(add).(cluster.MemberEntry).ID
+	m.is(add, No)
+	m.refuses(add, "remove it first")
+	m.is(PromoteLearner{Through: "m1", PeerURLs: add.PeerURLs}, No)
+	m.waits(AwaitQuorum{Member: "m1", Voters: 2})
+	remove := RemoveMember{Through: "m1", ID: add.NotID}
+	m.once(remove)
+	m.do(remove)
+}
+
+func TestUpkeepOfOneMember(t *testing.T) {
+	t.Parallel()
+	m := serving(t)
+	m.is(Compact{Through: "m1", Revision: 1}, Yes)
+	m.once(Compact{Through: "m1", Revision: 3})
+	m.do(Compact{Through: "m1", Revision: 3})
+	m.is(Defragment{Member: "m1"}, Yes)
+	m.do(Defragment{Member: "m1"})
+	m.is(DisarmAlarm{Through: "m1", Type: "NOSPACE"}, Yes)
+	m.do(DisarmAlarm{Through: "m1", Type: "NOSPACE"})
+	c, err := m.env.dial(t.Context(), "m1")
+	m.must(err)
+	defer c.Close()
+	m.must(until(t.Context(), reachLimit, func(ctx context.Context) error {
+		told := int64(0)
+		if at := m.env.caught(ctx, c, "m1", func(done, _ int64, _ string) { told = done }); at == 0 || told != int64(at) {
+			return fmt.Errorf("it has caught up to entry %d, and %d was told", at, told)
+		}
+		return nil
+	}))
+}
+
+func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {
+	t.Parallel()
+	m, other := serving(t), serving(t).env.Config.Members[0]
+	other.Name = "m2"
+	m.env.Config.Members = append(m.env.Config.Members, other)
+	m.waits(Canary{Through: "m1", Members: []string{"m2"}, Case: "case"})
+	m.do(Defragment{Member: "m1"}) // nor is the leadership handed over to one
+	m.env.Config.Members[0].ClientURLs = other.ClientURLs
+	m.waits(Compact{Through: "m1", Revision: 2})
+}
+
+func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
+	t.Parallel()
+	m, dir := serving(t), t.TempDir()
+	m.once(SaveSnapshot{Member: "m1", Out: dir + "/saved.db"})
+	m.do(CheckImage{Path: dir + "/saved.db"})
+	m.refuses(CheckImage{Path: dir + "/saved.db", SHA256: "00"}, "has changed")
+	m.once(Salvage{DB: dir + "/saved.db", Out: dir + "/image.db"})
+	e := cluster.Member{Name: "m1", DataDir: dir + "/data", WALDir: dir + "/wal", PeerURLs: oneEtcd(t).PeerURLs}
+	m.env.Config.Members = []cluster.Member{e}
+	m.must(os.Mkdir(e.DataDir, 0o700))
+	m.must(os.Chmod(e.DataDir, 0o750))
+	b := BuildMember{Member: "m1", Name: "m1", Image: dir + "/image.db", Dir: dir + "/data.new", WALDir: dir + "/wal.new", Like: e.DataDir,
+		PeerURLs: e.PeerURLs, InitialCluster: "m1=" + e.PeerURLs[0], Token: "one", Bump: 100}
+	want := m.once(b).(Built)
+	if info, err := os.Stat(b.WALDir); err != nil || info.Mode().Perm() != 0o750 {
+		t.Errorf("the log's folder has not the mode of the old data dir: %v, %v", info, err)
+	}
+	for _, owner := range [][2]int{{4711, -1}, {-1, 4711}} {
+		if os.Chown(b.Dir, owner[0], owner[1]) == nil { // only root can
+			m.once(b)
+		}
+	}
+	another := b
+	another.Token = "two"
+	m.is(another, Unsure)
+	m.once(PutInPlace{From: b.Dir, To: e.DataDir})
+	m.once(PutInPlace{From: b.WALDir, To: e.WALDir})
+	m.is(another, No)
+	if got := m.is(b, Yes).(Built); got.Revision != want.Revision || got.Dir != e.DataDir {
+		t.Errorf("in its place it is %+v, was built as %+v", got, want)
+	}
+	for _, stranger := range []Built{{ClusterID: want.ClusterID}, {MemberID: want.MemberID}} {
+		if r := builtRevision(stranger, b); r != 0 {
+			t.Errorf("the note gives %+v the revision %d", stranger, r)
+		}
+	}
+	m.must(os.Remove(b.Dir + ".salvor.json"))
+	if got := m.is(b, Yes).(Built); got.Revision != 0 {
+		t.Errorf("revision %d is taken from a db that may have grown since", got.Revision)
+	}
+}
+
+func TestWhichDBIsWorthDefragmenting(t *testing.T) {
+	const mb = 1 << 20
+	for _, x := range []struct {
+		size, used, quota int64
+		want              bool
+	}{
+		{80 * mb, 80 * mb, 100 * mb, false}, {80*mb + 1, 80 * mb, 100 * mb, true},
+		{100 * mb, 85 * mb, 0, false}, {100 * mb, 85*mb - 1, 0, true},
+		{2 * mb, mb + 1, 0, false}, {2 * mb, mb, 0, true},
+	} {
+		if got := worthDefragmenting(cluster.LiveMember{DBSize: x.size, DBInUse: x.used, DBQuota: x.quota}); got != x.want {
+			t.Errorf("%+v: got %v", x, got)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+// Package systemd gives a test a real systemd of its own. It sees none of the machine's
+// units, processes or ports, and nothing of it outlives the test.
+package systemd
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	inside = "SALVOR_TEST_SYSTEMD"
+	// enter joins the control group $0 and leaves the machine's namespaces.
+	enter = `echo 0 >"$0/cgroup.procs" && exec unshare --cgroup --net --pid --mount-proc --kill-child "$@"`
+	// boot starts a user's manager, which changes nothing in the kernel, where systemctl
+	// looks for the machine's.
+	boot = `set -e
+ip link set lo up
+mount -t tmpfs none /run
+mount -t tmpfs none /etc/systemd/system
+mount -t cgroup2 none /sys/fs/cgroup
+mkdir -p /run/systemd/system
+echo '[Unit]' >/run/systemd/system/basic.target
+HOME=/run XDG_RUNTIME_DIR=/run SYSTEMD_GENERATOR_PATH=/run/none SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/run/none \
+  SYSTEMD_UNIT_PATH=/etc/systemd/system:/run/systemd/system /lib/systemd/systemd --user --unit=basic.target &
+timeout 60 sh -c "until systemctl -q is-active basic.target 2>/dev/null; do kill -0 $! || exit; sleep 0.05; done"
+echo booted
+"$0" "$@"`
+)
+
+// Inside tells whether a top-level test has its systemd. If not, it runs the test in a
+// process that has one, and the caller returns. Where that cannot be had, it skips.
+func Inside(t *testing.T) bool {
+	t.Helper()
+	if os.Getenv(inside) != "" {
+		return true
+	}
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command("sh", "-c", enter, group(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
+	cmd.Args = append(cmd.Args, passedOn()...)
+	cmd.Env = append(os.Environ(), inside+"=1")
+	out, err := cmd.CombinedOutput()
+	if !bytes.Contains(out, []byte("booted\n")) {
+		t.Skipf("no systemd can be started here: %v: %q", err, out)
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return false
+}
+
+// passedOn has what the other process runs count as covered.
+func passedOn() []string {
+	return slices.DeleteFunc(slices.Clone(os.Args[1:]), func(a string) bool { return !strings.HasPrefix(a, "-test.gocoverdir=") })
+}
+
+// group makes a control group that goes with the test.
+func group(t *testing.T) string {
+	t.Helper()
+	root := "/sys/fs/cgroup/unified"
+	if _, err := os.Stat(root); err != nil {
+		root = filepath.Dir(root)
+	}
+	dir, err := os.MkdirTemp(root, "salvor-systemd-")
+	if err != nil {
+		t.Skipf("no systemd can be started here: %v", err)
+	}
+	t.Cleanup(func() {
+		var groups []string
+		_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			if err == nil && e.IsDir() {
+				groups = append(groups, path)
+			}
+			return nil
+		})
+		for _, g := range slices.Backward(groups) {
+			_ = os.Remove(g)
+		}
+	})
+	return dir
+}
+
+// Service writes a unit with these lines in its section [Service].
+func Service(t *testing.T, name string, lines ...string) {
+	t.Helper()
+	if os.Getenv(inside) == "" {
+		t.Fatal("this is the machine's own systemd")
+	}
+	text := "[Service]\n" + strings.Join(lines, "\n") + "\n"
+	if err := os.WriteFile("/etc/systemd/system/"+name+".service", []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("systemctl", "daemon-reload").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
