@@ -161,7 +161,7 @@ func TestMountedWALDir(t *testing.T) {
 	recovery := l.lastCase()
 	aside := filepath.Join(wal, "wal.salvor-"+filepath.Base(recovery))
 	must(t, os.Mkdir(aside+".gathering", 0o700)) // as a power cut between two files leaves it
-	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 3, "only a part of the log")
+	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 1, "only a part of the log")
 	must(t, os.Remove(aside+".gathering"))
 	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 0)
 	must(t, os.RemoveAll(aside+".undone"))
