@@ -9,3 +9,6 @@ func Gives(c Code) int {
 	}
 	return -1
 }
+
+// Update tells whether golden files are to be written anew.
+func Update() bool { return *update }

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-var update = flag.Bool("update", false, "write docs/FAILURES*.md anew")
+var update = flag.Bool("update", false, "write docs/FAILURES*.md and the golden file anew")
 
 // TestTable wants causes before consequences, every code once and in kebab
 // case, and a need for every rule.

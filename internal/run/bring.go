@@ -32,17 +32,23 @@ func Bring(ctx context.Context, h *remote.Host, caseName string, files []bundle.
 		return err
 	}
 	for len(files) > 0 {
-		n, bytes := 0, 0
-		for n < len(files) && (n == 0 || bytes+len(files[n].Data) <= batch) {
-			bytes += len(files[n].Data)
-			n++
-		}
+		n := together(files)
 		if err := c.Call(ctx, methodBring, bringParams{h.Host, caseName, files[:n]}, nil, nil); err != nil {
 			return err
 		}
 		files = files[n:]
 	}
 	return nil
+}
+
+// together counts the files that travel in the next request: one at least.
+func together(files []bundle.File) int {
+	n, bytes := 0, 0
+	for n < len(files) && (n == 0 || bytes+len(files[n].Data) <= batch) {
+		bytes += len(files[n].Data)
+		n++
+	}
+	return n
 }
 
 func bring(_ context.Context, raw json.RawMessage, _ func(host.Progress)) (any, error) {

@@ -321,10 +321,10 @@ func (x *two) serves() string {
 	go func() { _ = cmd.Wait(); close(ended) }()
 	x.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
 	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if _, err := os.Stat(filepath.Join(dir, "member", "snap", "db")); err == nil {
+		if log, err := os.ReadFile(x.at("a", "etcd.log")); bytes.Contains(log, []byte("ready to serve client requests")) {
 			return dir
 		} else if time.Now().After(end) {
-			x.Fatal(err)
+			x.Fatalf("etcd does not serve: %v\n%s", err, log)
 		}
 	}
 }
