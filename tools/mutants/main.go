@@ -40,7 +40,8 @@ type subject struct {
 func guarded() []subject {
 	return []subject{
 		{dir: "internal/plan"}, {dir: "internal/diagnose"}, {dir: "internal/verify"}, {dir: "internal/run"},
-		{dir: "internal/run/action", long: true}, {dir: "internal/vault/policy"}, {dir: "internal/vault"},
+		{dir: "internal/run/action", long: true}, {dir: "internal/run/internal/operate"},
+		{dir: "internal/vault/policy"}, {dir: "internal/vault"},
 		{dir: "internal/datadir", files: []string{"salvage.go", "received.go"}},
 	}
 }

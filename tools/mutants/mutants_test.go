@@ -140,3 +140,11 @@ func TestWhichPackages(t *testing.T) {
 		t.Errorf("got %+v", asked)
 	}
 }
+
+// TestATimeoutIsNotNoticing: on a busy machine every mutation would count.
+func TestATimeoutIsNotNoticing(t *testing.T) {
+	var out strings.Builder
+	if (trial{tried: []mutation{{status: "TIMED OUT"}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "did not end in time") {
+		t.Errorf("printed\n%s", out.String())
+	}
+}

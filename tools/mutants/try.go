@@ -46,7 +46,7 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	// The tests' own time is no measure for a change that makes them wait: the
 	// programs have to be built first, and the machine may be busy.
 	cmd := exec.CommandContext(ctx, tester, "unleash", filepath.Join(src, s.dir), "--diff", "HEAD", "--output", report, "--invert-logical",
-		"--workers", strconv.Itoa(o.worker), "--timeout-coefficient", "5")
+		"--workers", strconv.Itoa(o.worker), "--timeout-coefficient", "20")
 	cmd.Dir = filepath.Join(src, s.dir)
 	command, err := exec.LookPath("go")
 	if err != nil {
@@ -195,10 +195,12 @@ func (t trial) report(out io.Writer, dir string, names map[string]bool, least in
 	good, named := 0, 0
 	for _, m := range t.tried {
 		switch {
-		case m.status != "LIVED" && m.status != "NOT COVERED":
+		case m.status == "KILLED", m.status == "NOT VIABLE":
 			good++
 		case names[m.file+": "+m.code]:
 			named++
+		case m.status == "TIMED OUT": // as well on a busy machine
+			fmt.Fprintf(out, "%s:%d: %s   (the tests did not end in time)\n", m.file, m.line, m.code)
 		case m.status == "NOT COVERED":
 			fmt.Fprintf(out, "%s:%d: %s   (no test of the package comes here)\n", m.file, m.line, m.code)
 		default:
