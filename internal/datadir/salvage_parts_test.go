@@ -1,11 +1,16 @@
 package datadir
 
 import (
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
 )
 
 func TestAGapNamesTheEntriesThatAreMissing(t *testing.T) {
@@ -48,20 +53,68 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	var announced int64
-	r, err := Salvage(t.Context(), s, filepath.Join(t.TempDir(), "image"), func(_, total int64) {
+	r, err := Salvage(t.Context(), s, filepath.Join(t.TempDir(), "image"), func(done, total int64) {
+		if done < 0 || done > total {
+			t.Errorf("%d of %d bytes are done", done, total)
+		}
 		if announced == 0 {
 			announced = total
 		}
 	})
-	if err != nil || r.Applied == 0 || rest.left() != r.Applied {
+	if err != nil || r.Applied == 0 || r.Commit == 0 || rest.left() != r.Applied {
 		t.Fatalf("%d entries were left and %d applied, %v", rest.left(), r.Applied, err)
 	}
-	if read, written := p.size+rest.bytes, int64(p.meta.end)*int64(p.meta.pageSize)+rest.bytes; announced != read+written {
+	var entries int64
+	if err := rest.each(t.Context(), func(ref entryRef, _ rawEntry) error { entries += int64(ref.size); return nil }); err != nil {
+		t.Fatal(err)
+	}
+	if read, written := p.size+entries, int64(p.meta.end)*int64(p.meta.pageSize)+entries; announced != read+written {
 		t.Errorf("%d bytes were announced, %d are read and %d written", announced, read, written)
 	}
 	for next, want := range map[uint64]int{0: 0, r.LastIndex: 1, r.LastIndex + 5: 0} {
 		if rest.next = next; rest.left() != want {
 			t.Errorf("from entry %d of %d on, %d are left", next, r.LastIndex, rest.left())
 		}
+	}
+}
+
+func TestOnlyARevocationEndsALease(t *testing.T) {
+	for want, request := range map[int64]*etcdserverpb.InternalRaftRequest{
+		7: {LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: 7}},
+		0: {LeaseGrant: &etcdserverpb.LeaseGrantRequest{ID: 7}},
+	} {
+		if b, err := proto.Marshal(request); err != nil || revokedLease(b) != want {
+			t.Errorf("%v ends lease %d, %v", request, revokedLease(b), err)
+		}
+	}
+}
+
+// TestADBAloneIsSalvagedWholeOrNotAtAll, and what lies behind its last page is cut off.
+func TestADBAloneIsSalvagedWholeOrNotAtAll(t *testing.T) {
+	out := func() string { return filepath.Join(t.TempDir(), "image") }
+	want, err := Salvage(t.Context(), layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), out(), nil)
+	if err = errors.Join(err, rewriteMetas(t.Context(), want.Image)); err != nil {
+		t.Fatal(err)
+	}
+	db, err := os.ReadFile(want.Image)
+	if err != nil || int64(len(db)) != want.Bytes-sha256.Size {
+		t.Fatalf("%d of %d bytes are left, %v", len(db), want.Bytes, err)
+	}
+	if got, err := Salvage(t.Context(), Source{DB: want.Image}, out(), nil); err != nil || got.Content != want.Content {
+		t.Errorf("got %+v, %v; want %+v", got.Content, err, want.Content)
+	}
+	clear(db[2*4096:]) // all but the meta pages
+	if _, err := Salvage(t.Context(), Source{DB: layOut(t, db, nil).DB}, out(), nil); err == nil || !strings.Contains(err.Error(), "at byte") {
+		t.Errorf("without its pages: %v", err)
+	}
+}
+
+func TestAReceivedDBDoesNotCountWithoutALog(t *testing.T) {
+	s := layOut(t, nil, nil)
+	if err := os.WriteFile(filepath.Join(filepath.Dir(s.DB), "0000000000000032.snap.db"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := effectiveDB(t.Context(), s.DB, s.WALDir+"-gone"); got != s.DB {
+		t.Errorf("it goes on from %s", got)
 	}
 }

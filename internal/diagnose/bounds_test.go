@@ -1,0 +1,80 @@
+package diagnose
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+)
+
+func TestLineagesAreTrustedInOrder(t *testing.T) {
+	order := []lineage{{serving: true, id: 9}, {listed: 1, id: 8}, {holders: 1, id: 7}, {index: 1, id: 6}, {revision: 1, id: 5}, {id: 1}, {id: 2}}
+	for i := range order {
+		for j := range order {
+			if got := order[i].before(&order[j]); got != (i < j) {
+				t.Errorf("%+v before %+v: %v", order[i], order[j], got)
+			}
+		}
+	}
+}
+
+func TestAPlanRestsOnLastingRootCausesOnly(t *testing.T) {
+	for i, f := range []Finding{{Code: DataDirLost}, {Code: DataDirLost, CausedBy: []Code{NodeReset}}, {Code: NamespaceStuck}} {
+		if changed := (Diagnosis{Findings: []Finding{f}}).Fingerprint() != (Diagnosis{}).Fingerprint(); changed != (i == 0) {
+			t.Errorf("%+v makes a plan stale: %v", f, changed)
+		}
+	}
+}
+
+func onDisk(db cluster.DB, damage ...cluster.Damage) memberView {
+	return memberView{facts: cluster.MemberFacts{Disk: cluster.Is(cluster.DataDir{State: cluster.DirData, DB: cluster.Is(db), Damage: damage})}}
+}
+
+func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
+	early := onDisk(cluster.DB{ConsistentIndex: 100, Revision: 5000})
+	for _, x := range []struct {
+		index    uint64
+		revision int64
+		two      bool
+	}{{110, 5010 + slack, false}, {110, 5011 + slack, true}, {110, 5000 - slack, false}, {100, 4999 - slack, true}, {99, 1, false}} {
+		if got := outgrown(early, onDisk(cluster.DB{ConsistentIndex: x.index, Revision: x.revision})); (got != "") != x.two {
+			t.Errorf("%+v: %q", x, got)
+		}
+	}
+}
+
+func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
+	noLog := cluster.Damage{Kind: cluster.DamageWALMissing}
+	for i, m := range []memberView{
+		onDisk(cluster.DB{Revision: 1}, noLog),
+		onDisk(cluster.DB{Revision: 1}, cluster.Damage{Kind: cluster.DamageWAL}),
+		onDisk(cluster.DB{Revision: 2}, noLog),
+		onDisk(cluster.DB{ConsistentIndex: 1}, noLog),
+		onDisk(cluster.DB{Members: []cluster.MemberEntry{{}}}, noLog),
+	} {
+		if got := unborn(m); got != (i == 0) {
+			t.Errorf("%+v: %v", m.facts.Disk.Value, got)
+		}
+	}
+}
+
+func TestForceIsSeenInTheCommandThatRuns(t *testing.T) {
+	for arg, want := range map[string]bool{"--force-new-cluster": true, "-force-new-cluster=true": true, "--force-new-cluster=false": false, "force-new-cluster": false, "--name=m1": false} {
+		m := memberView{facts: cluster.MemberFacts{Process: cluster.Is(cluster.ProcessFacts{Command: []string{"etcd", arg}})}}
+		if m.wasForced() != want {
+			t.Errorf("%s: want %v", arg, want)
+		}
+	}
+}
+
+func TestOnlyEtcdsExitCodesAreExplained(t *testing.T) {
+	for _, component := range []string{"etcd", "kubelet"} {
+		for exit, words := range map[int]string{1: "gave up", 2: "a flag"} {
+			r := cluster.Run{Component: component}
+			r.Last.Value.Exit = exit
+			if got := runLine(r); strings.Contains(got, words) != (component == "etcd") {
+				t.Errorf("got %s", got)
+			}
+		}
+	}
+}

@@ -1,0 +1,24 @@
+package workflow
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/plan"
+)
+
+func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {
+	for check, want := range map[string]string{"hash": "salvor verify, salvor rollback", "pods": "salvor verify", "steps": "salvor resume"} {
+		err := Outcome(casefile.Folder{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
+		var advised interface{ Hint() string }
+		if !errors.As(err, &advised) {
+			t.Fatalf("%s failed: no advice in %v", check, err)
+		}
+		if got := strings.Join(regexp.MustCompile(`salvor \w+`).FindAllString(advised.Hint(), -1), ", "); got != want {
+			t.Errorf("%s failed: offered are %s, want %s", check, got, want)
+		}
+	}
+}
