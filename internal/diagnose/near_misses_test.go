@@ -19,8 +19,10 @@ func TestTheFurthestOfEachKindComesFirst(t *testing.T) {
 		t.Errorf("%s are led by %s, want m2", c.ID, c.Member)
 	}
 	for _, m := range []string{"m1", "m2", "m3"} {
-		w.Damaged(m, cluster.DamageDB)
+		w.Damaged(m, cluster.DamageWALMissing).M(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
+		w.M(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
 	}
+	w.M("m2").Disk.Value.DB.Value.ConsistentIndex++
 	all := diagnose.Diagnose(w.Facts).Candidates
 	if i := slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromPages }); i < 0 || all[i].Member != "m2" {
 		t.Errorf("want m2's pages before the others': %+v", all)
