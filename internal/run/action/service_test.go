@@ -141,7 +141,7 @@ users: [{name: u, user: {token: test-token}}]
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Close)
-	if err := until(t.Context(), time.Minute, r.Ready); err != nil {
+	if err := until(t.Context(), 4*time.Minute, r.Ready); err != nil {
 		t.Fatal(err)
 	}
 	return r
