@@ -37,7 +37,11 @@ differ.
 A and B may also be vault:newest or vault:ID (a sealed backup), live (the etcd that
 runs) or velero:FILE; then Kubernetes' objects are compared, and nothing else.
 
+Where no disk is left, B may be containers (the pods that run on the machines now) or
+containers:CASE (those that ran when the case was opened); then only pods are compared.
+
 Examples:
+  salvor snapshot diff vault:newest containers
   salvor snapshot diff --no-routine vault:newest live
   salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
   salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv
@@ -80,7 +84,10 @@ func (a *app) diff(c *cobra.Command, nameA, nameB string, o diffOptions) error {
 		return w.Change(c)
 	}
 	compare := a.diffFiles
-	if !isFile(nameA) || !isFile(nameB) || o.encryption != "" {
+	switch {
+	case isContainers(nameA) || isContainers(nameB):
+		compare = a.diffContainers
+	case !isFile(nameA) || !isFile(nameB) || o.encryption != "":
 		compare = a.diffSources
 	}
 	sum, err := compare(c, nameA, nameB, o, visit)

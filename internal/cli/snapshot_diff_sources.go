@@ -25,33 +25,34 @@ func isFile(name string) bool {
 
 func isVelero(name string) bool { return strings.HasPrefix(name, "velero:") }
 
+// source gives the flags of one side.
+func (o diffOptions) source(wal string, revision int64) *sourceFlags {
+	return &sourceFlags{vault: o.vault, scratch: o.scratch, wal: wal, options: objects.Options{Revision: revision, EncryptionConfig: o.encryption}}
+}
+
 // diffSources compares the objects of any two sources, decrypted where there are keys.
 func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(gap.Change) error) (gap.Summary, error) {
-	open := func(name, wal string, revision int64) (*objects.Source, error) {
-		return a.openSource(c, name, &sourceFlags{vault: o.vault, scratch: o.scratch, wal: wal,
-			options: objects.Options{Revision: revision, EncryptionConfig: o.encryption}})
-	}
-	left, err := open(nameA, o.walA, o.revA)
+	left, err := a.openSource(c, nameA, o.source(o.walA, o.revA))
 	if err != nil {
 		return gap.Summary{}, err
 	}
 	defer left.Close()
-	right, err := open(nameB, o.walB, o.revB)
+	right, err := a.openSource(c, nameB, o.source(o.walB, o.revB))
 	if err != nil {
 		return gap.Summary{}, err
 	}
 	defer right.Close()
 	served := isVelero(nameA) || isVelero(nameB)
-	sum, err := gap.Compare(c.Context(), streamOf(left, served), streamOf(right, served), visit)
+	sum, err := gap.Compare(c.Context(), streamOf(left, "", served), streamOf(right, "", served), visit)
 	sum.A.Revision, sum.B.Revision = left.Moment().Revision, right.Moment().Revision
 	return sum, err
 }
 
 // streamOf gives a source's objects to be compared: as they are stored, or, beside a
 // tarball that has them from an API server, as one serves them.
-func streamOf(s *objects.Source, served bool) gap.Stream {
+func streamOf(s *objects.Source, prefix string, served bool) gap.Stream {
 	return func(ctx context.Context, visit func(gap.Object) error) error {
-		return s.Each(ctx, "", func(o objects.Object) error {
+		return s.Each(ctx, prefix, func(o objects.Object) error {
 			value := o.Stored
 			if served && o.Unreadable == nil {
 				var err error

@@ -22,7 +22,7 @@ func TestSourcesOfTheSameObjects(t *testing.T) {
 	compared := func(name string, served bool) (gap.Summary, map[string]gap.Kind) {
 		t.Helper()
 		changes := map[string]gap.Kind{}
-		sum, err := gap.Compare(t.Context(), streamOf(file, served), streamOf(w.Open(t.Context(), name, w.Options()), served), func(c gap.Change) error {
+		sum, err := gap.Compare(t.Context(), streamOf(file, "", served), streamOf(w.Open(t.Context(), name, w.Options()), "", served), func(c gap.Change) error {
 			changes[c.Key] = c.Kind
 			return nil
 		})

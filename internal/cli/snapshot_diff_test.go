@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/gap"
 	"github.com/salvor-project/salvor/internal/objects/objectstest"
 )
@@ -75,5 +77,25 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 	}
 	if r := ran(t, "snapshot", "diff", file, "vault:newest", "-c", yaml); r.code == codeOK || !strings.Contains(r.err, "vault") {
 		t.Errorf("there is no vault: exit code %d: %s", r.code, r.err)
+	}
+}
+
+// The containers that a case has found are held against a snapshot; a machine that has not
+// told of its own is named.
+func TestSnapshotDiffOfContainers(t *testing.T) {
+	file, kept := objectstest.New(t).Snapshot(), filepath.Join(t.TempDir(), "facts.json")
+	w := stories.Control()
+	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}}
+	w.Node("m1").Pods.Value[0].Images = []string{"web:2"}
+	w.Node("m2").Pods = cluster.Unknown[[]cluster.RunningPod]("it hangs")
+	facts, err := json.Marshal(w.Facts)
+	check(t, err)
+	check(t, os.WriteFile(kept, facts, 0o600))
+	r := ran(t, "snapshot", "diff", "-o", "csv", file, "containers:"+kept)
+	if r.code != codeFindings || !strings.Contains(r.out, "\ncreated,pods,default,web,") || !strings.Contains(r.out, "web:2") || !strings.Contains(r.err, "hm2 are left out: it hangs") {
+		t.Errorf("exit code %d:\n%s%s", r.code, r.out, r.err)
+	}
+	if r := ran(t, "snapshot", "diff", "containers", file); r.code != codeUsage {
+		t.Errorf("containers come first: exit code %d: %s", r.code, r.err)
 	}
 }

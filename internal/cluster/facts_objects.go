@@ -9,6 +9,8 @@ type RunningPod struct {
 	Name      string    `json:"name"`
 	UID       string    `json:"uid"`
 	Created   time.Time `json:"created,omitzero"`
+	// Images are those of its containers that run.
+	Images []string `json:"images,omitempty"`
 }
 
 // APIObjects is what an API server says of a few objects that decide whether a

@@ -29,6 +29,9 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	v.loseOtherLives(d.Candidates, d.Findings)
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
+		if c.Kind == FromSnapshot { // a survivor's log has more than its db, which was read
+			d.Candidates[i].Loss.Running = v.witnesses(v.hazardsOf(c).Value)
+		}
 	}
 	if f, ok := root(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}

@@ -167,25 +167,9 @@ func hazardNodes(v view, in []hazardous) []sighting {
 func hazardPhantoms(v view, in []hazardous) []sighting {
 	var out []sighting
 	for _, h := range in {
-		if h.hazards.Objects == 0 {
-			continue
-		}
-		known := map[string]bool{}
-		for _, uids := range h.hazards.Pods {
-			for _, u := range uids {
-				known[u] = true
-			}
-		}
 		var pods []string
-		for _, host := range v.facts.Hosts {
-			if _, node := v.facts.Config.Node(host.Name); !node || !host.Reached.OK {
-				continue // then the data's pods of it were not kept
-			}
-			for _, p := range host.Node.Pods.Value {
-				if !known[p.UID[:min(len(p.UID), 8)]] {
-					pods = append(pods, fmt.Sprintf("%s: %s/%s", host.Name, p.Namespace, p.Name))
-				}
-			}
+		for _, p := range v.witnesses(h.hazards) {
+			pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
 		}
 		if len(pods) > 0 {
 			out = append(out, sighting{h.subject, []any{len(pods), some(pods)}, pods[:min(len(pods), cluster.MaxHazardNames)]})

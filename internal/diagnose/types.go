@@ -175,6 +175,9 @@ type Loss struct {
 	Objects cluster.Known[int64] `json:"objects"`
 	// Sample names the first of them, up to cluster.MaxChangedObjects.
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
+	// Running are the pods that run on the machines and are not in the data: they tell
+	// of what was rolled out since, even where no disk does.
+	Running []Witness `json:"running,omitempty"`
 	// Since is the moment from which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
 	// Proven is true when no acknowledged write outside this count can exist.

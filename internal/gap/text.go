@@ -62,6 +62,10 @@ func (c Change) label() string {
 func (c Change) detail() string {
 	var parts []string
 	switch {
+	case c.newest().ModRevision == 0: // of a witness that is no etcd
+		if c.Kind == Changed && c.A.UID != c.B.UID {
+			parts = append(parts, "created anew")
+		}
 	case c.A == nil:
 		parts = append(parts, fmt.Sprintf("revision %d", c.B.ModRevision))
 	case c.B == nil:
@@ -122,10 +126,18 @@ func (c Change) images() string {
 	return ""
 }
 
+// label names a side, with its revision if it has one.
+func (s Side) label() string {
+	if s.Revision == 0 {
+		return cluster.PrintableLine(s.Path)
+	}
+	return fmt.Sprintf("%s at revision %d", cluster.PrintableLine(s.Path), s.Revision)
+}
+
 // Summary writes the counts.
 func (t *Text) Summary(s Summary) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "A: %s at revision %d, %d keys\nB: %s at revision %d, %d keys\n", cluster.PrintableLine(s.A.Path), s.A.Revision, s.KeysA, cluster.PrintableLine(s.B.Path), s.B.Revision, s.KeysB)
+	fmt.Fprintf(&b, "A: %s, %d keys\nB: %s, %d keys\n", s.A.label(), s.KeysA, s.B.label(), s.KeysB)
 	if len(s.Resources) > 0 {
 		fmt.Fprintf(&b, "\n  %-44s %9s %9s %9s\n", "RESOURCE", "CREATED", "CHANGED", "DELETED")
 		for _, n := range s.Resources {

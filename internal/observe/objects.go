@@ -41,10 +41,11 @@ func (m machine) runningPods(ctx context.Context) cluster.Known[[]cluster.Runnin
 	if err != nil {
 		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
 	}
+	images, _ := c.RunningImages(ctx) // the pods are known without them
 	out := []cluster.RunningPod{}
 	for _, p := range all {
 		if !p.Static && p.UID != "" {
-			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC()})
+			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID]})
 		}
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Namespace+"/"+out[i].Name < out[j].Namespace+"/"+out[j].Name })

@@ -90,3 +90,22 @@ func (o Options) lossDetail(x cluster.ChangedObject) string {
 	}
 	return o.bracketed(o.list(parts))
 }
+
+// podsOnScreen is how many running pods a plan names; the report has all.
+const podsOnScreen = 10
+
+// lossRunning names, under a heading, at most so many pods that run and would be missing;
+// empty when there are none.
+func (o Options) lossRunning(l diagnose.Loss, most int) (heading string, lines []string) {
+	for _, p := range l.Running[:min(most, len(l.Running))] {
+		parts := []string{o.say("loss.started", stamp(p.Created))}
+		if len(p.Images) > 0 {
+			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
+		}
+		lines = append(lines, o.say("loss.pod", p.Namespace+"/"+p.Name, p.Host)+o.bracketed(o.list(parts)))
+	}
+	if len(lines) == 0 {
+		return "", nil
+	}
+	return o.say("loss.running", len(lines), len(l.Running)), lines
+}

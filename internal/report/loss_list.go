@@ -4,6 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/run/action"
 )
 
@@ -36,11 +37,62 @@ func lostList(c casefile.Case) (host, command string) {
 	if image == "" || aside[m.DataDir] == "" {
 		return "", ""
 	}
-	command = "salvor snapshot diff -o csv "
-	if wal := aside[m.WALDir]; wal != "" {
-		command += "--wal-dir-b " + cmdline.QuoteShell(wal) + " "
+	return m.Host, diffCommand(image, aside[m.DataDir], aside[m.WALDir])
+}
+
+// listBefore is lostList while nothing has been moved: of a snapshot and the data dir on
+// its own machine, if that reaches furthest.
+func listBefore(c casefile.Case) (host, command string) {
+	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != diagnose.FromSnapshot {
+		return "", ""
 	}
-	return m.Host, command + cmdline.QuoteShell(image) + " " + cmdline.QuoteShell(aside[m.DataDir])
+	m, ok := c.Plan.Config.Member(furthest(*c.Facts, c.Plan.Source.Revision.Value))
+	if !ok || m.Host != c.Plan.Source.Host {
+		return "", ""
+	}
+	return m.Host, diffCommand(c.Plan.Source.Path, m.DataDir, m.WALDir)
+}
+
+func diffCommand(a, b, walB string) string {
+	command := "salvor snapshot diff -o csv "
+	if walB != "" {
+		command += "--wal-dir-b " + cmdline.QuoteShell(walB) + " "
+	}
+	return command + cmdline.QuoteShell(a) + " " + cmdline.QuoteShell(b)
+}
+
+// otherWitnesses tells what containers and newer backups know of the time since a
+// snapshot.
+func (t teller) otherWitnesses(s *Section) {
+	p := t.c.Plan
+	if p.Source.Kind != diagnose.FromSnapshot || t.c.Diagnosis == nil {
+		return
+	}
+	all := t.c.Diagnosis.Candidates
+	source := sourceName(p.Source, all)
+	if heading, lines := t.o.lossRunning(p.Loss, len(p.Loss.Running)); heading != "" {
+		s.text(MarkNone, heading)
+		s.items(lines)
+		s.text(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))
+	}
+	for _, c := range all { // the newest comes first
+		kept := c.Kind == diagnose.FromSnapshot || c.Kind == diagnose.FromVault
+		if kept && c.Integrity != diagnose.Unusable && c.Revision.Value > p.Source.Revision.Value {
+			s.text(MarkNone, t.o.say("lost.newer", code(c.ID), diffCommand(source, sourceName(c, all), "")))
+			return
+		}
+	}
+}
+
+// sourceName names a candidate as commands take it: by its backup, which every machine can
+// read, or else by its file.
+func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
+	for _, b := range all {
+		if b.Kind == diagnose.FromVault && (b.ID == c.ID || c.SHA256 != "" && b.SHA256 == c.SHA256) {
+			return b.ID
+		}
+	}
+	return c.Path
 }
 
 // furthest names the member whose files reach furthest beyond a revision; empty when

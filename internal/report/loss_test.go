@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -53,5 +54,34 @@ func TestCommandForTheWholeList(t *testing.T) {
 	c.Journal = nil // planned, not carried out: the files are not there yet
 	if text := string(written(t, Report(c, Options{}).Markdown)); strings.Contains(text, "snapshot diff") {
 		t.Errorf("before anything was set aside:\n%s", text)
+	}
+	c.Plan.Source.Host = "cp-2"
+	want = "`salvor snapshot diff -o csv " + c.Plan.Source.Path + " /var/lib/etcd`"
+	if text := string(written(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
+		t.Errorf("snapshot and disk are on one machine, and no %s in\n%s", want, text)
+	}
+}
+
+// Where no disk is left, plan and report name the pods that run and that the snapshot
+// lacks, and the report a backup that knows more.
+func TestOtherWitnesses(t *testing.T) {
+	w := stories.Control()
+	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}, {Host: "hm3"}}
+	w.Restore().Pods = map[string][]string{"hm1": {"11111111"}}
+	w.Node("m2").Pods.Value[0] = cluster.RunningPod{Namespace: "shop", Name: "new", UID: "made-since", Created: time.Date(2026, 11, 21, 3, 10, 0, 0, time.UTC), Images: []string{"web:2"}}
+	chosen, _ := diagnose.Diagnose(w.Facts).Chosen()
+	c := allLost()
+	c.Plan.Loss = chosen.Loss
+	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, diagnose.Candidate{ID: "vault:later", Kind: diagnose.FromVault, Integrity: diagnose.Sound, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
+	const pod = "shop/new on hm2 (started 2026-11-21 03:10:00 UTC, images web:2)"
+	var screen strings.Builder
+	if err := Plan(&screen, *c.Plan, Options{}); err != nil || !strings.Contains(screen.String(), pod) {
+		t.Errorf("no %s in the plan: %v\n%s", pod, err, &screen)
+	}
+	text := string(written(t, Report(c, Options{}).Markdown))
+	for _, want := range []string{pod, "(1 of 1)", c.Plan.Source.Path + " containers:" + c.Name, c.Plan.Source.Path + " vault:later"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %s in\n%s", want, text)
+		}
 	}
 }

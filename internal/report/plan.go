@@ -21,12 +21,8 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		o.word("name", cmp.Or(string(p.Task), string(p.Scenario))))
 	s.item(MarkNone, o.say("screen.case", p.Case))
 	s.item(lossMark(p.Loss), o.lossText(p.Loss))
-	if heading, lines := o.lossSample(p.Loss); heading != "" {
-		s.item(MarkBad, heading)
-		for _, l := range lines {
-			s.line("      " + l)
-		}
-	}
+	s.lost(o.lossSample(p.Loss))
+	s.lost(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {
 		s.item(MarkNone, o.say("screen.source", p.Source.ID))
 	}
@@ -52,6 +48,16 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		return fmt.Errorf("write plan: %w", s.err)
 	}
 	return nil
+}
+
+// lost writes a list of what is lost, if it has anything.
+func (s *screen) lost(heading string, lines []string) {
+	if heading != "" {
+		s.item(MarkBad, heading)
+	}
+	for _, l := range lines {
+		s.line("      " + l)
+	}
 }
 
 // warnings are the plan's own without what the loss already says.

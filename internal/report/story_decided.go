@@ -131,11 +131,15 @@ func (t teller) lost() Section {
 			s.text(MarkNone, heading)
 			s.items(lines)
 		}
+		t.otherWitnesses(&s)
 	}
 	if t.c.Plan != nil && t.outcome.begun() && setsAside(*t.c.Plan) && t.c.Plan.Undoes == "" {
 		s.text(MarkNone, t.o.say("lost.aside"))
 	}
 	if host, command := lostList(t.c); command != "" && t.outcome.carriedOut() {
+		s.text(MarkNone, t.o.say("lost.list", host, command))
+	}
+	if host, command := listBefore(t.c); command != "" && !t.outcome.begun() {
 		s.text(MarkNone, t.o.say("lost.list", host, command))
 	}
 	return s

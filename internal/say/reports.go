@@ -75,6 +75,8 @@ var reports = map[string]entry{
 	"lost.untouched":     {"Nothing was changed, so Salvor lost nothing.", "未做任何改动，Salvor 没有造成丢失。"},
 	"lost.aside":         {"The old data dirs were renamed, not deleted; they stay until `salvor cleanup`.", "旧数据目录只是改名，没有删除；在执行 `salvor cleanup` 之前一直保留。"},
 	"lost.list":          {"On %[1]s, this lists every object that was created, changed or deleted since, as a table: `%[2]s`", "在 %[1]s 上执行以下命令，以表格列出此后创建、修改或删除的每个对象：`%[2]s`"},
+	"lost.pods":          {"With the source at hand, this lists all pods that differ, as a table: `%[1]s`", "在能读取数据来源的机器上执行以下命令，以表格列出所有不同的 Pod：`%[1]s`"},
+	"lost.newer":         {"%[1]s is newer than the source. With both at hand, this lists what only it has: `%[2]s`", "%[1]s 比所用的数据来源更新。在能读取两者的机器上执行以下命令，列出其独有的内容：`%[2]s`"},
 	"proven.none":        {"Verification has not run. Until it passes, do not rely on the cluster.", "尚未验证。验证通过之前，不要认为集群已恢复。"},
 	"proven.nothing":     {"There was nothing to verify.", "没有需要验证的内容。"},
 	"proven.passed":      {"At %[1]s verification PASSED.", "%[1]s，验证通过。"},
