@@ -42,8 +42,17 @@ func (s *sourceFlags) addPlace(c *cobra.Command) {
 
 // open opens a source and says what it is.
 func (a *app) openSource(c *cobra.Command, name string, s *sourceFlags) (*objects.Source, error) {
+	o, err := a.sourceOptions(s)
+	if err != nil {
+		return nil, err
+	}
+	return objects.Open(c.Context(), name, o)
+}
+
+// sourceOptions turns the flags into what opens a source.
+func (a *app) sourceOptions(s *sourceFlags) (objects.Options, error) {
 	if s.options.Revision < 0 {
-		return nil, usageError{errors.New("a revision is not negative")}
+		return objects.Options{}, usageError{errors.New("a revision is not negative")}
 	}
 	o := s.options
 	o.WALDir, o.Scratch, o.Fleet = s.wal, s.scratch.dir, a.workflow().Fleet
@@ -55,5 +64,5 @@ func (a *app) openSource(c *cobra.Command, name string, s *sourceFlags) (*object
 		}
 		return cfg, err
 	}
-	return objects.Open(c.Context(), name, o)
+	return o, nil
 }

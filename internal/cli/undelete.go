@@ -24,6 +24,7 @@ import (
 type undeleteFlags struct {
 	undelete.Wanted
 	from, at, to, conflict string
+	source                 sourceFlags
 	dry                    bool
 	approval               approval
 }
@@ -60,6 +61,7 @@ Examples:
 	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do with an object that is there and differs: skip, merge or replace")
 	l.BoolVar(&f.WithChildren, "with-children", false, "also what controllers make by themselves: ReplicaSets, Pods, Jobs of a CronJob")
 	l.BoolVar(&f.dry, "dry-run", false, "show what would be done, and do nothing")
+	f.source.addFlags(c)
 	f.approval.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		f.Names = list
@@ -83,6 +85,12 @@ func (f undeleteFlags) check() error {
 	}
 	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
 		return usageError{errors.New("--all-in takes a whole namespace: leave out -n and names")}
+	}
+	if o := f.source.options; f.from == "" && (o.Revision != 0 || o.EncryptionConfig+f.source.wal != "" || len(f.source.vault.targets) > 0) {
+		return usageError{errors.New("--revision, --target, --wal-dir and --encryption-config need --from SOURCE")}
+	}
+	if f.at != "" && f.source.options.Revision != 0 {
+		return usageError{errors.New("--at and --revision both choose the moment: leave one out")}
 	}
 	return f.approval.check()
 }
@@ -128,8 +136,14 @@ func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, 
 	if err != nil {
 		return nil, err
 	}
-	return undelete.Open(ctx, undelete.From{Source: f.from, At: at, Config: a.load, Fleet: a.workflow().Fleet,
-		Remark: func(s string) { fmt.Fprintln(a.err, s) }})
+	o, err := a.sourceOptions(&f.source)
+	if err != nil {
+		return nil, err
+	}
+	if f.from == "" {
+		o.Config = a.load // no vault can stand in for it
+	}
+	return undelete.Open(ctx, undelete.From{Source: f.from, At: at, Options: o})
 }
 
 // undeleteTarget prepares the machines of the cluster that gets the objects: for one that a

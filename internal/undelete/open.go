@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/objects"
-	"github.com/salvor-project/salvor/internal/remote"
 )
 
 // From says where objects are taken from.
@@ -20,11 +19,8 @@ type From struct {
 	Source string
 	// At is the time as of which they are wanted; zero for the newest.
 	At time.Time
-	// Config and Fleet lead to the machines, where the source needs them.
-	Config func() (cluster.Config, error)
-	Fleet  func(cluster.Config) (*remote.Fleet, error)
-	// Remark takes a line for people about what is done meanwhile.
-	Remark func(string)
+	// Options find and open the source, and lead to the machines.
+	objects.Options
 }
 
 // Opened is a pool with what it is read from.
@@ -49,7 +45,7 @@ const (
 
 // Open opens what objects are taken from.
 func Open(ctx context.Context, f From) (*Opened, error) {
-	o := objects.Options{Config: f.Config, Fleet: f.Fleet, Remark: f.Remark}
+	o := f.Options
 	switch {
 	case f.At.IsZero() || f.Source == "" || f.Source == live:
 	case f.Source == newest:
