@@ -208,6 +208,9 @@ func TestUndelete(t *testing.T) {
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
 	out := s.salvor(codeOK, "rollback", cases[0].Name(), "--yes")
+	if !strings.Contains(unwrapped(out), "Custom resources are removed (Widget.example.com). Their operator may then delete") {
+		t.Errorf("the plan does not warn of the operator:\n%s", out)
+	}
 	for r := range before {
 		if o, there := s.get(r); there && !recreate.Ending(o) {
 			t.Errorf("%s is there after the rollback:\n%s", r, out)

@@ -86,7 +86,7 @@ func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client,
 // passing tells the keys of what comes and goes by itself.
 func passing(key string) bool {
 	rest := strings.TrimPrefix(key, kube.Root)
-	for _, p := range []string{"events/", "leases/", "masterleases/", "peerserverleases/", "ranges/", "endpointslices/", "services/endpoints/"} {
+	for _, p := range []string{"events/", "leases/", "masterleases/", "peerserverleases/", "ranges/"} {
 		if strings.HasPrefix(rest, p) {
 			return true
 		}

@@ -101,6 +101,7 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	if p.Task == TaskCertificates {
 		out.Warnings = []say.Text{say.New("warning.undo-certificates")}
 	}
+	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)
 	out, err := out.seal()
 	if err != nil {
 		return Plan{}, err

@@ -2,10 +2,13 @@ package plan
 
 import (
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/recreate"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // TaskUndelete makes deleted Kubernetes objects again.
@@ -25,4 +28,23 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: BroughtTo(h, caseName),
 		Aside: filepath.Join(h.State(), "replaced", caseName), Manager: Manager(caseName)}}
 	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a}})
+}
+
+// operatorWarnings names the kinds of custom resources that steps remove: what their
+// operators do then, nobody here can hold back.
+func operatorWarnings(steps []Step) []say.Text {
+	var kinds []string
+	for _, s := range steps {
+		back, _ := s.Action.(action.TakeObjectsBack)
+		for _, o := range back.Objects {
+			if o.Change == recreate.Created && o.Custom() {
+				kinds = append(kinds, o.Kind+"."+o.Group)
+			}
+		}
+	}
+	if len(kinds) == 0 {
+		return nil
+	}
+	slices.Sort(kinds)
+	return []say.Text{say.New("undelete.warning.operators", strings.Join(slices.Compact(kinds), ", "))}
 }

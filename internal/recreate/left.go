@@ -1,6 +1,9 @@
 package recreate
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Why is a reason for which an object is left alone.
 type Why string
@@ -23,6 +26,8 @@ const (
 	WhyUnreadable Why = "unreadable"
 	// WhyVolumeGone: the claim's volume is gone, and a new one would be empty.
 	WhyVolumeGone Why = "volume-gone"
+	// WhyClaim: its claim cannot be made now, and it would make an empty one.
+	WhyClaim Why = "claim"
 	// WhySame: it is there as it was.
 	WhySame Why = "same"
 	// WhyExists: one of that name is there, and differs.
@@ -39,7 +44,7 @@ const (
 // withChildren takes those that a controller makes, too.
 func Left(o Object, withChildren bool) Why {
 	switch {
-	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease", "/Endpoints"),
+	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease"), o.is("/Endpoints") && !byHand(o.Body),
 		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
 		return WhyPassing
 	case o.is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
@@ -66,6 +71,14 @@ func controlled(o Object) bool {
 		builtIn := slices.Contains([]string{"apps", "batch", ""}, w.Group)
 		return w.controller && (builtIn || o.is("/Pod"))
 	})
+}
+
+// byHand tells endpoints that people have written, for a service without a selector:
+// nobody makes those again.
+func byHand(endpoints map[string]any) bool {
+	writers := list(endpoints, "metadata", "managedFields")
+	return len(writers) > 0 && len(list(endpoints, "subsets")) > 0 &&
+		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(text(w, "manager"), "kube-") })
 }
 
 func ended(o Object) bool {

@@ -1,6 +1,9 @@
 package recreate
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Need is an object without which another one cannot work.
 type Need struct{ Group, Kind, Namespace, Name string }
@@ -8,8 +11,8 @@ type Need struct{ Group, Kind, Namespace, Name string }
 // ID is what an object is to others that need it.
 func (r Ref) ID() Need { return Need{r.Group, r.Kind, r.Namespace, r.Name} }
 
-// Needs lists what an object stands on: its namespace, its definition, and what its pods
-// refer to. Not all of them have to exist.
+// Needs lists what an object stands on: its namespace, its definition, what its pods
+// refer to, and the role that it grants. Not all of them have to exist.
 func Needs(o Object) []Need {
 	var out []Need
 	core := func(kind, name string) {
@@ -52,7 +55,20 @@ func Needs(o Object) []Need {
 			}
 		}
 	}
-	return append(out, templateClaims(o)...)
+	return slices.Concat(out, templateClaims(o), role(o))
+}
+
+// Awaited lists what must not come later than an object: its owners, to which it would not
+// be linked, and the claims and volumes in whose place it would get empty ones.
+func Awaited(o Object) []Need {
+	out := templateClaims(o)
+	if volume, bound := VolumeOf(o.Ref, o.Body); bound {
+		out = append(out, volume.ID())
+	}
+	for _, w := range owners(o.Body, o.Namespace) {
+		out = append(out, w.Need, Need{w.Group, w.Kind, "", w.Name})
+	}
+	return out
 }
 
 // templateClaims are the claims that a stateful set makes for its pods.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"net/url"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
 // Ref names an object, and where the API has it.
@@ -27,6 +29,13 @@ func (r Ref) String() string {
 		return kind + " " + r.Name
 	}
 	return kind + " " + r.Namespace + "/" + r.Name
+}
+
+// Custom tells a resource that is not Kubernetes' own. Its group does not: volume snapshots
+// and gateways are custom resources below k8s.io.
+func (r Ref) Custom() bool {
+	known, _ := api.ByPath(api.Path(r.Group, r.Resource))
+	return strings.Contains(r.Group, ".") && (known.Kind == "" || known.Group != r.Group)
 }
 
 // APIVersion is group and version as objects write them.

@@ -79,6 +79,8 @@ func TestLeft(t *testing.T) {
 		{"batch", `{"kind":"Job","metadata":{"name":"once"},"status":{"conditions":[{"type":"Complete","status":"True"}]}}`, false, WhyFinished},
 		{"batch", `{"kind":"Job","metadata":{"name":"runs"},"status":{"active":1}}`, false, ""},
 		{"", `{"kind":"Secret","metadata":{"name":"t"},"type":"kubernetes.io/service-account-token"}`, false, WhyToken},
+		{"", `{"kind":"Endpoints","metadata":{"name":"web","managedFields":[{"manager":"kube-controller-manager"}]},"subsets":[{}]}`, false, WhyPassing},
+		{"", `{"kind":"Endpoints","metadata":{"name":"outside","managedFields":[{"manager":"kubectl-create"}]},"subsets":[{}]}`, false, ""},
 		{"", `{"kind":"Event","metadata":{"name":"e"}}`, false, WhyPassing},
 		{"", `{"kind":"ConfigMap","metadata":{"name":"kube-root-ca.crt"}}`, false, WhyMade},
 		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a","uid":"u","creationTimestamp":"x"}}`, false, WhyMade},

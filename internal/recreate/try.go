@@ -76,7 +76,7 @@ type Answer struct {
 // Try has the API server do everything but the writing. An error is one of asking; what it
 // refuses is in the answer.
 func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
-	t := trial{API: a, Question: q, coming: map[Need]bool{}, namespaces: map[string]standing{}}
+	t := trial{API: a, Question: q, coming: map[Need]bool{}, hindered: map[Need]bool{}, namespaces: map[string]standing{}}
 	for _, r := range q.Coming {
 		t.coming[r.ID()] = true
 	}
@@ -94,6 +94,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 			return Answer{}, err
 		}
 		one.Ref, one.Beneath = o.Ref, o.Beneath
+		t.hindered[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyEnding}, one.Why)
 		out.Tried = append(out.Tried, t.volumes...)
 		out.Tried = append(out.Tried, one)
 		t.volumes = nil
@@ -106,6 +107,8 @@ type trial struct {
 	*API
 	Question
 	coming map[Need]bool
+	// hindered are the claims that cannot be made now.
+	hindered map[Need]bool
 	// namespaces are how those are that were looked at.
 	namespaces map[string]standing
 	// addresses are those that services have; nil until one is asked for.
@@ -188,11 +191,19 @@ func (t *trial) create(ctx context.Context, o Object) (Tried, error) {
 			return left(why, text(o.Body, "spec", "volumeName")), err
 		}
 	}
+	for _, claim := range templateClaims(o) {
+		if t.hindered[claim] {
+			return left(WhyClaim, claim.Name), nil
+		}
+	}
 	if note, held := Hold(Object{Ref: o.Ref, Body: out.Body}, t.goneIn(o.Namespace)); held {
 		out.Notes = append(out.Notes, note)
 	}
 	if note, managed := Managed(out.Body); managed {
 		out.Notes = append(out.Notes, note)
+	}
+	if o.Beneath && o.ClusterBinding() {
+		out.Notes = append(out.Notes, say.New("undelete.note.rights", text(o.Body, "roleRef", "name")))
 	}
 	if givenAccount(o) { // whoever makes it first
 		out.Change = Merged

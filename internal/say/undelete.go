@@ -37,11 +37,16 @@ var undeletes = map[string]entry{
 	"undelete.why.finished":    {"they had ended, and would run once more; name one to bring it back", "已运行结束，恢复后会再次运行；如确需恢复，请指定其名称"},
 	"undelete.why.unreadable":  {"their content cannot be read{: %[1]s}", "无法读取内容{：%[1]s}"},
 	"undelete.why.volume-gone": {"the volume is gone{ (%[1]s)}; name the claim to give it a new, empty one", "卷已不存在{（%[1]s）}；如接受新的空卷，请指定该 PVC 的名称"},
+	"undelete.why.claim":       {"the claim %[1]s has to come back first, or an empty one would take its place", "须先恢复 PVC %[1]s，否则会被空的 PVC 取代"},
 	"undelete.why.same":        {"they are there as they were", "与原来相同，已经存在"},
 	"undelete.why.exists":      {"they are there and differ; --conflict merge or replace changes them", "已存在但内容不同；--conflict merge 或 replace 可修改"},
 	"undelete.why.ending":      {"they{, or the namespace %[1]s,} are still being deleted; run this again when that has ended", "它们{或命名空间 %[1]s }仍在删除中；删除结束后请再次执行"},
 	"undelete.why.not-served":  {"this API server does not serve that kind, or not in that version{; of its group it serves %[1]s}", "此 API server 不提供该类型或该版本{；该组提供的版本：%[1]s}"},
 	"undelete.why.refused":     {"the API server refuses: %[1]s", "API server 拒绝：%[1]s"},
+
+	"undelete.warning.operators": {
+		"Custom resources are removed (%[1]s). Their operator may then delete what it keeps for them, such as volumes and databases, with all DATA, old and new. Save that first.",
+		"将删除自定义资源（%[1]s）。其 operator 随后可能删除为它们管理的卷、数据库等，连同全部新旧数据。请先备份这些数据。"},
 
 	"undelete.note.held": {
 		"starts with no replicas, because the volume of %[1]s is gone: an empty one would look like lost data. When you have decided: kubectl scale %[2]s/%[3]s -n %[4]s --replicas=%[5]s",
@@ -52,6 +57,7 @@ var undeletes = map[string]entry{
 	"undelete.note.kept":         {"waits for its claim again, and is never deleted with it any more (Retain)", "重新等待原来的 PVC，且不再随之删除（Retain）"},
 	"undelete.note.managed":      {"%[1]s keeps it (%[2]s), and deletes it again unless it is written there", "由 %[1]s 管理（%[2]s）：若其来源中没有该对象，会再次被删除"},
 	"undelete.note.owner-gone":   {"stands alone: its owner %[1]s is gone", "独立存在：其 owner %[1]s 已不存在"},
+	"undelete.note.rights":       {"comes along: it gives service accounts of the namespace the role %[1]s in the whole cluster", "一并恢复：它在整个集群范围内向该命名空间的 ServiceAccount 授予角色 %[1]s"},
 	"undelete.note.taken":        {"gets a new %[1]s: somebody else has the old one", "将分配新的 %[1]s：原值已被占用"},
 	"undelete.note.warning":      {"the API server warns: %[1]s", "API server 警告：%[1]s"},
 	"undelete.note.untried":      {"could not be tried in its own place, and may be refused: %[1]s", "无法在原处预先验证，可能被拒绝：%[1]s"},

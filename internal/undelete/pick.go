@@ -67,6 +67,9 @@ func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 	if len(c.taken) == 0 {
 		return Picked{}, p.nothing("nothing with the labels " + w.Labels)
 	}
+	if err := c.rights(ctx); err != nil {
+		return Picked{}, err
+	}
 	if err := c.below(ctx); err != nil {
 		return Picked{}, err
 	}
@@ -153,7 +156,7 @@ func (p Pool) named(kind word, name, namespace string) ([]entry, error) {
 func (p Pool) nothing(what string) *Missing {
 	m := &Missing{what: what + " in " + p.What}
 	if p.Since.IsZero() {
-		m.hint = "`salvor undelete --from vault:newest …` looks into the newest backup"
+		m.hint = "`salvor browse SOURCE` shows what a source holds; `salvor vault ls` lists other backups"
 		return m
 	}
 	m.what += fmt.Sprintf(", which reaches back to about %s", p.Since.Local().Format("15:04:05"))
@@ -215,6 +218,27 @@ func (c *choice) take(o Object, named, beneath bool) {
 	c.needs = append(c.needs, recreate.Needs(r)...)
 	recreate.Clean(r)
 	c.out.Objects = append(c.out.Objects, r)
+}
+
+// rights adds to a whole namespace what its service accounts may do in the cluster: without
+// that, CoreDNS and its like start and do not work.
+func (c *choice) rights(ctx context.Context) error {
+	if c.wanted.AllIn == "" || c.wanted.Labels != "" {
+		return nil
+	}
+	for _, e := range c.pool.all {
+		if !e.ClusterBinding() {
+			continue
+		}
+		o, err := c.pool.get(ctx, e)
+		if err != nil {
+			return err
+		}
+		if recreate.GrantsOnlyTo(o.object(), c.wanted.AllIn) {
+			c.take(o, false, true)
+		}
+	}
+	return nil
 }
 
 // below adds what the chosen objects stand on, as far as the pool has it. Of what is

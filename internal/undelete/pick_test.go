@@ -39,6 +39,9 @@ func TestPick(t *testing.T) {
 		`apps ReplicaSet shop/web-1 {"metadata":{"labels":{"app":"web"},"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","controller":true}]}}`,
 		`- PersistentVolumeClaim shop/data {"spec":{"volumeName":"lasting"}}`, `- PersistentVolumeClaim shop/cache {"spec":{"volumeName":"passing"}}`,
 		`- PersistentVolume /lasting {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}`, `- PersistentVolume /passing {"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`,
+		`rbac.authorization.k8s.io ClusterRoleBinding /own {"roleRef":{"kind":"ClusterRole","name":"reader"},"subjects":[{"kind":"ServiceAccount","namespace":"other"}]}`,
+		`rbac.authorization.k8s.io ClusterRoleBinding /shared {"subjects":[{"kind":"ServiceAccount","namespace":"other"},{"kind":"User","name":"former"}]}`,
+		"rbac.authorization.k8s.io ClusterRole /reader", "rbac.authorization.k8s.io ClusterRole /unused",
 		"example.com Widget shop/main", "apiextensions.k8s.io CustomResourceDefinition /widgets.example.com")
 	for _, x := range []struct {
 		wanted     Wanted
@@ -52,7 +55,7 @@ func TestPick(t *testing.T) {
 		{Wanted{Names: []string{"secret"}, Namespace: "shop"}, "Namespace shop, Secret shop/password, Secret shop/unused", ""},
 		{Wanted{Names: []string{"pvc"}}, "Namespace shop, PersistentVolume lasting, PersistentVolumeClaim shop/cache, PersistentVolumeClaim shop/data", ""},
 		{Wanted{Names: []string{"widget/main"}}, "CustomResourceDefinition widgets.example.com, Namespace shop, Widget.example.com shop/main", ""},
-		{Wanted{AllIn: "other"}, "Namespace other, Secret other/password", ""},
+		{Wanted{AllIn: "other"}, "Namespace other, Secret other/password, ClusterRole reader, ClusterRoleBinding own", ""},
 	} {
 		got, err := p.Pick(t.Context(), x.wanted)
 		if err != nil {

@@ -67,11 +67,14 @@ type maker struct {
 	made  Made
 	// contents are those of the objects by their digests.
 	contents map[string][]byte
+	// refused are those that this pass could not make.
+	refused map[recreate.Need]bool
 }
 
 // pass makes what it can. What is refused is given back with the reasons; an API server
 // that does not answer ends it.
 func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (left []recreate.Item, refused []error, err error) {
+	m.refused = map[recreate.Need]bool{}
 	for _, i := range all {
 		err := m.one(ctx, i)
 		var status *kube.StatusError
@@ -79,6 +82,7 @@ func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (lef
 		case err == nil:
 			told()
 		case errors.As(err, &status):
+			m.refused[i.ID()] = true
 			left, refused = append(left, i), append(refused, fmt.Errorf("%s: %s", i.Ref, status.Message))
 		default:
 			return left, refused, fmt.Errorf("make %s: %w", i.Ref, err)
@@ -123,9 +127,15 @@ func (m *maker) body(ctx context.Context, i recreate.Item) (map[string]any, erro
 		return nil, fmt.Errorf("its content was brought to %s for this case, and is not there", m.From)
 	}
 	body, err := decode(content)
-	if err == nil {
-		_, err = recreate.Link(body, i.Namespace, func(w recreate.Owned) (string, bool, error) { return m.api.UID(ctx, w) })
+	if err != nil {
+		return nil, err
 	}
+	for _, n := range recreate.Awaited(recreate.Object{Ref: i.Ref, Body: body}) {
+		if m.refused[n] {
+			return nil, &kube.StatusError{Code: http.StatusFailedDependency, Message: "it waits for " + n.Kind + " " + n.Name}
+		}
+	}
+	_, err = recreate.Link(body, i.Namespace, func(w recreate.Owned) (string, bool, error) { return m.api.UID(ctx, w) })
 	return body, err
 }
 

@@ -274,3 +274,35 @@ func TestUnchangedIsNotDone(t *testing.T) {
 		t.Errorf("it does not count as done: %v, %v", all, err)
 	}
 }
+
+// TestWhatIsRefusedHoldsOthersBack: a stateful set would make an empty claim in the place of
+// its own, and an object would lose its owner for good.
+func TestWhatIsRefusedHoldsOthersBack(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	set, labels := ref("apps", "v1", "statefulsets", "StatefulSet", "shop", "db"), fields{"a": "b"}
+	claim := recreate.Object{Ref: ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "shop", "data-db-0"), Body: fields{}} // not valid
+	body := fields{"spec": fields{"selector": fields{"matchLabels": labels},
+		"template": fields{"metadata": fields{"labels": labels}, "spec": fields{"containers": []any{fields{"name": "c", "image": "i"}}}},
+		"volumeClaimTemplates": []any{fields{"metadata": fields{"name": "data"},
+			"spec": fields{"accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": fields{"storage": "1Gi"}}}}}}}
+	c.add(recreate.Created, shop(), fields{})
+	c.add(recreate.Created, claim.Ref, claim.Body)
+	c.add(recreate.Created, set, body)
+	c.add(recreate.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
+	c.add(recreate.Created, conf("alone"), fields{})
+	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "waits for PersistentVolumeClaim data-db-0") {
+		t.Errorf("it is not said what the set waits for: %v", err)
+	}
+	for r, want := range map[recreate.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
+		if _, there := c.there(r); there != want {
+			t.Errorf("%s is there: %v, want %v", r, there, want)
+		}
+	}
+	// Now that the namespace is there, a dry run knows it beforehand.
+	a, err := recreate.Ask(c.Client).Try(t.Context(), recreate.Question{Objects: []recreate.Object{claim, {Ref: set, Body: body}}, Manager: c.Manager})
+	if err != nil || len(a.Tried) != 2 || a.Tried[1].Why != recreate.WhyClaim {
+		t.Errorf("the dry run does not leave the set alone: %+v, %v", a.Tried, err)
+	}
+}
