@@ -10,9 +10,9 @@ type Witness struct {
 }
 
 // witnesses are the pods that run on the machines and are missing in some data; none
-// where its objects were not read.
+// where its objects were not read, or its pods may be among the encrypted ones.
 func (v view) witnesses(data cluster.Hazards) []Witness {
-	if data.Objects == 0 {
+	if data.Objects == 0 || len(data.Pods) == 0 && len(data.Encrypted) > 0 {
 		return nil
 	}
 	known := map[string]bool{}

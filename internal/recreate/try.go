@@ -130,6 +130,9 @@ func (t *trial) try(ctx context.Context, o Object) (Tried, error) {
 		versions, err := t.Versions(ctx, o.Group)
 		return left(WhyNotServed, strings.Join(versions, ", ")), err
 	}
+	if t.namespaces[o.Namespace] == missing { // then nothing is in it
+		return t.create(ctx, o)
+	}
 	living, there, err := t.Living(ctx, o.Ref)
 	switch {
 	case err != nil:

@@ -121,6 +121,8 @@ var errorTexts = []entry{
 	{"`salvor undelete` lists what was deleted since; `--from vault:newest` looks into the newest backup", "`salvor undelete` 列出此后被删除的对象；`--from vault:newest` 在最新备份中查找"},
 	{"`salvor browse SOURCE` shows what a source holds; `salvor vault ls` lists other backups", "`salvor browse SOURCE` 显示来源中的内容；`salvor vault ls` 列出其他备份"},
 	{"--revision, --target, --wal-dir and --encryption-config need --from SOURCE", "--revision、--target、--wal-dir 和 --encryption-config 须与 --from SOURCE 一起使用"},
+	{"the name is missing in %s", "%s 中缺少名称"},
+	{"write KIND/NAME, or KIND alone for all of a kind", "请写 KIND/NAME；只写 KIND 表示该类型的全部对象"},
 	{"--at and --revision both choose the moment: leave one out", "--at 和 --revision 都用于选择时刻：请只保留一个"},
 	{"containers come second, and have neither revisions nor a log", "containers 只能作为第二个参数，且没有 revision 和日志"},
 	{"as in `salvor snapshot diff vault:newest containers`", "例如 `salvor snapshot diff vault:newest containers`"},

@@ -96,8 +96,11 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 		}
 		return out, nil
 	}
-	for _, text := range w.Names {
+	for _, text := range w.words() {
 		kind, name, named := strings.Cut(text, "/")
+		if named && name == "" { // as from an empty variable: it must not mean all
+			return nil, &Missing{fmt.Sprintf("the name is missing in %s", text), "write KIND/NAME, or KIND alone for all of a kind"}
+		}
 		some, err := p.named(word(kind), name, w.Namespace)
 		if err != nil {
 			return nil, err
@@ -107,6 +110,19 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 		}
 	}
 	return out, nil
+}
+
+// words are the names, with "cm,secret" as two kinds.
+func (w Wanted) words() []string {
+	var out []string
+	for _, text := range w.Names {
+		if strings.Contains(text, "/") {
+			out = append(out, text)
+		} else {
+			out = append(out, strings.Split(text, ",")...)
+		}
+	}
+	return out
 }
 
 // in tells whether an object lies where everything is wanted.
@@ -123,13 +139,16 @@ func (w Wanted) in(r recreate.Ref) bool {
 // named gives the objects of a kind, or the one of a name.
 func (p Pool) named(kind word, name, namespace string) ([]entry, error) {
 	var ofKind, out []entry
-	var names, in []string
+	var names, in, elsewhere []string
 	for _, e := range p.all {
 		if !kind.is(e.Ref) {
 			continue
 		}
 		ofKind = append(ofKind, e)
 		if namespace != "" && e.Namespace != "" && e.Namespace != namespace {
+			if e.Name == name {
+				elsewhere = append(elsewhere, "-n "+e.Namespace)
+			}
 			continue
 		}
 		if names = append(names, e.Name); name == "" || e.Name == name {
@@ -141,7 +160,7 @@ func (p Pool) named(kind word, name, namespace string) ([]entry, error) {
 		return nil, p.noKind(string(kind))
 	case len(out) == 0:
 		m := p.nothing(fmt.Sprintf("no %s %s", ofKind[0].Kind, name))
-		if like := nearest(name, names); len(like) > 0 {
+		if like := append(nearest(name, names), elsewhere[:min(len(elsewhere), 3)]...); len(like) > 0 {
 			m.hint = "did you mean " + strings.Join(like, ", ") + "?\n" + m.hint
 		}
 		return nil, m
@@ -165,14 +184,17 @@ func (p Pool) nothing(what string) *Missing {
 }
 
 func (p Pool) noKind(kind string) error {
-	var kinds []string
+	var kinds, objects []string
 	for _, e := range p.all {
 		kinds = append(kinds, strings.ToLower(e.Kind))
+		if one := strings.ToLower(e.Kind) + "/" + e.Name; e.Name == kind && !slices.Contains(objects, one) { // as in "deploy web"
+			objects = append(objects, one)
+		}
 	}
 	slices.Sort(kinds)
 	kinds = slices.Compact(kinds)
 	m := p.nothing("nothing of a kind " + kind)
-	if like := nearest(strings.ToLower(kind), kinds); len(like) > 0 {
+	if like := append(objects, nearest(strings.ToLower(kind), kinds)...); len(like) > 0 {
 		m.hint = "did you mean " + strings.Join(like, ", ") + "?\n" + m.hint
 	}
 	return m

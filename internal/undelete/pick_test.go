@@ -55,6 +55,7 @@ func TestPick(t *testing.T) {
 		{Wanted{Names: []string{"secret"}, Namespace: "shop"}, "Namespace shop, Secret shop/password, Secret shop/unused", ""},
 		{Wanted{Names: []string{"pvc"}}, "Namespace shop, PersistentVolume lasting, PersistentVolumeClaim shop/cache, PersistentVolumeClaim shop/data", ""},
 		{Wanted{Names: []string{"widget/main"}}, "CustomResourceDefinition widgets.example.com, Namespace shop, Widget.example.com shop/main", ""},
+		{Wanted{Names: []string{"secret,deploy"}, Namespace: "shop"}, "Namespace shop, Secret shop/password, Secret shop/unused, Deployment shop/web", ""},
 		{Wanted{AllIn: "other"}, "Namespace other, Secret other/password, ClusterRole reader, ClusterRoleBinding own", ""},
 	} {
 		got, err := p.Pick(t.Context(), x.wanted)
@@ -80,6 +81,9 @@ func TestPick(t *testing.T) {
 		{Wanted{Names: []string{"secret/password"}}, "in several namespaces: other, shop", "-n"},
 		{Wanted{Names: []string{"secret/pasword"}, Namespace: "shop"}, "no Secret pasword in the test", "did you mean password"},
 		{Wanted{Names: []string{"secrte/password"}}, "nothing of a kind secrte", "did you mean secret"},
+		{Wanted{Names: []string{"pvc/"}}, "the name is missing in pvc/", "KIND/NAME"},
+		{Wanted{Names: []string{"deploy", "web"}}, "nothing of a kind web", "did you mean deployment/web"},
+		{Wanted{Names: []string{"deploy/web"}, Namespace: "other"}, "no Deployment web", "did you mean -n shop"},
 		{Wanted{AllIn: "shoop"}, "nothing of a namespace shoop", "did you mean shop"},
 	} {
 		var missing *Missing
