@@ -1,0 +1,67 @@
+package e2e
+
+import (
+	"context"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestBrowse: with all writers stopped, kubectl says the same of a snapshot as of the
+// living API, for every resource that discovery names.
+func TestBrowse(t *testing.T) {
+	b := standing(t)
+	b.encrypts()
+	b.shop(7)
+	b.init()
+	b.stopWriters()
+	b.snapshot("cp-1", "/var/tmp/browse")
+	resources := slices.DeleteFunc(strings.Fields(b.kubectl("api-resources --verbs=list -o name")),
+		func(r string) bool { return r == "componentstatuses" }) // not in etcd
+	if len(resources) < 50 {
+		t.Fatalf("discovery names only %v", resources)
+	}
+	// API servers go on renewing leases of their own.
+	all := " -A -l !apiserver.kubernetes.io/identity " + strings.Join(resources, ",")
+	browse := []string{"browse", filepath.Join(b.dir, "snapshot", "s.db"), "--", b.kubectlPath()}
+	lines := 0
+	for _, line := range []string{"get -o yaml --show-managed-fields" + all, "get --chunk-size=20" + all, "get -o wide" + all, "describe" + all, "explain widgets.spec"} {
+		want, got := b.kubectl(line), b.run("salvor", slices.Concat(browse, strings.Fields(line))...)
+		if !strings.Contains(line, "yaml") {
+			want, got = ageless(want), ageless(got)
+		}
+		if d := cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n")); d != "" {
+			t.Errorf("kubectl %s (-API server +browse):\n%s", strings.TrimSuffix(line, all), last(d, 120))
+		}
+		lines += strings.Count(want, "\n")
+	}
+	b.figure("browse: %d resources and %d lines compared", len(resources), lines)
+}
+
+// ageless takes ages out of a text, and the widths of columns, which follow them.
+func ageless(text string) string {
+	text = regexp.MustCompile(`\b(\d+[ydhms])+\b`).ReplaceAllString(text, "AGE")
+	return regexp.MustCompile(` +`).ReplaceAllString(text, " ")
+}
+
+// stopWriters freezes kubelets, controllers and schedulers until the test ends.
+func (b *bench) stopWriters() {
+	b.Helper()
+	signal := func(name string) {
+		for _, m := range b.lab.Machines {
+			_, err := b.on(m.Name, "kill -"+name+" $(pidof kubelet kube-controller-manager kube-scheduler)")
+			b.must(err)
+		}
+	}
+	b.Cleanup(func() {
+		b.ctx = context.WithoutCancel(b.ctx)
+		signal("CONT")
+		b.nodesReady(2 * time.Minute)
+	})
+	signal("STOP")
+}

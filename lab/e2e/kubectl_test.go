@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/tell"
+)
+
+type fields = map[string]any
+
+// kubectl runs a line of words against the lab and demands success.
+func (b *bench) kubectl(line string) string {
+	b.Helper()
+	return b.run("lab", strings.Fields("kubectl "+line)...)
+}
+
+// kubectlPath is the program itself, for other clusters than the lab.
+func (b *bench) kubectlPath() string {
+	b.Helper()
+	builder, err := build.New(tell.New(io.Discard))
+	b.must(err)
+	path, err := builder.Program(b.ctx, "kubectl")
+	b.must(err)
+	return path
+}
+
+func (b *bench) must(err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+// create makes the objects of manifests.
+func (b *bench) create(manifests string) {
+	b.Helper()
+	cmd, _, said := b.command("lab", "kubectl", "create", "--validate=false", "-f", "-")
+	cmd.Stdin = strings.NewReader(manifests)
+	if err := cmd.Run(); err != nil {
+		b.Fatalf("kubectl create: %v\n%s", err, last(said.String(), 10))
+	}
+}
+
+// written gives what `kubectl get` lists by kind and name, without what the control plane
+// sets. Every owner has to be among it.
+func (b *bench) written(what string) map[string]fields {
+	b.Helper()
+	var list struct{ Items []fields }
+	b.must(json.Unmarshal([]byte(b.kubectl("get -o json "+what)), &list))
+	out, uids := map[string]fields{}, map[any]bool{}
+	for _, o := range list.Items {
+		m := o["metadata"].(fields)
+		out[fmt.Sprint(o["kind"], "/", m["name"])], uids[m["uid"]] = o, true
+	}
+	for name, o := range out {
+		m := o["metadata"].(fields)
+		owners, _ := m["ownerReferences"].([]any)
+		for _, owner := range owners {
+			if !uids[owner.(fields)["uid"]] {
+				b.Errorf("%s has an owner that is not there: %v", name, owner)
+			}
+			delete(owner.(fields), "uid")
+		}
+		for _, set := range []string{"uid", "resourceVersion", "generation", "creationTimestamp"} {
+			delete(m, set)
+		}
+		annotations, _ := m["annotations"].(fields)
+		delete(annotations, "pv.kubernetes.io/bound-by-controller")
+		delete(o, "status")
+	}
+	return out
+}
+
+// figure tells what was measured, with the load, in the log and in the file that
+// SALVOR_LAB_RTO names.
+func (b *bench) figure(format string, args ...any) {
+	b.Helper()
+	load, err := os.ReadFile("/proc/loadavg")
+	b.must(err)
+	line := fmt.Sprintf(format, args...) + ", load " + strings.Fields(string(load))[0]
+	b.Log(line)
+	if path := os.Getenv("SALVOR_LAB_RTO"); path != "" {
+		b.must(os.WriteFile(path, []byte(line+"\n"), 0o644))
+	}
+}

@@ -1,0 +1,170 @@
+package e2e
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestUndeleteBackup: a namespace of 500 objects comes back from a sealed backup, and is
+// rolled back under running controllers.
+func TestUndeleteBackup(t *testing.T) {
+	b := standing(t)
+	b.encrypts()
+	s := b.shop(70)
+	key := b.backedUp()
+	before := s.deleted()
+	s.comesBack(before, "--from", "vault:newest", "--identity", key)
+	b.run("salvor", "rollback", b.caseDir(), "--yes")
+	b.kubectl("wait ns/shop --for=delete --timeout=2m")
+	if out, err := b.on("worker-1", "cat /var/lib/shop/*/row"); err != nil || !strings.Contains(out, before.rows["db-0"]) {
+		t.Errorf("the volumes hold %q after the rollback: %v", out, err)
+	}
+}
+
+// TestUndeleteHistory: the same without any backup, four minutes after the mistake.
+func TestUndeleteHistory(t *testing.T) {
+	b := standing(t)
+	b.encrypts()
+	s := b.shop(70)
+	before := s.deleted()
+	b.init()
+	if out := b.run("salvor", "undelete"); !strings.Contains(out, "salvor undelete --all-in shop") {
+		t.Errorf("the list does not lead to the namespace:\n%s", last(out, 20))
+	}
+	time.Sleep(time.Until(before.at.Add(4 * time.Minute)))
+	s.comesBack(before)
+}
+
+// backedUp makes a vault in a folder and a sealed backup in it, and gives the private key.
+func (b *bench) backedUp() string {
+	b.Helper()
+	key := b.dir + "/KEY.txt"
+	b.init()
+	b.append(fmt.Sprintf("vault:\n  signingKey: ~/sign.key\n  targets: [{name: disk, dir: %s}]\n", b.TempDir()))
+	var made struct{ Recipient, Verify string }
+	b.must(json.Unmarshal([]byte(b.run("salvor", "vault", "init", "--new-identity", key, "-o", "json")), &made))
+	b.append(fmt.Sprintf("  recipients: [%s]\n  trusted: [%q]\n", made.Recipient, made.Verify))
+	b.run("salvor", "backup")
+	return key
+}
+
+// stock is what a shop had when it was deleted.
+type stock struct {
+	at      time.Time
+	objects map[string]fields
+	rows    map[string]string // on the volumes, by pod
+}
+
+func (s *shop) objects() map[string]fields {
+	s.Helper()
+	all := s.written("-n shop widgets,secrets,cm,sa,roles,rolebindings,svc,deploy,sts,pvc,quota,pdb")
+	maps.Copy(all, s.written("-n shop ns/shop endpoints/outside"))
+	return all
+}
+
+// deleted writes to the volumes, takes stock, and deletes the namespace.
+func (s *shop) deleted() stock {
+	s.Helper()
+	was := stock{objects: s.objects(), rows: map[string]string{"db-0": rand.Text(), "db-1": rand.Text()}}
+	for pod, row := range was.rows {
+		s.inVolume(pod, "echo "+row+" >row")
+	}
+	if _, err := s.on("cp-1", "cd /var/lib/etcd/member/snap && grep -q k8s:enc:aescbc:v1:shop db && ! grep -q open-sesame db"); err != nil {
+		s.Fatalf("the Secrets are not encrypted at rest: %v", err)
+	}
+	was.at = time.Now()
+	s.kubectl("delete ns shop --timeout=3m")
+	return was
+}
+
+// comesBack demands all but what the webhook refuses within 30 s, and the rest by resume
+// once it relents.
+func (s *shop) comesBack(was stock, source ...string) {
+	s.Helper()
+	begin := time.Now()
+	out, said, err := s.try("salvor", append([]string{"undelete", "--all-in", "shop", "--yes"}, source...)...)
+	took := time.Since(begin)
+	plan, _, _ := strings.Cut(strings.Join(strings.Fields(said), " "), "STEPS")
+	if err == nil || strings.Count(plan, refusal) != 2 {
+		s.Fatalf("two refusals are not said before, or pass for success: %v\n%s%s", err, out, said)
+	}
+	s.Logf("%v\n%s%s", err, said, out)
+	s.podsRun()
+	s.figure("undelete of %d objects: %.1f s, pods run after %.1f s", len(was.objects), took.Seconds(), time.Since(begin).Seconds())
+	if took > 30*time.Second || len(was.objects) < 500 {
+		s.Errorf("%d objects took %s, want 500 in 30 s", len(was.objects), took)
+	}
+	admitted := maps.Clone(was.objects)
+	delete(admitted, "ConfigMap/web-5")
+	delete(admitted, "ConfigMap/web-6")
+	s.same(admitted, s.objects())
+	for pod, row := range was.rows {
+		if got := s.inVolume(pod, "cat row"); got != row {
+			s.Errorf("%s finds %q on its volume, want %q", pod, got, row)
+		}
+	}
+	s.lenient.Store(true)
+	s.run("salvor", "resume")
+	s.same(was.objects, s.objects())
+}
+
+func (b *bench) same(before, after map[string]fields) {
+	b.Helper()
+	if d := cmp.Diff(before, after); d != "" {
+		b.Errorf("objects (-before +after):\n%s", last(d, 150))
+	}
+}
+
+// TestUndeleteSystem: what lives in kube-system is deleted, with the rights of CoreDNS and
+// kube-proxy. After one command, DNS knows a service that was made meanwhile.
+func TestUndeleteSystem(t *testing.T) {
+	const (
+		inside = "-n kube-system deploy,ds,svc,cm,roles,rolebindings"
+		rights = "-n kube-system sa/coredns sa/kube-proxy clusterrole/system:coredns clusterrolebinding/system:coredns clusterrolebinding/kubeadm:node-proxier"
+	)
+	b := standing(t)
+	b.init()
+	b.until(time.Minute, "DNS before", func() error { return b.resolves("kubernetes") })
+	objects, granted := b.written(inside), b.written(rights)
+	b.kubectl("delete --all --wait=false " + inside)
+	b.kubectl("delete " + rights)
+	b.kubectl("wait -n kube-system pods -l k8s-app --for=delete --timeout=2m")
+	if b.resolves("kubernetes") == nil {
+		t.Fatal("DNS answers without CoreDNS")
+	}
+	b.kubectl("create service clusterip meanwhile --tcp=80")
+	defer b.kubectl("delete service meanwhile")
+	begin := time.Now()
+	out, said, err := b.try("salvor", "undelete", "--all-in", "kube-system", "--yes")
+	took := time.Since(begin)
+	b.Logf("%s%s", said, out)
+	b.must(err)
+	b.until(2*time.Minute, "DNS", func() error { return b.resolves("meanwhile") })
+	b.figure("undelete of kube-system: %.1f s, DNS answers after %.1f s", took.Seconds(), time.Since(begin).Seconds())
+	b.same(objects, b.written(inside))
+	b.same(granted, b.written(rights))
+}
+
+// resolves asks the cluster's DNS for a service in default, from the worker and at the
+// address that pods use, so that kube-proxy has to work too. The machines have no dig.
+func (b *bench) resolves(service string) error {
+	query := `\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00` // RFC 1035, 4.1: one question
+	for _, label := range []string{service, "default", "svc", "cluster", "local"} {
+		query += fmt.Sprintf(`\x%02x%s`, len(label), label)
+	}
+	out, err := b.on("worker-1", `iptables-save -t nat | grep "10.96.0.10/32 -p udp" >/dev/null || exit 1 # the question would leave the lab
+exec 3<>/dev/udp/10.96.0.10/53; printf '`+query+`\x00\x00\x01\x00\x01' | dd bs=512 iflag=fullblock status=none >&3
+timeout 2 dd bs=512 count=1 status=none <&3 | od -An -tx1 -j6 -N2`)
+	if err == nil && out != "00 01" {
+		err = errors.New("the number of answers is " + out)
+	}
+	return err
+}
