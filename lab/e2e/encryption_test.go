@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
@@ -10,7 +11,7 @@ import (
 )
 
 // encrypts has all API servers encrypt new Secrets until the test ends, by when those have
-// to be gone.
+// to be gone. With SALVOR_LAB_KEEP=1 they go on, which spares the next test their restarts.
 func (b *bench) encrypts() {
 	b.Helper()
 	const (
@@ -22,11 +23,16 @@ func (b *bench) encrypts() {
 	)
 	b.onPlanes("echo '" + keys + "' >" + file)
 	b.Cleanup(func() {
+		if os.Getenv("SALVOR_LAB_KEEP") == "1" {
+			return
+		}
 		b.ctx = context.WithoutCancel(b.ctx)
 		b.editAPIServers(without, "! grep -q shop-keys")
 		b.onPlanes("rm " + file)
 	})
-	b.editAPIServers(with, "grep -q shop-keys")
+	if _, err := b.on("cp-1", "grep -q shop-keys /etc/kubernetes/manifests/kube-apiserver.yaml"); err != nil {
+		b.editAPIServers(with, "grep -q shop-keys")
+	}
 }
 
 func (b *bench) onPlanes(line string) {
