@@ -181,7 +181,7 @@ func fillAPI(t *testing.T, c *kube.Client) {
 		{"/api/v1/namespaces/shop/resourcequotas", `{"metadata":{"name":"most"},"spec":{"hard":{"pods":"10"}}}`},
 		{"/api/v1/namespaces/shop/limitranges", `{"metadata":{"name":"each"},"spec":{"limits":[{"type":"Container","max":{"cpu":"2"}}]}}`},
 		{"/apis/apps/v1/namespaces/shop/deployments", `{"metadata":{"name":"web"},"spec":{"selector":{"matchLabels":{"app":"web"}},"template":` + template + `}}`},
-		{"/apis/apps/v1/namespaces/shop/statefulsets", `{"metadata":{"name":"db"},"spec":{"serviceName":"db","selector":{"matchLabels":{"app":"web"}},"template":` + template + `}}`},
+		{"/apis/apps/v1/namespaces/shop/statefulsets", `{"metadata":{"name":"db"},"spec":{"serviceName":"db","volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}],"selector":{"matchLabels":{"app":"web"}},"template":` + template + `}}`},
 		{"/apis/apps/v1/namespaces/shop/daemonsets", `{"metadata":{"name":"logs"},"spec":{"selector":{"matchLabels":{"app":"web"}},"template":` + template + `}}`},
 		{"/apis/batch/v1/namespaces/shop/cronjobs", `{"metadata":{"name":"night"},"spec":{"schedule":"0 3 * * *","jobTemplate":{"spec":{"template":{"spec":{"restartPolicy":"Never",` + pod[1:] + `}}}}}`},
 		{"/apis/autoscaling/v1/namespaces/shop/horizontalpodautoscalers", `{"metadata":{"name":"web"},"spec":{"scaleTargetRef":{"kind":"Deployment","name":"web","apiVersion":"apps/v1"},"maxReplicas":3,"targetCPUUtilizationPercentage":50}}`},

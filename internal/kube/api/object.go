@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -46,12 +47,17 @@ func Decode(value []byte, revision int64) (runtime.Object, error) {
 }
 
 // complete fills in what API servers do not store and say all the same (k8s.io/kubernetes
-// pkg/apis/core/v1/defaults.go). All other defaults are in what they have stored.
+// pkg/apis/core/v1/defaults.go, pkg/apis/apps/v1/conversion.go). All other defaults are in
+// what they have stored.
 func complete(obj runtime.Object) {
 	switch o := obj.(type) {
 	case *corev1.PersistentVolumeClaim:
 		if o.Status.Phase == "" {
 			o.Status.Phase = corev1.ClaimPending
+		}
+	case *appsv1.StatefulSet:
+		for i := range o.Spec.VolumeClaimTemplates {
+			o.Spec.VolumeClaimTemplates[i].SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim"))
 		}
 	case *corev1.PersistentVolume:
 		if o.Status.Phase == "" {
