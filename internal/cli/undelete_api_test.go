@@ -208,7 +208,7 @@ func TestUndelete(t *testing.T) {
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
 	out := s.salvor(codeOK, "rollback", cases[0].Name(), "--yes")
-	if !strings.Contains(unwrapped(out), "Custom resources are removed (Widget.example.com). Their operator may then delete") {
+	if !strings.Contains(unwrapped(out), "Custom resources are removed (Widget.example.com). Their operator may then delete") || strings.Contains(unwrapped(out), "othing is lost") {
 		t.Errorf("the plan does not warn of the operator:\n%s", out)
 	}
 	for r := range before {

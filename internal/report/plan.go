@@ -20,7 +20,9 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " +
 		o.word("name", cmp.Or(string(p.Task), string(p.Scenario))))
 	s.item(MarkNone, o.say("screen.case", p.Case))
-	s.item(lossMark(p.Loss), o.lossText(p.Loss))
+	if !upToOperators(p) {
+		s.item(lossMark(p.Loss), o.lossText(p.Loss))
+	}
 	s.lost(o.lossSample(p.Loss))
 	s.lost(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {
@@ -48,6 +50,12 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		return fmt.Errorf("write plan: %w", s.err)
 	}
 	return nil
+}
+
+// upToOperators tells a plan that loses nothing itself and must not promise so: operators
+// may delete data because of it.
+func upToOperators(p plan.Plan) bool {
+	return slices.ContainsFunc(p.Warnings, func(t say.Text) bool { return t.Key == "undelete.warning.operators" })
 }
 
 // lost writes a list of what is lost, if it has anything.
@@ -90,6 +98,8 @@ func Asks(p plan.Plan) []say.Text {
 		out = append(out, say.New("ask.loss", p.Loss.Revisions.Value))
 	case !p.Loss.Proven:
 		out = append(out, say.New("ask.unproven"))
+	case upToOperators(p):
+		out = append(out, say.New("ask.plain"))
 	default:
 		out = append(out, say.New("ask.once"))
 	}

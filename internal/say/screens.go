@@ -69,6 +69,9 @@ var screens = map[string]entry{
 	"ask.loss-unknown": {
 		"To accept a loss of unknown size: type unknown, or give --accept-loss unknown. --yes does not answer this.",
 		"是否接受数量未知的丢失：输入 unknown，或加 --accept-loss unknown。--yes 不会替你回答。"},
+	"ask.plain": {
+		"One question before it begins: type yes. --yes answers it.",
+		"开始之前只问一次：输入 yes。也可用 --yes 直接同意。"},
 	"ask.once": {
 		"One question before it begins: type yes. --yes answers it, since it is proven that nothing is lost.",
 		"开始之前只问一次：输入 yes。因为已证明不会丢失数据，也可用 --yes 直接同意。"},
