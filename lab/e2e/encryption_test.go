@@ -16,8 +16,10 @@ func (b *bench) encrypts() {
 	b.Helper()
 	const (
 		file = "/etc/kubernetes/pki/shop-keys.yaml" // a folder that the pod sees
-		keys = `{kind: EncryptionConfiguration, apiVersion: apiserver.config.k8s.io/v1, resources: [{resources: [secrets],
-  providers: [{aescbc: {keys: [{name: shop, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]}`
+		keys = `kind: EncryptionConfiguration
+apiVersion: apiserver.config.k8s.io/v1
+resources: [{resources: [secrets],
+  providers: [{aescbc: {keys: [{name: shop, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]`
 		without = `/shop-keys/d`
 		with    = without + `; s|^\( *- \)kube-apiserver$|&\n\1--encryption-provider-config=` + file + `|`
 	)
@@ -49,6 +51,7 @@ func (b *bench) onPlanes(line string) {
 func (b *bench) editAPIServers(script, check string) {
 	b.Helper()
 	b.onPlanes("cd /etc/kubernetes && sed '" + script + "' manifests/kube-apiserver.yaml >edited && mv edited manifests/kube-apiserver.yaml && kill -9 $(pidof kube-apiserver)")
+	b.onPlanes("systemctl restart --no-block kubelet") // or it waits for an API server before it starts one
 	for _, m := range b.lab.ControlPlanes() {
 		c, err := kube.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
 		b.must(err)
