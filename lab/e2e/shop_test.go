@@ -50,7 +50,7 @@ func (b *bench) shop(each int) *shop {
 	b.kubectl("wait crd/widgets.example.com --for=condition=Established")
 	s.make("inside", fields{"Each": each, "Image": build.WebImage()})
 	var all widgetList
-	b.must(b.api(http.MethodGet, widgets, nil, &all))
+	b.until(time.Minute, "list the widgets", func() error { return b.api(http.MethodGet, widgets, nil, &all) })
 	s.make("owned", all.Items)
 	s.guard()
 	s.podsRun()
