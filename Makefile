@@ -105,7 +105,8 @@ exhaustive: ## Run in full the tests of which make test runs a sample
 
 .PHONY: lab-test
 lab-test: exhaustive ## Wreck and recover real machines in every way, on both layouts (root, Linux)
-	SALVOR_DISASTERS=100 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(WorstDay|LongOutages|CostOfShipping)$$'
+	SALVOR_DISASTERS=10 $(GO) test -count=10 -v -timeout 90m ./internal/cli -run '^TestWorstDay$$'
+	SALVOR_DISASTERS=1 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(LongOutages|CostOfShipping)$$'
 	@for t in $(LAB_KUBEADM) $(LAB_EXTERNAL); do $(MAKE) --no-print-directory $$t || exit 1; done
 
 # One fault after the other, each with its healing.

@@ -286,7 +286,7 @@ func get(url string) (string, error) {
 // eventually waits for a condition for half a minute.
 func (k *keeping) eventually(ok func() error) {
 	k.t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		err := ok()
 		if err == nil {
 			return

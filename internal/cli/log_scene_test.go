@@ -116,7 +116,7 @@ func (s *shipping) current(targets ...string) (all []raftlog.Standing) {
 		all, err = v.LogStatus(s.t.Context(), cfg.Cluster, live)
 		for _, one := range all {
 			if one.State != raftlog.UpToDate || !live.OK {
-				time.Sleep(300 * time.Millisecond)
+				time.Sleep(500 * time.Millisecond)
 				return fmt.Errorf("%+v", one)
 			}
 		}
