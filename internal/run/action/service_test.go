@@ -247,12 +247,12 @@ func TestServiceOfARealAPIServer(t *testing.T) {
 		t.Errorf("balancer: %+v (%s)", b, s.Balancer.Why)
 	}
 
-	r.endpoints(r.address, "192.0.2.9") // TEST-NET-1: nobody is there
-	if e := look(w).Endpoints.Value; !slices.Equal(e.Stale, []string{"192.0.2.9:" + strconv.Itoa(r.port)}) || len(e.Missing) > 0 {
+	r.endpoints(r.address, "239.255.0.9") // multicast: the kernel refuses TCP to it, and no packet leaves
+	if e := look(w).Endpoints.Value; !slices.Equal(e.Stale, []string{"239.255.0.9:" + strconv.Itoa(r.port)}) || len(e.Missing) > 0 {
 		t.Errorf("a stale endpoint: %+v", e)
 	}
 	// As many as there ought to be, and not the right ones.
-	r.endpoints("192.0.2.9")
+	r.endpoints("239.255.0.9")
 	if e := look(w).Endpoints.Value; !slices.Equal(e.Missing, []string{r.url()}) {
 		t.Errorf("an endpoint is missing: %+v", e)
 	}
