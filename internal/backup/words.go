@@ -19,9 +19,9 @@ func noteArgs(code string) []string {
 		return []string{"host", "why"}
 	case bundle.MissingFile, bundle.MissingTooLarge, bundle.BadEncryption:
 		return []string{"host", "path", "why"}
-	case bundle.MissingAuthority, bundle.WrongPair:
+	case bundle.MissingCA, bundle.WrongPair:
 		return []string{"path", "what"}
-	case bundle.WrongAuthority:
+	case bundle.WrongCA:
 		return []string{"where"}
 	case bundle.MissingEncryption, bundle.WrongEncryption:
 		return []string{"provider", "key", "object"}

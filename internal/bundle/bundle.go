@@ -51,9 +51,9 @@ const (
 	MissingPlane      = "bundle-no-control-plane" // no host has a control plane's files
 	MissingFile       = "bundle-file"             // host, path, why
 	MissingTooLarge   = "bundle-too-large"        // host, path
-	MissingAuthority  = "bundle-authority-key"    // what, path: no private key for it
+	MissingCA         = "bundle-authority-key"    // what, path: no private key for it
 	WrongPair         = "bundle-key-pair"         // what, path: the key is not the certificate's
-	WrongAuthority    = "bundle-authority"        // where: the one in the data is not in the bundle
+	WrongCA           = "bundle-authority"        // where: the one in the data is not in the bundle
 	WrongAccountKey   = "bundle-account-key"      // tokens: no key verifies them
 	MissingEncryption = "bundle-encryption-key"   // provider, key
 	WrongEncryption   = "bundle-encryption-wrong" // provider, key, object

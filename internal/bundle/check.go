@@ -68,7 +68,7 @@ func (b Bundle) plane() []Note {
 		if beside := b.beside(f.Path); beside != "" {
 			all = append(all, note(WrongPair, "path", beside, "what", f.Path))
 		} else {
-			all = append(all, note(MissingAuthority, "path", strings.TrimSuffix(f.Path, path.Ext(f.Path))+".key", "what", cas[0].Subject.CommonName))
+			all = append(all, note(MissingCA, "path", strings.TrimSuffix(f.Path, path.Ext(f.Path))+".key", "what", cas[0].Subject.CommonName))
 		}
 	}
 	if accounts := b.find(func(f File) bool { return path.Base(f.Path) == "kube-apiserver.yaml" }); len(accounts) > 0 &&
@@ -163,7 +163,7 @@ func (b Bundle) authorities(d Data) []Note {
 			return slices.ContainsFunc(have, func(h []byte) bool { return string(h) == string(c.Raw) })
 		})
 		if !ok {
-			all = append(all, note(WrongAuthority, "where", where, "path", kubernetesDir+"/pki/ca.crt"))
+			all = append(all, note(WrongCA, "where", where, "path", kubernetesDir+"/pki/ca.crt"))
 		}
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].Args["where"] < all[j].Args["where"] })

@@ -334,10 +334,10 @@ type BackupPlace struct {
 // The parts of a control plane without which a snapshot of its data is no
 // backup of it, by the file that kubeadm keeps them in.
 const (
-	PartAuthority     = "ca.key"
-	PartEtcdAuthority = "etcd/ca.key"
-	PartAccounts      = "sa.key"
-	PartEncryption    = "EncryptionConfiguration"
+	PartCA         = "ca.key"
+	PartEtcdCA     = "etcd/ca.key"
+	PartAccounts   = "sa.key"
+	PartEncryption = "EncryptionConfiguration"
 )
 
 // EtcdMetrics are the few numbers of a member's metrics that decide: since its

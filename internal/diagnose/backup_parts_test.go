@@ -35,7 +35,7 @@ func TestBackupIncomplete(t *testing.T) {
 	w = lacking()
 	w.Facts.Config.Snapshots = append(w.Facts.Config.Snapshots, cluster.SnapshotPlace{Host: "hm2", Path: "/keys"})
 	w.Facts.Hosts[1].Node.Places = []cluster.BackupPlace{{Path: "/keys", Files: cluster.Is(4),
-		Parts: cluster.Is([]string{cluster.PartAuthority, cluster.PartEtcdAuthority, cluster.PartAccounts, cluster.PartEncryption})}}
+		Parts: cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption})}}
 	if found(w) {
 		t.Error("the keys lie in another place")
 	}

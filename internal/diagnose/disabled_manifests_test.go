@@ -63,8 +63,8 @@ func TestAnOpenCaseIsEndedFirst(t *testing.T) {
 func opened(t *testing.T, f cluster.Facts) diagnose.Finding {
 	t.Helper()
 	d := diagnose.Diagnose(f)
-	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != diagnose.HeldBack || has(d.Findings, diagnose.ManifestMissing) {
+	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != diagnose.LeftDisabled || has(d.Findings, diagnose.ManifestMissing) {
 		t.Fatalf("next %q, cause %+v, %s", d.Next, d.Cause, d.Scenario)
 	}
-	return d.Findings[slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.HeldBack })]
+	return d.Findings[slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.LeftDisabled })]
 }

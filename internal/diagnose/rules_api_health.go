@@ -81,7 +81,7 @@ func apiHealthRules() []rule {
 
 // apiCauses are what keeps an API server from running or from answering.
 func apiCauses() []Code {
-	return []Code{HeldBack, NodeReset, QuorumLost, QuorumGone, KubeletDown, RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, APIBadFlag, APIEtcdUnreachable,
+	return []Code{LeftDisabled, NodeReset, QuorumLost, QuorumGone, KubeletDown, RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, APIBadFlag, APIEtcdUnreachable,
 		APIEtcdClientExpired, APICertExpired, ImageMissing, NodeDiskFull, DiskFull, AddressNotHere, OutOfMemory, CertKeyMismatch, MemberStopped, MemberStuck, MemberIsolated, CertExpired}
 }
 

@@ -138,9 +138,9 @@ func (v view) wantedParts() []string {
 			switch {
 			case !f.Digest.OK:
 			case f.Name == "ca":
-				wanted[cluster.PartAuthority] = true
+				wanted[cluster.PartCA] = true
 			case f.Name == "etcd-ca":
-				wanted[cluster.PartEtcdAuthority] = true
+				wanted[cluster.PartEtcdCA] = true
 			case f.Name == "service-account-private":
 				wanted[cluster.PartAccounts] = true
 			}

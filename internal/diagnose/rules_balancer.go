@@ -78,7 +78,7 @@ func balancerRules() []rule {
 		},
 		{
 			code: BalancerOther, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside, NeedIdentity},
-			causes: []Code{AuthorityDiffers},
+			causes: []Code{CADiffers},
 			find:   findBalancerOther, gives: []string{"certificate", "issuer"},
 			title: text{"Load balancer leads to another control plane", "负载均衡指向了另一个控制面"},
 			finding: text{

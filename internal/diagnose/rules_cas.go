@@ -7,16 +7,16 @@ import (
 
 // The codes of CAs that have to be the same on all control-plane nodes.
 const (
-	AuthorityDiffers     Code = "ca-differs-between-masters"
-	EtcdAuthorityDiffers Code = "etcd-ca-differs-between-masters"
-	FrontProxyDiffers    Code = "front-proxy-ca-differs-between-masters"
+	CADiffers         Code = "ca-differs-between-masters"
+	EtcdCADiffers     Code = "etcd-ca-differs-between-masters"
+	FrontProxyDiffers Code = "front-proxy-ca-differs-between-masters"
 )
 
 // caRules are CAs that have to be the same on all control-plane nodes.
 func caRules() []rule {
 	return []rule{
 		{
-			code: AuthorityDiffers, severity: Critical, needs: []Need{NeedIdentity},
+			code: CADiffers, severity: Critical, needs: []Need{NeedIdentity},
 			find: findDiffers("ca"), gives: []string{"file", "groups"},
 			title: text{"Control-plane nodes have different CAs", "各控制面节点的 CA 不一致"},
 			finding: text{
@@ -35,7 +35,7 @@ func caRules() []rule {
 			references: []string{"kubernetes/kubernetes#72026"},
 		},
 		{
-			code: EtcdAuthorityDiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
+			code: EtcdCADiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
 			find: findEtcdAuthority, gives: []string{"file", "groups"},
 			title: text{"etcd members trust different CAs", "各 etcd 成员信任的 CA 不一致"},
 			finding: text{

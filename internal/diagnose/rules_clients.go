@@ -81,7 +81,7 @@ func clientRules() []rule {
 		},
 		{
 			code: CannotReadClient, severity: Critical, needs: []Need{NeedLogs},
-			causes: []Code{KubeconfigExpired, AuthorityDiffers, KubeconfigOtherCA, ClockSkew},
+			causes: []Code{KubeconfigExpired, CADiffers, KubeconfigOtherCA, ClockSkew},
 			find:   findRefused(cluster.SaidUnauthorized), gives: []string{"component", "line"},
 			rate: rateSign, passing: true,
 			title: text{"Controllers get Unauthorized", "控制器得到 Unauthorized"},

@@ -10,19 +10,19 @@ import (
 
 // The codes of the CA and of the certificates of etcd.
 const (
-	AuthorityExpired Code = "ca-expired"
-	CertExpired      Code = "etcd-cert-expired"
-	CertNotYetValid  Code = "etcd-cert-not-yet-valid"
-	CertExpiring     Code = "etcd-cert-expiring"
-	ServesOldCert    Code = "etcd-serves-old-cert"
-	CertWrongName    Code = "etcd-cert-address-missing"
+	CAExpired       Code = "ca-expired"
+	CertExpired     Code = "etcd-cert-expired"
+	CertNotYetValid Code = "etcd-cert-not-yet-valid"
+	CertExpiring    Code = "etcd-cert-expiring"
+	ServesOldCert   Code = "etcd-serves-old-cert"
+	CertWrongName   Code = "etcd-cert-address-missing"
 )
 
 // etcdCertificateRules judge the CA and the certificates of etcd by the clock of the machine they lie on.
 func etcdCertificateRules() []rule {
 	return []rule{
 		{
-			code: AuthorityExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
+			code: CAExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
 			causes: []Code{ClockSkew},
 			find:   findAuthorityExpired, gives: []string{"file", "from", "to", "clock"},
 			title: text{"CA has expired", "CA 已过期"},
@@ -42,7 +42,7 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: CertExpired, severity: Critical, needs: []Need{NeedCertificates, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findCerts(expired), gives: []string{"file", "from", "to", "clock"},
 			title: text{"etcd certificate has expired", "etcd 证书已过期"},
 			finding: text{

@@ -7,16 +7,16 @@ import (
 
 // The codes of data that does not fit the certificates and tokens in use.
 const (
-	HazardAuthority Code = "hazard-authority-differs"
-	HazardTokens    Code = "hazard-service-account-key-differs"
-	HazardAdmin     Code = "hazard-admin-without-rights"
+	HazardCA     Code = "hazard-authority-differs"
+	HazardTokens Code = "hazard-service-account-key-differs"
+	HazardAdmin  Code = "hazard-admin-without-rights"
 )
 
 // hazardAccessRules are data that does not fit the certificates and tokens in use.
 func hazardAccessRules() []rule {
 	return []rule{
 		{
-			code: HazardAuthority, severity: Warning, needs: []Need{NeedHazards},
+			code: HazardCA, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardAuthority, gives: []string{"file", "host"},
 			passing: true,
 			title:   text{"Data belongs to another CA", "数据对应的是另一个 CA"},

@@ -77,7 +77,7 @@ func keyRules() []rule {
 		},
 		{
 			code: CertNotIssuedByCA, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
-			causes: []Code{AuthorityDiffers, EtcdAuthorityDiffers, FrontProxyDiffers},
+			causes: []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers},
 			find:   findNotIssued, gives: []string{"file", "ca"},
 			title: text{"Certificate not signed by the expected CA", "证书不是由对应的 CA 签发的"},
 			finding: text{
@@ -114,7 +114,7 @@ func keyRules() []rule {
 		},
 		{
 			code: KubeconfigOtherCA, severity: Warning, needs: []Need{NeedIdentity},
-			causes: []Code{AuthorityDiffers},
+			causes: []Code{CADiffers},
 			find:   findOtherCA, gives: []string{"file"},
 			title: text{"Kubeconfig trusts another CA", "kubeconfig 信任的是另一个 CA"},
 			finding: text{

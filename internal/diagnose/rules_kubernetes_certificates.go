@@ -23,7 +23,7 @@ func kubernetesCertificateRules() []rule {
 	return []rule{
 		{
 			code: APIEtcdClientExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("apiserver-etcd-client")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"API server's client certificate for etcd has expired", "API server 访问 etcd 的客户端证书已过期"},
 			finding: text{
@@ -42,7 +42,7 @@ func kubernetesCertificateRules() []rule {
 		},
 		{
 			code: APICertExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("apiserver")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"API server certificate has expired", "API server 证书已过期"},
 			finding: text{
@@ -61,7 +61,7 @@ func kubernetesCertificateRules() []rule {
 		},
 		{
 			code: APIClientExpired, severity: Warning, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("apiserver-kubelet-client")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"API server's client certificate for kubelets has expired", "API server 访问 kubelet 的客户端证书已过期"},
 			finding: text{
@@ -80,7 +80,7 @@ func kubernetesCertificateRules() []rule {
 		},
 		{
 			code: KubeletCertExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("kubelet-client")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"Kubelet's client certificate has expired", "kubelet 客户端证书已过期"},
 			finding: text{
@@ -99,7 +99,7 @@ func kubernetesCertificateRules() []rule {
 		},
 		{
 			code: KubeconfigExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("kubeconfig")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"Certificate in a kubeconfig has expired", "kubeconfig 中的证书已过期"},
 			finding: text{
@@ -118,7 +118,7 @@ func kubernetesCertificateRules() []rule {
 		},
 		{
 			code: FrontProxyExpired, severity: Warning, needs: []Need{NeedKubeCerts, NeedHost},
-			causes: []Code{ClockSkew, AuthorityExpired},
+			causes: []Code{ClockSkew, CAExpired},
 			find:   findKube(expiredOf("front-proxy-client")), gives: []string{"file", "from", "to", "clock"},
 			title: text{"Front-proxy client certificate has expired", "front-proxy 客户端证书已过期"},
 			finding: text{

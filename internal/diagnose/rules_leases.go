@@ -79,7 +79,7 @@ func leaseRules() []rule {
 		},
 		{
 			code: LeaseUnrenewed, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{HeldBack, ClockSkew, ControllersDown, CannotReadClient, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
+			causes: []Code{LeftDisabled, ClockSkew, ControllersDown, CannotReadClient, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
 			find:   findUnrenewed, gives: []string{"holder", "age"},
 			passing: true,
 			title:   text{"Controller has no leader", "控制面组件没有 leader"},

@@ -12,7 +12,7 @@ import (
 const (
 	ManifestBroken    Code = "static-pod-manifest-broken"
 	ManifestDuplicate Code = "static-pod-manifest-duplicate"
-	HeldBack          Code = "held-back-by-salvor"
+	LeftDisabled      Code = "held-back-by-salvor"
 )
 
 // manifestRules are manifests that the kubelet cannot use, or may not.
@@ -55,8 +55,8 @@ func manifestRules() []rule {
 			references: []string{"kubernetes/kubernetes#55596", "kubernetes/kubernetes#136962"},
 		},
 		{
-			code: HeldBack, severity: Critical, needs: []Need{NeedManifests},
-			find: findHeldBack, gives: []string{"what", "where", "case"},
+			code: LeftDisabled, severity: Critical, needs: []Need{NeedManifests},
+			find: findLeftDisabled, gives: []string{"what", "where", "case"},
 			title: text{"Salvor keeps pods or units disabled", "Salvor 停用了一些 Pod 或 unit"},
 			finding: text{
 				"Salvor keeps {what} on {subject} disabled until the case is finished; the files are in {where} (case: {case}).",
@@ -109,9 +109,9 @@ func findManifestDuplicate(v view) []sighting {
 	return out
 }
 
-// findHeldBack finds the machines on which Salvor itself keeps pods or units from
+// findLeftDisabled finds the machines on which Salvor itself keeps pods or units from
 // running: a case was begun there and is not ended.
-func findHeldBack(v view) []sighting {
+func findLeftDisabled(v view) []sighting {
 	out := findDisabledUnits(v)
 	for _, k := range v.kubes() {
 		if !k.facts.DisabledManifests.OK || len(k.facts.DisabledManifests.Value) == 0 {

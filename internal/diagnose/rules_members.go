@@ -85,13 +85,13 @@ func startCauses() []Code {
 
 // noAnswerCauses are what keeps an etcd from starting or from answering.
 func noAnswerCauses() []Code {
-	return slices.Concat([]Code{Defragmenting}, startCauses(), []Code{HeldBack, CertExpired, CertNotYetValid, CertWrongName, EtcdAuthorityDiffers, DiskFull, DiskReadOnly, DiskIOError, KubeletDown,
+	return slices.Concat([]Code{Defragmenting}, startCauses(), []Code{LeftDisabled, CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, DiskFull, DiskReadOnly, DiskIOError, KubeletDown,
 		RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, ImageMissing, KubeletCertExpired})
 }
 
 // apartCauses are what keeps members that run from one another.
 func apartCauses() []Code {
-	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdAuthorityDiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift}
+	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift}
 }
 
 func findStuck(v view) []sighting {

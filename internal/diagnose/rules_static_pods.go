@@ -39,7 +39,7 @@ func staticPodRules() []rule {
 		},
 		{
 			code: RunsOtherFlags, severity: Warning, needs: []Need{NeedManifests, NeedKubernetes},
-			causes: []Code{ManifestDuplicate, HeldBack, RuntimeDown, KubeletDown, KubeletCertExpired},
+			causes: []Code{ManifestDuplicate, LeftDisabled, RuntimeDown, KubeletDown, KubeletCertExpired},
 			find:   findOtherFlags, gives: []string{"pod", "lacks", "has"},
 			passing: true,
 			title:   text{"Static pod runs with other flags than its manifest has", "静态 Pod 的运行参数与清单不一致"},

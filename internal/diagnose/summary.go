@@ -80,7 +80,7 @@ func explains(fs []Finding, f Finding) bool {
 
 // next is the command to type now; none when there is nothing to do.
 func (v view) next(d Diagnosis, asRoot bool) string {
-	if has(d.Findings, HeldBack) {
+	if has(d.Findings, LeftDisabled) {
 		return "salvor resume" // a case is open: a second one beside it would start from its middle
 	}
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {

@@ -143,7 +143,7 @@ func TestRealHazards(t *testing.T) {
 	c.lose()
 	// Another key under the same name.
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(otherEncryption))
-	want := []diagnose.Code{diagnose.HazardEncryption, diagnose.HazardAuthority, diagnose.HazardLeases, diagnose.HazardVolumes,
+	want := []diagnose.Code{diagnose.HazardEncryption, diagnose.HazardCA, diagnose.HazardLeases, diagnose.HazardVolumes,
 		diagnose.HazardJobs, diagnose.HazardDeleting, diagnose.HazardEssentials, diagnose.HazardAdmin, diagnose.HazardSystem, diagnose.BackupSameDisk, diagnose.BackupIncomplete}
 	f := c.whole(place)
 	got := map[diagnose.Code]bool{}

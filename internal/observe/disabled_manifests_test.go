@@ -17,8 +17,8 @@ func TestDisabledManifests(t *testing.T) {
 	}
 	m.write(kept+".older-20261121T031502.000000Z", b)
 	m.write(kept, b)
-	if f := diagnosed(m); f[diagnose.HeldBack].Code != "" {
-		t.Errorf("held back although it is live: %+v", f[diagnose.HeldBack])
+	if f := diagnosed(m); f[diagnose.LeftDisabled].Code != "" {
+		t.Errorf("held back although it is live: %+v", f[diagnose.LeftDisabled])
 	}
 	m.rename(live, kept)
 	// Who held it back is told by a journal, not by who was here last.
@@ -55,7 +55,7 @@ func TestDisabledManifests(t *testing.T) {
 		t.Errorf("fences: %+v by %q", n.DisabledUnits, n.UnitsDisabledBy)
 	}
 	f := diagnosed(m)
-	if f[diagnose.HeldBack].Code == "" || f[diagnose.ManifestMissing].Code != "" {
-		t.Errorf("held back %+v, missing %+v", f[diagnose.HeldBack], f[diagnose.ManifestMissing])
+	if f[diagnose.LeftDisabled].Code == "" || f[diagnose.ManifestMissing].Code != "" {
+		t.Errorf("held back %+v, missing %+v", f[diagnose.LeftDisabled], f[diagnose.ManifestMissing])
 	}
 }

@@ -98,7 +98,7 @@ func (c *control) files() {
 	// Masters that were set up apart from one another.
 	other.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(encryptionYAML, "YWFh", "YmFh", 1)))
 	other.write("/etc/kubernetes/pki/etcd/ca.crt", stranger.ca.Certificate())
-	c.keepAs(captured.Fixture{Code: diagnose.EtcdAuthorityDiffers, Cause: diagnose.EtcdAuthorityDiffers, Also: []diagnose.Code{diagnose.EncryptionDiffers}, Facts: c.whole("", other)})
+	c.keepAs(captured.Fixture{Code: diagnose.EtcdCADiffers, Cause: diagnose.EtcdCADiffers, Also: []diagnose.Code{diagnose.EncryptionDiffers}, Facts: c.whole("", other)})
 	c.missing(show)
 }
 
@@ -110,7 +110,7 @@ func (c *control) missing(show func(diagnose.Code, ...diagnose.Code)) {
 	c.rename("/etc/kubernetes/enc/gone", "/etc/kubernetes/enc/encryption.yaml")
 	c.write("/etc/kubernetes/manifests.salvor/.keep", nil)
 	c.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml")
-	show(diagnose.HeldBack)
+	show(diagnose.LeftDisabled)
 	c.rename("/etc/kubernetes/manifests.salvor/kube-scheduler.yaml", "/etc/kubernetes/manifests/kube-scheduler.yaml")
 }
 

@@ -117,7 +117,7 @@ func TestBrokenFiles(t *testing.T) {
 		{diagnose.ManifestMissing, func(m master) {
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/kube-scheduler.yaml")
 		}},
-		{diagnose.HeldBack, func(m master) {
+		{diagnose.LeftDisabled, func(m master) {
 			m.write("/etc/kubernetes/manifests.salvor/.kube-scheduler.yaml.new", nil)
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml")
 		}},
@@ -156,7 +156,7 @@ func TestDifferentMasters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code == "" || f[diagnose.AuthorityDiffers].Code != "" {
+	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code == "" || f[diagnose.CADiffers].Code != "" {
 		t.Errorf("different sa keys and one authority give %v", f)
 	}
 	b.write("/etc/kubernetes/pki/sa.pub", key)
@@ -175,7 +175,7 @@ func TestDifferentMasters(t *testing.T) {
 	b.write("/etc/kubernetes/pki/etcd/ca.crt", authority(t).Certificate())
 	b.write("/etc/kubernetes/pki/ca.crt", authority(t).Certificate())
 	f := diagnosed(a, b)
-	for _, c := range []diagnose.Code{diagnose.AuthorityDiffers, diagnose.EtcdAuthorityDiffers, diagnose.FrontProxyDiffers} {
+	for _, c := range []diagnose.Code{diagnose.CADiffers, diagnose.EtcdCADiffers, diagnose.FrontProxyDiffers} {
 		if f[c].Code == "" {
 			t.Errorf("%s is not found", c)
 		}

@@ -71,7 +71,7 @@ func (m machine) parts(ctx context.Context, place string) ([]string, error) {
 		err = unread // what was not read may hold what is missing
 	}
 	out := []string{}
-	for _, p := range []string{cluster.PartAuthority, cluster.PartEtcdAuthority, cluster.PartAccounts, cluster.PartEncryption} {
+	for _, p := range []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption} {
 		if s.found[p] {
 			out = append(out, p)
 		}
@@ -132,11 +132,11 @@ func (s *partSearch) note(name string) bool {
 	part := ""
 	switch {
 	case base == "ca.key" && ofEtcd, base == "etcd-ca.key", base == "etcd_ca.key":
-		part = cluster.PartEtcdAuthority
+		part = cluster.PartEtcdCA
 	case base == "ca.key", base == "ca-key.pem" && !ofEtcd:
-		part = cluster.PartAuthority
+		part = cluster.PartCA
 	case base == "ca-key.pem":
-		part = cluster.PartEtcdAuthority
+		part = cluster.PartEtcdCA
 	case base == "sa.key", base == "service-account.key", base == "service-account-key.pem":
 		part = cluster.PartAccounts
 	}

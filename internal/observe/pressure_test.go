@@ -79,7 +79,7 @@ func TestPressureOfFiles(t *testing.T) {
 // TestParts finds keys beside snapshots: as files, in other names, in archives;
 // what cannot be looked into is not taken for nothing.
 func TestParts(t *testing.T) {
-	all := []string{cluster.PartAuthority, cluster.PartEtcdAuthority, cluster.PartAccounts, cluster.PartEncryption}
+	all := []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption}
 	config := "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"
 	pki := map[string]string{"pki/ca.key": "k", "pki/etcd/ca.key": "k", "pki/sa.key": "k", "pki/ca.crt": "c", "enc/any.yaml": config}
 	archive := func(packed bool) string {

@@ -70,7 +70,7 @@ func (w *Workflow) refusal(d certs.Decision, now diagnose.Diagnosis) error {
 		return fmt.Errorf("%w: %w", plan.ErrRefused, errors.Join(why...))
 	}
 	for _, f := range now.Findings {
-		if f.Code == diagnose.HeldBack && len(d.Tasks) > 0 {
+		if f.Code == diagnose.LeftDisabled && len(d.Tasks) > 0 {
 			return advise.With(fmt.Errorf("%w: %s", plan.ErrRefused, f.Text.In(w.Lang)), "`salvor cases` names the case: resume it or roll it back, then renew")
 		}
 	}

@@ -49,7 +49,7 @@ func TestWhatARenewalMayStart(t *testing.T) {
 		}
 	}
 	var w Workflow
-	held := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.HeldBack}}}
+	held := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.LeftDisabled}}}
 	if err := w.refusal(certs.Decision{Tasks: []certs.Task{{}}}, held); !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("what a case holds back would be let go: %v", err)
 	}

@@ -25,7 +25,7 @@ func machineFaults(b *bench) []fault {
 	add(fault{name: "kubelet's certificate expired", breaks: []string{"expire-certs", p[2], "of=kubelet"}, want: diagnose.KubeletCertExpired, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "kubeconfigs expired", breaks: []string{"expire-certs", p[1], "of=kubeconfig"}, want: diagnose.KubeconfigExpired, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "API server's certificate expired", breaks: []string{"expire-certs", p[0], "of=apiserver"}, want: diagnose.APICertExpired, subject: p[0], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "CA of one master", breaks: []string{"swap-keys", p[2], "of=ca"}, want: diagnose.AuthorityDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
+	add(fault{name: "CA of one master", breaks: []string{"swap-keys", p[2], "of=ca"}, want: diagnose.CADiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "service-account key of one master", breaks: []string{"swap-keys", p[1], "of=service-account", "kill=kube-apiserver"}, want: diagnose.SAKeyDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "front-proxy CA of one master", breaks: []string{"swap-keys", p[0], "of=front-proxy-ca"}, want: diagnose.FrontProxyDiffers})
 	add(fault{name: "manifest broken", breaks: []string{"break-manifest", p[1], "pod=kube-apiserver"}, want: diagnose.ManifestBroken, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
@@ -76,7 +76,7 @@ func staticPodFaults(b *bench) []fault {
 	return []fault{
 		{name: "etcd's manifest broken", breaks: []string{"break-manifest", p[2]}, want: diagnose.ManifestBroken, scenario: diagnose.Degraded, allowed: diagnose.ActRepair},
 		{name: "etcd's flag", breaks: []string{"bad-flag", p[0], "pod=etcd", "flag=--experimental-nonsense=1"}, want: diagnose.EtcdBadFlag, subject: p[0], allowed: diagnose.ActRepair, limit: 2 * time.Minute},
-		{name: "etcd's CA of one master", breaks: []string{"swap-keys", p[1], "of=etcd-ca"}, want: diagnose.EtcdAuthorityDiffers, allowed: diagnose.ActRepair},
+		{name: "etcd's CA of one master", breaks: []string{"swap-keys", p[1], "of=etcd-ca"}, want: diagnose.EtcdCADiffers, allowed: diagnose.ActRepair},
 		{name: "peer certificate expired", breaks: []string{"expire-certs", p[2], "of=etcd-peer"}, want: diagnose.CertExpired, subject: p[2], scenario: diagnose.CertsExpired, allowed: diagnose.ActRenewCerts},
 		{name: "server certificate expired", breaks: []string{"expire-certs", p[1], "of=etcd-server"}, want: diagnose.CertExpired, subject: p[1], allowed: diagnose.ActRenewCerts},
 		{name: "API server's etcd client certificate expired", breaks: []string{"expire-certs", p[0], "of=etcd-client"}, want: diagnose.APIEtcdClientExpired, subject: p[0], allowed: diagnose.ActRepair},

@@ -205,7 +205,7 @@ func TestResumed(t *testing.T) {
 	b.sees("majority-lost")
 	begin := time.Now()
 	b.killAt("fence-component", "recover", "--yes", "--accept-loss", "unknown")
-	b.capture(fault{want: diagnose.HeldBack})
+	b.capture(fault{want: diagnose.LeftDisabled})
 	for _, moment := range []string{"put-in-place", "await-api"} {
 		b.forget()
 		b.killAt(moment, "resume")

@@ -150,7 +150,7 @@ func TestCertificates(t *testing.T) {
 	m3.Certificates.Server = l.file("m3-server.crt")
 	// A member that was given an authority of its own.
 	l.foreign("m3", strange)
-	l.shows(diagnose.EtcdAuthorityDiffers, diagnose.CertNotIssuedByCA)
+	l.shows(diagnose.EtcdCADiffers, diagnose.CertNotIssuedByCA)
 	m3.Certificates.CA, m3.Certificates.PeerCA = l.file("ca.crt"), l.file("ca.crt")
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	l.certify(ca, "m3", "server", -time.Hour, 24*365*time.Hour)
@@ -178,7 +178,7 @@ func TestCertificates(t *testing.T) {
 	l.must(os.WriteFile(l.file("ca.crt"), append(ended.Certificate(), ca.Certificate()...), 0o600))
 	l.healthy()
 	l.must(os.WriteFile(l.file("ca.crt"), ended.Certificate(), 0o600))
-	l.shows(diagnose.AuthorityExpired)
+	l.shows(diagnose.CAExpired)
 }
 
 // foreign has a member trust another authority, and be certified by it.

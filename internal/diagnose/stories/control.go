@@ -40,7 +40,7 @@ func Control() *World {
 		Live: wellAPI(), Ready: wellAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", "m1"))})
 	w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "hm1", Path: "/b"}}
 	w.Facts.Hosts[0].Node.Places = []cluster.BackupPlace{{Path: "/b", Files: cluster.Is(1),
-		Parts: cluster.Is([]string{cluster.PartAuthority, cluster.PartEtcdAuthority, cluster.PartAccounts, cluster.PartEncryption})}}
+		Parts: cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption})}}
 	w.Snapshot(70)
 	s := &w.Facts.Hosts[0].Snapshots[0]
 	s.Device, s.Hazards, s.Size, s.SHA256 = 9, cluster.Is(goodHazards()), 1<<20, "sha-of-the-snapshot"

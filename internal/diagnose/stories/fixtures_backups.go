@@ -24,7 +24,7 @@ func backupFixtures() []Fixture {
 		}},
 		{Code: diagnose.BackupStale, Break: func(w *World) { snap(w).Modified = at().Add(-14 * 24 * time.Hour) }},
 		{Code: diagnose.BackupIncomplete, Break: func(w *World) {
-			w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{cluster.PartAuthority, cluster.PartEtcdAuthority})
+			w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA})
 		}},
 		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.Unvaulted() }},
 		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.Facts.Backups.Value[0].Proven = time.Time{} }},

@@ -30,7 +30,7 @@ func certificateFixtures() []Fixture {
 			w.Dead("m2")
 			w.M("m2").Certificates[1].Value.DNSNames = []string{"elsewhere"}
 		}},
-		kube(diagnose.AuthorityExpired, "ca"),
+		kube(diagnose.CAExpired, "ca"),
 		kube(diagnose.APIEtcdClientExpired, "apiserver-etcd-client"),
 		kube(diagnose.APICertExpired, "apiserver"),
 		kube(diagnose.APIClientExpired, "apiserver-kubelet-client"),
@@ -50,13 +50,13 @@ func identityFixtures() []Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.Finger("m2", name).Digest = cluster.Is("another-digest-here") }}
 	}
 	return []Fixture{
-		other(diagnose.AuthorityDiffers, "ca"),
-		other(diagnose.EtcdAuthorityDiffers, "etcd-ca"),
+		other(diagnose.CADiffers, "ca"),
+		other(diagnose.EtcdCADiffers, "etcd-ca"),
 		other(diagnose.FrontProxyDiffers, "front-proxy-ca"),
 		other(diagnose.SAKeyDiffers, "service-account-public"),
 		other(diagnose.SAKeyPairBroken, "service-account-private"),
 		other(diagnose.EncryptionDiffers, "encryption-config"),
-		{Code: diagnose.EtcdAuthorityDiffers, Break: func(w *World) {
+		{Code: diagnose.EtcdCADiffers, Break: func(w *World) {
 			w.Dead("m2")
 			for _, n := range []string{"m1", "m2", "m3"} {
 				c := goodCert("/pki/"+n+"/ca.crt", "ca", n)

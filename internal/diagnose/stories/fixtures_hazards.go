@@ -15,7 +15,7 @@ func hazardFixtures() []Fixture {
 			h.Encrypted = []cluster.EncryptedWith{{Provider: "aescbc", Key: "key2", Values: 9, Example: "/registry/secrets/a/b", Configured: cluster.Is(false), Opened: cluster.Known[bool]{OK: true, Why: "no key"}}}
 		}),
 		names(diagnose.HazardEssentials, func(h *cluster.Hazards) { h.Missing = []string{"/registry/namespaces/default"} }),
-		names(diagnose.HazardAuthority, func(h *cluster.Hazards) { h.Authority = cluster.Is("digest-of-another") }),
+		names(diagnose.HazardCA, func(h *cluster.Hazards) { h.Authority = cluster.Is("digest-of-another") }),
 		names(diagnose.HazardTokens, func(h *cluster.Hazards) {
 			h.TokensSigned = cluster.Known[bool]{OK: true, Why: "signed with another key"}
 		}),

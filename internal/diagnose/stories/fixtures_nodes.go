@@ -49,7 +49,7 @@ func nodeFixtures() []Fixture {
 			*manifests(w) = append(*manifests(w), bak)
 		}},
 		{Code: diagnose.ManifestMissing, Break: func(w *World) { *manifests(w) = (*manifests(w))[:3] }},
-		{Code: diagnose.HeldBack, Break: func(w *World) {
+		{Code: diagnose.LeftDisabled, Break: func(w *World) {
 			k := w.Kube("m2")
 			kept := k.Manifests.Value[3]
 			kept.Path = "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml"
