@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -203,7 +204,27 @@ func (c *Client) send(ctx context.Context, method, path, accept string, body, ou
 	return c.sendAs(ctx, method, path, accept, content, body, out)
 }
 
+// busyTries is how often a write is sent to an API server that asks to come back later.
+const busyTries = 10
+
+// sendAs repeats a write that was turned away with 429, which has done nothing. A read is
+// not repeated: to a diagnosis that answer is a fact.
 func (c *Client) sendAs(ctx context.Context, method, path, accept, content string, body, out any) (http.Header, error) {
+	for try := 1; ; try++ {
+		header, err := c.sendOnce(ctx, method, path, accept, content, body, out)
+		if method == http.MethodGet || try == busyTries || !Answered(err, http.StatusTooManyRequests) {
+			return header, err
+		}
+		seconds, _ := strconv.Atoi(header.Get("Retry-After"))
+		select {
+		case <-time.After(time.Duration(min(max(seconds, 1), 10)) * time.Second):
+		case <-ctx.Done():
+			return header, err
+		}
+	}
+}
+
+func (c *Client) sendOnce(ctx context.Context, method, path, accept, content string, body, out any) (http.Header, error) {
 	var in io.Reader
 	if body != nil {
 		b, err := json.Marshal(body)

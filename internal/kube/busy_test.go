@@ -1,0 +1,25 @@
+package kube
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+)
+
+func TestOnlyWritesComeBackToABusyServer(t *testing.T) {
+	var asked atomic.Int32
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if asked.Add(1)%2 == 1 {
+			w.WriteHeader(http.StatusTooManyRequests)
+		}
+	}))
+	defer s.Close()
+	c := &Client{url: s.URL, http: s.Client()}
+	if _, err := c.Do(t.Context(), http.MethodPost, "/", nil, nil); err != nil {
+		t.Errorf("a write: %v", err)
+	}
+	if _, err := c.Do(t.Context(), http.MethodGet, "/", nil, nil); !Answered(err, http.StatusTooManyRequests) {
+		t.Errorf("a read: %v", err)
+	}
+}
