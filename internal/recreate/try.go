@@ -113,6 +113,7 @@ type trial struct {
 	namespaces map[string]standing
 	// addresses are those that services have; nil until one is asked for.
 	addresses map[string]bool
+	ports     []int
 	// volumes are those that the object at hand needs.
 	volumes []Tried
 }
@@ -278,6 +279,9 @@ func (t *trial) post(ctx context.Context, r Ref, namespace string, out Tried) (T
 	for range 4 {
 		_, warnings, err := t.Create(ctx, r.Collection(), body, kube.Written{Manager: t.Manager, Dry: true})
 		if fields := Yield(body, err); len(fields) > 0 {
+			if strings.Contains(err.Error(), "port is already allocated") && !t.portTaken(out.Body) {
+				continue
+			}
 			Yield(out.Body, err)
 			out.Notes = append(out.Notes, say.New("undelete.note.taken", strings.Join(slices.Compact(fields), ", ")))
 			continue
@@ -306,6 +310,7 @@ func (t *trial) address(ctx context.Context, r Ref, body map[string]any, out *Tr
 		t.addresses = map[string]bool{}
 		for _, s := range all.Items {
 			t.addresses[text(s, "spec", "clusterIP")] = true
+			t.ports = append(t.ports, nodePorts(s)...)
 		}
 	}
 	if t.addresses[ip] {
@@ -316,6 +321,24 @@ func (t *trial) address(ctx context.Context, r Ref, body map[string]any, out *Tr
 		out.Notes = append(out.Notes, say.New("undelete.note.taken", "spec.clusterIP"))
 	}
 	return nil
+}
+
+// portTaken tells whether another service has a node port of one. A dry run goes by its
+// API server's memory, which misses what was freed through the others.
+func (t *trial) portTaken(service map[string]any) bool {
+	return t.addresses == nil || slices.ContainsFunc(nodePorts(service), func(p int) bool { return slices.Contains(t.ports, p) })
+}
+
+func nodePorts(service map[string]any) (ports []int) {
+	if n, ok := number(field(service, "spec", "healthCheckNodePort")); ok {
+		ports = append(ports, n)
+	}
+	for _, p := range list(service, "spec", "ports") {
+		if n, ok := number(field(p, "nodePort")); ok {
+			ports = append(ports, n)
+		}
+	}
+	return ports
 }
 
 // judge reads the answer to a trial. In another namespace than its own a refusal proves

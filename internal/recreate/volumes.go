@@ -88,11 +88,11 @@ func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
 func (t *trial) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
 	volume, bound := VolumeOf(o.Ref, o.Body)
 	name := volume.Name
-	if !bound || t.coming[volume.ID()] {
+	if !bound {
 		return "", nil
 	}
 	living, there, err := t.Living(ctx, volume)
-	if err != nil {
+	if err != nil || !there && t.coming[volume.ID()] { // a backup offers it also where it lives
 		return "", err
 	}
 	ref := object(living, "spec", "claimRef")
