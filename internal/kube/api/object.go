@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -127,7 +128,11 @@ func JSON(obj runtime.Object) ([]byte, error) {
 	if u, ok := obj.(*unstructured.Unstructured); ok {
 		return json.Marshal(u.Object)
 	}
-	return json.Marshal(obj)
+	b, err := json.Marshal(obj)
+	if _, ok := obj.(*storagev1.CSINode); ok { // up to 1.36 it has no status
+		b = bytes.Replace(b, []byte(`,"status":{}}`), []byte("}"), 1)
+	}
+	return b, err
 }
 
 // Map gives an object as decoded JSON.
