@@ -60,8 +60,11 @@ func (v view) dateReplayed(c *Candidate) {
 	if replayed {
 		c.At, c.Loss.Since = at, at
 	}
+	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
+		return
+	}
 	b, ok := v.shipped()
-	if !ok || !replayed && c.LastIndex == 0 || c.Kind == FromCopy {
+	if !ok {
 		return
 	}
 	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {
