@@ -76,8 +76,10 @@ spec:
             - {name: ssl, mountPath: /etc/ssl, readOnly: true}
             - {name: units, mountPath: /etc/systemd/system, readOnly: true}
             - {name: vendor-units, mountPath: /usr/lib/systemd/system, readOnly: true}
-            - {name: kubelet, mountPath: /var/lib/kubelet, readOnly: true}
-            - {name: etcd, mountPath: /var/lib/etcd, readOnly: true} # its log is shipped; mount a --wal-dir too
+            # The kubelet's folder and etcd's. It has to be the folder above etcd's data
+            # dir (and above a --wal-dir): a recovery renames that, and a mount of it
+            # would go on showing the old one.
+            - {name: lib, mountPath: /var/lib, readOnly: true}
             - {name: state, mountPath: /var/lib/salvor}
             # etcd as kubespray sets it up:
             # - {name: etcd-env, mountPath: /etc/etcd.env, readOnly: true}
@@ -94,10 +96,8 @@ spec:
           hostPath: {path: /etc/systemd/system, type: Directory}
         - name: vendor-units
           hostPath: {path: /usr/lib/systemd/system, type: Directory}
-        - name: kubelet
-          hostPath: {path: /var/lib/kubelet, type: Directory}
-        - name: etcd
-          hostPath: {path: /var/lib/etcd, type: Directory}
+        - name: lib
+          hostPath: {path: /var/lib, type: Directory}
         - name: state
           hostPath: {path: /var/lib/salvor, type: DirectoryOrCreate}
         # - name: etcd-env

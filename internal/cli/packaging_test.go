@@ -61,7 +61,7 @@ func mounts(t *testing.T, pod corev1.PodSpec, c corev1.Container) {
 	for _, v := range pod.Volumes {
 		volumes[v.Name] = *v.HostPath
 	}
-	missing := []string{"/etc/salvor", "/etc/kubernetes", "/etc/ssl", "/etc/systemd/system", "/var/lib/kubelet", "/var/lib/etcd", "/var/lib/salvor"}
+	missing := []string{"/etc/salvor", "/etc/kubernetes", "/etc/ssl", "/etc/systemd/system", "/var/lib", "/var/lib/salvor"}
 	for _, m := range c.VolumeMounts {
 		v, ok := volumes[m.Name]
 		if !ok || v.Path != m.MountPath || m.SubPath != "" {
