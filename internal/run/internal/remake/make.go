@@ -44,7 +44,7 @@ func Make(ctx context.Context, c *kube.Client, w recreate.Work, count func(int))
 			}
 		}
 		left, refused, err = m.pass(ctx, left, func() { count(m.made.Made + len(m.made.There)) })
-		if err != nil || len(left) == 0 {
+		if err != nil || len(left) == 0 || try >= 2 && m.denied == len(left) {
 			break
 		}
 	}
@@ -69,12 +69,15 @@ type maker struct {
 	contents map[string][]byte
 	// refused are those that this pass could not make.
 	refused map[recreate.Need]bool
+	// denied counts those of them that were bad requests, as a webhook's "no" is: waiting
+	// long does not help them.
+	denied int
 }
 
 // pass makes what it can. What is refused is given back with the reasons; an API server
 // that does not answer ends it.
 func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (left []recreate.Item, refused []error, err error) {
-	m.refused = map[recreate.Need]bool{}
+	m.refused, m.denied = map[recreate.Need]bool{}, 0
 	for _, i := range all {
 		err := m.one(ctx, i)
 		var status *kube.StatusError
@@ -82,7 +85,9 @@ func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (lef
 		case err == nil:
 			told()
 		case errors.As(err, &status):
-			m.refused[i.ID()] = true
+			if m.refused[i.ID()] = true; status.Code == http.StatusBadRequest {
+				m.denied++
+			}
 			left, refused = append(left, i), append(refused, fmt.Errorf("%s: %s", i.Ref, status.Message))
 		default:
 			return left, refused, fmt.Errorf("make %s: %w", i.Ref, err)
