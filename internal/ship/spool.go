@@ -65,8 +65,11 @@ func (s spool) keep(from uint64) error {
 	room := s.bound
 	for i := len(files) - 2; i >= 0 && files[i+1].Index > from; i-- {
 		info, failed := os.Stat(files[i].Path)
+		if failed != nil { // purged just now: the spool's is the only one left
+			info, failed = os.Stat(filepath.Join(s.dir, filepath.Base(files[i].Path)))
+		}
 		if failed != nil {
-			continue // purged just now
+			continue
 		}
 		if room -= info.Size(); room < 0 || durable.Room(s.dir, s.reserve+info.Size()) != nil {
 			err = errSpoolFull
