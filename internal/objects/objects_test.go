@@ -51,7 +51,7 @@ func TestSources(t *testing.T) {
 			o, remarks := w.Options(), ""
 			o.Remark = func(line string) { remarks += line }
 			s := w.Open(t.Context(), source, o)
-			if strings.Contains(remarks, "the log behind") != (source == dir || source == aside) {
+			if strings.Contains(remarks, "the log after its db") != (source == dir || source == aside) {
 				t.Errorf("remarks: %q", remarks)
 			}
 			suite(t, s, w, name == "Velero")

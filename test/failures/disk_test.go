@@ -95,6 +95,7 @@ func TestOwnDisk(t *testing.T) {
 	// The disk stands still for seconds, as one does that is overloaded or fails, while
 	// what was written right before is to be committed: again and again, until that
 	// is one in a hundred commits.
+	l.stalled = true
 	for n := 0; n < 2 || n < 8 && !found(l.diagnose(), diagnose.DiskSlow); n++ {
 		l.await("m3")
 		l.stall(dir, 2500*time.Millisecond)

@@ -46,6 +46,8 @@ type lab struct {
 	// words are what else of this machine stands in the facts, and what stands
 	// for it in fixtures.
 	words map[string]string
+	// stalled tells that the test itself has made a disk slow.
+	stalled bool
 }
 
 // under names the root cause of what is shown next; none where that is too mild
@@ -247,7 +249,15 @@ func (l *lab) facts() cluster.Facts {
 		}
 		hosts = append(hosts, observe.Reached{Host: h, Asker: asker{h.Name}})
 	}
-	return observe.Gather(context.Background(), l.cfg, hosts, time.Now(), 30*time.Second, observe.HashAll)
+	f := observe.Gather(context.Background(), l.cfg, hosts, time.Now(), 30*time.Second, observe.HashAll)
+	// Other tests make this machine's disk slow, which would rightly be named first.
+	for _, h := range f.Hosts {
+		for i := 0; i < len(h.Members) && !l.stalled; i++ {
+			m := &h.Members[i].Metrics.Value
+			m.FsyncP99, m.CommitP99 = min(m.FsyncP99, 0.008), min(m.CommitP99, 0.016)
+		}
+	}
+	return f
 }
 
 func (l *lab) diagnose() diagnose.Diagnosis { return diagnose.Diagnose(l.facts()) }

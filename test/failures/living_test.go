@@ -159,12 +159,7 @@ func TestAir(t *testing.T) {
 	l.mustCtl("m1", "del", "--prefix", "big-")
 	revision := regexp.MustCompile(`"revision":(\d+)`).FindStringSubmatch(l.mustCtl("m1", "get", "k", "-w=json"))
 	l.mustCtl("m1", "compact", revision[1], "--physical")
-	if found(l.diagnose(), diagnose.DiskSlow) {
-		l.under(diagnose.DiskSlow) // so much at once on a busy machine
-	} else {
-		l.under("")
-	}
-	l.eventually(diagnose.Fragmented)
+	l.under("").eventually(diagnose.Fragmented)
 }
 
 // TestUnreachable: a machine that refuses every connection, and one that is

@@ -82,7 +82,7 @@ func (l *lab) healthy() {
 	l.t.Helper()
 	var d diagnose.Diagnosis
 	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if d = l.diagnose(); d.Scenario == diagnose.Healthy && (len(grave(d)) == 0 || len(grave(d)) == 1 && found(d, diagnose.DiskSlow)) {
+		if d = l.diagnose(); d.Scenario == diagnose.Healthy && len(grave(d)) == 0 {
 			return
 		}
 	}
