@@ -80,7 +80,8 @@ type Config struct {
 type Event struct {
 	// Event is "failure" or "recovery" of backups as a whole, "target-failure" or
 	// "target-recovery" of one target, of which the newest backup has no copy;
-	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target.
+	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target;
+	// "verify-failure" or "verify-recovery" of a check of `verify --for`.
 	Event   string    `json:"event"`
 	Cluster string    `json:"cluster"`
 	Agent   string    `json:"agent"`
@@ -90,6 +91,8 @@ type Event struct {
 	// Failures is how many there were in a row.
 	Failures int    `json:"failures"`
 	Backup   string `json:"backup,omitempty"`
+	// Subject is the check or finding that it is about, if any.
+	Subject string `json:"subject,omitempty"`
 	// Target is the one that an event is about, if any.
 	Target string `json:"target,omitempty"`
 }

@@ -3,12 +3,14 @@ package certs
 import (
 	"crypto/sha256"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -192,11 +194,21 @@ func (r *reader) kubeconfig(path string, p config.Program, own bool) {
 	if !own && !slices.ContainsFunc(r.parsed, func(ca *x509.Certificate) bool { return ca.IsCA && all[0].CheckSignatureFrom(ca) == nil }) {
 		return
 	}
+	if !own && !embedsKey(data, all[0]) { // anybody can paste a certificate, and would get a key for it
+		return
+	}
 	made := Certificate{Digest: digest(data), Embedded: true, Key: real}
 	if real != path {
 		made.File = real
 	}
 	r.take(all[0], path, real, made, u)
+}
+
+func embedsKey(kubeconfig []byte, c *x509.Certificate) bool {
+	return slices.ContainsFunc(regexp.MustCompile(`client-key-data"?:\s*["']?([\w+/=]+)`).FindAllSubmatch(kubeconfig, -1), func(found [][]byte) bool {
+		key, err := base64.StdEncoding.AppendDecode(nil, found[1])
+		return err == nil && HoldsKey(key, c)
+	})
 }
 
 func (r *reader) miss(path string, err error) {

@@ -24,6 +24,7 @@ it does nothing and exits with 12.
 		Args: args(cobra.ExactArgs(1)),
 	}
 	k.addFlags(c)
+	k.addKeepPods(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if err := a.formats("text", "json"); err != nil {
 			return err

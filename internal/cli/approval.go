@@ -21,6 +21,11 @@ import (
 type approval struct {
 	yes        bool
 	acceptLoss string
+	keepPods   bool
+}
+
+func (k *approval) addKeepPods(c *cobra.Command) {
+	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if pods run that the data lacks; without it --accept-loss also accepts that they end")
 }
 
 func (k *approval) addFlags(c *cobra.Command) {
@@ -69,8 +74,15 @@ func (k approval) covers(l diagnose.Loss) bool {
 // agree asks, unless the flags have answered; it gives the words with which
 // the plan was accepted, for the journal.
 func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error) {
+	accepted, pods := "loss "+lossWord(p.Loss), len(p.Loss.Running)
+	if pods > 0 {
+		accepted += fmt.Sprintf(", the end of %d pods", pods)
+	}
+	if pods > 0 && k.keepPods {
+		return "", advise.With(errDeclined, "the plan ends %d pods that run; to accept that, leave --keep-pods out", pods)
+	}
 	if k.covers(p.Loss) {
-		return "accepted by flag: loss " + lossWord(p.Loss), nil
+		return "accepted by flag: " + accepted, nil
 	}
 	terminal, ok := a.in.(*os.File)
 	if !ok || !term.IsTerminal(int(terminal.Fd())) || k.yes || k.acceptLoss != "" {
@@ -80,7 +92,12 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 	if err := a.askFor(ctx, want, question); err != nil {
 		return "", err
 	}
-	return "accepted at the terminal: loss " + lossWord(p.Loss), nil
+	if pods > 0 {
+		if err := a.askFor(ctx, "end", say.New("ask.type-pods", pods)); err != nil {
+			return "", err
+		}
+	}
+	return "accepted at the terminal: " + accepted, nil
 }
 
 // question is what a loss makes a person type, and how he is asked for it.

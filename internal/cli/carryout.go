@@ -17,7 +17,7 @@ import (
 func (a *app) workflow() *workflow.Workflow {
 	return &workflow.Workflow{
 		Cases: a.cases, Config: a.load, Transport: a.transport, Version: a.build(),
-		Budget: a.budget, Hashes: a.hashes, Lang: a.spoken(), Reports: a.style(),
+		Budget: a.budget, Hashes: a.hashes, Lang: a.spoken(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
 		Tell:     func(line string, args ...any) { fmt.Fprintf(a.err, line+"\n", args...) },
 		Quiet:    a.output == "json",
 		Fetching: func() func(done, total int64) { return a.bytesProgress("fetch") },
@@ -62,6 +62,9 @@ func (a *app) judge(ctx context.Context, fleet *remote.Fleet, folder casefile.Fo
 	}
 	if err != nil {
 		return err
+	}
+	if report.Quarantines(p) && patience == workflow.Settle {
+		a.remark("%s", a.words("next.quarantine"))
 	}
 	return errors.Join(a.afterRenewal(p), workflow.Outcome(folder, p, v))
 }

@@ -40,6 +40,7 @@ changes nothing. It exits with 3 if a certificate is not valid, ends within
 		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultBudget, "how long all machines together may take to answer")
 		each.RunE = func(c *cobra.Command, _ []string) error { return a.listCerts(c, f) }
 	}
+	c.AddCommand(a.rekeyCommands()...)
 	c.AddCommand(list, a.certsRenewCommand())
 	return c
 }

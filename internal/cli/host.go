@@ -1,8 +1,13 @@
 package cli
 
 import (
+	"encoding/json"
+	"fmt"
+
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/canary"
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
@@ -24,6 +29,21 @@ func (a *app) demoMemberCommand() *cobra.Command {
 		Short: "Run one etcd member of the demo",
 		RunE: func(c *cobra.Command, list []string) error {
 			return demo.RunMember(c.Context(), list)
+		},
+	}
+}
+
+// canaryPodCommand is the program of a canary's pods.
+func canaryPodCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "canary-pod WAY", Hidden: true, Args: args(cobra.ExactArgs(1)),
+		Short: "Answer in a canary's pod",
+		RunE: func(c *cobra.Command, list []string) error {
+			var way canary.Way
+			if err := json.Unmarshal([]byte(list[0]), &way); err != nil {
+				return usageError{err}
+			}
+			return agent.Serve(c.Context(), fmt.Sprint(":", canary.Port), canary.Handler(way))
 		},
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/apps"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/certs"
@@ -12,10 +13,13 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/edit"
 	"github.com/salvor-project/salvor/internal/gap"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/outage"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/putback"
+	"github.com/salvor-project/salvor/internal/quarantine"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/say"
@@ -23,6 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/volumes"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -45,6 +50,10 @@ func documents() []pagetest.Document {
 		{Kind: "Init", By: "`init`", Of: reflect.TypeFor[initResult]()},
 		{Kind: "Deleted", By: "`undelete` without names", Of: reflect.TypeFor[deletedDocument]()},
 		{Kind: "Undelete", By: "`undelete … --dry-run`", Of: reflect.TypeFor[undeletePreview]()},
+		{Kind: "Quarantine", By: "`quarantine show`", Of: reflect.TypeFor[quarantine.Status]()},
+		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[outage.Outage]()},
+		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[volumesDocument]()},
+		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[appsDocument]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[exported]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[DemoResult]()},
 		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[inspection]()},
@@ -80,6 +89,7 @@ func forms() map[reflect.Type]pagetest.Form {
 		steps = append(steps, pagetest.Kind{Name: string(a.Kind()), Of: reflect.TypeOf(a)})
 	}
 	return map[reflect.Type]pagetest.Form{
+		reflect.TypeFor[any]():              {Word: "any JSON"},
 		reflect.TypeFor[cluster.ID]():       {Word: "ID"},
 		reflect.TypeFor[cluster.Duration](): {Word: "duration"},
 		reflect.TypeFor[cluster.Config]():   {Word: "[configuration](#configuration)"},
@@ -139,6 +149,12 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
+		reflect.TypeFor[outage.Machine]():          "Node",
+		reflect.TypeFor[outage.State]():            "State of a node",
+		reflect.TypeFor[apps.Result]():             "Application",
+		reflect.TypeFor[volumes.Copy]():            "Copy of a volume",
+		reflect.TypeFor[edit.Ref]():                "Edited object",
+		reflect.TypeFor[edit.Field]():              "Edited field",
 		reflect.TypeFor[timeline.Event]():          "Timeline event",
 		reflect.TypeFor[timeline.Kind]():           "Kind of a timeline event",
 		reflect.TypeFor[raftlog.Standing]():        "Log on a target",

@@ -67,7 +67,9 @@ func meddle(ctx context.Context, c *clientv3.Client) {
 		_, _ = c.Put(ctx, fmt.Sprint("/leased/", n), "x", clientv3.WithLease(lease.ID))
 		switch n % 12 {
 		case 3:
-			_, _ = c.Compact(ctx, lease.Revision-50)
+			if n < 100 || n%300 == 3 { // each is a pass over all keys, in the replay too
+				_, _ = c.Compact(ctx, lease.Revision-50)
+			}
 		case 6:
 			_, _ = c.UserAddWithOptions(ctx, rand.Text(), "", &clientv3.UserAddOptions{NoPassword: true})
 		case 9:

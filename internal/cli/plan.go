@@ -25,6 +25,7 @@ of the vault from which it would recover is fetched to a member's machine.
 	}
 	observe.addFlags(c)
 	from.addFlags(c)
+	a.addAftercare(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text", "json"); err != nil {
 			return err
@@ -55,7 +56,7 @@ of the vault from which it would recover is fetched to a member's machine.
 		if err != nil {
 			return err
 		}
-		p, err := workflow.Plan(s, folder.Name(), source)
+		p, err := w.Plan(c.Context(), fleet, s, folder.Name(), source)
 		if err != nil {
 			return a.refusal(err, s.Diagnosis, folder)
 		}

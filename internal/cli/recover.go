@@ -31,12 +31,16 @@ Where the agents ship etcd's log, lost data comes back up to its last second.
 --at, --revision and --before put the whole cluster back to an earlier moment,
 also one that is healthy; ` + "`salvor timeline`" + ` finds the moment.
 
+Older data than the cluster had comes back in quarantine: ` + "`salvor quarantine --help`" + `.
+
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 	}
 	k.addFlags(c)
+	k.addKeepPods(c)
 	observe.addFlags(c)
 	from.addFlags(c)
+	a.addAftercare(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text", "json"); err != nil {
 			return err
@@ -89,7 +93,7 @@ func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, 
 	if err != nil {
 		return err
 	}
-	p, err := workflow.Plan(s, folder.Name(), source)
+	p, err := w.Plan(ctx, fleet, s, folder.Name(), source)
 	if err != nil {
 		if a.output == "json" { // the diagnosis is the whole answer then
 			if werr := report.JSON(a.out, "Diagnosis", s.Diagnosis); werr != nil {

@@ -40,7 +40,8 @@ type app struct {
 	output     string
 	noColour   bool
 
-	reach reach
+	reach                  reach
+	noQuarantine, noCanary bool
 
 	// budget is how long a look may take; 0 is the default.
 	budget time.Duration
@@ -114,6 +115,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 		a.rollbackCommand(), a.cleanupCommand(), a.verifyCommand(), a.reportCommand(), a.evidenceCommand(), a.casesCommand(),
 		a.knownHostsCommand(), a.backupCommand(), a.vaultCommand(), a.agentCommand(), a.guardCommand(),
 		a.timelineCommand(), a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
+		a.quarantineCommand(), a.nodesCommand(), a.volumesCommand(), a.appsCommand(), canaryPodCommand(),
 	} {
 		root.AddCommand(c)
 	}

@@ -28,11 +28,14 @@ import (
 // shop is a namespace with something of everything, on a real API server.
 type shop struct {
 	registry
-	api  *kube.Client
-	etcd string // its client URL
+	api    *kube.Client
+	etcd   string // its client URL
+	server apiserver.Server
 }
 
-func newShop(t *testing.T) shop {
+func newShop(t *testing.T) shop { return shopOn(t, filepath.Join(t.TempDir(), "etcd")) }
+
+func shopOn(t *testing.T, data string) shop {
 	t.Helper()
 	dir := t.TempDir()
 	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, and opened with the machine's keys
@@ -40,8 +43,8 @@ func newShop(t *testing.T) shop {
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
-	s := apiserver.Start(t, "--encryption-provider-config="+keys)
-	r := shop{registry{T: t, dir: dir}, s.Client(t), s.Etcd}
+	s := apiserver.StartOn(t, data, "--encryption-provider-config="+keys)
+	r := shop{registry{T: t, dir: dir}, s.Client(t), s.Etcd, s}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: here, via: local, stateDir: %[1]s}]
 members:
@@ -228,7 +231,7 @@ func (s shop) elsewhere() {
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
 		s.Errorf("what the other cluster does not know is not said:\n%s", out)
 	}
-	there := shop{s.registry, other.Client(s.T), other.Etcd}
+	there := shop{s.registry, other.Client(s.T), other.Etcd, other}
 	for _, r := range []recreate.Ref{
 		{Version: "v1", Resource: "secrets", Kind: "Secret", Namespace: "shop", Name: "password"},
 		{Group: "apps", Version: "v1", Resource: "deployments", Kind: "Deployment", Namespace: "shop", Name: "web"},

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/volumes"
 )
 
 // statusDocument is how a vault stands.
@@ -27,6 +28,8 @@ type statusDocument struct {
 	Problems []problemLine `json:"problems"`
 	// Log is how the shipped log stands on each target; absent where none is shipped.
 	Log []raftlog.Standing `json:"log,omitempty"`
+	// Velero are its newest backups, where an API server told them in time. They are not judged.
+	Velero []volumes.VeleroBackup `json:"velero,omitempty"`
 }
 
 func (a *app) vaultStatusCommand(o *vaultFlags) *cobra.Command {
@@ -64,10 +67,13 @@ func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 			return err
 		}
 	case "json":
-		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems), log}); err != nil {
+		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems), log, a.velero(ctx, cfg)}); err != nil {
 			return err
 		}
 	default:
+		for _, b := range a.velero(ctx, cfg) {
+			fmt.Fprintln(a.out, cluster.PrintableLine(b.Text(time.Now()).In(a.language())))
+		}
 		if err := a.showStatus(v, s, log); err != nil {
 			return err
 		}
@@ -76,6 +82,25 @@ func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 		return errFindings
 	}
 	return nil
+}
+
+// velero asks for its backups, briefly: the vault's state must not wait for a dead cluster.
+func (a *app) velero(ctx context.Context, cfg cluster.Config) []volumes.VeleroBackup {
+	if len(cfg.APIServers()) == 0 {
+		return nil
+	}
+	fleet, err := a.workflow().Fleet(cfg)
+	if err != nil {
+		return nil
+	}
+	defer fleet.Close()
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	all, err := fleet.Velero(ctx)
+	if err != nil && a.output == "text" {
+		fmt.Fprintln(a.out, a.words("velero.unknown"))
+	}
+	return all
 }
 
 func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standing) error {

@@ -32,6 +32,10 @@ type Config struct {
 	// Vault is where backups lie; Backup when and how they are made.
 	Vault  *Vault  `json:"vault,omitempty" yaml:"vault,omitempty"`
 	Backup *Backup `json:"backup,omitempty" yaml:"backup,omitempty"`
+	// Hooks act on machines.
+	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
+	// Applications are checked after a recovery.
+	Applications []Application `json:"applications,omitempty" yaml:"applications,omitempty"`
 }
 
 // Host is one machine.

@@ -11,6 +11,8 @@ type RunningPod struct {
 	Created   time.Time `json:"created,omitzero"`
 	// Images are those of its containers that run.
 	Images []string `json:"images,omitempty"`
+	// Volumes are what it may write to: names of persistent volumes, paths of the machine.
+	Volumes []string `json:"volumes,omitempty"`
 }
 
 // APIObjects is what an API server says of a few objects that decide whether a
@@ -42,6 +44,8 @@ type APIObjects struct {
 	// KubeadmForces is true when the ConfigMap kubeadm-config gives etcd
 	// --force-new-cluster; not asked where kubeadm did not make the machine.
 	KubeadmForces Known[bool] `json:"kubeadmForces,omitzero"`
+	// Quarantine are the waves that have been held for over an hour.
+	Quarantine Known[Names] `json:"quarantine,omitzero"`
 	// Namespaces and Definitions (custom resource definitions) are the names of
 	// all that the API has, in order, those that are being deleted included;
 	// unknown where there are more than MaxListed. System is the uid of namespace

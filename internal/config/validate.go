@@ -57,6 +57,8 @@ func problems(cfg cluster.Config) []problem {
 	}
 	j.vault()
 	j.backup()
+	j.hooks()
+	j.applications()
 	return j.bad
 }
 

@@ -41,6 +41,8 @@ type Build struct {
 	// Target is the etcd to write for; empty keeps the versions that the image
 	// names.
 	Target Target `json:"target,omitempty"`
+	// Edits come on top, a revision each.
+	Edits []Edit `json:"-"`
 }
 
 // Built is a data dir that was written.
@@ -48,7 +50,7 @@ type Built struct {
 	Dir       string     `json:"dir"`
 	ClusterID cluster.ID `json:"clusterID"`
 	MemberID  cluster.ID `json:"memberID"`
-	// Revision is the newest revision, after the bump.
+	// Revision is the newest revision, after the bump and before the edits.
 	Revision int64 `json:"revision"`
 	// ImageSHA256 is the digest of the image's whole file.
 	ImageSHA256 string `json:"imageSHA256"`
@@ -129,6 +131,11 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	}
 	if built.Revision, err = finish(ctx, s, built); err != nil {
 		return Built{}, err
+	}
+	if len(b.Edits) > 0 {
+		if err := applyEdits(ctx, filepath.Join(s.dir, "member", "snap", "db"), built.Revision, b.Edits); err != nil {
+			return Built{}, err
+		}
 	}
 	return built, s.publish(built)
 }

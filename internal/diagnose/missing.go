@@ -230,7 +230,7 @@ func partOf[T any](k cluster.Known[T]) unread { return unread{k.Why, k.Reason} }
 func objectsFact(o cluster.APIObjects) []unread {
 	var out []unread
 	for _, u := range []unread{partOf(o.Nodes), partOf(o.Endpoints), partOf(o.LostClaims), partOf(o.Terminating), partOf(o.Unavailable), partOf(o.Closed), partOf(o.Hooks),
-		partOf(o.Pods), partOf(o.Leases), partOf(o.Missing), partOf(o.KubeadmForces), partOf(o.Namespaces), partOf(o.Definitions), partOf(o.System)} {
+		partOf(o.Pods), partOf(o.Leases), partOf(o.Missing), partOf(o.KubeadmForces), partOf(o.Quarantine), partOf(o.Namespaces), partOf(o.Definitions), partOf(o.System)} {
 		if u.why != "" {
 			out = append(out, unread{o.URL + ": " + u.why, u.reason})
 		}

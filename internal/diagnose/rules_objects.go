@@ -12,6 +12,7 @@ const (
 	EndpointsStale    Code = "kubernetes-endpoints-stale"
 	ClaimsLost        Code = "volume-claims-lost"
 	EssentialsMissing Code = "kube-system-objects-missing"
+	QuarantineLong    Code = "quarantine-not-lifted"
 	NamespaceStuck    Code = "namespace-stuck-terminating"
 )
 
@@ -77,6 +78,25 @@ func objectRules() []rule {
 				"为了几个对象恢复整个集群。",
 			},
 			messages: []string{"configmaps \"kubeadm-config\" not found", "configmaps \"kubelet-config\" not found", "server misbehaving", "configmaps \"cluster-info\" not found"},
+		},
+		{
+			code: QuarantineLong, severity: Warning, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, "held:"), gives: []string{"count", "names"},
+			passing: true,
+			title:   text{"Quarantine not lifted", "隔离尚未解除"},
+			finding: text{
+				"{count} waves of Salvor's quarantine have been held for over an hour: {names}.",
+				"Salvor 的隔离中有 {count} 项已持续超过一小时：{names}。",
+			},
+			repair: text{
+				"`salvor quarantine show` says what each would do, `salvor quarantine lift WAVE` lets it go.",
+				"`salvor quarantine show` 说明各项解除后会发生什么，`salvor quarantine lift WAVE` 解除隔离。",
+			},
+			wrong: text{
+				"Deleting its policies by hand: role bindings, webhooks and pods stay as it has changed them.",
+				"手动删除其准入策略：被修改的角色绑定、webhook 和 Pod 不会恢复。",
+			},
+			messages: []string{"held by Salvor since case"},
 		},
 		{
 			code: NamespaceStuck, severity: Warning, needs: []Need{NeedObjects},

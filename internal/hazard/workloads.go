@@ -1,7 +1,7 @@
 package hazard
 
 import (
-	"strings"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -31,13 +31,5 @@ func (s *Scan) pod(p kube.Place, value []byte, o kube.Object) error {
 // turnOf gives the turn of a workload of the data plane: what routes first, then
 // the pod network, names, ways in; 0 for everything else.
 func turnOf(p kube.Place) int {
-	for turn, names := range [][]string{{"kube-proxy"}, {"calico", "cilium", "flannel", "weave", "canal", "antrea", "kube-router", "kindnet", "ovn"},
-		{"coredns", "kube-dns", "nodelocaldns", "node-local-dns"}, {"ingress", "traefik", "haproxy", "contour", "envoy", "istio", "gateway"}} {
-		for _, n := range names {
-			if strings.Contains(p.Name, n) && (turn > 2 || p.Namespace == "kube-system" || strings.Contains(p.Namespace, n)) {
-				return turn + 1
-			}
-		}
-	}
-	return 0
+	return slices.Index(kube.Layers(), kube.LayerOf(p.Namespace, p.Name)) + 1
 }

@@ -27,6 +27,8 @@ type Client struct {
 	token string
 	tls   *tls.Config
 	http  *http.Client
+	// trusted are the CAs, PEM.
+	trusted []byte
 }
 
 // Open makes a client with a kubeconfig's credentials for the API server at
@@ -104,7 +106,7 @@ func open(path string, b []byte, url string) (*Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("its authority: %w", err)
 		}
-		if len(ca) > 0 {
+		if c.trusted = ca; len(ca) > 0 {
 			conf.RootCAs = x509.NewCertPool()
 			if !conf.RootCAs.AppendCertsFromPEM(ca) {
 				return nil, errors.New("its authority is no PEM certificate")
@@ -237,13 +239,10 @@ func (c *Client) sendOnce(ctx context.Context, method, path, accept, content str
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
+	req.Header = c.header()
 	req.Header.Set("Accept", accept)
-	req.Header.Set("User-Agent", "salvor")
 	if body != nil {
 		req.Header.Set("Content-Type", content)
-	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
 	res, err := c.http.Do(req)
 	if err != nil {

@@ -178,3 +178,12 @@ func Server(path string) (string, error) {
 	a, err := ReadKubeconfig(path, b)
 	return a.Server, err
 }
+
+// Trusted gives the CAs of a kubeconfig's current context, PEM.
+func Trusted(path string) ([]byte, error) {
+	c, err := Open(path, "")
+	if err != nil {
+		return nil, err
+	}
+	return c.trusted, nil
+}

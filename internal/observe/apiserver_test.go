@@ -225,6 +225,7 @@ func (c *control) leases() {
 	if err := os.Remove(filepath.Join(c.root, "var/lib/kubelet/kubeadm-flags.env")); err != nil {
 		c.t.Fatal(err)
 	}
+	c.quarantineForgotten()
 	if err := c.post(path, lease(time.Now())); err != nil {
 		c.t.Fatal(err)
 	}

@@ -42,10 +42,11 @@ func (m machine) runningPods(ctx context.Context) cluster.Known[[]cluster.Runnin
 		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
 	}
 	images, _ := c.RunningImages(ctx) // the pods are known without them
+	written, _ := c.Volumes(ctx)
 	out := []cluster.RunningPod{}
 	for _, p := range all {
 		if !p.Static && p.UID != "" {
-			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID]})
+			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID], Volumes: written[p.UID]})
 		}
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Namespace+"/"+out[i].Name < out[j].Namespace+"/"+out[j].Name })
@@ -155,6 +156,7 @@ func (m machine) askObjects(ctx context.Context, c *kube.Client, server string, 
 			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missing(ctx, c) })
 			wg.Go(func() { o.KubeadmForces = got(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) }) })
 		}
+		names(&o.Quarantine, c.LongQuarantine)
 		names(&o.LostClaims, c.LostClaims)
 		names(&o.Unavailable, c.Unavailable)
 		names(&o.Terminating, func(ctx context.Context) ([]string, error) { return c.Terminating(ctx, time.Now().Add(-endingLong)) })

@@ -74,7 +74,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := b.plan.unwritable(d); err != nil {
 		return Plan{}, err
 	}
-	b.plan.Expect.Checks = recoveryChecks()
+	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.moreChecks()...)
 	p, err := b.plan.seal()
 	if err != nil {
 		return Plan{}, err

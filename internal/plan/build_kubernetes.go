@@ -119,15 +119,16 @@ func (b *builder) release(proven StepID, kubelets bool) {
 	}
 	up := b.addSpare(apis[0].Host, apiServerOf(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
 	first := b.addSpare(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
-	last := []StepID{first}
+	held := b.awaitQuarantine(apis[0].Host, first)
+	last := []StepID{held}
 	for _, n := range apis[1:] {
 		up := b.addSpare(n.Host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
-		last = append(last, b.addSpare(n.Host, n.Host, action.AwaitAPI{}, up))
+		last = append(last, b.awaitQuarantine(n.Host, b.addSpare(n.Host, n.Host, action.AwaitAPI{}, up)))
 	}
 	for _, n := range b.nodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
 			if n.Component(r) != (cluster.Component{}) {
-				last = append(last, b.addSpare(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, first))
+				last = append(last, b.addSpare(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, held))
 			}
 		}
 	}

@@ -23,6 +23,7 @@ func (b *builder) rebuild() {
 		image = b.salvage(stops)
 	}
 	mended = append(mended, b.startupFiles(members, true, stops...)...)
+	b.recordPods()
 	builds := b.buildAll(members, image, stops)
 	placed := mended
 	for _, m := range members {
@@ -35,6 +36,7 @@ func (b *builder) rebuild() {
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
 	b.warn("watchers-relist")
 	b.quotas(members)
+	b.aftercare()
 	if src.Loss.Doubt != nil && !src.Loss.Proven {
 		b.plan.Warnings = append(b.plan.Warnings, *src.Loss.Doubt)
 	}
@@ -109,7 +111,7 @@ func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepI
 		}
 		data, wal := b.moves(m)
 		bm := action.BuildMember{Member: m.Name, Image: at[m.Host], Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
-			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.target()}
+			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.target(), Edits: b.choices.Quarantine.Edits}
 		if wal != nil {
 			bm.WALDir = wal.build
 		}

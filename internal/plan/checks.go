@@ -1,5 +1,12 @@
 package plan
 
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/run/action"
+)
+
 // Check names one thing that a verdict holds the result of a plan against; the names are
 // stable.
 type Check string
@@ -24,6 +31,14 @@ const (
 	// CheckSteps demands that no step was given up; it believes what was found before it.
 	CheckSteps  Check = "steps"
 	CheckSource Check = "source"
+	// CheckDataPlane tells how far a canary's pods have come.
+	CheckDataPlane Check = "data-plane"
+	// CheckHooks demands that the operator's commands have succeeded.
+	CheckHooks Check = "hooks"
+	// CheckApplications asks those of salvor.yaml.
+	CheckApplications Check = "applications"
+	// CheckVelero only names its newest backups.
+	CheckVelero Check = "velero"
 )
 
 // recoveryChecks are those of a recovery of etcd.
@@ -45,4 +60,40 @@ func (p Plan) Checks() []Check {
 		return taskChecks()
 	}
 	return recoveryChecks()
+}
+
+// moreChecks are those that follow from a plan's steps and configuration.
+func (p Plan) moreChecks() (out []Check) {
+	has := func(k action.Kind) bool {
+		return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == k })
+	}
+	if has(action.KindRunHook) {
+		out = append(out, CheckHooks)
+	}
+	if has(action.KindWalkCanary) {
+		out = append(out, CheckDataPlane)
+	}
+	if len(p.Expect.APIServers) > 0 && len(p.Config.Applications) > 0 {
+		out = append(out, CheckApplications)
+	}
+	if p.Stale() {
+		out = append(out, CheckVelero)
+	}
+	return out
+}
+
+// Living is a plan without steps, which expects all of a configuration to be well.
+func Living(cfg cluster.Config) Plan {
+	p := Plan{Config: cfg}
+	for _, m := range cfg.Members {
+		p.Expect.Members = append(p.Expect.Members, m.Name)
+	}
+	for _, n := range cfg.Kubernetes.Nodes {
+		p.Expect.Nodes = append(p.Expect.Nodes, n.NodeName())
+	}
+	for _, n := range cfg.APIServers() {
+		p.Expect.APIServers = append(p.Expect.APIServers, n.API)
+	}
+	p.Expect.Checks = append(p.moreChecks(), CheckLeader, CheckMembers, CheckAlarms, CheckHash, CheckAPI)
+	return p
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/quarantine"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/say"
 )
@@ -78,6 +79,8 @@ type Expect struct {
 	// the nodes that must be; empty when nothing stands on etcd.
 	APIServers []string `json:"apiServers,omitempty"`
 	Nodes      []string `json:"nodes,omitempty"`
+	// Excused are pods that need not be ready: a quarantine holds them.
+	Excused []string `json:"excused,omitempty"`
 	// Checks are what the verdict consists of, in their order.
 	Checks []Check `json:"checks,omitempty"`
 }
@@ -97,6 +100,10 @@ type Choices struct {
 	// Bump is added to the source's revision when a cluster is rebuilt;
 	// DefaultBump when 0.
 	Bump int64
+	// Quarantine is what is held if a cluster is rebuilt.
+	Quarantine quarantine.Proposal
+	// NoCanary leaves its pods out.
+	NoCanary bool
 }
 
 // DefaultBump is the number of revisions by which a rebuilt cluster is moved

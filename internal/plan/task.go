@@ -3,6 +3,7 @@ package plan
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -35,7 +36,7 @@ func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings
 	for _, m := range cfg.Members {
 		p.Expect.Members = append(p.Expect.Members, m.Name) // a quorum of them is never given up
 	}
-	p.Expect.Checks = taskChecks()
+	p.Expect.Checks = append(taskChecks(), p.moreChecks()...)
 	p, err := p.seal()
 	if err != nil {
 		return Plan{}, err
@@ -82,14 +83,18 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 			continue
 		}
 		for _, a := range action.Undo(s.Action) {
-			if a.Kind() == s.Action.Kind() && p.Task == TaskCertificates {
+			if same := reflect.DeepEqual(a, s.Action); same && (p.Task == TaskCertificates || p.Task == TaskNewCA) {
 				continue
-			} else if a.Kind() == s.Action.Kind() {
+			} else if same {
 				again = append(again, func() { take(s, a) })
 			} else {
 				take(s, a)
 			}
 		}
+	}
+	var warnings []say.Text
+	if p.Task == TaskRotateCA || p.Task == TaskRotateSAKey {
+		steps, again, warnings = unrotate(p, effects), nil, []say.Text{say.New("warning.unrotate")}
 	}
 	if len(steps) == 0 {
 		return Plan{}, fmt.Errorf("case %s %w: it has changed nothing", p.Case, ErrNoWayBack)
@@ -97,8 +102,8 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, do := range slices.Backward(again) {
 		do()
 	}
-	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless()}
-	if p.Task == TaskCertificates {
+	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless(), Warnings: warnings}
+	if p.Task == TaskCertificates || p.Task == TaskNewCA {
 		out.Warnings = []say.Text{say.New("warning.undo-certificates")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)

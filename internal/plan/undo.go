@@ -250,6 +250,11 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 			discard(s.Host, subject, a.Aside)
 			discard(s.Host, subject+"-undone", a.Aside+".undone")
 			discard(s.Host, subject+"-brought", a.From)
+		case action.ReplaceFiles:
+			discard(s.Host, subject, a.Aside)
+			discard(s.Host, subject+"-undone", a.Aside+".undone")
+		case action.RecordPods:
+			discard(s.Host, subject, a.Out)
 		case action.MakeObjects:
 			discard(s.Host, subject, a.Aside)
 			discard(s.Host, subject+"-brought", a.From)

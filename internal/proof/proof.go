@@ -32,6 +32,8 @@ type Request struct {
 	Living bool `json:"living,omitempty"`
 	// Pods asks for them too: every API server shows the same ones.
 	Pods bool `json:"pods,omitempty"`
+	// Excused are pods that count as if they had not been ready before.
+	Excused []string `json:"excused,omitempty"`
 }
 
 // Answer holds the proofs.
@@ -78,6 +80,9 @@ func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 		return a, nil
 	}
 	uid, names, ready, err := sourceOf(ctx, r.Source)
+	for _, id := range r.Excused {
+		delete(ready, id)
+	}
 	if r.Pods {
 		a.Pods = cluster.From(lookPods(ctx, c, ready, r.Before))
 	}

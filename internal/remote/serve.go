@@ -52,6 +52,13 @@ func Methods(version string) host.Methods {
 		methodClock:        method(clock),
 		methodAudited:      method(audited),
 		methodTry:          method(try),
+		methodGet:          method(get),
+		methodApplication:  method(application),
+		methodQuarantine:   method(propose),
+		methodOwn:          method(own),
+		methodListen:       method(listen),
+		methodKeys:         method(keys),
+		methodTrusted:      method(trusted),
 	}
 }
 

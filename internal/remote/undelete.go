@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/recreate"
 )
 
@@ -48,11 +47,7 @@ func (h *Host) Try(ctx context.Context, cfg cluster.Config, q recreate.Question)
 }
 
 func try(ctx context.Context, p tryParams, _ func(host.Progress)) (any, error) {
-	n, ok := p.Config.Node(p.Host)
-	if !ok || n.API == "" || n.Kubeconfig == "" {
-		return nil, &host.Failure{Code: host.CodeBadRequest, Err: fmt.Errorf("host %s has no API server with a kubeconfig in the configuration", p.Host)}
-	}
-	c, err := kube.Open(n.Kubeconfig, n.API)
+	c, err := p.api()
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ func Report(c casefile.Case, o Options) Document {
 	}
 	d.Title, d.Headline = o.say("report.title", name), t.headline()
 	t.doc = &d
-	for _, chapter := range []func() Section{t.short, t.found, t.decided, t.did, t.lost, t.proven, t.times, t.next} {
+	for _, chapter := range []func() Section{t.short, t.found, t.decided, t.edited, t.did, t.lost, t.proven, t.times, t.next} {
 		if s := chapter(); len(s.Blocks) > 0 {
 			s.Title = o.say("section." + s.ID)
 			d.Sections = append(d.Sections, s)

@@ -39,6 +39,7 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		s.item(MarkWarn, o.say("screen.undoes", p.Undoes))
 	}
 	s.texts("screen.warnings", MarkWarn, o.all(warnings(p)))
+	s.edits(p)
 	s.head("screen.steps")
 	paths := PathsOf(p)
 	if paths.Below != "" {
@@ -55,7 +56,7 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 // upToOperators tells a plan that loses nothing itself and must not promise so: operators
 // may delete data because of it.
 func upToOperators(p plan.Plan) bool {
-	return slices.ContainsFunc(p.Warnings, func(t say.Text) bool { return t.Key == "undelete.warning.operators" })
+	return warns(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace")
 }
 
 // lost writes a list of what is lost, if it has anything.

@@ -35,6 +35,8 @@ func (t teller) headline() string {
 	o := t.o
 	text := o.say("outcome." + string(t.outcome))
 	switch {
+	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
+		text = o.say("outcome.done")
 	case !t.outcome.carriedOut() || t.c.Plan.Loss.NoneKnown():
 	case t.c.Plan.Loss.Revisions.OK:
 		text = o.say("outcome.with-loss", text)

@@ -32,7 +32,7 @@ func deletes(p plan.Plan) bool {
 func setsAside(p plan.Plan) bool {
 	for _, s := range p.Steps {
 		switch s.Action.Kind() {
-		case action.KindSetAside, action.KindPutFiles, action.KindRenewCertificates:
+		case action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates:
 			return true
 		default:
 		}
@@ -85,6 +85,9 @@ func (t teller) afterFailure() []string {
 func (t teller) afterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{o.say("next.backup")}
+	if Quarantines(p) {
+		out = append(out, o.say("next.quarantine"))
+	}
 	if !p.Loss.NoneKnown() {
 		out = append(out, o.say("next.external"))
 	}

@@ -50,7 +50,23 @@ func (r *Runner) stopAgain(ctx context.Context, begun, done map[plan.StepID]bool
 		delete(done, s.ID)
 	}
 	r.startAgain(ctx, begun, done)
+	r.wholeAgain(done)
 	return nil
+}
+
+// wholeAgain forgets the steps that count only together with one that is missing.
+func (r *Runner) wholeAgain(done map[plan.StepID]bool) {
+	broken := map[string]bool{}
+	for _, s := range r.plan.Steps {
+		if whole := s.Action.Traits().Whole; whole != "" && !done[s.ID] {
+			broken[whole] = true
+		}
+	}
+	for _, s := range r.plan.Steps {
+		if broken[s.Action.Traits().Whole] {
+			delete(done, s.ID)
+		}
+	}
 }
 
 // startAgain asks again whether what the plan has started still runs: a member may

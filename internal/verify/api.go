@@ -49,7 +49,7 @@ func (v view) api(ctx context.Context) []casefile.Check {
 }
 
 func (v view) apiRequest(host string) proof.Request {
-	r := proof.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), Living: v.Plan.Expect.BuiltBy == ""}
+	r := proof.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), Living: v.Plan.Expect.BuiltBy == "", Excused: v.Plan.Expect.Excused}
 	for _, s := range v.Plan.Steps {
 		if s.Host != host || r.Source != "" {
 			continue

@@ -54,20 +54,24 @@ func one(check func(view, context.Context) casefile.Check) look {
 // looks are all checks that a plan can ask for.
 func looks() map[plan.Check]look {
 	return map[plan.Check]look{
-		plan.CheckLeader:    one(view.leader),
-		plan.CheckMembers:   one(view.members),
-		plan.CheckClusterID: one(view.clusterID),
-		plan.CheckAlarms:    one(view.alarms),
-		plan.CheckRevision:  one(view.revision),
-		plan.CheckHash:      one(view.hash),
-		plan.CheckContent:   one(view.content),
-		plan.CheckCanary:    one(view.canary),
-		plan.CheckOldWatch:  one(view.oldWatch),
-		plan.CheckAPI:       func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
-		plan.CheckNextStart: func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
-		plan.CheckLasting:   func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.lasting(ctx) },
-		plan.CheckSteps:     func(v view, _ context.Context, found []casefile.Check) []casefile.Check { return v.steps(found) },
-		plan.CheckSource:    func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.source() },
+		plan.CheckLeader:       one(view.leader),
+		plan.CheckMembers:      one(view.members),
+		plan.CheckClusterID:    one(view.clusterID),
+		plan.CheckAlarms:       one(view.alarms),
+		plan.CheckRevision:     one(view.revision),
+		plan.CheckHash:         one(view.hash),
+		plan.CheckContent:      one(view.content),
+		plan.CheckCanary:       one(view.canary),
+		plan.CheckOldWatch:     one(view.oldWatch),
+		plan.CheckDataPlane:    one(view.dataPlane),
+		plan.CheckHooks:        one(view.hooks),
+		plan.CheckApplications: view.applications,
+		plan.CheckVelero:       view.velero,
+		plan.CheckAPI:          func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
+		plan.CheckNextStart:    func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
+		plan.CheckLasting:      func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.lasting(ctx) },
+		plan.CheckSteps:        func(v view, _ context.Context, found []casefile.Check) []casefile.Check { return v.steps(found) },
+		plan.CheckSource:       func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.source() },
 	}
 }
 
@@ -90,10 +94,12 @@ func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 			out.Checks = append(out.Checks, unknown(string(name), "this version of Salvor does not know this check"))
 		}
 	}
-	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, func(c casefile.Check) bool {
-		return c.Result != casefile.Passed && c.Result != casefile.NotApplicable
-	})
+	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, wanting)
 	return out
+}
+
+func wanting(c casefile.Check) bool {
+	return c.Result != casefile.Passed && c.Result != casefile.NotApplicable
 }
 
 func passed(name, key string, args ...any) casefile.Check {

@@ -30,12 +30,20 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,
 // if he did.
-func Plan(s Seen, caseName, source string) (plan.Plan, error) {
+func (w *Workflow) Plan(ctx context.Context, fleet *remote.Fleet, s Seen, caseName, source string) (plan.Plan, error) {
 	token, err := randomHex(16)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.Build(s.Facts, s.Diagnosis, plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind})
+	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind, NoCanary: w.NoCanary}
+	p, err := plan.Build(s.Facts, s.Diagnosis, c)
+	if err != nil || !p.Stale() {
+		return p, err
+	}
+	if c.Quarantine = w.propose(ctx, fleet, s.Facts, p); ctx.Err() != nil {
+		return plan.Plan{}, ctx.Err()
+	}
+	return plan.Build(s.Facts, s.Diagnosis, c)
 }
 
 func randomHex(n int) (string, error) {

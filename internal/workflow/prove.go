@@ -80,7 +80,7 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 		return nil
 	case lacksSteps(v), p.Task != "":
 		return advise.With(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
-	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer"):
+	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
 		return advise.With(ErrVerdict, "see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", report, folder.Dir)
 	}
 	return advise.With(ErrVerdict, "see %s; some checks only need time: `salvor verify %s` looks again\nonly if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back",

@@ -45,6 +45,9 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *remote.Fleet, folder
 	if err := logsWhole(ctx, fleet, p, away); err != nil {
 		return plan.Plan{}, err
 	}
+	if err := stillAsRekeyed(ctx, fleet, p, entries); err != nil {
+		return plan.Plan{}, err
+	}
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
 		if why := away[h.Name]; why != nil {

@@ -58,6 +58,8 @@ type Workflow struct {
 	Quiet bool
 	// Fetching begins to show how a backup comes; it may be nil, and so may what it gives.
 	Fetching func() func(done, total int64)
+	// NoQuarantine lets everybody act on old data at once; NoCanary sends none after it.
+	NoQuarantine, NoCanary bool
 	// By names who works, for journals and proofs.
 	By string
 

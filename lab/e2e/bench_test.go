@@ -259,6 +259,9 @@ func (b *bench) recover(args ...string) {
 		b.Fatalf("recover: %v\n%s%s", err, last(out, 40), last(said, 40))
 	}
 	b.split(begin)
+	if strings.Contains(said, "QUARANTINE") { // the next story finds the lab as it was
+		b.Cleanup(func() { b.run("salvor", "quarantine", "lift", "all", "--yes") })
+	}
 }
 
 func last(text string, lines int) string {

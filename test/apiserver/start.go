@@ -33,13 +33,19 @@ type Server struct {
 // Start runs an API server until the test ends; more flags may be given.
 func Start(t testing.TB, flags ...string) Server {
 	t.Helper()
+	return StartOn(t, filepath.Join(t.TempDir(), "etcd"), flags...)
+}
+
+// StartOn is Start with a data dir, which may be there.
+func StartOn(t testing.TB, data string, flags ...string) Server {
+	t.Helper()
 	program, dir := Program(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
 	port := ports.Free(t)
 	s := Server{URL: fmt.Sprintf("https://127.0.0.1:%d", port), Kubeconfig: at("admin.conf"),
-		Etcd: fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), Data: at("etcd")}
+		Etcd: fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), Data: data}
 	ca := keys(t, at)
-	write(t, at("tokens.csv"), []byte("secret-of-the-test,admin,1,\"system:masters\"\n"))
+	write(t, at("tokens.csv"), []byte("secret-of-the-test,admin,1,\"system:masters\"\ncontrollers,system:kube-controller-manager,2,\"system:masters\"\n"))
 	write(t, s.Kubeconfig, fmt.Appendf(nil, `apiVersion: v1
 kind: Config
 current-context: test

@@ -27,6 +27,7 @@ func objectFixtures() []Fixture {
 		each(diagnose.NodesNotReady, func(o *cluster.APIObjects) { gone(o, "worker-1") }),
 		each(diagnose.ClaimsLost, func(o *cluster.APIObjects) { o.LostClaims = two }),
 		each(diagnose.EssentialsMissing, func(o *cluster.APIObjects) { o.Missing = two }),
+		each(diagnose.QuarantineLong, func(o *cluster.APIObjects) { o.Quarantine = two }),
 		each(diagnose.ForceInKubeadm, func(o *cluster.APIObjects) { o.KubeadmForces = cluster.Is(true) }),
 		each(diagnose.NamespaceDeleted, func(o *cluster.APIObjects) { o.Namespaces = cluster.Is([]string{"default", "kube-system"}) }),
 		each(diagnose.DefinitionDeleted, func(o *cluster.APIObjects) { o.Definitions = cluster.Is([]string{}) }),

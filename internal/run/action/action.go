@@ -40,7 +40,9 @@ func all() []Action {
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},
 		RenewCertificates{}, IssueCertificates{}, ReturnCertificates{}, AwaitCertificates{}, RestartComponent{},
 		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, AwaitNodes{}, AwaitBalancer{},
-		MakeObjects{}, TakeObjectsBack{},
+		MakeObjects{}, TakeObjectsBack{}, EditObjects{}, AwaitField{},
+		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},
+		ReplaceFiles{}, RestartPods{},
 	}
 }
 

@@ -32,6 +32,16 @@ func (env Env) api() (*kube.Client, error) {
 	return kube.Open(n.Kubeconfig, n.API)
 }
 
+// askAPI tries something with it until that succeeds; once, where the limit is 0.
+func (env Env) askAPI(ctx context.Context, limit time.Duration, try func(context.Context, *kube.Client) error) error {
+	c, err := env.api()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return until(ctx, limit, func(ctx context.Context) error { return try(ctx, c) })
+}
+
 // APIServed is the result of AwaitAPI.
 type APIServed struct {
 	URL string `json:"url"`

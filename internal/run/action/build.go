@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/edit"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/say"
 )
@@ -49,6 +50,8 @@ type BuildMember struct {
 	// Target is the minor version of etcd to write for, as "3.5"; empty keeps
 	// the versions that the image names.
 	Target string `json:"target,omitempty"`
+	// Edits are made on top of the image, each as a revision of its own.
+	Edits []edit.Edit `json:"edits,omitempty"`
 }
 
 // Kind implements Action.
@@ -88,7 +91,7 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 			}
 			if d.ClusterID.OK && d.ClusterID.Value == want.ClusterID && d.MemberID.Value == want.MemberID && d.DB.OK {
 				want.Dir, want.Revision = dir, d.DB.Value.Revision
-				if i > 0 { // it may have grown since
+				if i > 0 || len(a.Edits) > 0 { // it may have grown since
 					want.Revision = builtRevision(want, a)
 				}
 				if i == 0 && !owned(ctx, m, a) {
@@ -123,10 +126,14 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	if err != nil {
 		return nil, err
 	}
+	var edits []datadir.Edit
+	for _, e := range a.Edits {
+		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: e.Stored})
+	}
 	b, err := datadir.BuildMember(ctx, datadir.Build{
 		Image: a.Image, Dir: a.Dir, WALDir: a.WALDir, Name: a.Name, PeerURLs: a.PeerURLs,
 		InitialCluster: a.InitialCluster, Token: a.Token, BumpRevision: a.Bump, MarkCompacted: a.Bump > 0,
-		Target: datadir.TargetOf(a.Target),
+		Target: datadir.TargetOf(a.Target), Edits: edits,
 	}, progress.bytes)
 	if err != nil {
 		return nil, err

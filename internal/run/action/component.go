@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cri"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/say"
@@ -25,6 +26,15 @@ func (env Env) node() (cluster.Node, error) {
 		return n, fmt.Errorf("host %s is no node in salvor.yaml", env.Host)
 	}
 	return n, nil
+}
+
+// runtime connects to this machine's container runtime.
+func (env Env) runtime(ctx context.Context) (*cri.Client, error) {
+	n, err := env.node()
+	if err != nil {
+		return nil, err
+	}
+	return cri.Dial(ctx, n.Socket())
 }
 
 func (env Env) component(r cluster.Role) (node.Component, error) {

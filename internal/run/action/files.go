@@ -116,6 +116,8 @@ const KindTakeFilesBack Kind = "take-files-back"
 type TakeFilesBack struct {
 	Files []putback.Entry `json:"files"`
 	Aside string          `json:"aside"`
+	// Live does it under programs that run.
+	Live bool `json:"live,omitempty"`
 }
 
 // Kind implements Action.
@@ -143,12 +145,14 @@ func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
 func (a TakeFilesBack) undone() string { return a.Aside + ".undone" }
 
 func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	if err := env.bare(ctx); err != nil {
-		return nil, err
+	if !a.Live {
+		if err := env.bare(ctx); err != nil {
+			return nil, err
+		}
 	}
 	out, err := place.TakeBack(a.Files, a.Aside, a.undone())
-	if err != nil {
-		return nil, err
+	if err != nil || a.Live {
+		return PutFilesResult{out}, err
 	}
 	return PutFilesResult{out}, operate.ReloadUnits(ctx)
 }

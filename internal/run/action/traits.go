@@ -39,6 +39,8 @@ type Traits struct {
 	Lasts bool
 	// Minor tells that a machine on which there is nothing else to do may be away.
 	Minor bool
+	// Whole names steps that count only together: while one is missing, a resume does all again.
+	Whole string
 }
 
 // Process is one of a control plane's, on the step's host.

@@ -51,6 +51,12 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 		return target.Object{}, t.wrap("stat", key, err)
 	}
 	info, err := t.core.StatObject(ctx, t.bucket, t.prefix+key, minio.StatObjectOptions{VersionID: id})
+	if err != nil && id == "null" { // from before the bucket had versions: some servers list it and know no HEAD of it
+		all, _ := t.versions(ctx, key)
+		if o, ok := all[key]; ok {
+			return target.Object{Key: key, Size: o.Size, Modified: o.LastModified}, nil
+		}
+	}
 	if err != nil {
 		t.forget(key)
 		return target.Object{}, t.wrap("stat", key, err)

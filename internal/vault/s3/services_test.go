@@ -215,3 +215,32 @@ func TestBucketsThatLockByThemselves(t *testing.T) {
 		t.Errorf("a part that the bucket locks: %v", err)
 	}
 }
+
+// TestVersionsSwitchedOnLater: what a bucket held before has no version.
+func TestVersionsSwitchedOnLater(t *testing.T) {
+	s := s3server.Start(t)
+	c := bucket(t, s, "vault", minio.MakeBucketOptions{})
+	pass := func(http.ResponseWriter, *http.Request) bool { return false }
+	putAndRead(t, through(t, s, "vault", pass), "a/f", 10)
+	if err := c.EnableVersioning(t.Context(), "vault"); err != nil {
+		t.Fatal(err)
+	}
+	later := through(t, s, "vault", pass)
+	if all, err := later.List(t.Context(), ""); len(all) != 1 {
+		t.Errorf("it lists %v, %v", all, err)
+	}
+	if o, err := later.Stat(t.Context(), "a/f"); o.Size != 10 {
+		t.Errorf("it finds %v, %v", o, err)
+	}
+	r, err := later.Get(t.Context(), "a/f", 0, -1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	if err := later.Delete(t.Context(), "a/f"); err != nil {
+		t.Error(err)
+	}
+	if all, err := later.List(t.Context(), ""); err != nil || len(all) != 0 {
+		t.Errorf("after delete: %v, %v", all, err)
+	}
+}

@@ -10,10 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/cri"
 )
 
-// stopPod ends everything that runs of a pod: its containers by SIGTERM and, after grace,
+// StopPod ends everything that runs of a pod: its containers by SIGTERM and, after grace,
 // by SIGKILL, then its sandboxes. What has ended already is a success. The kubelet starts
 // them again unless the pod's manifest is gone.
-func stopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration) error {
+func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration) error {
 	containers, err := c.Containers(ctx, p)
 	if err != nil {
 		return err

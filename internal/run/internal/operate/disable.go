@@ -71,7 +71,7 @@ func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod) error {
 		return kill(ctx, c, err)
 	}
 	defer runtime.Close()
-	if err := stopPod(ctx, runtime, pod, grace(c)); err != nil {
+	if err := StopPod(ctx, runtime, pod, grace(c)); err != nil {
 		return kill(ctx, c, err)
 	}
 	if c.Member == nil {

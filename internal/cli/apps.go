@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/apps"
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/verify"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// appsDocument is how applications are.
+type appsDocument struct {
+	// Applications are in the order of their priorities.
+	Applications []apps.Result `json:"applications"`
+}
+
+func (a *app) appsCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "apps [NAME …]",
+		Short: "Check the applications of salvor.yaml in their own pods",
+		Long: `Apps has PostgreSQL and MySQL check all their tables and take a write that is rolled
+back, and asks others by HTTP or a command. Every recovery ends with the same checks.
+It exits with 13 if one fails.
+
+` + exitCodes,
+		RunE: func(c *cobra.Command, names []string) error {
+			return a.withFleet(func(fleet *remote.Fleet) error { return a.checkApps(c.Context(), fleet, names) })
+		},
+	}
+}
+
+func (a *app) checkApps(ctx context.Context, fleet *remote.Fleet, names []string) error {
+	all := fleet.Config.ByPriority()
+	for _, name := range names {
+		if !slices.ContainsFunc(all, func(x cluster.Application) bool { return x.Name == name }) {
+			return usageError{fmt.Errorf("salvor.yaml has no application %q", name)}
+		}
+	}
+	if len(all) == 0 {
+		return errors.New("salvor.yaml names no applications: docs/CONFIG.md shows how")
+	}
+	results, err := fleet.Applications(ctx, slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) }))
+	if err != nil {
+		return err
+	}
+	v := casefile.Verdict{At: time.Now(), Checks: verify.OfApplications(results), Passed: !slices.ContainsFunc(results, func(r apps.Result) bool { return !r.Well })}
+	if a.output == "json" {
+		err = report.JSON(a.out, "Applications", appsDocument{results})
+	} else {
+		err = report.Verdict(a.out, v, a.style())
+	}
+	if err == nil && !v.Passed {
+		return workflow.ErrVerdict
+	}
+	return err
+}

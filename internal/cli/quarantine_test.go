@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/quarantine"
+)
+
+const (
+	inShop     = "/api/v1/namespaces/shop/"
+	pvs        = "/api/v1/persistentvolumes/"
+	twoHooks   = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/two"
+	shopWeb    = "/apis/apps/v1/namespaces/shop/deployments/web"
+	shopJobs   = "/apis/batch/v1/namespaces/shop/jobs"
+	reclaiming = "spec persistentVolumeReclaimPolicy"
+)
+
+// restoredInQuarantine serves a snapshot of the traps as a recovery builds it.
+func restoredInQuarantine(t *testing.T) (shop, quarantine.Proposal) {
+	before := newShop(t)
+	traps, err := os.ReadFile("testdata/traps.yaml")
+	check(t, err)
+	before.post(string(traps))
+	c, err := etcd.Dial(t.Context(), []string{before.etcd}, cluster.TLS{})
+	check(t, err)
+	defer c.Close()
+	_, err = c.SaveSnapshot(t.Context(), before.at("old.db"), nil)
+	check(t, err)
+	running := []cluster.RunningPod{{UID: "alive"}, {UID: before.field(inShop+"pods/running", "metadata uid")},
+		{Namespace: "shop", Name: "db", UID: "newer", Images: []string{"db:16"}, Volumes: []string{"data"}}}
+	p, err := quarantine.Survey(t.Context(), quarantine.Question{DB: before.at("old.db"),
+		Present: quarantine.Present{Case: "night", Now: time.Now().Add(-2 * time.Hour), Running: map[string][]cluster.RunningPod{"n1": running, "new": nil}}}, true)
+	check(t, err)
+	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
+	for _, e := range p.Edits {
+		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: e.Stored})
+	}
+	built, err := datadir.BuildMember(t.Context(), b, nil)
+	check(t, err)
+	if head, err := datadir.Head(t.Context(), b.Dir+"/member/snap/db"); head.Revision != built.Revision+int64(len(p.Edits)) {
+		t.Errorf("%d edits on revision %d end at %d, %v", len(p.Edits), built.Revision, head.Revision, err)
+	}
+	return shopOn(t, b.Dir), p
+}
+
+// tries tells what becomes of a dry run by a service account: done, held, or forbidden.
+func (s shop) tries(account, method, path, body string) string {
+	s.Helper()
+	namespace, name, _ := strings.Cut(account, "/")
+	at := "/api/v1/namespaces/" + namespace + "/serviceaccounts"
+	_, _ = s.api.Do(s.Context(), http.MethodPost, at, fields{"metadata": fields{"name": name}}, nil) // it may be there
+	var token fields
+	_, err := s.api.Do(s.Context(), http.MethodPost, at+"/"+name+"/token", fields{}, &token)
+	check(s.T, err)
+	c := s.api.WithToken(edit.Text(token, "status", "token"))
+	defer c.Close()
+	switch _, err = c.Do(s.Context(), method, path+"?dryRun=All", json.RawMessage(cmp.Or(body, `{"dryRun":["All"]}`)), nil); {
+	case err == nil:
+		return "done"
+	case strings.Contains(err.Error(), "held by Salvor since case night"):
+		return "held"
+	case kube.Answered(err, http.StatusForbidden):
+		return "forbidden"
+	}
+	return err.Error()
+}
+
+func TestQuarantine(t *testing.T) {
+	t.Parallel()
+	s, p := restoredInQuarantine(t)
+	if got := fmt.Sprint(p.Holds, p.Excused, p.Warnings); !strings.HasPrefix(got, "true [shop/csi shop/dns shop/operator] [Claim shop/data") || !strings.Contains(got, "Node new") || len(p.Warnings) != 2 {
+		t.Error(got)
+	}
+	const attachments, attach = "/apis/storage.k8s.io/v1/volumeattachments", `{"metadata":{"name":"x"},"spec":{"attacher":"x","nodeName":"n1","source":{"persistentVolumeName":`
+	for _, x := range [][5]string{
+		{"held", "shop/operator", "DELETE", inShop + "configmaps/old"},
+		{"held", "shop/operator", "POST", inShop + "configmaps", `{"metadata":{"generateName":"x"}}`},
+		{"held", "shop/operator", "POST", inShop + "pods/db/eviction", `{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"db"}}`},
+		{"done", "shop/operator", "PATCH", shopWeb + "/status", `{"status":{"replicas":1}}`},
+		{"done", "shop/operator", "POST", "/apis/coordination.k8s.io/v1/namespaces/shop/leases", `{"metadata":{"name":"x"}}`},
+		{"held", "shop/argocd-manager", "DELETE", inShop + "configmaps"},
+		{"forbidden", "shop/external-dns", "GET", inShop + "services"},
+		{"held", "shop/csi", "DELETE", pvs + "lost"},
+		{"held", "shop/csi", "PATCH", pvs + "lost", `{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`},
+		{"done", "shop/csi", "POST", inShop + "configmaps", `{"metadata":{"name":"x"}}`},
+		{"held", "kube-system/attachdetach-controller", "POST", attachments, attach + `"data"}}}`},
+		{"done", "kube-system/attachdetach-controller", "POST", attachments, attach + `"new"}}}`},
+		{"done", "shop/patroni", "PATCH", inShop + "configmaps/old", `{"data":{"leader":"me"}}`},
+		{"done", "shop/pipeline", "DELETE", inShop + "configmaps/old"},
+		{"done", "kube-system/calico-node", "DELETE", inShop + "configmaps/old"},
+		{"forbidden", "kube-system/generic-garbage-collector", "DELETE", inShop + "configmaps/orphan"},
+		{"held", "kube-system/node-controller", "DELETE", inShop + "pods/unasked"},
+		{"done", "kube-system/node-controller", "PATCH", "/api/v1/nodes/n1", `{"spec":{"taints":null}}`},
+		{"held", "kube-system/persistent-volume-binder", "DELETE", pvs + "lost"},
+	} {
+		if got := s.tries(x[1], x[2], x[3], x[4]); got != x[0] {
+			t.Errorf("%v: %s", x, got)
+		}
+	}
+	for name, node := range map[string]string{"db": absent, "payroll": absent, "running": "n1", "unasked": "gone", "operator": "n1"} {
+		s.is(inShop+"pods/"+name, "spec nodeName", node)
+	}
+	s.is(inShop+"pods/db", "spec nodeSelector kubernetes.io/hostname", "host1")
+	s.is(pvs+"data", reclaiming, "Delete")
+	s.is("/api/v1/nodes/gone", "spec unschedulable", "true")
+	s.is("/api/v1/nodes/n1", "spec unschedulable", absent)
+	s.is(twoHooks, "webhooks name=stale.example.com failurePolicy", "Ignore")
+	s.is(twoHooks, "webhooks name=alive.example.com failurePolicy", "Fail")
+	s.is("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", "kind", absent)
+	s.says(codeOK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
+		"accounts: kube-system/calico-node,", "shop/patroni, shop/pipeline Next: salvor quarantine lift storage", "1 pods would be evicted from gone")
+	if long, err := s.api.LongQuarantine(t.Context()); len(long) != 7 {
+		t.Errorf("held for two hours: %v, %v", long, err)
+	}
+	s.sharedControllersAreHeld()
+	s.liftsOneByOne()
+}
+
+func (s shop) sharedControllersAreHeld() {
+	s.server.Controllers(s.T, "garbagecollector,cronjob,job,horizontalpodautoscaling,deployment,replicaset")
+	s.post(`- ` + shopJobs + `: {metadata: {name: new}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
+- ` + inShop + `configmaps: {metadata: {name: new-orphan, ownerReferences: [{apiVersion: v1, kind: Secret, name: gone, uid: gone}]}}`)
+	s.becomes(shopJobs+"/new", "status active", "1")
+	s.becomes(shopWeb, "status replicas", "1")
+	s.becomes(inShop+"configmaps/new-orphan", "kind", absent)
+	for _, kind := range []string{"CronJob", "Job", "HorizontalPodAutoscaler"} {
+		s.becomes(inShop+"events?fieldSelector=involvedObject.kind="+kind, "items", "held by Salvor")
+	}
+	s.is(inShop+"configmaps/orphan", "kind", "ConfigMap")
+	s.is(shopWeb, "spec replicas", "1")
+}
+
+func (s shop) liftsOneByOne() {
+	s.says(codeUsage, "quarantine lift everything", "neither a wave")
+	s.says(codeStopped, "quarantine lift all", "!Nothing is lost")
+	s.says(codeOK, "quarantine lift --yes persistentvolumes/unwanted", "will be DELETED")
+	s.is(pvs+"unwanted", reclaiming, "Delete")
+	operators := func(want string) {
+		s.Helper()
+		s.soon(func() error {
+			if got := s.tries("shop/operator", "DELETE", inShop+"configmaps/old", "") + " " + s.tries("shop/external-dns", "GET", inShop+"services", ""); got != want {
+				return errors.New(got)
+			}
+			return nil
+		})
+	}
+	const programs = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/programs"
+	binding, _, err := s.api.Object(s.Context(), programs)
+	check(s.T, err)
+	s.send(http.MethodPatch, programs, fields{"subjects": append(edit.List(binding, "subjects"), fields{"kind": "User", "name": "meanwhile"})})
+	defer s.is(programs, "subjects name=meanwhile kind", "User")
+	lifted := s.says(codeOK, "quarantine lift --yes operators storage")
+	operators("done done")
+	s.is(pvs+"lost", reclaiming, "Retain")
+	s.is(inShop+"pods/db", "spec schedulingGates", absent)
+	s.is(inShop+"pods/payroll", "spec schedulingGates", "[map[name:salvor-quarantine]]")
+	s.says(codeOK, "rollback --yes "+lifted)
+	operators("held forbidden")
+	s.says(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays parked")
+	s.becomes(shopWeb, "spec replicas", "3")
+	s.is(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
+	s.is(twoHooks, "metadata annotations", absent)
+	s.is("/api/v1/nodes/gone", "spec unschedulable", absent)
+	s.is("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/system:controller:namespace-controller", "subjects kind=ServiceAccount name", "namespace-controller")
+	s.says(codeFindings, "quarantine lift --yes webhooks", "shop/dead has no ready pod")
+	s.says(codeOK, "quarantine lift --yes mutatingwebhookconfigurations/dead")
+	s.says(codeOK, "quarantine --lang zh", "没有被隔离的内容")
+	s.says(codeOK, "quarantine lift --yes all", "nothing to do")
+}

@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// request is what a command's planner is given.
+type request struct {
+	*workflow.Workflow
+	fleet *remote.Fleet
+	args  []string
+	// name is that of the new case.
+	name string
+	// files are those that the planner wants on the machines once its plan is agreed to.
+	files plan.Rekeying
+}
+
+// taskFlags are those of every command that makes a plan of its own.
+type taskFlags struct {
+	approval
+	dry bool
+}
+
+func (f *taskFlags) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "show the plan, and do nothing")
+}
+
+type taskPlanner func(context.Context, *request) (plan.Plan, error)
+
+// task makes a command plan, show, ask and carry out.
+func (a *app) task(c *cobra.Command, planner taskPlanner) *cobra.Command {
+	var f taskFlags
+	f.addFlags(c)
+	c.Long += "\n\n" + exitCodes
+	c.RunE = func(c *cobra.Command, list []string) error { return a.doTask(c.Context(), f, list, planner) }
+	return c
+}
+
+// withFleet runs a command that writes text or JSON on the machines of salvor.yaml.
+func (a *app) withFleet(do func(*remote.Fleet) error) error {
+	if err := a.formats("text", "json"); err != nil {
+		return err
+	}
+	fleet, err := a.fleet()
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return do(fleet)
+}
+
+func (a *app) doTask(ctx context.Context, f taskFlags, list []string, planner taskPlanner) error {
+	if f.yes {
+		a.outlive()
+	}
+	return a.withFleet(func(fleet *remote.Fleet) error {
+		name, err := workflow.NewCase(fleet)
+		if err == nil && !f.dry {
+			err = workflow.Lock(ctx, fleet, name)
+		}
+		if err != nil {
+			return err
+		}
+		r := &request{Workflow: a.workflow(), fleet: fleet, args: list, name: name}
+		p, err := planner(ctx, r)
+		switch {
+		case errors.Is(err, plan.ErrNothingToDo):
+			a.complain(err, codeOK)
+			return nil
+		case err != nil:
+			return err
+		case f.dry && a.output == "json":
+			return report.JSON(a.out, "Plan", p)
+		case f.dry:
+			return report.Plan(a.out, p, a.style())
+		}
+		return a.offer(ctx, r, p, f.approval)
+	})
+}
+
+// offer shows the plan of a task, asks, and carries it out as a new case.
+func (a *app) offer(ctx context.Context, r *request, p plan.Plan, k approval) error {
+	if a.output == "text" {
+		if err := report.Plan(a.out, p, a.style()); err != nil {
+			return err
+		}
+	}
+	accepted, err := a.agree(ctx, p, k)
+	if err != nil {
+		return err
+	}
+	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil { // before there is a case to go on with
+		return err
+	}
+	folder, err := casefile.Create(a.cases, p.Case)
+	if err != nil {
+		return err
+	}
+	if err := folder.Write(casefile.PlanFile, p); err != nil {
+		return err
+	}
+	return errors.Join(a.carryOut(ctx, r.fleet, folder, p, accepted), a.stayed(folder))
+}
+
+// table begins one with some columns of the catalogue.
+func (a *app) table(columns ...string) (t report.Table) {
+	for _, c := range columns {
+		t.Head = append(t.Head, a.words("column."+c))
+	}
+	return t
+}
+
+func (a *app) sentences(all []say.Text) (out []string) {
+	for _, t := range all {
+		out = append(out, t.In(a.language()))
+	}
+	return out
+}
+
+// findings is the exit code of a command that has shown some.
+func findings(some bool, err error) error {
+	if err == nil && some {
+		return errFindings
+	}
+	return err
+}

@@ -1,0 +1,73 @@
+package datadir
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// Edit changes one key of a data dir while it is built.
+type Edit struct {
+	Key string
+	// Value gives the new value for the old one; nil is none. It has to give the same on
+	// every machine, or the members would differ.
+	Value func(old []byte) ([]byte, error)
+}
+
+// applyEdits writes each edit that changes something as a revision of its own after the
+// given one, into a db that nobody has open (server/storage/mvcc/kvstore_txn.go).
+func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) error {
+	live, err := recordsOf(ctx, path, edits)
+	if err != nil {
+		return err
+	}
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second, NoFreelistSync: true})
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.Update(func(tx *bbolt.Tx) error {
+		for _, e := range edits {
+			old := live[e.Key]
+			value, err := e.Value(old.GetValue())
+			if err != nil {
+				return err
+			}
+			if bytes.Equal(value, old.GetValue()) {
+				continue
+			}
+			revision++
+			at := append(binary.BigEndian.AppendUint64(nil, uint64(revision)), '_', 0, 0, 0, 0, 0, 0, 0, 0)
+			kv := &mvccpb.KeyValue{Key: []byte(e.Key), Value: value, ModRevision: revision,
+				CreateRevision: cmp.Or(old.GetCreateRevision(), revision), Version: old.GetVersion() + 1, Lease: old.GetLease()}
+			if value == nil {
+				at, kv = append(at, 't'), &mvccpb.KeyValue{Key: kv.Key}
+			}
+			live[e.Key] = kv
+			b, err := proto.Marshal(kv)
+			if err = errors.Join(err, tx.Bucket([]byte("key")).Put(at, b)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}), db.Close())
+}
+
+func recordsOf(ctx context.Context, path string, edits []Edit) (map[string]*mvccpb.KeyValue, error) {
+	live := map[string]*mvccpb.KeyValue{}
+	for _, e := range edits {
+		live[e.Key] = nil
+	}
+	return live, Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {
+		if _, wanted := live[string(kv.Key)]; wanted {
+			live[string(kv.Key)] = proto.CloneOf(kv)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,98 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+// maxOutput is how much is kept of what a pod says.
+const maxOutput = 1 << 20
+
+// Exec runs a command in a container of the pod at a path and gives what it has written
+// to both streams. Another exit code than 0 is an error
+// (k8s.io/apimachinery/pkg/util/remotecommand, v4.channel.k8s.io).
+func (c *Client) Exec(ctx context.Context, pod, container string, command []string) (string, error) {
+	query := url.Values{"command": command, "container": {container}, "stdout": {"true"}, "stderr": {"true"}}
+	dialer := websocket.Dialer{TLSClientConfig: c.tls, Subprotocols: []string{"v4.channel.k8s.io"}, HandshakeTimeout: 20 * time.Second}
+	conn, res, err := dialer.DialContext(ctx, "ws"+strings.TrimPrefix(c.url, "http")+pod+"/exec?"+query.Encode(), c.header())
+	if res != nil {
+		defer res.Body.Close()
+		if said, _ := io.ReadAll(res.Body); err != nil {
+			err = statusOf(res.StatusCode, said)
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("exec: %w", err)
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	var out []byte
+	for {
+		const statusChannel = 3
+		_, b, err := conn.ReadMessage()
+		switch {
+		case err != nil:
+			return string(out), fmt.Errorf("exec ended without a result: %w", cmp.Or(ctx.Err(), err))
+		case len(b) < 2:
+		case b[0] == statusChannel:
+			var s struct{ Status, Message string }
+			if json.Unmarshal(b[1:], &s) != nil || s.Status != "Success" {
+				return string(out), ExitError{s.Message}
+			}
+			return string(out), nil
+		default:
+			out = append(out[max(0, len(out)-maxOutput):], b[1:]...)
+		}
+	}
+}
+
+// ExitError is a command in a pod that has failed.
+type ExitError struct{ Message string }
+
+func (e ExitError) Error() string { return e.Message }
+
+func (c *Client) header() http.Header {
+	h := http.Header{"User-Agent": {"salvor"}}
+	if c.token != "" {
+		h.Set("Authorization", "Bearer "+c.token)
+	}
+	return h
+}
+
+// Page gets what is no JSON, such as a pod's page through the API server's proxy. A
+// redirect is not followed: a pod must not lead these credentials elsewhere.
+func (c *Client) Page(ctx context.Context, path string) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+path, nil)
+	if err != nil {
+		return "", err
+	}
+	req.Header = c.header()
+	res, err := c.http.Transport.RoundTrip(req)
+	if err != nil {
+		return "", err
+	}
+	defer res.Body.Close()
+	b, err := io.ReadAll(io.LimitReader(res.Body, maxOutput))
+	if res.StatusCode/100 != 2 {
+		return "", statusOf(res.StatusCode, b)
+	}
+	return string(b), err
+}
+
+// List gets the objects of a collection; none of one that is not served.
+func (c *Client) List(ctx context.Context, path string) ([]map[string]any, error) {
+	var l struct{ Items []map[string]any }
+	if _, err := c.Do(ctx, http.MethodGet, path, nil, &l); !Answered(err, http.StatusNotFound) {
+		return l.Items, err
+	}
+	return nil, nil
+}

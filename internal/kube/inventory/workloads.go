@@ -1,0 +1,152 @@
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Node is a machine as Kubernetes knows it.
+type Node struct {
+	Meta
+	Ready, Cordoned bool
+	// Since is when Ready became what it is.
+	Since time.Time
+	// Address is its internal one, Kubelet the host and port at which that listens.
+	Address, Kubelet string
+	// Version is the kubelet's.
+	Version, Kernel, Image, Runtime, ProviderID string
+	Labels, Annotations                         map[string]string
+	// Taints are their keys.
+	Taints []string
+}
+
+// Zone is the node's failure domain.
+func (n Node) Zone() string { return n.Labels[corev1.LabelTopologyZone] }
+
+func nodeOf(m Meta, o *corev1.Node) Node {
+	i := o.Status.NodeInfo
+	n := Node{Meta: m, Cordoned: o.Spec.Unschedulable, Version: i.KubeletVersion, Kernel: i.KernelVersion, Image: i.OSImage, Runtime: i.ContainerRuntimeVersion,
+		ProviderID: o.Spec.ProviderID, Labels: o.Labels, Annotations: o.Annotations}
+	for _, c := range o.Status.Conditions {
+		if c.Type == corev1.NodeReady {
+			n.Ready, n.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+		}
+	}
+	for _, a := range o.Status.Addresses {
+		if a.Type == corev1.NodeInternalIP && n.Address == "" {
+			n.Address, n.Kubelet = a.Address, net.JoinHostPort(a.Address, fmt.Sprint(cmp.Or(o.Status.DaemonEndpoints.KubeletEndpoint.Port, 10250)))
+		}
+	}
+	for _, t := range o.Spec.Taints {
+		n.Taints = append(n.Taints, t.Key)
+	}
+	return n
+}
+
+// Node finds a node by its name.
+func (in *Inventory) Node(name string) (Node, bool) {
+	if i := slices.IndexFunc(in.Nodes, func(n Node) bool { return n.Name == name }); i >= 0 {
+		return in.Nodes[i], true
+	}
+	return Node{}, false
+}
+
+// Minor is the newest minor version among the kubelets, which are never newer than an API
+// server; 0 without nodes.
+func (in *Inventory) Minor() (newest int) {
+	for _, n := range in.Nodes {
+		var minor int
+		if _, err := fmt.Sscanf(n.Version, "v1.%d", &minor); err == nil {
+			newest = max(newest, minor)
+		}
+	}
+	return newest
+}
+
+// Pod is one that has not ended, and is no mirror of a static pod.
+type Pod struct {
+	Meta
+	Node, Phase string
+	// Account is the ID of its service account, Claims are those of its claims.
+	Account        string
+	Claims, Images []string
+	// Controller is the KIND/NAME of its own.
+	Controller string
+	// Once tells that it runs to an end.
+	Once, Ready bool
+}
+
+func (in *Inventory) pod(m Meta, o *corev1.Pod) {
+	if o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed || o.Annotations[corev1.MirrorPodAnnotationKey] != "" {
+		return
+	}
+	p := Pod{Meta: m, Node: o.Spec.NodeName, Phase: string(o.Status.Phase), Account: m.Namespace + "/" + cmp.Or(o.Spec.ServiceAccountName, "default"),
+		Once: o.Spec.RestartPolicy == corev1.RestartPolicyNever || o.Spec.RestartPolicy == corev1.RestartPolicyOnFailure}
+	for _, v := range o.Spec.Volumes {
+		if v.PersistentVolumeClaim != nil {
+			p.Claims = append(p.Claims, m.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
+		}
+	}
+	for _, c := range slices.Concat(o.Spec.Containers, o.Spec.InitContainers) {
+		p.Images = append(p.Images, c.Image)
+	}
+	for _, r := range o.OwnerReferences {
+		if value(r.Controller) {
+			p.Controller = r.Kind + "/" + r.Name
+		}
+	}
+	p.Ready = slices.ContainsFunc(o.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue })
+	in.Pods = append(in.Pods, p)
+}
+
+func (in *Inventory) job(m Meta, o *batchv1.Job) {
+	ended := func(c batchv1.JobCondition) bool {
+		return (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue
+	}
+	if !slices.ContainsFunc(o.Status.Conditions, ended) {
+		in.Jobs = append(in.Jobs, m)
+	}
+}
+
+// CronJob starts jobs by a schedule.
+type CronJob struct {
+	Meta
+	Schedule, Zone string
+	// Last is when it did, or was made.
+	Last time.Time
+}
+
+func (in *Inventory) cronJob(m Meta, o *batchv1.CronJob) {
+	if !value(o.Spec.Suspend) {
+		in.CronJobs = append(in.CronJobs, CronJob{m, o.Spec.Schedule, value(o.Spec.TimeZone), cmp.Or(value(o.Status.LastScheduleTime).Time, o.CreationTimestamp.Time)})
+	}
+}
+
+// Autoscaler has a number of replicas, and wants one.
+type Autoscaler struct {
+	Meta
+	Target     string
+	Has, Wants int32
+	// Refused tells that it was kept from scaling; its status then lacks what it wants.
+	Refused bool
+}
+
+func autoscalerOf(m Meta, o *autoscalingv2.HorizontalPodAutoscaler) Autoscaler {
+	return Autoscaler{m, o.Spec.ScaleTargetRef.Kind + "/" + o.Spec.ScaleTargetRef.Name,
+		o.Status.CurrentReplicas, min(max(o.Status.DesiredReplicas, value(o.Spec.MinReplicas)), o.Spec.MaxReplicas),
+		slices.ContainsFunc(o.Status.Conditions, func(c autoscalingv2.HorizontalPodAutoscalerCondition) bool { return c.Reason == "FailedUpdateScale" })}
+}
+
+// Lease is held by somebody.
+type Lease struct {
+	Meta
+	Holder  string
+	Renewed time.Time
+}

@@ -1,0 +1,43 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// QuarantineSince is the annotation that tells when a quarantine changed an object.
+const QuarantineSince = "salvor-quarantine/since"
+
+// HeldSince tells when a quarantine has made or changed an object.
+func HeldSince(o map[string]any) time.Time {
+	m, _ := o["metadata"].(map[string]any)
+	notes, _ := m["annotations"].(map[string]any)
+	since, _ := cmp.Or(notes[QuarantineSince], m["creationTimestamp"]).(string)
+	t, _ := time.Parse(time.RFC3339, since) // without a time it has been long
+	return t
+}
+
+// LongQuarantine names the waves of a quarantine that have been held for over an hour.
+func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
+	const admission = "/apis/admissionregistration.k8s.io/v1/"
+	waves := map[string]bool{}
+	for _, at := range []string{admission + "validatingadmissionpolicybindings", admission + "validatingwebhookconfigurations",
+		admission + "mutatingwebhookconfigurations", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"} {
+		all, err := c.Metadata(ctx, at+"?resourceVersion=0&labelSelector=salvor-quarantine")
+		if err != nil && !Answered(err, http.StatusNotFound) {
+			return nil, err
+		}
+		for _, o := range all {
+			m, _ := o["metadata"].(map[string]any)
+			if labels, _ := m["labels"].(map[string]any); time.Since(HeldSince(o)) > time.Hour {
+				waves[fmt.Sprint(labels["salvor-quarantine"])] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(waves)), nil
+}

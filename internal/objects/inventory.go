@@ -1,0 +1,16 @@
+package objects
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+)
+
+// Inventory reads all objects into one.
+func (s *Source) Inventory(ctx context.Context) (*inventory.Inventory, error) {
+	in := inventory.New()
+	return in, s.Each(ctx, "", func(o Object) error {
+		in.Add(o.Key, o.Stored)
+		return nil
+	})
+}

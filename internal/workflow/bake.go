@@ -1,0 +1,102 @@
+package workflow
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/verify"
+)
+
+// Bake verifies a living cluster again and again: etcd, all that diagnose finds, API, nodes,
+// pods and applications. What is wanting twice in a row is told, to the webhook too, as is its
+// end. The verdict is the last one, and not passed if anything was told.
+func (w *Workflow) Bake(ctx context.Context, fleet *remote.Fleet, long, every time.Duration) (casefile.Verdict, error) {
+	began := time.Now()
+	var before, told map[string]casefile.Check
+	var ever []casefile.Check
+	for {
+		cfg, last := fleet.Config, time.Since(began) >= long
+		// A database's check reads all its data: at both ends, and while it fails.
+		cfg.Applications = slices.DeleteFunc(slices.Clone(cfg.Applications), func(a cluster.Application) bool {
+			return a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand && before != nil && !last && before["applications "+a.Name].Name == ""
+		})
+		v := bakeOnce(ctx, fleet, plan.Living(cfg), began)
+		if ctx.Err() != nil {
+			return v, ctx.Err()
+		}
+		now, still := wantingOf(v), map[string]casefile.Check{}
+		for _, key := range slices.Sorted(maps.Keys(now)) {
+			c := now[key]
+			if _, twice := before[key]; !twice {
+				continue
+			}
+			if still[key] = c; told[key].Name == "" {
+				w.notify(ctx, fleet.Config, "verify-failure", key, c.Text)
+				c.Result, c.Text = casefile.Failed, say.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text.In(w.Lang))
+				ever = append(ever, c)
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(told)) {
+			if now[key].Name == "" {
+				w.notify(ctx, fleet.Config, "verify-recovery", key, say.New("verify.over", key))
+			}
+		}
+		before, told = now, still
+		if last {
+			v.Checks, v.Passed = append(v.Checks, ever...), len(now)+len(ever) == 0
+			return v, nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(min(every, long-time.Since(began))):
+		}
+	}
+}
+
+func wantingOf(v casefile.Verdict) map[string]casefile.Check {
+	out := map[string]casefile.Check{}
+	for _, c := range v.Checks {
+		key := c.Name
+		if c.Text.Key == "verify.application" {
+			key += " " + c.Text.Args[0]
+		}
+		if c.Result == casefile.Failed || c.Result == casefile.NotKnown {
+			out[key] = c
+		}
+	}
+	return out
+}
+
+func bakeOnce(ctx context.Context, fleet *remote.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
+	seen := Observe(ctx, fleet, DefaultBudget, observe.HashNone)
+	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())
+	for _, f := range seen.Diagnosis.Findings {
+		if len(f.CausedBy) == 0 && f.Severity != diagnose.Info {
+			v.Checks = append(v.Checks, casefile.Check{Name: string(f.Code), Result: casefile.Failed, Text: f.Text})
+		}
+	}
+	return v
+}
+
+// notify tells the terminal and the webhook.
+func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, event, subject string, text say.Text) {
+	w.log("%s", cluster.PrintableLine(text.In(w.Lang)))
+	if cfg.Backup == nil || cfg.Backup.WebhookFile == "" {
+		return
+	}
+	e := agent.Event{Event: event, Cluster: cfg.Cluster, Agent: w.By, At: time.Now().UTC(), Text: text.String(), Subject: subject}
+	if err := agent.Webhook(backup.Expand(cfg.Backup.WebhookFile))(ctx, e); err != nil {
+		w.log("%v", err)
+	}
+}

@@ -1,0 +1,195 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/outage"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/quarantine"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Nodes is one look at all nodes.
+type Nodes struct {
+	outage.Outage
+	in    *inventory.Inventory
+	signs outage.Signs
+}
+
+// LookAtNodes asks etcd what Kubernetes thinks of its nodes, the machines what runs on them,
+// and a control plane whom it hears. It needs no API server; without etcd it goes by salvor.yaml.
+func (w *Workflow) LookAtNodes(ctx context.Context, fleet *remote.Fleet) (Nodes, error) {
+	var n Nodes
+	var err error
+	var wg sync.WaitGroup
+	wg.Go(func() { n.in, err = w.Inventory(ctx, fleet.Config) })
+	n.signs = w.askNodes(ctx, fleet)
+	wg.Wait()
+	if err != nil {
+		n.in = inventory.New()
+		for _, known := range fleet.Config.Kubernetes.Nodes {
+			n.in.Nodes = append(n.in.Nodes, inventory.Node{Meta: inventory.Meta{Ref: edit.Ref{Name: known.NodeName()}}})
+		}
+	} else {
+		n.listen(ctx, fleet)
+	}
+	n.Outage = outage.Judge(n.in, n.signs)
+	return n, err
+}
+
+func (w *Workflow) askNodes(ctx context.Context, fleet *remote.Fleet) outage.Signs {
+	ctx, cancel := context.WithTimeout(ctx, w.budget())
+	defer cancel()
+	s := outage.Signs{Own: map[string]outage.Own{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, h := range fleet.Hosts() {
+		n, is := fleet.Config.Node(h.Name)
+		if !is {
+			continue
+		}
+		wg.Go(func() {
+			own, err := h.Own(ctx, fleet.Config, n)
+			mu.Lock()
+			defer mu.Unlock()
+			if s.Gone[n.NodeName()], s.Heard[n.NodeName()] = h.Gone, h.Spoke(); err == nil {
+				s.Own[n.NodeName()] = own
+			}
+		})
+	}
+	wg.Wait()
+	return s
+}
+
+// listen adds who renews a lease, and whose kubelet a control plane reaches.
+func (n Nodes) listen(ctx context.Context, fleet *remote.Fleet) {
+	for _, l := range n.in.Leases {
+		if l.Namespace == "kube-node-lease" && time.Since(l.Renewed).Abs() < 15*time.Second {
+			n.signs.Heard[l.Name] = true
+		}
+	}
+	quiet := map[string]string{}
+	for _, node := range n.in.Nodes {
+		if !n.signs.Heard[node.Name] {
+			quiet[node.Name] = node.Kubelet
+		}
+	}
+	for _, server := range fleet.Config.APIServers() {
+		if _, answers := n.signs.Own[server.NodeName()]; !answers {
+			continue
+		}
+		h, _ := fleet.Host(server.Host) // it has answered
+		if heard, err := h.Listen(ctx, fleet.Config, quiet); err == nil {
+			for name := range heard {
+				n.signs.Heard[name] = true
+			}
+			return
+		}
+	}
+}
+
+// Down looks at all nodes for the sake of one.
+func (w *Workflow) Down(ctx context.Context, fleet *remote.Fleet, name string) (plan.Down, Nodes, error) {
+	all, err := w.LookAtNodes(ctx, fleet)
+	if err != nil {
+		return plan.Down{}, all, err
+	}
+	i := slices.IndexFunc(all.Nodes, func(m outage.Machine) bool { return m.Name == name })
+	if i < 0 {
+		return plan.Down{}, all, UsageError{fmt.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
+	}
+	d := plan.Down{Machine: all.Nodes[i], Kubelet: all.in.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
+	for _, n := range fleet.Config.Kubernetes.Nodes {
+		if n.NodeName() == name {
+			h, _ := fleet.Config.Host(n.Host)
+			d.Host, d.SSH = n.Host, sshdOf(h)
+		}
+	}
+	h, err := fleet.API(ctx, name)
+	if err == nil {
+		d.Through = h.Name
+	}
+	return d, all, err
+}
+
+// sshdOf is the host and port of a machine's sshd; empty where that is not reached directly.
+func sshdOf(h cluster.Host) string {
+	u, err := url.Parse("ssh://" + h.Address)
+	if err != nil || h.Via != cluster.ViaSSH || len(h.Jump) > 0 {
+		return ""
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "22"))
+}
+
+// PlanRelease makes the plan that frees what a node holds. While many are down it holds the
+// evictions from the others first.
+func (w *Workflow) PlanRelease(ctx context.Context, fleet *remote.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
+	d, all, err := w.Down(ctx, fleet, name)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	d.Gone = d.Gone || gone
+	if err := lastMember(ctx, fleet, d); err != nil {
+		return plan.Plan{}, err
+	}
+	var hold []edit.Edit
+	var notes []say.Text
+	if len(all.Together) > 0 {
+		notes = append(notes, all.Cause())
+	}
+	if len(all.Together) > 0 && quarantine.HasPolicies(all.in) {
+		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, say.New("warning.hold"))
+	}
+	return plan.Release(fleet.Config, d, hold, caseName, notes)
+}
+
+// lastMember refuses a machine without whose member etcd has no quorum.
+func lastMember(ctx context.Context, fleet *remote.Fleet, d plan.Down) error {
+	members := fleet.Config.Members
+	if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Host == d.Host }) {
+		return nil
+	}
+	others := 0
+	for _, m := range Observe(ctx, fleet, DefaultBudget, observe.HashNone).Diagnosis.Members {
+		if m.Host != d.Host && m.State == diagnose.StateServing {
+			others++
+		}
+	}
+	if others <= len(members)/2 {
+		return fmt.Errorf("%w: without node %s only %d of %d members of etcd serve; `salvor diagnose` comes first", plan.ErrRefused, d.Name, others, len(members))
+	}
+	return nil
+}
+
+// Cause says that many nodes have failed at once, and what they share.
+func (n Nodes) Cause() say.Text {
+	return say.New("nodes.together", len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
+}
+
+// PlanHold makes the plan that holds evictions.
+func (w *Workflow) PlanHold(ctx context.Context, fleet *remote.Fleet, caseName string) (plan.Plan, error) {
+	in, h, err := w.living(ctx, fleet)
+	switch {
+	case err != nil:
+		return plan.Plan{}, err
+	case !quarantine.HasPolicies(in):
+		return plan.Plan{}, fmt.Errorf("%w: to hold evictions takes the admission policies of Kubernetes 1.30", plan.ErrRefused)
+	case held(in, quarantine.Evictions) != nil:
+		return plan.Plan{}, fmt.Errorf("evictions are held already: %w", plan.ErrNothingToDo)
+	}
+	return plan.Hold(fleet.Config, h.Name, quarantine.HoldEvictions(caseName, time.Now()), caseName)
+}

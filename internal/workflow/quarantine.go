@@ -1,0 +1,129 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/objects"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/quarantine"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// propose has the machine with a plan's source say what is to be held. Data that cannot be
+// read before the restore is restored all the same, with a warning.
+func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, f cluster.Facts, p plan.Plan) quarantine.Proposal {
+	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
+	for _, n := range f.Config.Kubernetes.Nodes {
+		seen, _ := f.Host(n.Host)
+		if seen.Node.Pods.OK {
+			q.Running[n.NodeName()] = seen.Node.Pods.Value
+		}
+		if h, err := fleet.Host(n.Host); err == nil && seen.Reached.OK && n.Kubeconfig != "" && q.CA == nil {
+			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // without one the data keeps its own
+		}
+	}
+	var at string
+	at, q.DB = dbOf(f, p.Source)
+	var out quarantine.Proposal
+	h, err := fleet.Host(at)
+	if err == nil {
+		out, err = h.Quarantine(ctx, fleet.Config, q)
+	}
+	if err != nil {
+		return quarantine.Proposal{Warnings: []say.Text{say.New("quarantine.none", err)}}
+	}
+	if p.Source.Base != nil {
+		out.Warnings = append(out.Warnings, say.New("quarantine.base"))
+	}
+	return out
+}
+
+func dbOf(f cluster.Facts, source diagnose.Candidate) (host, path string) {
+	if c, ok := f.Copy(source.Host, source.Path); ok && source.Kind == diagnose.FromCopy {
+		return source.Host, c.DB()
+	}
+	if source.Base != nil {
+		return source.Base.Host, source.Base.Path
+	}
+	if m, ok := f.Config.Member(source.DB); ok {
+		return m.Host, m.DB()
+	}
+	return source.Host, source.Path
+}
+
+// Inventory reads the objects of the living etcd.
+func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventory.Inventory, error) {
+	s, err := objects.Open(ctx, "live", objects.Options{Config: func() (cluster.Config, error) { return cfg, nil }, Fleet: w.Fleet})
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	return s.Inventory(ctx)
+}
+
+// living gives a cluster's objects, and a host through whose API server they are changed.
+func (w *Workflow) living(ctx context.Context, fleet *remote.Fleet) (*inventory.Inventory, *remote.Host, error) {
+	h, err := fleet.API(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	in, err := w.Inventory(ctx, fleet.Config)
+	return in, h, err
+}
+
+// notesOnScreen is how many consequences of one kind a plan names.
+const notesOnScreen = 12
+
+// PlanLift makes the plan that lifts what is named of a quarantine.
+func (w *Workflow) PlanLift(ctx context.Context, fleet *remote.Fleet, names []string, caseName string) (plan.Plan, error) {
+	in, h, err := w.living(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	all, notes, err := quarantine.Lift(in, names, time.Now())
+	switch {
+	case err != nil:
+		return plan.Plan{}, UsageError{err}
+	case len(all) == 0 && len(notes) > 0:
+		return plan.Plan{}, fmt.Errorf("%w: %s", plan.ErrRefused, notes[0].In(w.Lang))
+	}
+	return plan.Lift(fleet.Config, h.Name, all, leading(fleet.Config, in), caseName, Few(notes))
+}
+
+// leading gives the host of the controller manager that leads, which calls itself
+// HOSTNAME_UUID; all where that fits none.
+func leading(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
+	i := slices.IndexFunc(in.Leases, func(l inventory.Lease) bool { return l.ID() == "kube-system/kube-controller-manager" })
+	for _, n := range cfg.Kubernetes.Nodes {
+		switch h, _ := cfg.Host(n.Host); {
+		case i < 0 || h.Gone || n.ControllerManager == (cluster.Component{}):
+		case strings.HasPrefix(strings.ToLower(in.Leases[i].Holder), n.NodeName()+"_"):
+			return []string{n.Host}
+		default:
+			hosts = append(hosts, n.Host)
+		}
+	}
+	return hosts
+}
+
+// Few shortens a list of consequences to the first of each kind.
+func Few(all []say.Text) (out []say.Text) {
+	seen := map[string]int{}
+	for _, t := range all {
+		if seen[t.Key]++; seen[t.Key] <= notesOnScreen {
+			out = append(out, t)
+		}
+	}
+	if more := len(all) - len(out); more > 0 {
+		out = append(out, say.New("would.more", more))
+	}
+	return out
+}

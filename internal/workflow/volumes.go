@@ -1,0 +1,60 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/quarantine"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/volumes"
+)
+
+// PlanRebind makes the plan that puts a claim on another disk.
+func (w *Workflow) PlanRebind(ctx context.Context, fleet *remote.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
+	in, h, err := w.living(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	c, v, err := volumes.Bound(in, id, to)
+	if err = cmp.Or(err, held(in, quarantine.Storage)); err != nil {
+		return plan.Plan{}, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+	}
+	claim, err := h.Get(ctx, fleet.Config, c.Path())
+	volume, failed := h.Get(ctx, fleet.Config, v.Path())
+	if claim == nil || volume == nil {
+		return plan.Plan{}, cmp.Or(err, failed, ErrStale)
+	}
+	edits, err := volumes.Rebind(c, v, claim, volume, to, caseName)
+	if err != nil {
+		return plan.Plan{}, UsageError{err}
+	}
+	return plan.Rebind(fleet.Config, h.Name, edits, caseName)
+}
+
+// held is an error if one of some waves is.
+func held(in *inventory.Inventory, waves ...quarantine.Wave) error {
+	for _, h := range quarantine.Look(in, time.Now()).Waves {
+		if slices.Contains(waves, h.Wave) {
+			return fmt.Errorf("%s is in quarantine: `salvor quarantine lift %[1]s` comes first", h.Wave)
+		}
+	}
+	return nil
+}
+
+// PlanVelero makes the plan by which Velero restores namespaces.
+func (w *Workflow) PlanVelero(ctx context.Context, fleet *remote.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
+	in, h, err := w.living(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
+	if err = cmp.Or(err, held(in, quarantine.Storage, quarantine.Operators)); err != nil {
+		return plan.Plan{}, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+	}
+	return plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)
+}

@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/proc"
+)
+
+// postgres notes five times a second on which node it has its volume.
+const postgres = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pg}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /mnt/shared},
+  claimRef: {namespace: default, name: data-pg-0}}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: pg}
+spec:
+  selector: {matchLabels: {app: pg}}
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
+  template:
+    metadata: {labels: {app: pg}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      securityContext: {runAsUser: 65534}
+      containers:
+      - name: postgres
+        image: IMAGE
+        env: [{name: POSTGRES_PASSWORD, value: open sesame}, {name: PGHOST, value: 127.0.0.1}, {name: PGDATA, value: /data/pg}, {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+        volumeMounts: [{name: data, mountPath: /data}]
+        readinessProbe: {periodSeconds: 1, timeoutSeconds: 5, exec: {command: [sh, -c, 'PGPASSWORD=$POSTGRES_PASSWORD psql -U postgres -c ""']}}
+        command:
+        - sh
+        - -c
+        - |
+          while sleep 0.2; do echo $NODE >>/data/writers; done &
+          echo "$POSTGRES_PASSWORD" >/data/password
+          test -d $PGDATA || /usr/lib/postgresql/*/bin/initdb -N -U postgres -A scram-sha-256 --pwfile /data/password
+          exec /usr/lib/postgresql/*/bin/postgres -k '' -c jit=off
+`
+
+// sharedDisk mounts one file system on some machines, with the image of PostgreSQL.
+func (b *bench) sharedDisk(machines ...string) {
+	files, disk := b.TempDir(), filepath.Join(b.TempDir(), "disk")
+	b.must(build.SavePostgres(b.ctx, files+"/image.tar"))
+	b.must(proc.Run(b.ctx, "mkfs.ext4", "-q", "-d", files, disk, "1G"))
+	out, err := exec.Command("losetup", "--find", "--show", disk).Output()
+	b.must(err)
+	device := strings.TrimSpace(string(out))
+	defer proc.Run(b.ctx, "losetup", "--detach", device) // once nobody has it mounted
+	for _, m := range machines {
+		_, err := b.on(m, "rm -f /dev/shared; mknod /dev/shared b $(tr : ' ' </sys/block/"+filepath.Base(device)+"/dev) && mkdir -p /mnt/shared && mount /dev/shared /mnt/shared && "+
+			"chmod 777 /mnt/shared && ctr -n k8s.io images import /mnt/shared/image.tar")
+		b.must(err)
+	}
+}
+
+func (b *bench) sql(query string) string {
+	return b.run("lab", "kubectl", "exec", "pg-0", "--", "sh", "-c", `PGPASSWORD=$POSTGRES_PASSWORD psql -U postgres -Atc "$0"`, query)
+}
+
+// TestNodeFenced: the worker with a PostgreSQL is cut off and writes on. It is released only
+// once its power is cut, and the database goes on elsewhere.
+func TestNodeFenced(t *testing.T) {
+	b := standing(t)
+	b.sharedDisk("worker-1", "cp-3")
+	b.create("---\n" + strings.Replace(postgres, "IMAGE", build.PostgresImage(), 1))
+	b.workload()
+	b.init()
+	b.append(`applications:
+- {name: web, kind: http, namespace: default, selector: app=web, port: 8080, want: web-}
+- {name: orders, kind: postgresql, namespace: default, selector: app=pg, priority: 1, owner: Li Wei}
+- {name: broken, kind: command, namespace: default, selector: app=pg, command: [sh, -c, "echo no queue; exit 1"]}
+`)
+	b.shows("get statefulset pg", "1/1")
+	b.sql("create table orders as select generate_series(1, 5000) id; create index on orders (id)")
+	b.says(13, "apps", "✓ application: orders (priority 1, owner Li Wei)", "✓ application: web", "pg-0: no queue")
+	b.kubectl("taint node cp-3 node-role.kubernetes.io/control-plane-")
+	b.breaks("partition", "worker-1")
+	b.says(3, "nodes", "runs, cut off", "default/data-pg-0")
+	b.says(3, "nodes release worker-1 --gone --yes", "still runs")
+	fence := b.fenceHook()
+	fence("true")
+	b.says(20, "nodes release worker-1 --yes", "the machine is not off")
+	b.shows("get node worker-1", "NotReady")
+	b.shows("get pod pg-0 -o wide", "worker-1")
+	fence(os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1"`)
+	begin := time.Now()
+	b.says(0, "nodes release worker-1 --yes")
+	b.shows("get pod pg-0 -o wide", "cp-3")
+	b.shows("get pod pg-0", "1/1")
+	b.says(0, "apps orders", "pass amcheck")
+	if b.figure("PostgreSQL runs elsewhere, checked, %.1f s after `nodes release` began", time.Since(begin).Seconds()); time.Since(begin) > time.Minute {
+		t.Error("that is over a minute")
+	}
+	b.run("lab", "heal")
+	b.run("lab", "power", "on", "worker-1")
+	b.says(0, "nodes return worker-1 --wait 2m --yes")
+	b.says(0, "nodes")
+	if writers, err := b.on("cp-3", "uniq /mnt/shared/writers"); writers != "worker-1\ncp-3" || b.sql("select count(*) from orders") != "5000\n" {
+		t.Errorf("rows are lost, or the writers were %q, %v", writers, err)
+	}
+	b.kubectl("taint node cp-3 node-role.kubernetes.io/control-plane:NoSchedule")
+	b.kubectl("delete statefulset/pg pvc/data-pg-0 pv/pg")
+	_, err := b.on("cp-3", "umount -l /mnt/shared")
+	b.must(err)
+}
+
+// fenceHook names a script on the operator's machine as the fence, and gives what writes it.
+func (b *bench) fenceHook() func(line string) {
+	path := filepath.Join(b.dir, "salvor.yaml")
+	text, err := os.ReadFile(path)
+	b.must(err)
+	b.must(os.WriteFile(path, bytes.Replace(text, []byte("\nhosts:\n"), []byte("\nhosts:\n  - {name: desk, via: local, stateDir: "+b.dir+"/state}\n"), 1), 0o600))
+	b.append(`hooks: {host: desk, fence: [sh, ` + b.dir + `/fence, "{node}"]}` + "\n")
+	return func(line string) { b.must(os.WriteFile(b.dir+"/fence", []byte(line), 0o600)) }
+}

@@ -1,0 +1,231 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/state"
+)
+
+const snapshots = "/var/backups/etcd"
+
+// pod is the manifest of one in the namespace traps.
+func pod(name, spec, container string) string {
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: traps}, spec: {%s, terminationGracePeriodSeconds: 1, containers: [{name: c, image: %q, %s}]}}\n",
+		name, spec, build.WebImage(), container)
+}
+
+func database() string {
+	return pod("db", "nodeName: cp-2, tolerations: [{operator: Exists}], volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]", "volumeMounts: [{name: v, mountPath: /data}]")
+}
+
+func volume(name, claim string) string {
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s, labels: {trap: volume}}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], "+
+		"persistentVolumeReclaimPolicy: Delete, hostPath: {path: /tmp/%[1]s}, claimRef: {namespace: traps, %s}}}\n", name, claim)
+}
+
+// setTraps leaves a cluster as a backup may find it: controllers are about to act.
+func (b *bench) setTraps() {
+	b.kubectl("create namespace traps")
+	for _, name := range []string{"operator", "gitops"} {
+		b.kubectl("-n traps create serviceaccount " + name)
+		b.kubectl("-n traps create rolebinding " + name + " --clusterrole=edit --serviceaccount=traps:" + name)
+		b.kubectl("-n traps create configmap unknown-to-" + name)
+		b.create(pod(name, "serviceAccountName: "+name, ""))
+	}
+	b.create(volume("data", "name: data") + "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: traps}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n" +
+		database() + pod("payroll", "nodeName: cp-2, tolerations: [{operator: Exists}], restartPolicy: Never", ""))
+	b.kubectl("-n traps create deployment scaled --image " + build.WebImage())
+	b.kubectl("-n traps wait pod --all --for=condition=Ready --timeout=2m")
+	b.onPlanes("kill -STOP $(pidof kube-controller-manager)")
+	b.kubectl("-n traps autoscale deployment scaled --min 2 --max 3")
+	b.kubectl("delete node worker-1")
+	all := pod("stranded", "nodeName: gone, tolerations: [{operator: Exists, effect: NoExecute, tolerationSeconds: 1}]", "") + `---
+{apiVersion: batch/v1, kind: CronJob, metadata: {name: due, namespace: traps}, spec: {schedule: "* * * * *", concurrencyPolicy: Forbid,
+  jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: "` + build.WebImage() + `"}]}}}}}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: orphan, namespace: traps, ownerReferences: [{apiVersion: v1, kind: Secret, name: gone, uid: gone}]}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: gone}, status: {conditions: [{type: Ready, status: "True"}], addresses: [{type: InternalIP, address: 10.77.0.99}],
+  capacity: {cpu: 64, memory: 256Gi, pods: 100}}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: dead}, webhooks: [{name: dead.example.com, sideEffects: None,
+  admissionReviewVersions: [v1], clientConfig: {service: {namespace: traps, name: dead}}, rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}
+`
+	for i := range 10 {
+		all += volume(fmt.Sprint("lost-", i), "name: lost, uid: lost")
+	}
+	b.create(all)
+}
+
+// insist sends a request until it succeeds, as the account of a token or as the operator.
+func (b *bench) insist(token, method, path string, body any) {
+	c, err := kube.Open(state.Kubeconfig(), "")
+	if b.must(err); token != "" {
+		c = c.WithToken(strings.TrimSpace(token))
+	}
+	go func() {
+		for err := context.Canceled; err != nil && b.Context().Err() == nil; time.Sleep(300 * time.Millisecond) {
+			ctx, cancel := context.WithTimeout(b.Context(), 5*time.Second)
+			_, err = c.Do(ctx, method, path, body, nil)
+			cancel()
+		}
+	}()
+}
+
+// audits has API servers write all changes into their logs from their next start on.
+func (b *bench) audits() {
+	b.onPlanes(`cd /etc/kubernetes && echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
+{"level": "None", "resources": [{"group": "coordination.k8s.io"}]}, {"level": "Metadata", "verbs": ["create", "update", "patch", "delete", "deletecollection"]}]}' >pki/audit.json &&
+sed -i '/--audit-/d; s|^\( *- \)kube-apiserver$|&\n\1--audit-policy-file=/etc/kubernetes/pki/audit.json\n\1--audit-log-path=-|' manifests/kube-apiserver.yaml &&
+rm -f /var/log/pods/kube-system_kube-apiserver*/*/*`)
+}
+
+// touched gives what the audit logs show as deleted anywhere, or written among the traps, and
+// who was refused.
+func (b *bench) touched() (done []string, refused map[string]bool) {
+	refused = map[string]bool{}
+	for _, m := range b.planes() {
+		text, err := b.on(m, `grep -ho '{"kind":"Event".*' /var/log/pods/kube-system_kube-apiserver*/*/*.log`)
+		b.must(err)
+		for line := range strings.Lines(text) {
+			var e struct {
+				Verb           string
+				User           struct{ Username string }
+				ObjectRef      struct{ Resource, Subresource, Namespace, Name string }
+				ResponseStatus struct{ Code int }
+			}
+			b.must(json.Unmarshal([]byte(line), &e))
+			o, who := e.ObjectRef, e.User.Username[strings.LastIndex(e.User.Username, ":")+1:]
+			switch mirror := o.Resource == "pods" && strings.HasSuffix(o.Name, "-"+who); {
+			case e.ResponseStatus.Code >= 300:
+				refused[who] = refused[who] || e.ResponseStatus.Code == http.StatusForbidden
+			case o.Subresource == "status", o.Subresource == "token", o.Resource == "events", strings.HasPrefix(o.Name, "salvor-"), mirror:
+			case strings.HasPrefix(e.Verb, "delete"), o.Namespace == "traps", o.Resource == "persistentvolumes":
+				done = append(done, fmt.Sprint(who, " ", e.Verb, " ", o))
+			}
+		}
+	}
+	return done, refused
+}
+
+// shows waits until kubectl prints something.
+func (b *bench) shows(line, want string) {
+	b.Helper()
+	b.until(2*time.Minute, line, func() error {
+		if out, said, _ := b.try("lab", strings.Fields("kubectl "+line)...); !strings.Contains(out+said, want) {
+			time.Sleep(time.Second)
+			return fmt.Errorf("no %q in %s%s", want, out, said)
+		}
+		return nil
+	})
+}
+
+// says runs salvor and demands an exit code and some words.
+func (b *bench) says(code int, line string, want ...string) {
+	b.Helper()
+	out, said, err := b.try("salvor", strings.Fields(line)...)
+	if b.Logf("salvor %s\n%s%s", line, out, said); max(0, exitCode(err)) != code {
+		b.Fatalf("%v, want exit code %d", err, code)
+	}
+	for _, w := range want {
+		if !strings.Contains(strings.Join(strings.Fields(out+said), " "), w) {
+			b.Errorf("salvor %s does not say %q", line, w)
+		}
+	}
+}
+
+// TestQuarantine restores a backup full of traps. None springs until its wave is lifted.
+func TestQuarantine(t *testing.T) {
+	b := standing(t)
+	b.setTraps()
+	b.snapshot("cp-1", snapshots)
+	b.kubectl("delete mutatingwebhookconfiguration dead")
+	b.kubectl("-n traps delete pod db payroll")
+	b.create(database())
+	b.kubectl("-n traps wait pod db --for=condition=Ready --timeout=2m")
+	operator, gitops := b.kubectl("-n traps create token operator"), b.kubectl("-n traps create token gitops")
+	first := json.RawMessage(b.kubectl("create deployment first --dry-run=client -o json --image " + build.WebImage()))
+	b.loses(b.planes()...)
+	b.audits()
+	b.insist(operator, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-operator", nil)
+	b.insist(gitops, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-gitops", nil)
+	b.insist("", http.MethodPost, deployment, first)
+	b.init(snapshots)
+	b.says(20, "recover --accept-loss unknown --keep-pods", "Claim traps/data has been written by the newer pod db", "Node worker-1 is not in this data", "~ nodes/gone", "ends 1 pods")
+	b.recover()
+	b.shows("get deployment first", "1/1")
+	if out, err := b.on("cp-2", "grep -l /tmp/data /var/lib/salvor/cases/*/ended-pods.json"); err != nil {
+		t.Errorf("the pod that was ended is not recorded: %v %s", err, out)
+	}
+	b.until(3*time.Minute, "all have tried", func() error {
+		done, refused := b.touched()
+		if len(done) > 0 {
+			t.Fatalf("before anything was lifted:\n%s", strings.Join(done, "\n"))
+		}
+		for _, who := range []string{"operator", "gitops", "cronjob-controller", "horizontal-pod-autoscaler", "node-controller"} {
+			if !refused[who] {
+				time.Sleep(3 * time.Second)
+				return fmt.Errorf("%s has not been refused", who)
+			}
+		}
+		return nil
+	})
+	b.says(0, "quarantine show", "CronJob traps/due is due", "configmaps/traps/orphan would be deleted", "Pod traps/payroll would start", "Volume lost-9")
+	b.liftWaves()
+}
+
+func (b *bench) liftWaves() {
+	for _, w := range []struct{ wave, get, before, after string }{
+		{"storage", "pod db", "SchedulingGated", "Running"},
+		{"operators", "configmap unknown-to-operator", "AGE", "NotFound"},
+		{"autoscaling", "deployment scaled", "1/1", "2/2"},
+		{"jobs", "jobs", "No resources", "due-"},
+		{"gitops", "configmap unknown-to-gitops", "AGE", "NotFound"},
+		{"cleanup", "configmap orphan", "AGE", "NotFound"},
+	} {
+		b.shows("-n traps get "+w.get, w.before)
+		b.says(0, "quarantine lift --yes "+w.wave)
+		b.shows("-n traps get "+w.get, w.after)
+	}
+	b.says(3, "quarantine lift --yes all", "traps/dead has no ready pod")
+	b.kubectl("delete mutatingwebhookconfiguration/dead node/gone")
+	b.says(0, "quarantine", "Nothing is held")
+	if out := b.kubectl("get pv"); strings.Count(out, "Retain") != 10 {
+		b.Errorf("ten volumes were to be retained:\n%s", out)
+	}
+	b.kubectl("delete --wait=false namespace/traps deployment/first")
+	b.kubectl("delete --wait=false pv -l trap")
+}
+
+// TestSecondDay: all machines lose their network and the bridge of their pods, a kube-proxy
+// stands still, and an old backup is restored. Nobody restarts a node.
+func TestSecondDay(t *testing.T) {
+	b := standing(t)
+	b.workload()
+	b.snapshot("cp-1", snapshots)
+	b.loses(b.planes()...)
+	for _, m := range b.lab.Machines {
+		_, err := b.on(m.Name, `set -- $(ip route show default); ip link set $5 down; for l in $(ls /sys/class/net); do test -d /sys/class/net/$l/bridge && ip link del $l; done
+sleep 1; ip link set $5 up && ip route replace "$@" && /etc/lab-routes`)
+		b.must(err)
+	}
+	_, err := b.on("worker-1", "kill -STOP $(pidof kube-proxy)")
+	b.must(err)
+	b.init(snapshots)
+	b.recover()
+	out := strings.Join(strings.Fields(b.run("salvor", "verify", b.caseDir())), " ")
+	if t.Log(out); strings.Count(out, "kube-system/kube-proxy-") != 1 || !strings.Contains(out, "default/web-") || !strings.Contains(out, "→ DNS works") {
+		t.Error("one kube-proxy, and the pods without a network, were to be restarted")
+	}
+	b.shows("-n kube-system get all,endpointslices,networkpolicies -l salvor-canary", "No resources")
+	b.says(0, "quarantine lift all --yes")
+	b.says(0, "verify --canary --yes", "Restarted for it: –")
+}

@@ -1,0 +1,123 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/lab/state"
+)
+
+// keepsAsking has a client ask ten times a second, each time on a new connection and with the CA that
+// it read at its start. The function gives how many requests there were, and those that failed.
+func (b *bench) keepsAsking(token string) func() (int, []error) {
+	c, err := kube.Open(state.Kubeconfig(), "")
+	b.must(err)
+	var n int
+	var failed []error
+	ctx, stop := context.WithCancel(b.ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
+			one := c.WithToken(strings.TrimSpace(token))
+			if _, err := one.Do(ctx, http.MethodGet, "/api", nil, nil); err != nil && ctx.Err() == nil {
+				failed = append(failed, fmt.Errorf("%s: %w", time.Now().Format(time.TimeOnly), err))
+			}
+			one.Close()
+			n++
+		}
+	})
+	return func() (int, []error) { stop(); wg.Wait(); return n, failed }
+}
+
+// newKubeconfig takes the operator's from a control plane.
+func (b *bench) newKubeconfig() {
+	text, err := b.on("cp-1", "cat /etc/kubernetes/admin.conf")
+	b.must(errors.Join(err, os.WriteFile(state.Kubeconfig(), []byte(text), 0o600)))
+}
+
+func TestRotateCa(t *testing.T) {
+	b := standing(t)
+	b.workload()
+	b.init()
+	stop := b.keepsAsking(b.kubectl("create token default"))
+	b.says(3, "certs rotate-ca complete --yes", "no rotation is prepared")
+	b.says(0, "certs rotate-ca prepare --yes")
+	prepared := b.caseDir()
+	b.kubectl("get nodes")
+	b.says(3, "certs rotate-ca complete --yes", "--now")
+	b.says(0, "certs rotate-ca complete --yes --now")
+	n, failed := stop()
+	if b.figure("%d of %d requests failed while the CA was rotated", len(failed), n); len(failed) > 0 || n < 100 {
+		t.Error(failed)
+	}
+	if err := b.api(http.MethodGet, configMaps, nil, nil); err == nil {
+		t.Error("a certificate of the old CA still works")
+	}
+	b.newKubeconfig()
+	b.says(0, "verify --canary --yes", "Restarted for it: –")
+	b.says(0, "certs")
+	b.says(1, "rollback --yes "+prepared, "roll the later case back first")
+	b.onPlanes("kubeadm certs renew super-admin.conf")
+}
+
+func TestRotateSaKey(t *testing.T) {
+	b := standing(t)
+	b.init()
+	old := b.kubectl("create token default")
+	for _, half := range []string{"prepare", "complete --now"} {
+		stop := b.keepsAsking(b.kubectl("create token default"))
+		b.says(0, "certs rotate-sa-key --yes "+half)
+		n, failed := stop()
+		if b.figure("%s: %d of %d requests failed", half, len(failed), n); len(failed) > 0 {
+			t.Error(failed)
+		}
+	}
+	c, err := kube.Open(state.Kubeconfig(), "")
+	b.must(err)
+	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !kube.Answered(err, http.StatusUnauthorized) {
+		t.Errorf("a token of the old key is taken for %q, %v", who, err)
+	}
+	b.says(0, "verify --canary --yes")
+}
+
+// TestCaLost: of all three control planes only a snapshot is left, and salvor.yaml.
+func TestCaLost(t *testing.T) {
+	b := standing(t)
+	if b.layout != "kubeadm" {
+		t.Skip("kubeadm makes no files for an etcd that is not its own")
+	}
+	b.workload()
+	before, err := b.pods()
+	b.must(err)
+	b.create(`{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token", "metadata": {"generateName": "pipeline-", "annotations": {"kubernetes.io/service-account.name": "default"}}}`)
+	b.snapshot("cp-1", snapshots)
+	b.init(snapshots)
+	b.loses(b.planes()...)
+	(&safe{bench: b}).reinstalled()
+	b.says(3, "certs new-ca --yes", "--from")
+	begin := time.Now()
+	b.says(0, "certs new-ca --yes --from snapshot/s.db", "default/pipeline-")
+	b.newKubeconfig()
+	b.recover()
+	b.nodesReady(time.Minute)
+	if b.figure("a new CA, all nodes Ready and the verdict passed after %.1f s", time.Since(begin).Seconds()); time.Since(begin) > 3*time.Minute {
+		t.Error("that is over three minutes")
+	}
+	after, err := b.pods()
+	for uid, restarts := range after {
+		if was, there := before[uid]; !there || was != restarts {
+			t.Errorf("the pods were %v and are %v", before, after)
+		}
+	}
+	b.must(err)
+	b.says(0, "quarantine lift all --yes")
+	b.grows()
+}

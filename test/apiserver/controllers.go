@@ -1,0 +1,22 @@
+package apiserver
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// Controllers runs some of a real controller manager until the test ends. They share one
+// identity, as they do without --use-service-account-credentials.
+func (s Server) Controllers(t testing.TB, names string) {
+	t.Helper()
+	text, err := os.ReadFile(s.Kubeconfig)
+	if err != nil {
+		t.Fatal(err)
+	}
+	own := s.Kubeconfig + ".controllers"
+	write(t, own, bytes.Replace(text, []byte("secret-of-the-test"), []byte("controllers"), 1))
+	run(t, own+".log", filepath.Join(filepath.Dir(Program(t)), "kube-controller-manager"), "--kubeconfig="+own, "--controllers="+names,
+		"--leader-elect=false", "--secure-port=0", "--pvclaimbinder-sync-period=1s", "--horizontal-pod-autoscaler-sync-period=1s")
+}
