@@ -79,7 +79,7 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 		accepted += fmt.Sprintf(", the end of %d pods", pods)
 	}
 	if pods > 0 && k.keepPods {
-		return "", advise.With(errDeclined, "the plan ends %d pods that run; to accept that, leave --keep-pods out", pods)
+		return "", advise.With(errDeclined, "the plan ends pods that run (%d); to accept that, leave --keep-pods out", pods)
 	}
 	if k.covers(p.Loss) {
 		return "accepted by flag: " + accepted, nil

@@ -40,7 +40,7 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, "kubeadm", "init", "--dry-run", "--config", folder+"/kubeadm.yaml",
-		"--skip-phases=preflight,upload-config,upload-certs,mark-control-plane,bootstrap-token,kubelet-finalize,addon")
+		"--skip-phases=preflight,upload-config,upload-certs,mark-control-plane,bootstrap-token,kubelet-finalize,addon,show-join-command")
 	var said bytes.Buffer
 	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+folder+"/out"), &said
 	if err := cmd.Run(); err != nil {

@@ -104,6 +104,9 @@ func Asks(p plan.Plan) []say.Text {
 	default:
 		out = append(out, say.New("ask.once"))
 	}
+	if len(p.Loss.Running) > 0 {
+		out = append(out, say.New("ask.pods"))
+	}
 	var high []int
 	for i, s := range p.Steps {
 		if s.Action.Risk() == action.RiskHigh {

@@ -7,7 +7,7 @@ var errorTexts = []entry{
 	{"nothing to recover: the cluster serves with all its members", "无需恢复：集群的所有成员都在正常服务"},
 	{"nobody has agreed to this plan", "尚无人同意该方案"},
 	{"`salvor rollback %s` makes a new plan", "`salvor rollback %s` 会制定新方案"},
-	{"the plan ends %d pods that run; to accept that, leave --keep-pods out", "该方案会终止 %d 个运行中的 Pod；如接受，请去掉 --keep-pods"},
+	{"the plan ends pods that run (%d); to accept that, leave --keep-pods out", "该方案会终止 %d 个运行中的 Pod；如接受，请去掉 --keep-pods"},
 	{"every machine needs the new files; mark one that will not come back with gone: true in salvor.yaml", "每台机器都需要新文件；不会再恢复的机器请在 salvor.yaml 中标记 gone: true"},
 	{"this case is over", "该 case 已结束"},
 	{"it was rolled back by case %s", "它已被 case %s 回滚"},

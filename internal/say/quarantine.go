@@ -25,6 +25,7 @@ var quarantines = map[string]entry{
 	"warning.quarantine":      {"The data is older than the cluster was. Jobs, autoscalers, operators, GitOps and all that deletes are held until `salvor quarantine lift`. --no-quarantine holds nothing.", "数据比集群原有状态旧。Job、自动伸缩、operator、GitOps 及各类删除操作将被隔离，直到执行 `salvor quarantine lift`。加 --no-quarantine 则不隔离。"},
 	"warning.lift":            {"A rollback holds all but pods again. It does not take back what they have done by then.", "回滚可以重新隔离（Pod 除外），但不会撤销它们在此期间所做的操作。"},
 	"next.quarantine":         {"The cluster is in QUARANTINE until you lift it: `salvor quarantine show`.", "集群处于隔离状态，需手动解除：`salvor quarantine show`。"},
+	"ask.pods":                {"To accept the end of the pods above: type end. --accept-loss answers this too, unless --keep-pods is given.", "接受终止上述 Pod：输入 end。--accept-loss 也可代答，除非同时指定 --keep-pods。"},
 	"ask.type-pods":           {"Kubelets will end the %[1]s running pods that the data lacks, and empty their emptyDirs. Type end to accept that: ", "kubelet 将终止数据中没有的 %[1]s 个运行中的 Pod，并清空其 emptyDir。输入 end 表示接受："},
 	"quarantine.none":         {"NOTHING IS HELD: the data cannot be read before the restore (%[1]s). For a quarantine, make a file of it with `salvor snapshot salvage` and recover from that.", "不会隔离任何内容：恢复前无法读取数据（%[1]s）。如需隔离，请先用 `salvor snapshot salvage` 生成快照文件，再从该文件恢复。"},
 	"quarantine.not-held":     {"Not held: %[1]s.", "未隔离：%[1]s。"},

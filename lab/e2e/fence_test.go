@@ -89,7 +89,8 @@ func TestNodeFenced(t *testing.T) {
 	b.says(20, "nodes release worker-1 --yes", "the machine is not off")
 	b.shows("get node worker-1", "NotReady")
 	b.shows("get pod pg-0 -o wide", "worker-1")
-	fence(os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1"`)
+	// The port too: this box's kernel would answer for the machine.
+	fence(os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1" && ip link set ` + b.lab.Machines[3].Port() + " down")
 	begin := time.Now()
 	b.says(0, "nodes release worker-1 --yes")
 	b.shows("get pod pg-0 -o wide", "cp-3")

@@ -108,6 +108,8 @@ func (b *bench) touched() (done []string, refused map[string]bool) {
 			case e.ResponseStatus.Code >= 300:
 				refused[who] = refused[who] || e.ResponseStatus.Code == http.StatusForbidden
 			case o.Subresource == "status", o.Subresource == "token", o.Resource == "events", strings.HasPrefix(o.Name, "salvor-"), mirror:
+			case o.Resource == "ipaddresses": // of the canary's Service
+			case strings.HasPrefix(e.User.Username, "system:node:") && (o.Resource == "resourceslices" || o.Resource == "csinodes"): // as at each start of a kubelet
 			case strings.HasPrefix(e.Verb, "delete"), o.Namespace == "traps", o.Resource == "persistentvolumes":
 				done = append(done, fmt.Sprint(who, " ", e.Verb, " ", o))
 			}
@@ -159,7 +161,7 @@ func TestQuarantine(t *testing.T) {
 	b.insist(gitops, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-gitops", nil)
 	b.insist("", http.MethodPost, deployment, first)
 	b.init(snapshots)
-	b.says(20, "recover --accept-loss unknown --keep-pods", "Claim traps/data has been written by the newer pod db", "Node worker-1 is not in this data", "~ nodes/gone", "ends 1 pods")
+	b.says(20, "recover --accept-loss unknown --keep-pods", "Claim traps/data has been written by the newer pod db", "Node worker-1 is not in this data", "~ nodes/gone", "ends pods that run (1)")
 	b.recover()
 	b.shows("get deployment first", "1/1")
 	if out, err := b.on("cp-2", "grep -l /tmp/data /var/lib/salvor/cases/*/ended-pods.json"); err != nil {
@@ -213,7 +215,7 @@ func TestSecondDay(t *testing.T) {
 	b.snapshot("cp-1", snapshots)
 	b.loses(b.planes()...)
 	for _, m := range b.lab.Machines {
-		_, err := b.on(m.Name, `set -- $(ip route show default); ip link set $5 down; for l in $(ls /sys/class/net); do test -d /sys/class/net/$l/bridge && ip link del $l; done
+		_, err := b.on(m.Name, `set -- $(ip route show default); ip link set $5 down; ip link del cni0
 sleep 1; ip link set $5 up && ip route replace "$@" && /etc/lab-routes`)
 		b.must(err)
 	}

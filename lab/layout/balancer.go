@@ -26,6 +26,8 @@ const balancerGlobal = `global
 	stats socket %[1]s/haproxy.sock mode 600
 defaults
 	mode tcp
+	retries 3
+	option redispatch 1
 	timeout connect 2s
 	timeout client 10m
 	timeout server 10m
