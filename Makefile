@@ -35,8 +35,12 @@ build: ## Build bin/salvor: static, reproducible
 	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: release
-release: ## Write archives, Debian packages and checksums into dist/ (needs dpkg-deb)
+release: ## Write archives, Debian packages, images and checksums into dist/ (needs dpkg-deb)
 	packaging/release.sh '$(VERSION)' $(ARCHS)
+
+.PHONY: release-test
+release-test: release ## Install each file of a release and run the demo from it (root; umoci, man, qemu-user-static)
+	test/release/install.sh dist
 
 # The tests that run these are skipped without them. They are built once, in a quarter of
 # an hour on two cores, and only for a run of all packages.
@@ -92,7 +96,7 @@ lint: linter ## Run the linters
 # The last line that each prints is how the time of the recovery was spent.
 LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod last-second
 LAB_TESTS += browse undelete-backup undelete-history undelete-system witnesses
-LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost
+LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit
 # Every fault, diagnosed, and the rarer ones: an hour more, and therefore not in lab-test.
 LAB_MORE  := diagnosed diagnosed-more
 LAB_KUBEADM  := $(addprefix lab-kubeadm-,$(LAB_TESTS))
@@ -105,7 +109,7 @@ exhaustive: ## Run in full the tests of which make test runs a sample
 	SALVOR_EXHAUSTIVE=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli ./internal/diagnose -run '^Test(Killed|TakenFacts)'
 
 .PHONY: lab-test
-lab-test: exhaustive ## Wreck and recover real machines in every way, on both layouts (root, Linux)
+lab-test: exhaustive release-test ## Wreck and recover real machines in every way, on both layouts (root, Linux)
 	SALVOR_DISASTERS=10 $(GO) test -count=10 -v -timeout 90m ./internal/cli -run '^TestWorstDay$$'
 	SALVOR_DISASTERS=1 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(LongOutages|CostOfShipping)$$'
 	@for t in $(LAB_KUBEADM) $(LAB_EXTERNAL); do $(MAKE) --no-print-directory $$t || exit 1; done

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# release.sh VERSION ARCH… writes the files of a release into dist/: an archive and a
-# Debian package for each architecture, and SHA256SUMS. `make release` calls it.
+# release.sh VERSION ARCH… writes the files of a release into dist/: an archive, a Debian
+# package and an OCI image for each architecture, and SHA256SUMS.
+# `make release` calls it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
@@ -21,12 +22,54 @@ esac
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+# The binary travels to every machine in a disaster.
+limit=$((68 << 20))
+
+pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$@"; }
+
+# What is the same for all architectures, as it lies below /usr.
+shared() {
+  local share=$work/share
+  mkdir -p "$share"/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d,salvor}
+  make --no-print-directory build VERSION="$version" BIN="$work/salvor"
+  "$work/salvor" man "$share/man/man1"
+  gzip -n "$share"/man/man1/*
+  "$work/salvor" completion bash >"$share/bash-completion/completions/salvor"
+  "$work/salvor" completion zsh >"$share/zsh/vendor-completions/_salvor"
+  "$work/salvor" completion fish >"$share/fish/vendor_completions.d/salvor.fish"
+  install -m 644 packaging/salvor-{alerts.yaml,dashboard.json,agent.yaml} "$share/salvor"
+}
+
 archive() {
   local arch=$1
   GOOS=linux GOARCH=$arch make --no-print-directory build VERSION="$version" BIN="$work/$arch/salvor"
+  [ "$(stat -c %s "$work/$arch/salvor")" -le $limit ] || { echo "the binary for $arch has grown past $((limit >> 20)) MiB" >&2; exit 1; }
   install -m 644 LICENSE README.md packaging/salvor-agent.{service,yaml} "$work/$arch"
-  (cd "$work/$arch" && tar --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c -- *) |
-    gzip -n >"dist/salvor_${version}_linux_$arch.tar.gz"
+  cp -r "$work/share" "$work/$arch"
+  (cd "$work/$arch" && pack -- *) | gzip -n >"dist/salvor_${version}_linux_$arch.tar.gz"
+}
+
+# blob TYPE files standard input under its digest, and prints the fields that point to it.
+blob() {
+  local file sum
+  file=$(mktemp -p "$work") && cat >"$file" && sum=$(sha256sum <"$file" | cut -c-64)
+  printf '"mediaType":"application/vnd.oci.image.%s","digest":"sha256:%s","size":%s' "$1" "$sum" "$(stat -c %s "$file")"
+  install -D -m 644 "$file" "$layout/blobs/sha256/$sum"
+}
+
+# The image holds the binary and an empty /tmp (opencontainers/image-spec, image-layout.md).
+image() {
+  local arch=$1 layout=$work/oci-$1 layer config manifest
+  mkdir -m 1777 "$work/$arch/tmp"
+  pack -C "$work/$arch" salvor tmp >"$work/layer"
+  layer=$(gzip -n <"$work/layer" | blob layer.v1.tar+gzip)
+  config=$(printf '{"architecture":"%s","os":"linux","config":{"Entrypoint":["/salvor"]},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
+    "$arch" "$(sha256sum <"$work/layer" | cut -c-64)" | blob config.v1+json)
+  manifest=$(printf '{"schemaVersion":2,"config":{%s},"layers":[{%s}]}' "$config" "$layer" | blob manifest.v1+json)
+  printf '{"schemaVersion":2,"manifests":[{%s,"annotations":{"io.containerd.image.name":"localhost/salvor:%s","org.opencontainers.image.ref.name":"%s"}}]}' \
+    "$manifest" "$version" "$version" >"$layout/index.json"
+  echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
+  pack -C "$layout" oci-layout index.json blobs >"dist/salvor_${version}_$arch.oci.tar"
 }
 
 # The unit is installed but not enabled: it needs a salvor.yaml with a vault first.
@@ -34,6 +77,7 @@ package() {
   local arch=$1 root=$work/deb-$1
   install -D "$work/$arch/salvor" "$root/usr/bin/salvor"
   install -D -m 644 LICENSE "$root/usr/share/doc/salvor/copyright"
+  cp -r "$work/share" "$root/usr"
   mkdir -p "$root/DEBIAN" "$root/usr/lib/systemd/system"
   sed '/^#   cp /d; s|/usr/local/bin/|/usr/bin/|' packaging/salvor-agent.service >"$root/usr/lib/systemd/system/salvor-agent.service"
   cat >"$root/DEBIAN/control" <<END
@@ -50,9 +94,11 @@ END
 
 rm -rf dist
 mkdir dist
+shared
 for arch; do
   archive "$arch"
   package "$arch"
+  image "$arch"
 done
 cd dist
 sha256sum salvor_* | tee SHA256SUMS

@@ -81,18 +81,21 @@ type Event struct {
 	// Event is "failure" or "recovery" of backups as a whole, "target-failure" or
 	// "target-recovery" of one target, of which the newest backup has no copy;
 	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target;
-	// "verify-failure" or "verify-recovery" of a check of `verify --for`.
+	// "verify-failure" or "verify-recovery" of a check of `verify --for`; "finding" or
+	// "finding-recovery" of the watch; "test".
 	Event   string    `json:"event"`
 	Cluster string    `json:"cluster"`
 	Agent   string    `json:"agent"`
 	At      time.Time `json:"at"`
-	// Text says it in English.
+	// Text says it in English; of findings and checks in the language of --lang.
 	Text string `json:"text"`
 	// Failures is how many there were in a row.
 	Failures int    `json:"failures"`
 	Backup   string `json:"backup,omitempty"`
 	// Subject is the check or finding that it is about, if any.
 	Subject string `json:"subject,omitempty"`
+	// Severity is that of a finding.
+	Severity string `json:"severity,omitempty"`
 	// Target is the one that an event is about, if any.
 	Target string `json:"target,omitempty"`
 }

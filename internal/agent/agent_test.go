@@ -343,7 +343,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	if err := os.WriteFile(file, []byte(hook.URL+"/secret-path\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.Notify = agent.Webhook(file)
+	c.Notify = agent.Webhook(file, "")
 	a, err := agent.New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -374,7 +374,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 		t.Errorf("told %+v", got)
 	}
 	hook.Close()
-	if err := agent.Webhook(file)(t.Context(), agent.Event{}); err == nil || strings.Contains(err.Error(), "secret-path") {
+	if err := agent.Webhook(file, "")(t.Context(), agent.Event{}); err == nil || strings.Contains(err.Error(), "secret-path") {
 		t.Errorf("got %v, want an error without the URL", err)
 	}
 }

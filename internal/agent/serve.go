@@ -1,16 +1,11 @@
 package agent
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/url"
-	"os"
 	"strings"
 	"time"
 )
@@ -97,52 +92,6 @@ func Serve(ctx context.Context, address string, h http.Handler) error {
 	defer stop()
 	if err := s.Serve(l); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("answer health and metrics: %w", err)
-	}
-	return nil
-}
-
-// Webhook gives a Notify that posts an event as JSON to the URL in a file, up
-// to three times. Its errors never hold the URL, which is a secret.
-func Webhook(file string) func(ctx context.Context, e Event) error {
-	client := &http.Client{Timeout: 10 * time.Second}
-	return func(ctx context.Context, e Event) error {
-		b, err := os.ReadFile(file)
-		if err != nil {
-			return fmt.Errorf("read webhook: %w", err)
-		}
-		body, err := json.Marshal(e)
-		if err != nil {
-			return fmt.Errorf("write webhook: %w", err)
-		}
-		for try := range 3 {
-			if err = sleep(ctx, time.Duration(try)*time.Second); err != nil {
-				return err
-			}
-			if err = post(ctx, client, strings.TrimSpace(string(b)), body); err == nil {
-				return nil
-			}
-		}
-		return err
-	}
-}
-
-func post(ctx context.Context, client *http.Client, to string, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
-	if err != nil {
-		return errors.New("call webhook: the file holds no URL")
-	}
-	req.Header.Set("Content-Type", "application/json")
-	res, err := client.Do(req)
-	var failed *url.Error
-	if errors.As(err, &failed) {
-		err = failed.Err
-	}
-	if err != nil {
-		return fmt.Errorf("call webhook: %w", err)
-	}
-	defer res.Body.Close()
-	if res.StatusCode >= 300 {
-		return fmt.Errorf("call webhook: it answered %s", res.Status)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func (a *app) agentCommand() *cobra.Command {
-	once := false
+	once, try := false, false
 	rank := -1
 	c := &cobra.Command{
 		Use:   "agent",
@@ -24,12 +24,16 @@ is tried again, with growing pauses, and told to the webhook, as is the recovery
 With vault.log.every in salvor.yaml they also ship etcd's log between backups, so
 that the worst day loses about a second (docs/LOG.md).
 
+With watch.every they diagnose again and again, for /metrics and the webhook
+(docs/WATCH.md).
+
 With --once it makes one backup now and exits: 0 also when another agent is at it.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 	}
 	c.Flags().BoolVar(&once, "once", false, "make one backup now, with proof and clean-up, and exit")
+	c.Flags().BoolVar(&try, "test-webhook", false, "send a test to the webhook, and exit")
 	c.Flags().IntVar(&rank, "rank", -1, "this agent's place among all, from 0 on, for the time without a quorum (default: that of the local host in salvor.yaml)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text"); err != nil {
@@ -43,6 +47,11 @@ With --once it makes one backup now and exits: 0 also when another agent is at i
 			cfg.Backup = &cluster.Backup{}
 		}
 		switch {
+		case try:
+			if err := a.workflow().TryWebhook(c.Context(), cfg); err != nil {
+				return err
+			}
+			return a.say("%s\n", a.words("watch.sent"))
 		case cfg.Vault == nil:
 			return advise.With(errors.New("salvor.yaml does not say where to back up"), "describe vault there (docs/CONFIG.md), then `salvor vault init`")
 		case cfg.Backup.Schedule == "" && !once:

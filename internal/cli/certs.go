@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/certs"
+	"github.com/salvor-project/salvor/internal/metrics"
 	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -88,7 +89,7 @@ func (a *app) listCerts(c *cobra.Command, f certsFlags) error {
 	case "json":
 		err = report.JSON(a.out, "Certificates", certsDocument{machines, sum})
 	case "prometheus":
-		err = a.say("%s", certMetrics(machines))
+		err = a.say("%s", metrics.Certificates(machines))
 	default:
 		err = a.showCerts(machines, sum, f.failOn)
 	}
@@ -166,54 +167,4 @@ func (s certsSum) verdict() error {
 		return workflow.ErrUnseen
 	}
 	return nil
-}
-
-// certMetrics writes the list in the text format of Prometheus.
-func certMetrics(machines []certs.Machine) string {
-	var b strings.Builder
-	head := func(name, help string) { fmt.Fprintf(&b, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name) }
-	head("salvor_certificates_seen", "Whether the host told its certificates.")
-	for _, m := range machines {
-		seen := 0
-		if m.List != nil {
-			seen = 1
-		}
-		fmt.Fprintf(&b, "salvor_certificates_seen{host=%s} %d\n", label(m.Host), seen)
-	}
-	each := func(f func(certs.Machine)) {
-		for _, m := range machines {
-			if m.List != nil {
-				f(m)
-			}
-		}
-	}
-	for _, t := range []struct {
-		name, help string
-		of         func(certs.Certificate) time.Time
-	}{{"salvor_certificate_not_after_seconds", "When the certificate ends.", func(c certs.Certificate) time.Time { return c.NotAfter }},
-		{"salvor_certificate_not_before_seconds", "When the certificate begins.", func(c certs.Certificate) time.Time { return c.NotBefore }}} {
-		head(t.name, t.help)
-		each(func(m certs.Machine) {
-			for _, c := range m.Certificates {
-				fmt.Fprintf(&b, "%s{host=%s,path=%s,subject=%s,use=%s,serial=%s} %d\n", t.name, label(m.Host), label(c.Source), label(c.Subject), label(c.Use), label(c.Serial), t.of(c).Unix())
-			}
-		})
-	}
-	head("salvor_served_certificate_not_after_seconds", "When the certificate ends that a port shows.")
-	each(func(m certs.Machine) {
-		for _, p := range m.Ports {
-			fmt.Fprintf(&b, "salvor_served_certificate_not_after_seconds{host=%s,program=%s,url=%s} %d\n", label(m.Host), label(p.Program), label(p.URL), p.Certificate.NotAfter.Unix())
-		}
-	})
-	head("salvor_certificate_not_loaded", "A program that has to be restarted to use the certificate on disk; always 1.")
-	each(func(m certs.Machine) {
-		for _, p := range m.Restart() {
-			fmt.Fprintf(&b, "salvor_certificate_not_loaded{host=%s,program=%s} 1\n", label(m.Host), label(p))
-		}
-	})
-	head("salvor_certificate_files_unread", "Number of files that are named and could not be read.")
-	each(func(m certs.Machine) {
-		fmt.Fprintf(&b, "salvor_certificate_files_unread{host=%s} %d\n", label(m.Host), len(m.Unread))
-	})
-	return b.String()
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/metrics"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -99,7 +100,7 @@ func (d diagnosing) check(a *app) error {
 // error that stands for the exit code.
 func (a *app) answer(s workflow.Seen, d diagnosing) error {
 	if d.prometheus != "" {
-		if err := durable.WriteFile(d.prometheus, []byte(metricsOf(s.Diagnosis)), 0o644); err != nil {
+		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
 			return fmt.Errorf("write metrics: %w", err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/apps"
+	"github.com/salvor-project/salvor/internal/audit"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/certs"
@@ -54,6 +55,7 @@ func documents() []pagetest.Document {
 		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[outage.Outage]()},
 		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[volumesDocument]()},
 		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[appsDocument]()},
+		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[exported]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[DemoResult]()},
 		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[inspection]()},
@@ -151,6 +153,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[stepForm]():                "Step",
 		reflect.TypeFor[outage.Machine]():          "Node",
 		reflect.TypeFor[outage.State]():            "State of a node",
+		reflect.TypeFor[audit.Item]():              "Check of an audit",
 		reflect.TypeFor[apps.Result]():             "Application",
 		reflect.TypeFor[volumes.Copy]():            "Copy of a volume",
 		reflect.TypeFor[edit.Ref]():                "Edited object",

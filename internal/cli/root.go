@@ -115,7 +115,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 		a.rollbackCommand(), a.cleanupCommand(), a.verifyCommand(), a.reportCommand(), a.evidenceCommand(), a.casesCommand(),
 		a.knownHostsCommand(), a.backupCommand(), a.vaultCommand(), a.agentCommand(), a.guardCommand(),
 		a.timelineCommand(), a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
-		a.quarantineCommand(), a.nodesCommand(), a.volumesCommand(), a.appsCommand(), canaryPodCommand(),
+		a.quarantineCommand(), a.nodesCommand(), a.volumesCommand(), a.appsCommand(), canaryPodCommand(), a.auditCommand(), a.runbookCommand(), manCommand(),
 	} {
 		root.AddCommand(c)
 	}

@@ -49,7 +49,11 @@ func (a *app) task(c *cobra.Command, planner taskPlanner) *cobra.Command {
 
 // withFleet runs a command that writes text or JSON on the machines of salvor.yaml.
 func (a *app) withFleet(do func(*remote.Fleet) error) error {
-	if err := a.formats("text", "json"); err != nil {
+	return a.withFleetIn([]string{"text", "json"}, do)
+}
+
+func (a *app) withFleetIn(formats []string, do func(*remote.Fleet) error) error {
+	if err := a.formats(formats...); err != nil {
 		return err
 	}
 	fleet, err := a.fleet()

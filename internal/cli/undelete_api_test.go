@@ -35,7 +35,7 @@ type shop struct {
 
 func newShop(t *testing.T) shop { return shopOn(t, filepath.Join(t.TempDir(), "etcd")) }
 
-func shopOn(t *testing.T, data string) shop {
+func shopOn(t *testing.T, data string, flags ...string) shop {
 	t.Helper()
 	dir := t.TempDir()
 	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, and opened with the machine's keys
@@ -43,7 +43,7 @@ func shopOn(t *testing.T, data string) shop {
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
-	s := apiserver.StartOn(t, data, "--encryption-provider-config="+keys)
+	s := apiserver.StartOn(t, data, append(flags, "--encryption-provider-config="+keys)...)
 	r := shop{registry{T: t, dir: dir}, s.Client(t), s.Etcd, s}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: here, via: local, stateDir: %[1]s}]

@@ -32,6 +32,9 @@ type Config struct {
 	// Vault is where backups lie; Backup when and how they are made.
 	Vault  *Vault  `json:"vault,omitempty" yaml:"vault,omitempty"`
 	Backup *Backup `json:"backup,omitempty" yaml:"backup,omitempty"`
+	// Watch is how agents look between backups, Runbook what only people know.
+	Watch   Watch   `json:"watch,omitzero" yaml:"watch,omitempty"`
+	Runbook Runbook `json:"runbook,omitzero" yaml:"runbook,omitempty"`
 	// Hooks act on machines.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
 	// Applications are checked after a recovery.
@@ -61,6 +64,8 @@ type Host struct {
 	// StateDir is where Salvor keeps its lock, its cases and its images on
 	// that machine; DefaultStateDir when empty.
 	StateDir string `json:"stateDir,omitempty" yaml:"stateDir,omitempty"`
+	// Zone is what fails together with the machine: a rack, a room, a hypervisor.
+	Zone string `json:"zone,omitempty" yaml:"zone,omitempty"`
 	// Gone says that this machine and its disks will never come back. What lay
 	// there then counts as lost and no longer as unknown; Salvor cannot prove
 	// that, the operator answers for it. A machine that answers all the same

@@ -57,3 +57,39 @@ func (c Config) ByPriority() []Application {
 		return cmp.Compare(cmp.Or(a.Priority, math.MaxInt), cmp.Or(b.Priority, math.MaxInt))
 	})
 }
+
+// Watch has agents diagnose the cluster again and again.
+type Watch struct {
+	// Every is the pause between two looks; without it there are none.
+	Every Duration `json:"every,omitzero" yaml:"every,omitempty"`
+}
+
+// WebhookFormat is a service with a form of its own.
+type WebhookFormat string
+
+// The services.
+const (
+	Alertmanager WebhookFormat = "alertmanager"
+	Slack        WebhookFormat = "slack"
+	DingTalk     WebhookFormat = "dingtalk"
+	Feishu       WebhookFormat = "feishu"
+	WeCom        WebhookFormat = "wecom"
+)
+
+// Runbook is what a cluster's handbook cannot find out.
+type Runbook struct {
+	// Keep has backups leave it on all targets, unsealed.
+	Keep bool `json:"keep,omitempty" yaml:"keep,omitempty"`
+	// KeyPlace says in words where the key to the backups is.
+	KeyPlace string    `json:"keyPlace,omitempty" yaml:"keyPlace,omitempty"`
+	Contacts []Contact `json:"contacts,omitempty" yaml:"contacts,omitempty"`
+}
+
+// Contact is somebody to call.
+type Contact struct {
+	Name  string `json:"name" yaml:"name"`
+	Role  string `json:"role,omitempty" yaml:"role,omitempty"`
+	Reach string `json:"reach" yaml:"reach"`
+	// After is how long an outage lasts before that.
+	After Duration `json:"after,omitzero" yaml:"after,omitempty"`
+}

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -141,6 +143,8 @@ type Backup struct {
 	// WebhookFile holds the URL that is told of failure and recovery: such
 	// URLs are secrets.
 	WebhookFile string `json:"webhookFile,omitempty" yaml:"webhookFile,omitempty"`
+	// WebhookFormat is the service behind it; Salvor's own JSON if left out.
+	WebhookFormat WebhookFormat `json:"webhookFormat,omitempty" yaml:"webhookFormat,omitempty"`
 	// StateDir is where the agent remembers what it did; agent in the first
 	// host's state folder if left out.
 	StateDir string `json:"stateDir,omitempty" yaml:"stateDir,omitempty"`
@@ -233,4 +237,26 @@ type bandwidthUnit struct {
 
 func bandwidthUnits() []bandwidthUnit {
 	return []bandwidthUnit{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"GB", 1e9}, {"MB", 1e6}, {"kB", 1e3}}
+}
+
+// Argument is the target as --target takes it.
+func (t VaultTarget) Argument() string {
+	var u string
+	var options []string
+	switch s, f := t.S3, t.SFTP; {
+	case s != nil:
+		u, options = "s3://"+s.Bucket+"/"+s.Prefix, []string{"endpoint", s.Endpoint, "region", s.Region, "credentials", s.Credentials, "profile", s.Profile, "ca", s.CA,
+			"pathStyle", fmt.Sprint(s.PathStyle), "instanceRole", fmt.Sprint(s.InstanceRole)}
+	case f != nil:
+		u, options = "sftp://"+f.Address+f.Path, []string{"identity", f.Identity, "knownHosts", f.KnownHosts}
+	default:
+		return t.Dir + t.Removable
+	}
+	q := url.Values{}
+	for pair := range slices.Chunk(options, 2) {
+		if pair[1] != "" && pair[1] != "false" {
+			q.Set(pair[0], pair[1])
+		}
+	}
+	return u + "?" + strings.NewReplacer("%2F", "/", "%3A", ":").Replace(q.Encode())
 }

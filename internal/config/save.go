@@ -142,6 +142,8 @@ func sections(cfg cluster.Config) []section {
 			value: cfg.Objectives, skip: cfg.Objectives == (cluster.Objectives{})},
 		{field: "vault", comment: "Where backups lie, and how they are sealed. Secrets lie in files of their own.", value: cfg.Vault, skip: cfg.Vault == nil},
 		{field: "backup", comment: "When backups are made, and how.", value: cfg.Backup, skip: cfg.Backup == nil},
+		{field: "watch", comment: "How often agents diagnose.", value: cfg.Watch, skip: cfg.Watch.Every == 0},
+		{field: "runbook", comment: "What the handbook cannot find out.", value: cfg.Runbook, skip: reflect.ValueOf(cfg.Runbook).IsZero()},
 		{field: "hooks", comment: "Your commands that act on machines.", value: cfg.Hooks, skip: reflect.ValueOf(cfg.Hooks).IsZero()},
 		{field: "applications", comment: "What is checked after a recovery, and whom to call.", value: cfg.Applications, skip: len(cfg.Applications) == 0},
 	}

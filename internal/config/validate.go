@@ -57,6 +57,7 @@ func problems(cfg cluster.Config) []problem {
 	}
 	j.vault()
 	j.backup()
+	j.watch()
 	j.hooks()
 	j.applications()
 	return j.bad

@@ -2,7 +2,9 @@ package config
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -45,6 +47,21 @@ func (j *judge) applications() {
 			}
 		default:
 			j.add(at(path, "kind"), "%q is not known: use postgresql, mysql, mariadb, http or command", a.Kind)
+		}
+	}
+}
+
+func (j *judge) watch() {
+	if every := time.Duration(j.cfg.Watch.Every); every != 0 && (every < time.Second || every > 10*time.Minute) {
+		j.add([]any{"watch", "every"}, "must be from 1s to 10m; 1m suits most")
+	}
+	known := []cluster.WebhookFormat{"", cluster.Alertmanager, cluster.Slack, cluster.DingTalk, cluster.Feishu, cluster.WeCom}
+	if b := j.cfg.Backup; b != nil && !slices.Contains(known, b.WebhookFormat) {
+		j.add([]any{"backup", "webhookFormat"}, "%q is not known: use one of %v", b.WebhookFormat, known[1:])
+	}
+	for i, c := range j.cfg.Runbook.Contacts {
+		if c.Name == "" || c.Reach == "" {
+			j.add([]any{"runbook", "contacts", i}, "a name and a way to reach it are needed")
 		}
 	}
 }

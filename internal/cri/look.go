@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
@@ -53,13 +55,20 @@ func (c *Client) End(ctx context.Context, id string) (End, error) {
 // HasImage tells whether the runtime has an image, by the question that a kubelet
 // asks before it pulls one. The runtime itself resolves the name.
 func (c *Client) HasImage(ctx context.Context, name string) (bool, error) {
+	full, err := c.FullName(ctx, name)
+	return full != "", err
+}
+
+// FullName gives the name under which the runtime keeps an image; empty where it lacks it.
+func (c *Client) FullName(ctx context.Context, name string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
 	r, err := cri.NewImageServiceClient(c.conn).ImageStatus(ctx, &cri.ImageStatusRequest{Image: &cri.ImageSpec{Image: name}})
 	if err != nil {
-		return false, fmt.Errorf("ask for image %s: %w", name, err)
+		return "", fmt.Errorf("ask for image %s: %w", name, err)
 	}
-	return r.GetImage().GetId() != "", nil
+	all := slices.Concat(r.GetImage().GetRepoTags(), r.GetImage().GetRepoDigests(), []string{r.GetImage().GetId()})
+	return all[max(0, slices.IndexFunc(all, func(full string) bool { return strings.HasSuffix(full, name) }))], nil
 }
 
 // SandboxImage is the image that the runtime takes for every pod's sandbox, as far

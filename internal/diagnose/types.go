@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -146,6 +147,21 @@ type Unjudged struct {
 	Codes []Code `json:"codes"`
 	// Skipped is true when it was not asked for by choice: nothing failed.
 	Skipped bool `json:"skipped,omitempty"`
+}
+
+// Judged tells whether a class of failure would have been found if it were there.
+func (d Diagnosis) Judged(c Code) bool {
+	return len(d.Unknown) == 0 && !slices.ContainsFunc(d.Unjudged, func(u Unjudged) bool { return !u.Skipped && slices.Contains(u.Codes, c) })
+}
+
+// Alarms are the findings to wake somebody for: more than information, and explained by
+// nothing as grave.
+func (d Diagnosis) Alarms() []Finding {
+	return slices.DeleteFunc(slices.Clone(d.Findings), func(f Finding) bool {
+		return f.Severity == Info || slices.ContainsFunc(d.Findings, func(cause Finding) bool {
+			return slices.Contains(f.CausedBy, cause.Code) && (cause.Severity == Critical || cause.Severity == f.Severity)
+		})
+	})
 }
 
 // Unread counts the facts that were asked for and could not be read.

@@ -81,7 +81,7 @@ func (c *Client) Page(ctx context.Context, path string) (string, error) {
 		return "", err
 	}
 	defer res.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(res.Body, maxOutput))
+	b, err := io.ReadAll(io.LimitReader(res.Body, 64*maxOutput))
 	if res.StatusCode/100 != 2 {
 		return "", statusOf(res.StatusCode, b)
 	}

@@ -76,8 +76,9 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why say.Text) {
 	}
 	const hostname = "kubernetes.io/hostname"
 	fields := []edit.Field{edit.Set(nil, edit.Object{"name": inventory.Mark}, "spec", "schedulingGates", "name="+inventory.Mark),
-		edit.Force(nil, "spec", "nodeName"), edit.Force("Pending", "status", "phase")}
-	for _, name := range []string{"conditions", "containerStatuses", "initContainerStatuses", "podIP", "podIPs", "hostIP", "hostIPs", "startTime"} {
+		edit.Force(nil, "spec", "nodeName"), edit.Force("Pending", "status", "phase"),
+		edit.Force([]any{edit.Object{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}}, "status", "conditions")} // what kubectl shows
+	for _, name := range []string{"containerStatuses", "initContainerStatuses", "podIP", "podIPs", "hostIP", "hostIPs", "startTime"} {
 		fields = append(fields, edit.Force(nil, "status", name))
 	}
 	tied := len(pod.Owners) == 0 || slices.ContainsFunc(p.in.Volumes, func(v inventory.Volume) bool {

@@ -190,6 +190,7 @@ func Sources() host.Sources {
 		salvageSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (machine.Made, error) {
 			return machine.Salvage(ctx, p.Config, p.Host, p.Member, p.WAL, w)
 		}),
+		goldenSource: sourceOf(golden),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (machine.Records, error) {
 			return machine.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)
 		}),

@@ -57,6 +57,7 @@ func Methods(version string) host.Methods {
 		methodQuarantine:   method(propose),
 		methodOwn:          method(own),
 		methodListen:       method(listen),
+		methodAudit:        method(auditHere),
 		methodKeys:         method(keys),
 		methodTrusted:      method(trusted),
 	}

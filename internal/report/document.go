@@ -55,7 +55,7 @@ type Acceptance struct {
 
 // Section is one chapter of the story.
 type Section struct {
-	// ID is stable: "short", "found", "decided", "did", "lost", "proven",
+	// ID is stable: "short", "found", "decided", "edited", "did", "lost", "proven",
 	// "times", "next".
 	ID     string  `json:"id"`
 	Title  string  `json:"title"`

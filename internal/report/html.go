@@ -14,18 +14,15 @@ import (
 //go:embed page.tmpl
 var page string
 
-// HTML writes the report as one self-contained page: no script, nothing loaded
+// HTML writes it as one self-contained page: no script, nothing loaded
 // from anywhere, ready to print.
-func (d Document) HTML(w io.Writer) error {
-	o := Options{Lang: d.Lang}
+func (d Page) HTML(w io.Writer) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"rich": rich,
 		"line": oneLine,
 		"sign": func(m Mark) string { return strings.TrimSpace(lead(m)) },
-		"mark": d.mark,
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
 		"tag":  d.Lang.Tag,
-		"foot": func() string { return o.say("foot.made", code(d.Case)) },
 	}).Parse(page)
 	if err != nil {
 		return fmt.Errorf("write report: %w", err)

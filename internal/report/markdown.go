@@ -7,20 +7,19 @@ import (
 	"unicode"
 )
 
-// Markdown writes the report as GitHub-flavoured Markdown, which also reads
+// Markdown writes it as GitHub-flavoured Markdown, which also reads
 // well as plain text. Names and messages from outside are escaped.
-func (d Document) Markdown(w io.Writer) error {
+func (d Page) Markdown(w io.Writer) error {
 	var b strings.Builder
-	o := Options{Lang: d.Lang}
 	fmt.Fprintf(&b, "# %s\n\n", escapeMarkdown(d.Title))
-	fmt.Fprintf(&b, "**%s %s**\n\n", d.mark().sign(), escapeMarkdown(d.Headline))
+	fmt.Fprintf(&b, "**%s %s**\n\n", d.Mark.sign(), escapeMarkdown(d.Headline))
 	for _, s := range d.Sections {
 		fmt.Fprintf(&b, "## %s\n\n", escapeMarkdown(s.Title))
 		for _, bl := range s.Blocks {
 			bl.markdown(&b)
 		}
 	}
-	fmt.Fprintf(&b, "---\n\n%s\n", escapeMarkdown(o.say("foot.made", code(d.Case))))
+	fmt.Fprintf(&b, "---\n\n%s\n", escapeMarkdown(d.Foot))
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("write report: %w", err)
 	}

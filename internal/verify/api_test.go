@@ -2,6 +2,7 @@ package verify
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -95,7 +96,7 @@ func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 			{Event: casefile.EventBegan, At: at}, {Event: casefile.EventBegan, At: at.Add(time.Hour)}},
 	}}
 	for host, want := range map[string]string{"a": "/a/image.db", "b": "/b/before.db", "c": ""} {
-		if got := v.apiRequest(host); got != (proof.Request{Source: want, Before: at, WatchFrom: 80}) {
+		if got := v.apiRequest(host); !reflect.DeepEqual(got, proof.Request{Source: want, Before: at, WatchFrom: 80}) {
 			t.Errorf("%s: %+v", host, got)
 		}
 	}

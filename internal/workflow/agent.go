@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cron"
 )
@@ -32,9 +31,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, local))
 	}
 	conf.ReadTold, conf.WriteTold = readTold(here(cfg)), writeTold(here(cfg))
-	if cfg.Backup.WebhookFile != "" {
-		conf.Notify = agent.Webhook(backup.Expand(cfg.Backup.WebhookFile))
-	}
+	conf.Notify = webhook(cfg)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
 			return err
@@ -56,8 +53,13 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		return err
 	}
 	defer stopShipping()
+	seen, stopWatching, err := work.watch(ctx, state)
+	if err != nil {
+		return err
+	}
+	defer stopWatching()
 	w.log("schedule %s (UTC), state in %s", cfg.Backup.Schedule, state)
-	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() })
+	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() })
 }
 
 // serveAgent runs an agent, and answers for its health where it has an address.

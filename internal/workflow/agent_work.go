@@ -176,6 +176,11 @@ func (w *agentWork) care(ctx context.Context, v *backup.Vault) {
 	if _, err := v.Collect(ctx); err != nil {
 		w.log("clean up: %v", err)
 	}
+	w.judge(ctx, v)
+}
+
+// judge renews the vault's metrics.
+func (w *agentWork) judge(ctx context.Context, v *backup.Vault) {
 	s, err := v.Status(ctx, time.Now())
 	if err != nil {
 		w.log("%v", err)

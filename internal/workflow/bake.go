@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -42,14 +41,14 @@ func (w *Workflow) Bake(ctx context.Context, fleet *remote.Fleet, long, every ti
 				continue
 			}
 			if still[key] = c; told[key].Name == "" {
-				w.notify(ctx, fleet.Config, "verify-failure", key, c.Text)
+				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-failure", Subject: key}, c.Text)
 				c.Result, c.Text = casefile.Failed, say.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text.In(w.Lang))
 				ever = append(ever, c)
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(told)) {
 			if now[key].Name == "" {
-				w.notify(ctx, fleet.Config, "verify-recovery", key, say.New("verify.over", key))
+				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-recovery", Subject: key}, say.New("verify.over", key))
 			}
 		}
 		before, told = now, still
@@ -57,10 +56,7 @@ func (w *Workflow) Bake(ctx context.Context, fleet *remote.Fleet, long, every ti
 			v.Checks, v.Passed = append(v.Checks, ever...), len(now)+len(ever) == 0
 			return v, nil
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(min(every, long-time.Since(began))):
-		}
+		pause(ctx, min(every, long-time.Since(began)))
 	}
 }
 
@@ -87,16 +83,4 @@ func bakeOnce(ctx context.Context, fleet *remote.Fleet, p plan.Plan, began time.
 		}
 	}
 	return v
-}
-
-// notify tells the terminal and the webhook.
-func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, event, subject string, text say.Text) {
-	w.log("%s", cluster.PrintableLine(text.In(w.Lang)))
-	if cfg.Backup == nil || cfg.Backup.WebhookFile == "" {
-		return
-	}
-	e := agent.Event{Event: event, Cluster: cfg.Cluster, Agent: w.By, At: time.Now().UTC(), Text: text.String(), Subject: subject}
-	if err := agent.Webhook(backup.Expand(cfg.Backup.WebhookFile))(ctx, e); err != nil {
-		w.log("%v", err)
-	}
 }

@@ -1,0 +1,109 @@
+// Package audit grades how ready a cluster is for its next disaster. What nobody could look
+// at is unknown, and never passes.
+package audit
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/certs"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Grade is that of one check.
+type Grade string
+
+// The grades, from best to worst.
+const (
+	// Pass was looked at, and is as it should be.
+	Pass Grade = "pass"
+	// Unknown could not be looked at.
+	Unknown Grade = "unknown"
+	// Warn makes a disaster likelier, or longer.
+	Warn Grade = "warn"
+	// Fail loses data or the cluster.
+	Fail Grade = "fail"
+)
+
+// Grades gives them in that order.
+func Grades() []Grade { return []Grade{Pass, Unknown, Warn, Fail} }
+
+// Reaches tells whether a grade is as bad as another, or worse.
+func (g Grade) Reaches(other Grade) bool {
+	return slices.Index(Grades(), g) >= slices.Index(Grades(), other)
+}
+
+// Item is one line of the checklist.
+type Item struct {
+	// Check is its stable name.
+	Check string `json:"check"`
+	Grade Grade  `json:"grade"`
+	// Notes say what is wrong, and what to do.
+	Notes []say.Text `json:"notes,omitempty"`
+}
+
+func (i *Item) note(g Grade, t say.Text) {
+	if !slices.ContainsFunc(i.Notes, func(x say.Text) bool { return x.String() == t.String() }) {
+		i.Notes = append(i.Notes, t)
+	}
+	if g.Reaches(i.Grade) {
+		i.Grade = g
+	}
+}
+
+func (i *Item) unknown(why string) { i.note(Unknown, say.New("verify.unknown", why)) }
+
+// Audit is the graded checklist.
+type Audit struct {
+	Cluster string    `json:"cluster"`
+	At      time.Time `json:"at"`
+	// Grade is the worst of all.
+	Grade Grade  `json:"grade"`
+	Items []Item `json:"items"`
+}
+
+// Backups is what the vault lacks.
+type Backups struct {
+	// Proven tells that there is a proven one within the objectives' age.
+	Proven bool
+	// Unmet are the objectives that are not met, Missing is what the newest backup lacks.
+	Unmet   []say.Text
+	Missing cluster.Known[[]say.Text]
+}
+
+// Seen is all that an audit goes by.
+type Seen struct {
+	Facts        cluster.Facts
+	Diagnosis    diagnose.Diagnosis
+	Certificates []certs.Machine
+	Machines     map[string]cluster.Known[Machine]
+	Objects      cluster.Known[*inventory.Inventory]
+	Backups      cluster.Known[Backups]
+}
+
+// Judge grades it.
+func Judge(s Seen) Audit {
+	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At, Grade: Pass}
+	for _, c := range []struct {
+		name       string
+		judge      func(Seen, *Item)
+		kubernetes bool
+	}{
+		{"health", Seen.health, false}, {"backups", Seen.backups, false}, {"keys", Seen.keys, false}, {"alarm", Seen.alarm, false},
+		{"certificates", Seen.certificates, false}, {"failure-domains", Seen.domains, false}, {"clocks", Seen.clocks, false}, {"write-caches", Seen.caches, false},
+		{"load-balancer", Seen.balancer, true}, {"rebuild", Seen.rebuild, true}, {"volumes", Seen.volumes, true}, {"api-versions", Seen.versions, true},
+	} {
+		if c.kubernetes && len(s.Facts.Config.APIServers()) == 0 {
+			continue
+		}
+		item := Item{Check: c.name, Grade: Pass}
+		c.judge(s, &item)
+		if a.Items = append(a.Items, item); item.Grade.Reaches(a.Grade) {
+			a.Grade = item.Grade
+		}
+	}
+	return a
+}

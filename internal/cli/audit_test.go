@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+)
+
+func TestAuditAndRunbook(t *testing.T) {
+	t.Parallel()
+	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--runtime-config=networking.k8s.io/v1beta1=true")
+	s.send(http.MethodGet, "/apis/networking.k8s.io/v1beta1/servicecidrs", nil)
+	s.configured(`runbook: {keep: true, contacts: [{name: Boss, reach: "2", after: 30m}, {name: "<b>李伟</b>", reach: "1"}]}`)
+	s.says(codeOK, "vault init")
+	s.says(codeUsage, "audit --fail-on pass")
+	s.says(codeFindings, "audit", "No recent backup is proven", "--unsafe-no-fsync", "v1beta1 servicecidrs is in use, and goes with Kubernetes 1.", "goes with one machine", "✓ Every claim")
+	s.says(codeFindings, "backup --prove")
+	s.says(codeFindings, "backup")
+	s.says(codeFindings, "audit -o html --lang zh", "<h1>test 巡检报告", "!近期没有通过验证的备份")
+
+	cfg, err := config.Load(s.at("salvor.yaml"))
+	check(t, err)
+	disk := cfg.Vault.Targets[0].Dir
+	s.says(codeOK, "runbook", "`salvor recover --target "+disk+"`", "--gone here", "| 1 | | | after 30", s.server.URL)
+	kept, _ := filepath.Glob(disk + "/runbooks/*")
+	if len(kept) != 4 {
+		t.Fatalf("two backups have left %v", kept)
+	}
+	if page, _ := os.ReadFile(kept[2]); !bytes.Contains(page, []byte("&lt;b&gt;李伟")) || !bytes.Contains(page, []byte("应急手册")) {
+		t.Errorf("%s:\n%s", kept[2], page)
+	}
+}
+
+func TestTargetsOfARunbookCanBeTyped(t *testing.T) {
+	for _, want := range []cluster.VaultTarget{
+		{S3: &cluster.VaultS3{Endpoint: "https://s3.example:9000", Bucket: "b", Prefix: "a/b", PathStyle: true, Credentials: "/etc/a&b"}},
+		{SFTP: &cluster.VaultSFTP{Address: "me@nas:2222", Path: "/vault", Identity: "~/key", KnownHosts: "/known"}},
+	} {
+		want.Name = "target1"
+		if got, err := backup.ParseTarget(want.Argument(), 1); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, %v", want.Argument(), got, err)
+		}
+	}
+}

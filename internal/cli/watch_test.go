@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/cluster"
+)
+
+// events listens to the webhook, and gives how often one has come.
+func (k *keeping) events() func(event, subject string) int {
+	var mu sync.Mutex
+	seen := map[string]int{}
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		var e agent.Event
+		if json.NewDecoder(r.Body).Decode(&e) == nil {
+			seen[e.Event+e.Subject]++
+		}
+	}))
+	k.t.Cleanup(hook.Close)
+	check(k.t, os.WriteFile(k.path("hook"), []byte(hook.URL), 0o600))
+	return func(event, subject string) (n int) {
+		k.t.Helper()
+		k.eventually(func() error {
+			mu.Lock()
+			defer mu.Unlock()
+			if n = seen[event+subject]; n == 0 {
+				return fmt.Errorf("no %s %s among %v", event, subject, seen)
+			}
+			return nil
+		})
+		return n
+	}
+}
+
+// TestWatch stops a member under an agent that watches and a verify that bakes.
+func TestWatch(t *testing.T) {
+	k := newKeeping(t)
+	came := k.events()
+	k.always = func(c *cluster.Config) {
+		c.Watch.Every, c.Vault.Log.Every, c.Backup.WebhookFile = cluster.Duration(2*time.Second), cluster.Span(time.Second), k.path("hook")
+	}
+	k.must(codeOK, "vault", "init")
+	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
+	one := k.agent(0, orders{}, yearly)
+	k.eventually(one.servesWhatIsShipped)
+	k.configure(func(*cluster.Config) {})
+	k.must(codeOK, "agent", "--test-webhook")
+	came("test", "")
+
+	const stopped = "etcd-member-stopped m3"
+	check(t, k.cluster.Kill("m3"))
+	came("finding", stopped)
+	k.must(codeVerdict, "verify", "--for", "1s").says(t, "only 2 answer")
+	came("verify-failure", "members")
+	one.stop()
+	k.agent(0, orders{}, yearly)
+	k.revive("m3")
+	if came("finding-recovery", stopped); came("finding", stopped) != 1 {
+		t.Error("it was told more than once")
+	}
+}
+
+// servesWhatIsShipped demands each metric that alerts and dashboard ask for, and each series once.
+func (r *running) servesWhatIsShipped() error {
+	text, err := get(r.address + "/metrics")
+	for _, name := range []string{"alerts.yaml", "dashboard.json"} {
+		shipped, failed := os.ReadFile("../../packaging/salvor-" + name)
+		check(r.t, failed)
+		for _, metric := range regexp.MustCompile(`salvor_\w+`).FindAllString(string(shipped), -1) {
+			if !strings.Contains(text, "# TYPE "+metric+" ") {
+				return errors.Join(err, fmt.Errorf("no %s", metric))
+			}
+		}
+	}
+	for _, series := range []string{`salvor_etcd_quota_bytes{member="m2"}`, `salvor_log_state{target="disk1",state="current"}`, `salvor_vault_backup_created_seconds{cluster="demo",which="proven"}`} {
+		if strings.Count(text, series) != 1 {
+			return fmt.Errorf("not once %s in\n%s", series, text)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,26 @@
+package report
+
+import (
+	"io"
+
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Page is any text that is set as Markdown or HTML.
+type Page struct {
+	Lang                            say.Language
+	Title, Subtitle, Headline, Foot string
+	// Mark grades the headline.
+	Mark     Mark
+	Sections []Section
+}
+
+func (d Document) page() Page {
+	return Page{d.Lang, d.Title, d.Case, d.Headline, Options{Lang: d.Lang}.say("foot.made", code(d.Case)), d.mark(), d.Sections}
+}
+
+// Markdown writes the report as its page does.
+func (d Document) Markdown(w io.Writer) error { return d.page().Markdown(w) }
+
+// HTML writes the report as its page does.
+func (d Document) HTML(w io.Writer) error { return d.page().HTML(w) }

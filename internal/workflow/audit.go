@@ -1,0 +1,120 @@
+package workflow
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/audit"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// auditLimit is how long all of an audit's questions may take.
+const auditLimit = 2 * time.Minute
+
+// Audit looks at a cluster and its vault, and grades them.
+func (w *Workflow) Audit(ctx context.Context, fleet *remote.Fleet) (audit.Audit, error) {
+	now := w.Look(ctx, fleet) // alone: the other questions must not make it slow
+	s := audit.Seen{Facts: now.Facts, Diagnosis: now.Diagnosis}
+	asking, cancel := context.WithTimeout(ctx, auditLimit)
+	defer cancel()
+	var wg sync.WaitGroup
+	wg.Go(func() { s.Certificates, s.Machines = fleet.Certificates(asking, DefaultBudget), fleet.Audit(asking) })
+	wg.Go(func() { s.Objects = cluster.From(w.Inventory(asking, fleet.Config)) })
+	wg.Go(func() { s.Backups = cluster.From(w.auditVault(asking, fleet.Config)) })
+	wg.Wait()
+	return audit.Judge(s), ctx.Err()
+}
+
+func (w *Workflow) auditVault(ctx context.Context, cfg cluster.Config) (b audit.Backups, err error) {
+	v, err := OpenVault(cfg, backup.Options{})
+	if err != nil {
+		return b, err
+	}
+	defer v.Close()
+	s, err := v.Status(ctx, time.Now())
+	cat, failed := v.List(ctx)
+	of, _ := w.identity(ctx, cfg) // as far as it is known
+	for _, c := range s.Clusters {
+		e, there := cat.Find(c.Newest.Backup)
+		if there && !backup.Of(e.Manifest, of) {
+			continue
+		}
+		b.Proven = b.Proven || c.Proven.Backup != "" && c.Proven.Age <= v.Objectives.ProofAge
+		b.Unmet = append(b.Unmet, textsOf(slices.Concat(c.Lacks, c.Newest.Missing, c.Proven.Missing))...)
+		if there {
+			b.Missing = cluster.Is(textsOf(e.Manifest.Missing))
+		}
+	}
+	for _, p := range s.Problems {
+		if p.Code != vault.KeysFromVault && p.Code != vault.Leftover {
+			b.Unmet = append(b.Unmet, backup.ProblemText(p))
+		}
+	}
+	return b, errors.Join(err, failed)
+}
+
+func textsOf(notes []catalog.Note) (out []say.Text) {
+	for _, n := range notes {
+		out = append(out, backup.NoteText(n))
+	}
+	return out
+}
+
+// Golden writes a control plane's images and programs into a new folder, whole or not at all.
+func Golden(ctx context.Context, fleet *remote.Fleet, to string) error {
+	if _, err := os.Lstat(to); err == nil {
+		return fmt.Errorf("%s: %w: name a new folder", to, fs.ErrExist)
+	}
+	h, err := fleet.API(ctx)
+	if err != nil {
+		return err
+	}
+	part, err := os.MkdirTemp(filepath.Dir(filepath.Clean(to)), ".salvor-golden-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(part)
+	var stock audit.Stock
+	var sums []byte
+	for _, name := range []string{audit.ImagesFile, audit.ProgramsFile} {
+		stream, err := h.Golden(ctx, fleet.Config, name)
+		if err != nil {
+			return err
+		}
+		defer stream.Close()
+		f, err := os.Create(filepath.Join(part, name))
+		if err != nil {
+			return err
+		}
+		sum := sha256.New()
+		if _, err = io.Copy(io.MultiWriter(f, sum), stream); err == nil {
+			err = stream.Result(&stock)
+		}
+		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+			return err
+		}
+		sums = fmt.Appendf(sums, "%x  %s\n", sum.Sum(nil), name)
+	}
+	list := fmt.Appendf(nil, "# Of %s. On a new machine:\n# tar -C / -xf %s\n%s\n# systemctl enable --now containerd\n# ctr -n k8s.io images import %s\n%s\n",
+		h.Name, audit.ProgramsFile, strings.Join(stock.Programs, "\n"), audit.ImagesFile, strings.Join(stock.Images, "\n"))
+	if err := errors.Join(durable.WriteFile(part+"/SHA256SUMS", sums, 0o644), durable.WriteFile(part+"/LIST.txt", list, 0o644)); err != nil {
+		return err
+	}
+	return os.Rename(part, to)
+}

@@ -1,0 +1,45 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// webhook is that of a configuration; nil where it has none.
+func webhook(cfg cluster.Config) func(context.Context, agent.Event) error {
+	if cfg.Backup == nil || cfg.Backup.WebhookFile == "" {
+		return nil
+	}
+	return agent.Webhook(backup.Expand(cfg.Backup.WebhookFile), cfg.Backup.WebhookFormat)
+}
+
+func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) error {
+	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Lang)
+	return webhook(cfg)(ctx, e)
+}
+
+// notify tells the log and the webhook; false if that has failed.
+func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) bool {
+	if w.log("%s", cluster.PrintableLine(text.In(w.Lang))); webhook(cfg) == nil {
+		return true
+	}
+	err := w.post(ctx, cfg, e, text)
+	if err != nil {
+		w.log("%v", err)
+	}
+	return err == nil
+}
+
+// TryWebhook sends a test.
+func (w *Workflow) TryWebhook(ctx context.Context, cfg cluster.Config) error {
+	if webhook(cfg) == nil {
+		return errors.New("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
+	}
+	return w.post(ctx, cfg, agent.Event{Event: "test"}, say.New("watch.test"))
+}

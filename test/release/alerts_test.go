@@ -1,0 +1,98 @@
+// Package release tests what is shipped beside the program.
+package release
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+)
+
+type object = map[string]any
+
+func read(t *testing.T, path string, into any) string {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err == nil && into != nil {
+		err = yaml.Unmarshal(b, into)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func promtool(t *testing.T, verb string, file object) {
+	t.Helper()
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("there is no promtool: install prometheus")
+	}
+	path := filepath.Join(t.TempDir(), "rules.yaml")
+	b, err := yaml.Marshal(file)
+	if err = errors.Join(err, os.WriteFile(path, b, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("promtool", verb, "rules", path).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+func TestEveryAlertBothWays(t *testing.T) {
+	var shipped struct {
+		Groups []struct {
+			Rules []struct {
+				Alert       string
+				Annotations map[string]string
+			}
+		}
+	}
+	var cases map[string]map[string]map[string]string
+	path, _ := filepath.Abs("../../packaging/salvor-alerts.yaml")
+	read(t, path, &shipped)
+	read(t, "testdata/alerts.yaml", &cases)
+	var tests []object
+	for _, r := range shipped.Groups[0].Rules {
+		leads(t, r.Annotations["runbook_url"])
+		for firing, way := range []string{"quiet", "fires"} {
+			var in []object
+			for series, values := range cases[r.Alert][way] {
+				in = append(in, object{"series": series, "values": values})
+			}
+			if len(in) == 0 {
+				t.Errorf("%s has no case %q", r.Alert, way)
+			}
+			tests = append(tests, object{"interval": "1m", "input_series": in, "promql_expr_test": []object{{"eval_time": "2h",
+				"expr": `count(ALERTS{alertstate="firing", alertname="` + r.Alert + `"}) or vector(0)`, "exp_samples": []object{{"labels": "{}", "value": firing}}}}})
+		}
+	}
+	promtool(t, "test", object{"rule_files": []string{path}, "tests": tests})
+}
+
+// leads demands that a link ends at a page of the docs, and at a heading there.
+func leads(t *testing.T, link string) {
+	_, at, _ := strings.Cut(strings.ReplaceAll(link, "{{ $labels.code }}", "etcd-quorum-lost"), "/blob/main/")
+	page, anchor, _ := strings.Cut(at, "#")
+	text := strings.ReplaceAll(strings.ToLower(read(t, "../../"+page, nil)), " ", "-")
+	if anchor != "" && !strings.Contains(text, "#-"+anchor+"\n") && !strings.Contains(text, `id="`+anchor+`"`) {
+		t.Errorf("%s leads nowhere", link)
+	}
+}
+
+func TestQueriesOfTheDashboard(t *testing.T) {
+	var board struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	read(t, "../../packaging/salvor-dashboard.json", &board)
+	var rules []object
+	for i, p := range board.Panels {
+		rules = append(rules, object{"record": fmt.Sprint("panel", i), "expr": p.Targets[0].Expr})
+	}
+	if promtool(t, "check", object{"groups": []object{{"name": "all", "rules": rules}}}); len(rules) == 0 {
+		t.Error("there is no panel")
+	}
+}
