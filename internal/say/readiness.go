@@ -5,7 +5,7 @@ var readiness = map[string]entry{
 	"watch.test": {"This is a test: the webhook works.", "这是一条测试消息：webhook 工作正常。"},
 	"watch.sent": {"The webhook has taken the test.", "webhook 已接收测试消息。"},
 
-	"audited.health":          {"Nothing is wrong today", "当前没有故障"},
+	"audited.health":          {"Health today", "当前健康状况"},
 	"audited.backups":         {"Backups are fresh, proven and spread", "备份及时、已验证、多地存放"},
 	"audited.keys":            {"The newest backup has all keys", "最新备份包含全部密钥"},
 	"audited.alarm":           {"Schedule, alarm and contacts are set", "已配置定时备份、告警和联系人"},

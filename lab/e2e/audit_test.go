@@ -12,7 +12,7 @@ import (
 func TestAudit(t *testing.T) {
 	b := standing(t)
 	b.backedUp()
-	b.says(3, "audit --golden golden", "✓ Control planes start without a registry", "✓ The newest backup has all keys", "The quorum goes with one machine")
+	b.says(3, "audit --golden golden", "✓ Control planes start without a registry", "✓ The newest backup has all keys", "Not all members have a zone")
 	b.says(0, "runbook", "root@10.77.0.12", "/etc/kubernetes/pki/ca.key", "worker-1 → cp-1 + cp-2 + cp-3")
 	image := build.Image("kube-scheduler", "v"+build.Kubernetes)
 	_, err := b.on("cp-1", "ctr -n k8s.io images rm "+image)
