@@ -15,10 +15,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // The keys of the server's owner.
@@ -76,12 +79,7 @@ func start(t testing.TB, address, region string) *Server {
 			t.Fatal(err)
 		}
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(address, "0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Endpoint = l.Addr().String()
-	l.Close()
+	s.Endpoint = net.JoinHostPort(address, strconv.Itoa(ports.Free(t)))
 	s.args = []string{"--quiet", "--port", s.Endpoint, "--access", AccessKey, "--secret", SecretKey, "--region", region,
 		"--iam-dir", filepath.Join(dir, "iam"), "--iam-cache-disable", "posix", "--versioning-dir", filepath.Join(dir, "versions"), s.Root}
 	s.Run(t)
