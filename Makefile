@@ -46,7 +46,7 @@ release-test: release ## Install each file of a release and run the demo from it
 # an hour on two cores, and only for a run of all packages.
 .PHONY: programs
 programs: ## Build the Kubernetes programs that tests run
-	$(GO) run ./lab programs kube-apiserver kube-controller-manager kubectl kubeadm
+	$(GO) run ./lab programs kube-apiserver kube-controller-manager kube-scheduler kubectl kubeadm
 
 # With CI=true the same tests run under a reporter that lists every skipped
 # test and fails on one whose reason is not in .ci/skips.txt.
@@ -96,7 +96,7 @@ lint: linter ## Run the linters
 # The last line that each prints is how the time of the recovery was spent.
 LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod last-second
 LAB_TESTS += browse undelete-backup undelete-history undelete-system witnesses
-LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit
+LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit drill power ups heal standby
 # Every fault, diagnosed, and the rarer ones: an hour more, and therefore not in lab-test.
 LAB_MORE  := diagnosed diagnosed-more
 LAB_KUBEADM  := $(addprefix lab-kubeadm-,$(LAB_TESTS))

@@ -44,7 +44,7 @@ archive() {
   local arch=$1
   GOOS=linux GOARCH=$arch make --no-print-directory build VERSION="$version" BIN="$work/$arch/salvor"
   [ "$(stat -c %s "$work/$arch/salvor")" -le $limit ] || { echo "the binary for $arch has grown past $((limit >> 20)) MiB" >&2; exit 1; }
-  install -m 644 LICENSE README.md packaging/salvor-agent.{service,yaml} "$work/$arch"
+  install -m 644 LICENSE README.md packaging/{*.service,*.conf,salvor-agent.yaml} "$work/$arch"
   cp -r "$work/share" "$work/$arch"
   (cd "$work/$arch" && pack -- *) | gzip -n >"dist/salvor_${version}_linux_$arch.tar.gz"
 }
@@ -79,7 +79,10 @@ package() {
   install -D -m 644 LICENSE "$root/usr/share/doc/salvor/copyright"
   cp -r "$work/share" "$root/usr"
   mkdir -p "$root/DEBIAN" "$root/usr/lib/systemd/system"
-  sed '/^#   cp /d; s|/usr/local/bin/|/usr/bin/|' packaging/salvor-agent.service >"$root/usr/lib/systemd/system/salvor-agent.service"
+  for unit in packaging/*.service; do
+    sed '/^#   cp /d; s|/usr/local/bin/|/usr/bin/|' "$unit" >"$root/usr/lib/systemd/system/${unit##*/}"
+  done
+  install -Dm 644 -t "$root/usr/share/salvor" packaging/*.conf
   cat >"$root/DEBIAN/control" <<END
 Package: salvor
 Version: $deb_version

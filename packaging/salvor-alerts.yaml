@@ -100,3 +100,17 @@ groups:
         annotations:
           summary: "etcd has had four elections in a quarter of an hour."
           runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/FAILURES.md#etcd-leader-unstable"
+      - alert: SalvorDrillHasFindings
+        expr: max by (job) (salvor_drill_findings) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last drill has failed, or shows a regression."
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#the-trend"
+      - alert: SalvorDrillOverdue
+        expr: max by (job) (salvor_drill_overdue_seconds) > 7200
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A drill is two hours overdue."
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#by-schedule"

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -264,4 +266,16 @@ func damaged(err error) bool {
 // outside tells errors of this machine from those of the data.
 func outside(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)
+}
+
+// APIServer gives the command line of the first one in a bundle.
+func APIServer(b bundle.Bundle) (bundle.Command, error) {
+	cfg, err := config.Parse("the backup's salvor.yaml", b.Config)
+	for _, h := range b.Hosts {
+		n, _ := cfg.Node(h.Name)
+		if c := h.Command(n.APIServer); len(c.Argv) > 0 {
+			return c, nil
+		}
+	}
+	return bundle.Command{}, cmp.Or(err, errors.New("the backup holds no manifest or unit of a kube-apiserver"))
 }

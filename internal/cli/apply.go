@@ -63,6 +63,9 @@ it does nothing and exits with 12.
 				return err
 			}
 		}
+		if err := a.workflow().Later(p); err != nil {
+			return err
+		}
 		accepted, err := a.agree(c.Context(), p, k)
 		if err != nil {
 			return err

@@ -64,9 +64,6 @@ renewed. No data of etcd is touched.
 	return c
 }
 
-// renewWithin is how soon a certificate has to end to be renewed where nothing is said.
-const renewWithin = 30 * 24 * time.Hour
-
 // renewCerts looks, decides, asks and renews. A recovery may have opened the case.
 func (a *app) renewCerts(ctx context.Context, fleet *remote.Fleet, name string, within time.Duration, k approval) error {
 	p, err := a.workflow().PlanRenewal(ctx, fleet, within, name)

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/drill"
 	"github.com/salvor-project/salvor/internal/edit"
 	"github.com/salvor-project/salvor/internal/gap"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -55,6 +56,11 @@ func documents() []pagetest.Document {
 		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[outage.Outage]()},
 		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[volumesDocument]()},
 		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[appsDocument]()},
+		{Kind: "Drill", By: "`drill`", Of: reflect.TypeFor[drill.Record]()},
+		{Kind: "Drills", By: "`drill --history`", Of: reflect.TypeFor[Drills]()},
+		{Kind: "Healers", By: "`heal`", Of: reflect.TypeFor[Healers]()},
+		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[HealReplay]()},
+		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[workflow.Standing]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[exported]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[DemoResult]()},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -22,7 +23,7 @@ const ordersEnv = "SALVOR_TEST_ORDERS"
 // demo member, each a process of its own that a signal can end.
 func TestMain(m *testing.M) {
 	text, ordered := os.LookupEnv(ordersEnv)
-	member := len(os.Args) > 1 && os.Args[1] == "demo-member"
+	member := len(os.Args) > 1 && slices.Contains([]string{"demo-member", "drill-inside", "host"}, os.Args[1])
 	if !ordered && !member {
 		code := m.Run()
 		removeStages()

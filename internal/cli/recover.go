@@ -101,7 +101,7 @@ func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, 
 			}
 		}
 		if s.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) && a.answers() && !k.given() && a.output == "text" {
-			return a.renewCerts(ctx, fleet, name, renewWithin, k) // shown, and asked for
+			return a.renewCerts(ctx, fleet, name, workflow.RenewWithin, k) // shown, and asked for
 		}
 		return a.refusal(err, s.Diagnosis, folder)
 	}

@@ -116,6 +116,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 		a.knownHostsCommand(), a.backupCommand(), a.vaultCommand(), a.agentCommand(), a.guardCommand(),
 		a.timelineCommand(), a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
 		a.quarantineCommand(), a.nodesCommand(), a.volumesCommand(), a.appsCommand(), canaryPodCommand(), a.auditCommand(), a.runbookCommand(), manCommand(),
+		a.drillCommand(), a.drillInsideCommand(), a.powerCommand(), a.healCommand(), a.standbyCommand(), a.balancerCommand(),
 	} {
 		root.AddCommand(c)
 	}

@@ -20,6 +20,8 @@ type reach struct {
 	keys     *ssh.Keys
 	binary   *ssh.Binary
 	machines []*ssh.Transport
+	// forced is the only key to use, which machines bind to a command; mostly empty.
+	forced string
 }
 
 // overSSH prepares a machine; nothing is dialled yet.
@@ -48,6 +50,9 @@ func (a *app) overSSH(h cluster.Host) (*ssh.Transport, error) {
 	}
 	for _, f := range h.Identities {
 		o.Identities = append(o.Identities, below(home, f))
+	}
+	if a.reach.forced != "" {
+		o.Forced, o.Identities, o.Keys = true, []string{below(home, a.reach.forced)}, &ssh.Keys{Home: home}
 	}
 	if h.KnownHosts != "" {
 		o.KnownHosts = []string{below(home, h.KnownHosts)}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/report"
@@ -23,6 +24,9 @@ type request struct {
 	name string
 	// files are those that the planner wants on the machines once its plan is agreed to.
 	files plan.Rekeying
+	// before runs once the plan is agreed to, after once it has passed; both may be nil.
+	before func() error
+	after  func(casefile.Folder) error
 }
 
 // taskFlags are those of every command that makes a plan of its own.
@@ -65,32 +69,44 @@ func (a *app) withFleetIn(formats []string, do func(*remote.Fleet) error) error 
 }
 
 func (a *app) doTask(ctx context.Context, f taskFlags, list []string, planner taskPlanner) error {
-	if f.yes {
+	return a.withFleet(func(fleet *remote.Fleet) error { return a.taskWith(ctx, fleet, f, list, planner) })
+}
+
+// taskOn does a task on the machines of another configuration than salvor.yaml.
+func (a *app) taskOn(ctx context.Context, cfg cluster.Config, f taskFlags, planner taskPlanner) error {
+	fleet, err := a.workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return a.taskWith(ctx, fleet, f, nil, planner)
+}
+
+func (a *app) taskWith(ctx context.Context, fleet *remote.Fleet, f taskFlags, list []string, planner taskPlanner) error {
+	if f.given() {
 		a.outlive()
 	}
-	return a.withFleet(func(fleet *remote.Fleet) error {
-		name, err := workflow.NewCase(fleet)
-		if err == nil && !f.dry {
-			err = workflow.Lock(ctx, fleet, name)
-		}
-		if err != nil {
-			return err
-		}
-		r := &request{Workflow: a.workflow(), fleet: fleet, args: list, name: name}
-		p, err := planner(ctx, r)
-		switch {
-		case errors.Is(err, plan.ErrNothingToDo):
-			a.complain(err, codeOK)
-			return nil
-		case err != nil:
-			return err
-		case f.dry && a.output == "json":
-			return report.JSON(a.out, "Plan", p)
-		case f.dry:
-			return report.Plan(a.out, p, a.style())
-		}
-		return a.offer(ctx, r, p, f.approval)
-	})
+	name, err := workflow.NewCase(fleet)
+	if err == nil && !f.dry {
+		err = workflow.Lock(ctx, fleet, name)
+	}
+	if err != nil {
+		return err
+	}
+	r := &request{Workflow: a.workflow(), fleet: fleet, args: list, name: name}
+	p, err := planner(ctx, r)
+	switch {
+	case errors.Is(err, plan.ErrNothingToDo):
+		a.complain(err, codeOK)
+		return nil
+	case err != nil:
+		return err
+	case f.dry && a.output == "json":
+		return report.JSON(a.out, "Plan", p)
+	case f.dry:
+		return report.Plan(a.out, p, a.style())
+	}
+	return a.offer(ctx, r, p, f.approval)
 }
 
 // offer shows the plan of a task, asks, and carries it out as a new case.
@@ -107,14 +123,22 @@ func (a *app) offer(ctx context.Context, r *request, p plan.Plan, k approval) er
 	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil { // before there is a case to go on with
 		return err
 	}
-	folder, err := casefile.Create(a.cases, p.Case)
+	if r.before != nil {
+		if err := r.before(); err != nil {
+			return err
+		}
+	}
+	folder, err := r.CaseFolder(p.Case)
 	if err != nil {
 		return err
 	}
 	if err := folder.Write(casefile.PlanFile, p); err != nil {
 		return err
 	}
-	return errors.Join(a.carryOut(ctx, r.fleet, folder, p, accepted), a.stayed(folder))
+	if err = a.carryOut(ctx, r.fleet, folder, p, accepted); err == nil && r.after != nil {
+		err = r.after(folder)
+	}
+	return errors.Join(err, a.stayed(folder))
 }
 
 // table begins one with some columns of the catalogue.
@@ -136,6 +160,14 @@ func (a *app) sentences(all []say.Text) (out []string) {
 func findings(some bool, err error) error {
 	if err == nil && some {
 		return errFindings
+	}
+	return err
+}
+
+// lines writes sentences that may quote others, each after an empty line.
+func (a *app) lines(all ...say.Text) (err error) {
+	for _, s := range a.sentences(all) {
+		err = errors.Join(err, a.say("\n%s\n", cluster.PrintableLine(s)))
 	}
 	return err
 }

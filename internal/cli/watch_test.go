@@ -27,6 +27,7 @@ func (k *keeping) events() func(event, subject string) int {
 		var e agent.Event
 		if json.NewDecoder(r.Body).Decode(&e) == nil {
 			seen[e.Event+e.Subject]++
+			seen[e.Event+": "+e.Text]++
 		}
 	}))
 	k.t.Cleanup(hook.Close)

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -35,6 +36,13 @@ type Config struct {
 	// Watch is how agents look between backups, Runbook what only people know.
 	Watch   Watch   `json:"watch,omitzero" yaml:"watch,omitempty"`
 	Runbook Runbook `json:"runbook,omitzero" yaml:"runbook,omitempty"`
+	// Drill, Power and Heal are what may happen without a person.
+	Drill Drill `json:"drill,omitzero" yaml:"drill,omitempty"`
+	Power Power `json:"power,omitzero" yaml:"power,omitempty"`
+	Heal  Heal  `json:"heal,omitzero" yaml:"heal,omitempty"`
+	// Standby is set where this control plane stands by for another.
+	Standby  Standby  `json:"standby,omitzero" yaml:"standby,omitempty"`
+	Balancer Balancer `json:"balancer,omitzero" yaml:"balancer,omitempty"`
 	// Hooks act on machines.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
 	// Applications are checked after a recovery.
@@ -264,4 +272,25 @@ func InitialCluster(members []Member) string {
 		}
 	}
 	return strings.Join(parts, ",")
+}
+
+// HasMember tells whether a member of etcd lives on a host.
+func (c Config) HasMember(host string) bool {
+	return slices.ContainsFunc(c.Members, func(m Member) bool { return m.Host == host })
+}
+
+// Machines are the hosts with a member or a node, unless they are gone.
+func (c Config) Machines() (names []string) {
+	for _, h := range c.Hosts {
+		if _, is := c.Node(h.Name); !h.Gone && (is || c.HasMember(h.Name)) {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// IsControlPlane tells whether a host has a member of etcd or an API server.
+func (c Config) IsControlPlane(host string) bool {
+	n, _ := c.Node(host)
+	return c.HasMember(host) || n.APIServer != (Component{})
 }

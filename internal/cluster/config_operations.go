@@ -13,6 +13,8 @@ type Hooks struct {
 	Host string `json:"host,omitempty" yaml:"host,omitempty"`
 	// Fence switches a machine off, and exits with 0 only once it is.
 	Fence []string `json:"fence,omitempty" yaml:"fence,omitempty"`
+	// PowerOn switches a machine on; it is repeated until that answers.
+	PowerOn []string `json:"powerOn,omitempty" yaml:"powerOn,omitempty"`
 	// Replace orders another machine in the place of one.
 	Replace []string `json:"replace,omitempty" yaml:"replace,omitempty"`
 }

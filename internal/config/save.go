@@ -144,6 +144,11 @@ func sections(cfg cluster.Config) []section {
 		{field: "backup", comment: "When backups are made, and how.", value: cfg.Backup, skip: cfg.Backup == nil},
 		{field: "watch", comment: "How often agents diagnose.", value: cfg.Watch, skip: cfg.Watch.Every == 0},
 		{field: "runbook", comment: "What the handbook cannot find out.", value: cfg.Runbook, skip: reflect.ValueOf(cfg.Runbook).IsZero()},
+		{field: "drill", comment: "Backups are tried on a throwaway control plane.", value: cfg.Drill, skip: reflect.ValueOf(cfg.Drill).IsZero()},
+		{field: "power", comment: "How the cluster is switched off.", value: cfg.Power, skip: reflect.ValueOf(cfg.Power).IsZero()},
+		{field: "heal", comment: "Repairs that nobody is asked for.", value: cfg.Heal, skip: reflect.ValueOf(cfg.Heal).IsZero()},
+		{field: "standby", comment: "This control plane stands by for another.", value: cfg.Standby, skip: reflect.ValueOf(cfg.Standby).IsZero()},
+		{field: "balancer", comment: "The HAProxy before the API servers.", value: cfg.Balancer, skip: reflect.ValueOf(cfg.Balancer).IsZero()},
 		{field: "hooks", comment: "Your commands that act on machines.", value: cfg.Hooks, skip: reflect.ValueOf(cfg.Hooks).IsZero()},
 		{field: "applications", comment: "What is checked after a recovery, and whom to call.", value: cfg.Applications, skip: len(cfg.Applications) == 0},
 	}

@@ -58,6 +58,8 @@ func problems(cfg cluster.Config) []problem {
 	j.vault()
 	j.backup()
 	j.watch()
+	j.standby()
+	j.unattended()
 	j.hooks()
 	j.applications()
 	return j.bad

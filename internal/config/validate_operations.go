@@ -1,12 +1,14 @@
 package config
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cron"
 )
 
 func (j *judge) hooks() {
@@ -14,6 +16,7 @@ func (j *judge) hooks() {
 		j.add([]any{"hooks", "host"}, "%q is not among the hosts", j.cfg.Hooks.Host)
 	}
 	j.hook("fence", j.cfg.Hooks.Fence)
+	j.hook("powerOn", j.cfg.Hooks.PowerOn)
 	j.hook("replace", j.cfg.Hooks.Replace)
 }
 
@@ -63,5 +66,50 @@ func (j *judge) watch() {
 		if c.Name == "" || c.Reach == "" {
 			j.add([]any{"runbook", "contacts", i}, "a name and a way to reach it are needed")
 		}
+	}
+}
+
+func (j *judge) unattended() {
+	if _, err := cron.Parse(j.cfg.Drill.Schedule); err != nil && j.cfg.Drill.Schedule != "" {
+		j.add([]any{"drill", "schedule"}, "%v", err)
+	}
+	p, h := j.cfg.Power, j.cfg.Heal
+	if p.UPS != "" && !regexp.MustCompile(`^[\w.-]+@([\w.-]+|\[[\w:]+\])(:\d+)?$`).MatchString(p.UPS) {
+		j.add([]any{"power", "ups"}, "write it as NAME@HOST, such as ups@localhost")
+	}
+	if on := j.cfg.Hooks.PowerOn; len(on) > 0 && (strings.Contains(strings.Join(on, " "), "{providerID}") ||
+		j.cfg.Hooks.Host == "" && !slices.ContainsFunc(j.cfg.Hosts, func(h cluster.Host) bool { return h.Via == cluster.ViaLocal })) {
+		j.add([]any{"hooks", "powerOn"}, "it runs while the cluster is off: so it knows no {providerID}, and needs a host that stays on, such as {name: desk, via: local}")
+	}
+	if p.Margin < 0 || p.Flicker < 0 {
+		j.add([]any{"power"}, "margin and flicker must not be negative")
+	}
+	for i, r := range h.May {
+		if !slices.Contains(cluster.Repairs(), r) {
+			j.add([]any{"heal", "may", i}, "%q is not known: use one of %v", r, cluster.Repairs())
+		} else if r == cluster.OrderMachine && len(j.cfg.Hooks.Replace) == 0 {
+			j.add([]any{"heal", "may", i}, "it needs hooks.replace")
+		}
+	}
+	if len(h.May) > 0 && h.ApprovedBy == "" {
+		j.add([]any{"heal", "approvedBy"}, "say who has approved these repairs; it goes into each journal")
+	}
+	if every := h.Every.Or(time.Minute); h.PerDay < 0 || h.GoneAfter < 0 || time.Duration(h.GoneAfter) > 12*time.Hour || every < time.Second || every > 10*time.Minute {
+		j.add([]any{"heal"}, "every is from 1s to 10m, goneAfter at most 12h, and nothing negative")
+	}
+}
+
+func (j *judge) standby() {
+	s, b := j.cfg.Standby, j.cfg.Balancer
+	if s != (cluster.Standby{}) && (!filepath.IsAbs(strings.TrimPrefix(s.Of, "~")) || s.Every < 0) {
+		j.add([]any{"standby"}, "of is the whole path of the first one's salvor.yaml, and every must not be negative")
+	}
+	for i, name := range b.Hosts {
+		if _, known := j.cfg.Host(name); !known {
+			j.add([]any{"balancer", "hosts", i}, "%q is not among the hosts", name)
+		}
+	}
+	if (len(b.Hosts) == 0) != (b.Backend == "") {
+		j.add([]any{"balancer"}, "it needs hosts, and the name of HAProxy's backend")
 	}
 }

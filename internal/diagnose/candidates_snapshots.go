@@ -57,7 +57,7 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 		return c.refuse(say.New("candidate.digest-wrong"))
 	case len(s.Damage) > 0:
 		return c.refuse(say.New("candidate.damaged", s.Damage[0].What))
-	case !v.ofThisCluster(s.DB.Value.Members):
+	case !v.ofThisCluster(s.DB.Value.Members) && !v.standbyCopy(s):
 		return c.refuse(say.New("candidate.other-cluster"))
 	case s.Trailer == cluster.TrailerMissing:
 		return c.refuse(say.New("candidate.no-trailer"))
@@ -171,4 +171,10 @@ func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]
 		l.Doubt = &doubt
 	}
 	return l
+}
+
+// standbyCopy tells what a takeover has brought, which is another cluster's on purpose.
+func (v view) standbyCopy(s cluster.SnapshotFacts) bool {
+	_, brought := cluster.ReplayedAt(s.Path)
+	return brought && v.facts.Config.Standby.Of != ""
 }

@@ -13,6 +13,10 @@ import (
 
 // builtin are the methods that every host has.
 func (s *server) builtin() Methods {
+	if s.opts.Peer { // a plan that it left here could be resumed by root
+		drop := typed(func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil })
+		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop}
+	}
 	mirror := Mirror{Dir: CasesDir(s.opts.StateDir)}
 	return Methods{
 		methodHello: typed(s.hello),

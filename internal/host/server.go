@@ -29,6 +29,8 @@ type ServeOptions struct {
 	// Log takes what an engineer wants to see: panics of methods. Discarded
 	// when nil.
 	Log io.Writer
+	// Peer lets the other side take the lock, but neither read nor leave files.
+	Peer bool
 }
 
 // appCode is the JSON-RPC code of every error that a method returns; the code

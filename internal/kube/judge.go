@@ -153,3 +153,17 @@ func (c *Client) WatchTooOld(ctx context.Context, revision int64) (bool, error) 
 	gone := event.Object.Code == http.StatusGone || strings.Contains(event.Object.Message, "too old resource version")
 	return event.Type == "ERROR" && gone, nil
 }
+
+// ReadAll counts a collection by having each of its objects read.
+func (c *Client) ReadAll(ctx context.Context, path string) (n int, err error) {
+	for next := ""; ; {
+		var page struct {
+			Metadata struct{ Continue string }
+			Rows     []struct{}
+		}
+		_, err := c.send(ctx, http.MethodGet, path+"?limit=1000&includeObject=None&continue="+url.QueryEscape(next), "application/json;as=Table;v=v1;g=meta.k8s.io", nil, &page)
+		if n, next = n+len(page.Rows), page.Metadata.Continue; err != nil || next == "" {
+			return n, err
+		}
+	}
+}

@@ -25,7 +25,7 @@ func Listen(ctx context.Context, facts *cluster.Facts) {
 			continue
 		}
 		wg.Go(func() {
-			if h.Heard = accepting(ctx, endpointsOn(facts.Config, h.Name)); len(h.Heard) > 0 {
+			if h.Heard = accepting(ctx, EndpointsOn(facts.Config, h.Name)); len(h.Heard) > 0 {
 				h.Reached.Why += "; yet it is not gone: " + strings.Join(h.Heard, ", ") + " accepts connections"
 			}
 		})
@@ -33,8 +33,8 @@ func Listen(ctx context.Context, facts *cluster.Facts) {
 	wg.Wait()
 }
 
-// endpointsOn lists where the etcd members and the API server of a host listen.
-func endpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
+// EndpointsOn lists where the etcd members and the API server of a host listen.
+func EndpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
 	var urls []string
 	for _, m := range cfg.Members {
 		if m.Host == host {

@@ -84,7 +84,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 
 // refusal says why a scenario has no plan.
 func refusal(d diagnose.Diagnosis, c Choices) error {
-	if c.Rewind && d.Level.Data == diagnose.D0 {
+	if (c.Rewind || c.Takeover != nil) && d.Level.Data == diagnose.D0 {
 		return rewindRefusal(d)
 	}
 	switch d.Scenario {
@@ -170,6 +170,9 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 	for _, s := range d.Candidates {
 		if s.ID != c.Source {
 			continue
+		}
+		if c.Takeover != nil {
+			s = c.Takeover.adopt(s)
 		}
 		if s.Integrity == diagnose.Unusable {
 			return diagnose.Candidate{}, fmt.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)

@@ -30,7 +30,7 @@ func (b *builder) rebuild() {
 		placed = append(placed, b.swap(m, builds)...)
 	}
 	started := b.startInTurn(members, append(placed, b.freshen(members, stops)...), cluster.InitialCluster(members))
-	b.release(b.prove(members, started), true)
+	b.release(b.redirect(b.prove(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.BuiltBy = builds[0]
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)

@@ -70,6 +70,9 @@ func onEtcd(a action.Action) bool {
 // of a rebuilt etcd only after it was proven, and everything else after an API
 // server is ready.
 func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
+	if p.Task == TaskFence || p.Task == TaskUnfence {
+		return nil // each is one half
+	}
 	for _, s := range p.Steps {
 		switch a := s.Action.(type) {
 		case action.DisableComponent:

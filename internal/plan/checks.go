@@ -35,6 +35,8 @@ const (
 	CheckDataPlane Check = "data-plane"
 	// CheckHooks demands that the operator's commands have succeeded.
 	CheckHooks Check = "hooks"
+	// CheckFinished demands that all steps were done: each has waited for its own effect.
+	CheckFinished Check = "finished"
 	// CheckApplications asks those of salvor.yaml.
 	CheckApplications Check = "applications"
 	// CheckVelero only names its newest backups.
@@ -69,6 +71,9 @@ func (p Plan) moreChecks() (out []Check) {
 	}
 	if has(action.KindRunHook) {
 		out = append(out, CheckHooks)
+	}
+	if p.Task.WayBack() != "" || p.Task == TaskPool {
+		out = append(out, CheckFinished)
 	}
 	if has(action.KindWalkCanary) {
 		out = append(out, CheckDataPlane)

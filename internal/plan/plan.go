@@ -97,6 +97,8 @@ type Choices struct {
 	Source string
 	// Rewind says that Source is an earlier moment, wanted even though the data is intact.
 	Rewind bool
+	// Takeover tells that Source is the data of the control plane whose standby this is.
+	Takeover *Takeover
 	// Bump is added to the source's revision when a cluster is rebuilt;
 	// DefaultBump when 0.
 	Bump int64

@@ -23,6 +23,19 @@ const (
 	TaskPutBack Task = "put-back"
 )
 
+// WayBack says what to do with a task that is neither resumed nor rolled back, since it has
+// to look anew each time; mostly empty.
+func (t Task) WayBack() string {
+	switch t {
+	case TaskPowerOff, TaskPowerOn, TaskReboot:
+		return "`salvor power on` starts whatever is stopped, `salvor power off --force` stops the rest"
+	case TaskFence, TaskUnfence:
+		return "`salvor standby unfence` lets the first control plane run, `salvor standby takeover` the standby"
+	default:
+		return ""
+	}
+}
+
 // ErrNothingToDo is returned for a task without a step.
 var ErrNothingToDo = errors.New("there is nothing to do")
 

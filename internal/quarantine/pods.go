@@ -92,3 +92,16 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why say.Text) {
 		p.Edits[len(p.Edits)-1].If = []edit.Field{edit.Force(pod.UID, "metadata", "uid"), edit.Force(pod.Phase, "status", "phase")}
 	}
 }
+
+// stranded has the stateless pods of fenced nodes made anew, which no eviction would do in
+// a quarantine. DNS often runs there.
+func (p *proposer) stranded() {
+	for _, old := range p.in.Pods {
+		if !slices.Contains(p.Fenced, old.Node) {
+			continue
+		}
+		if p.Excused = append(p.Excused, old.ID()); len(old.Claims) == 0 && strings.HasPrefix(old.Controller, "ReplicaSet/") {
+			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: old.Ref, Why: say.New("edit.stranded")})
+		}
+	}
+}

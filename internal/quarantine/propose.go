@@ -22,6 +22,8 @@ type Present struct {
 	Running map[string][]cluster.RunningPod `json:"running"`
 	// Silent are nodes of the data that nobody has heard.
 	Silent []string `json:"silent,omitempty"`
+	// Fenced are the nodes of a control plane whose standby takes over.
+	Fenced []string `json:"fenced,omitempty"`
 	// CA is the one that the control planes have, PEM.
 	CA []byte `json:"ca,omitempty"`
 	// Free wants nothing held.
@@ -63,6 +65,7 @@ func Propose(in *inventory.Inventory, today Present) Proposal {
 		}
 	}
 	p.leases()
+	p.stranded()
 	if p.trust(); today.Free {
 		return p.Proposal
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 
 const (
 	methodGet         = "api.get"
+	methodToken       = "api.token"
 	methodApplication = "api.application"
 	methodQuarantine  = "quarantine"
 	methodOwn         = "outage.own"
@@ -147,4 +149,26 @@ func (h *Host) Listen(ctx context.Context, cfg cluster.Config, addresses map[str
 
 func listen(ctx context.Context, p about[map[string]string], _ func(host.Progress)) (any, error) {
 	return outage.Listen(ctx, p.Subject), nil
+}
+
+// Token has an API server sign one that is good for an hour, and only for an audience.
+// Nothing is stored by it.
+func (f *Fleet) Token(ctx context.Context, audience string) (string, error) {
+	h, err := f.API(ctx)
+	if err != nil {
+		return "", err
+	}
+	return ask[string](ctx, h, f.Config, methodToken, audience)
+}
+
+func token(ctx context.Context, p about[string], _ func(host.Progress)) (any, error) {
+	c, err := p.api()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	var answer struct{ Status struct{ Token string } }
+	_, err = c.Do(ctx, http.MethodPost, "/api/v1/namespaces/kube-system/serviceaccounts/default/token",
+		map[string]any{"spec": map[string]any{"audiences": []string{p.Subject}, "expirationSeconds": 3600}}, &answer)
+	return answer.Status.Token, err
 }

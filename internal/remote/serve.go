@@ -52,6 +52,8 @@ func Methods(version string) host.Methods {
 		methodClock:        method(clock),
 		methodAudited:      method(audited),
 		methodTry:          method(try),
+		methodToken:        method(token),
+		methodHealer:       method(healer),
 		methodGet:          method(get),
 		methodApplication:  method(application),
 		methodQuarantine:   method(propose),

@@ -29,8 +29,12 @@ func (r *Runner) lock(ctx context.Context) error {
 		}
 		switch {
 		case err == nil:
+		case Unreachable(err) && r.boots(name):
 		case ctx.Err() == nil && Unreachable(err) && (r.Accepted == "" || r.onlyKubelet(name)):
 			r.away[name] = err
+		case r.plan.Forced() && Unreachable(err):
+			r.away[name] = err
+		case r.plan.Forced() && !errors.Is(err, host.ErrLocked):
 		default:
 			return fmt.Errorf("lock %s: %w", name, err)
 		}

@@ -224,7 +224,7 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	if errors.As(err, &away) {
 		at = away.host
 	}
-	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err}
+	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err, advice: r.plan.Task.WayBack()}
 }
 
 // undone tells of a rollback or clean-up that came to its end without some of

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
@@ -51,4 +52,9 @@ func (r *Runner) act(ctx context.Context, s plan.Step, progress func(host.Progre
 	}
 	var result json.RawMessage
 	return result, c.Call(ctx, methodDo, params, &result, progress)
+}
+
+// PeerMethods are those for the healers of other machines.
+func PeerMethods(version string, cfg cluster.Config, me string) host.Methods {
+	return remote.ForPeers(Methods(version), methodDo, cfg, me)
 }

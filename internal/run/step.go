@@ -43,6 +43,9 @@ func (r *Runner) step(ctx context.Context, s plan.Step) error {
 }
 
 func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) error {
+	if err := r.awaitBoot(ctx, s); err != nil {
+		return err
+	}
 	state, result, err := r.done(ctx, s)
 	if err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 
 func tables() map[string]map[string]entry {
 	return map[string]map[string]entry{"unknowns": unknowns, "scenarios": scenarios, "advice": advice, "candidates": candidates, "actions": actions, "verdicts": verdicts,
-		"words": words, "screens": screens, "reports": reports, "vaults": vaults, "certificates": certificates, "undeletes": undeletes, "quarantines": quarantines, "aftercare": aftercare, "readiness": readiness, "logs": logs, "pageWords": pageWords}
+		"words": words, "screens": screens, "reports": reports, "vaults": vaults, "certificates": certificates, "undeletes": undeletes, "quarantines": quarantines, "aftercare": aftercare, "readiness": readiness,
+		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "logs": logs, "pageWords": pageWords}
 }
 
 // highest gives the number of the last argument that a form wants, and every

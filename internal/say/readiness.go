@@ -49,8 +49,8 @@ var readiness = map[string]entry{
 	"runbook.balancer": {"Clients reach the API at %[1]s.", "客户端通过 %[1]s 访问 API。"},
 	"runbook.key":      {"KEY.txt, which opens the backups: %[1]s", "用于解密备份的 KEY.txt：%[1]s"},
 	"runbook.copies":   {"Keep copies outside the cluster of the SSH key (`salvor init --identity`) and of each file that `--target` names.", "请在集群之外保存 SSH 私钥（`salvor init --identity`）以及 `--target` 中各文件的副本。"},
-	"runbook.off":      {"Off: `salvor backup --prove` → %[1]s → load balancer, storage, network.", "关机：`salvor backup --prove` → %[1]s → 负载均衡器、存储、网络。"},
-	"runbook.on":       {"On: network, storage, load balancer → %[1]s → `salvor diagnose`.", "开机：网络、存储、负载均衡器 → %[1]s → `salvor diagnose`。"},
+	"runbook.off":      {"Off: `salvor power off`, or by hand `salvor backup --prove` → %[1]s → load balancer, storage, network.", "关机：`salvor power off`，或手动执行 `salvor backup --prove` → %[1]s → 负载均衡器、存储、网络。"},
+	"runbook.on":       {"On: network, storage, load balancer → %[1]s → `salvor power on`.", "开机：网络、存储、负载均衡器 → %[1]s → `salvor power on`。"},
 
 	"chapter.contacts":     {"Whom to call", "联系人与升级路径"},
 	"chapter.disasters":    {"What to do", "处置步骤"},

@@ -100,3 +100,14 @@ func (v view) velero(ctx context.Context, _ []casefile.Check) (out []casefile.Ch
 	}
 	return out
 }
+
+// finished believes the journal.
+func (v view) finished(context.Context) casefile.Check {
+	const name = string(plan.CheckFinished)
+	for _, s := range v.Plan.Steps {
+		if !slices.ContainsFunc(v.Journal, func(e casefile.Entry) bool { return e.Step == s.ID && e.Event == casefile.EventDone }) {
+			return unknown(name, v.failure(s.ID))
+		}
+	}
+	return passed(name, "finished")
+}

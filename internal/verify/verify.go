@@ -64,6 +64,7 @@ func looks() map[plan.Check]look {
 		plan.CheckCanary:       one(view.canary),
 		plan.CheckOldWatch:     one(view.oldWatch),
 		plan.CheckDataPlane:    one(view.dataPlane),
+		plan.CheckFinished:     one(view.finished),
 		plan.CheckHooks:        one(view.hooks),
 		plan.CheckApplications: view.applications,
 		plan.CheckVelero:       view.velero,

@@ -25,7 +25,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 	work := &agentWork{Workflow: w, cfg: cfg}
 	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: folder, Log: w.log, Rank: rank,
 		Take: func(ctx context.Context) (agent.Turn, error) {
-			return takeTurn(ctx, here(cfg), w.By, cmp.Or(w.TurnTTL, turnTTL))
+			return takeTurn(ctx, here(cfg), turnKey, w.By, cmp.Or(w.TurnTTL, turnTTL))
 		}}
 	if conf.Rank < 0 {
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, local))
@@ -58,8 +58,10 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		return err
 	}
 	defer stopWatching()
+	drilled, stopDrilling := work.drills(ctx)
+	defer stopDrilling()
 	w.log("schedule %s (UTC), state in %s", cfg.Backup.Schedule, state)
-	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() })
+	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() + drilled() })
 }
 
 // serveAgent runs an agent, and answers for its health where it has an address.

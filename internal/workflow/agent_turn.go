@@ -19,6 +19,14 @@ const (
 
 func local(h cluster.Host) bool { return h.Via != cluster.ViaSSH }
 
+// ownHost is this machine; zero if salvor.yaml does not have it.
+func ownHost(cfg cluster.Config) cluster.Host {
+	if i := slices.IndexFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Via == cluster.ViaLocal }); i >= 0 {
+		return cfg.Hosts[i]
+	}
+	return cluster.Host{}
+}
+
 // here is the configuration as this machine reads it: with its own client
 // files.
 func here(cfg cluster.Config) cluster.Config {
@@ -46,7 +54,7 @@ func (t turn) Fence(ctx context.Context) (time.Time, error) {
 func (t turn) End(ctx context.Context) error { return errors.Join(t.Turn.End(ctx), t.c.Close()) }
 
 // takeTurn takes the turn through whichever member answers.
-func takeTurn(ctx context.Context, cfg cluster.Config, owner string, ttl time.Duration) (agent.Turn, error) {
+func takeTurn(ctx context.Context, cfg cluster.Config, key, owner string, ttl time.Duration) (agent.Turn, error) {
 	var failed []error
 	for _, m := range cfg.Members {
 		c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
@@ -55,7 +63,7 @@ func takeTurn(ctx context.Context, cfg cluster.Config, owner string, ttl time.Du
 			continue
 		}
 		limit, cancel := context.WithTimeout(ctx, 5*time.Second)
-		t, err := c.Take(limit, turnKey, owner, ttl)
+		t, err := c.Take(limit, key, owner, ttl)
 		cancel()
 		if err == nil {
 			return turn{t, c}, nil

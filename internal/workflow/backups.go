@@ -241,3 +241,9 @@ func (w *Workflow) land(ctx context.Context, fleet *remote.Fleet, to string, c h
 	}
 	return nil
 }
+
+// backupsOf gives those of a cluster, by its name where its UID is not known.
+func backupsOf(ctx context.Context, v *backup.Vault, of catalog.Cluster) ([]backup.Candidate, error) {
+	all, _, _, err := v.Candidates(ctx, of, time.Now())
+	return slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }), err
+}

@@ -33,6 +33,9 @@ func interrupted(ctx context.Context, folder casefile.Folder, p plan.Plan, err e
 	if ctx.Err() == nil {
 		return err
 	}
+	if back := p.Task.WayBack(); back != "" {
+		return advise.With(fmt.Errorf("interrupted (%w)", context.Canceled), "%s", back)
+	}
 	if entries, rerr := casefile.ReadJournal(folder.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {
 		case p.Undoes != "":

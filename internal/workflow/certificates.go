@@ -17,12 +17,20 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 )
 
+// RenewWithin is how soon a certificate has to end to be renewed where nothing is said.
+const RenewWithin = 30 * 24 * time.Hour
+
 // ErrNoneDue tells that every certificate of every machine is valid for longer.
 var ErrNoneDue = errors.New("no certificate is due")
 
 // PlanRenewal makes the plan of a renewal. It looks at the whole control plane: a renewal
 // starts programs, and what Salvor or a lost disk holds back must stay down.
 func (w *Workflow) PlanRenewal(ctx context.Context, fleet *remote.Fleet, within time.Duration, name string) (plan.Plan, error) {
+	return w.planRenewal(ctx, fleet, within, "", name)
+}
+
+// planRenewal makes that of a single machine, if one is named.
+func (w *Workflow) planRenewal(ctx context.Context, fleet *remote.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
 	var now Seen
 	var wg sync.WaitGroup
 	wg.Go(func() { now = Observe(ctx, fleet, w.budget(), observe.HashNone) })
@@ -53,7 +61,11 @@ func (w *Workflow) PlanRenewal(ctx context.Context, fleet *remote.Fleet, within 
 		return plan.Plan{}, err
 	}
 	how := restarts(machines, now.Diagnosis)
-	p, err := plan.RenewCertificates(fleet.Config, prepare(fleet.Config, machines, now.Diagnosis, d.Tasks, how), seen, how, name)
+	tasks := prepare(fleet.Config, machines, now.Diagnosis, d.Tasks, how)
+	if only != "" {
+		tasks, seen = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != only }), []string{only}
+	}
+	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, how, name)
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return p, noneDue(unseen, len(d.Left))
 	}

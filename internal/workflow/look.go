@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/say"
 )
@@ -28,6 +29,8 @@ type Seen struct {
 	Brought string
 	// Rewind tells that it is an earlier moment, which the operator has asked for.
 	Rewind bool
+	// Takeover is set for that of a standby.
+	Takeover *plan.Takeover
 }
 
 // Observe observes and diagnoses, and does nothing else.

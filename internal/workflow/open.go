@@ -50,3 +50,11 @@ func (w *Workflow) OpenPlan(arg string) (casefile.Folder, plan.Plan, error) {
 	}
 	return folder, p, p.Check()
 }
+
+// CaseFolder gives that of a new case, which its planner may have made already.
+func (w *Workflow) CaseFolder(name string) (casefile.Folder, error) {
+	if folder, err := w.OpenCase(filepath.Join(w.Cases, name)); err == nil {
+		return folder, nil
+	}
+	return casefile.Create(w.Cases, name)
+}

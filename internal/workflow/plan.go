@@ -35,12 +35,12 @@ func (w *Workflow) Plan(ctx context.Context, fleet *remote.Fleet, s Seen, caseNa
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind, NoCanary: w.NoCanary}
+	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
 	p, err := plan.Build(s.Facts, s.Diagnosis, c)
 	if err != nil || !p.Stale() {
 		return p, err
 	}
-	if c.Quarantine = w.propose(ctx, fleet, s.Facts, p); ctx.Err() != nil {
+	if c.Quarantine = w.propose(ctx, fleet, s, p); ctx.Err() != nil {
 		return plan.Plan{}, ctx.Err()
 	}
 	return plan.Build(s.Facts, s.Diagnosis, c)

@@ -78,6 +78,8 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 	switch {
 	case v.Passed:
 		return nil
+	case p.Task.WayBack() != "":
+		return advise.With(ErrVerdict, "%s", p.Task.WayBack())
 	case lacksSteps(v), p.Task != "":
 		return advise.With(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
 	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):

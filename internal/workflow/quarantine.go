@@ -19,7 +19,8 @@ import (
 
 // propose has the machine with a plan's source say what is to be held. Data that cannot be
 // read before the restore is restored all the same, with a warning.
-func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, f cluster.Facts, p plan.Plan) quarantine.Proposal {
+func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
+	f := s.Facts
 	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
 		seen, _ := f.Host(n.Host)
@@ -29,6 +30,9 @@ func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, f cluster.F
 		if h, err := fleet.Host(n.Host); err == nil && seen.Reached.OK && n.Kubeconfig != "" && q.CA == nil {
 			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // without one the data keeps its own
 		}
+	}
+	if s.Takeover != nil {
+		q.Fenced = s.Takeover.Nodes
 	}
 	var at string
 	at, q.DB = dbOf(f, p.Source)

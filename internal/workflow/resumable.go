@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,12 +11,15 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/standby"
 )
 
 // ErrOver tells that a case must not go on: it was taken back, or its cluster lives without it.
@@ -26,6 +30,9 @@ var ErrOver = errors.New("this case is over")
 func (w *Workflow) Resumable(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
 	if by := rolledBack(ctx, fleet, folder); by != "" {
 		return advise.With(fmt.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` says what the cluster needs now")
+	}
+	if err := w.Later(p); err != nil {
+		return err
 	}
 	if p.Expect.BuiltBy == "" || p.Undoes != "" {
 		return nil
@@ -113,4 +120,23 @@ func rolledBackOn(ctx context.Context, h *remote.Host, prefix string) string {
 		}
 	}
 	return ""
+}
+
+// Later refuses a plan that must not run at another time than it was made for: a takeover
+// whose fence was lifted, and tasks that have to look anew.
+func (w *Workflow) Later(p plan.Plan) error {
+	if back := p.Task.WayBack(); back != "" {
+		return advise.With(ErrOver, "%s", back)
+	}
+	if !p.TakesOver() {
+		return nil
+	}
+	first, err := config.Load(backup.Expand(p.Config.Standby.Of))
+	if err != nil {
+		return err
+	}
+	if state, err := standby.FolderOf(ownHost(p.Config), first.Cluster).Read(); err != nil || state.Case != p.Case {
+		return cmp.Or(err, advise.With(fmt.Errorf("%w: this machine knows of no fence for it", ErrOver), "`salvor standby`, where the copy is kept"))
+	}
+	return nil
 }

@@ -23,6 +23,9 @@ const rollback = "rollback"
 
 // PlanRollback makes the plan that takes back what a case has done.
 func (w *Workflow) PlanRollback(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
+	if err := ownWayBack(ctx, fleet, p); err != nil {
+		return plan.Plan{}, err
+	}
 	var f cluster.Facts
 	if err := folder.Read(casefile.FactsFile, &f); err != nil && p.Task == "" {
 		return plan.Plan{}, err

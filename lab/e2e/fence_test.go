@@ -84,7 +84,7 @@ func TestNodeFenced(t *testing.T) {
 	b.breaks("partition", "worker-1")
 	b.says(3, "nodes", "runs, cut off", "default/data-pg-0")
 	b.says(3, "nodes release worker-1 --gone --yes", "still runs")
-	fence := b.fenceHook()
+	fence := b.hook("fence")
 	fence("true")
 	b.says(20, "nodes release worker-1 --yes", "the machine is not off")
 	b.shows("get node worker-1", "NotReady")
@@ -112,12 +112,12 @@ func TestNodeFenced(t *testing.T) {
 	b.must(err)
 }
 
-// fenceHook names a script on the operator's machine as the fence, and gives what writes it.
-func (b *bench) fenceHook() func(line string) {
+// hook names a script on the operator's machine as one, and gives what writes it.
+func (b *bench) hook(name string) func(line string) {
 	path := filepath.Join(b.dir, "salvor.yaml")
 	text, err := os.ReadFile(path)
 	b.must(err)
 	b.must(os.WriteFile(path, bytes.Replace(text, []byte("\nhosts:\n"), []byte("\nhosts:\n  - {name: desk, via: local, stateDir: "+b.dir+"/state}\n"), 1), 0o600))
-	b.append(`hooks: {host: desk, fence: [sh, ` + b.dir + `/fence, "{node}"]}` + "\n")
-	return func(line string) { b.must(os.WriteFile(b.dir+"/fence", []byte(line), 0o600)) }
+	b.append(`hooks: {host: desk, ` + name + `: [sh, ` + b.dir + `/hook, "{node}"]}` + "\n")
+	return func(line string) { b.must(os.WriteFile(b.dir+"/hook", []byte(line), 0o600)) }
 }

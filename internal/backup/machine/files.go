@@ -43,7 +43,7 @@ func Bundle(cfg cluster.Config, name string) bundle.Host {
 	}
 	c := cfg.On(name).Client
 	for word, f := range map[string]string{"ca-file": c.CA, "cert-file": c.Cert, "key-file": c.Key} {
-		if f != "" {
+		if f != "" && cfg.IsControlPlane(name) { // a host for hooks has none
 			o.Commands = append(o.Commands, word+"="+f)
 		}
 	}

@@ -1,8 +1,11 @@
 package ssh
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"strings"
 )
 
@@ -45,4 +48,20 @@ func (o Options) privileged(args ...string) []string {
 		return args
 	}
 	return append([]string{"sudo", "-n", "--"}, args...)
+}
+
+// Greet is the launcher's part in a forced command: it reads the words of a command line,
+// ignores them, and gives the rest of the input.
+func Greet(in io.Reader, out io.Writer) (io.Reader, error) {
+	r := bufio.NewReader(in)
+	for {
+		line, err := r.ReadSlice('\n')
+		if err != nil {
+			return nil, fmt.Errorf("this key is for Salvor's healers alone: %w", err)
+		}
+		if line[0] != '+' {
+			_, err = fmt.Fprintf(out, "%s%d\n", begins, os.Getpid())
+			return r, err
+		}
+	}
 }

@@ -48,6 +48,8 @@ func (a Address) login() string {
 
 // Options say how to reach one machine.
 type Options struct {
+	// Forced tells that the machine runs a salvor of its own, whatever it is asked for (Greet).
+	Forced bool
 	// Name names the machine in messages and in the commands that they
 	// propose; the address when empty.
 	Name    string

@@ -135,7 +135,7 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	t.mu.Lock()
 	path := t.pathOf(c)
 	t.mu.Unlock()
-	if path != "" {
+	if path != "" || t.opts.Forced {
 		return c, path, nil
 	}
 	began := time.Now()

@@ -52,6 +52,8 @@ type AwaitNodes struct {
 	APIServers int      `json:"apiServers"`
 	// URLs are those of the API servers; without them they are only counted.
 	URLs []string `json:"urls,omitempty"`
+	// All excuses none.
+	All bool `json:"all,omitempty"`
 }
 
 // Kind implements Action.
@@ -100,7 +102,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		// A lease may be some seconds old: that clock counts whole ones.
 		j := judgeNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-oldNode))
 		out.Nodes, out.Unready = j.Ready, j.Before
-		if len(j.Missing) > 0 || len(j.Before) > 0 && time.Since(local) < oldNodeLimit {
+		if len(j.Missing) > 0 || len(j.Before) > 0 && (a.All || time.Since(local) < oldNodeLimit) {
 			progress(int64(len(j.Ready)), int64(len(a.Nodes)), "nodes")
 			return errors.New(strings.Join(slices.Concat(j.Missing, j.Before), "; "))
 		}

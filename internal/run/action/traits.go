@@ -39,6 +39,8 @@ type Traits struct {
 	Lasts bool
 	// Minor tells that a machine on which there is nothing else to do may be away.
 	Minor bool
+	// Boots tells that its machine may be off: the run waits for it, and keeps no mirror there.
+	Boots bool
 	// Whole names steps that count only together: while one is missing, a resume does all again.
 	Whole string
 }

@@ -22,6 +22,7 @@ const (
 	KindProof    Kind = "proof"
 	KindHold     Kind = "hold"
 	KindReceipts Kind = "receipts"
+	KindDrill    Kind = "drill"
 	KindLog      Kind = "log"
 )
 

@@ -44,3 +44,9 @@ SalvorEtcdFillsUp:
 SalvorEtcdElections:
   fires: {'salvor_etcd_term': '2x110 3+1x9'}
   quiet: {'salvor_etcd_term': '2x110 3 4 5x7'}
+SalvorDrillHasFindings:
+  fires: {'salvor_drill_findings': '1x120'}
+  quiet: {'salvor_drill_findings': '0x120'}
+SalvorDrillOverdue:
+  fires: {'salvor_drill_overdue_seconds': '9000x120'}
+  quiet: {'salvor_drill_overdue_seconds': '7200x120'}

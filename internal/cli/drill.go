@@ -1,0 +1,187 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/drill"
+	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Drills is the trend, oldest first.
+type Drills struct {
+	Drills []drill.Record `json:"drills"`
+}
+
+func (a *app) drillCommand() *cobra.Command {
+	var programs string
+	var scenarios []string
+	var history bool
+	c := &cobra.Command{
+		Use:   "drill [BACKUP]",
+		Short: "Restore the newest backup into a throwaway control plane, and time it",
+		Long: `Drill starts etcd, an API server and a scheduler on a copy of a backup, on this
+machine, in a network that has only loopback: no webhook or cloud can be called.
+The copy has to accept a token of production, schedule a pod and read every object.
+The result is signed and kept in the vault; a failure or a regression exits with 3.
+The drill of a backup that you name is not kept (docs/DRILL.md).
+
+` + exitCodes,
+		Args: args(cobra.MaximumNArgs(1)),
+	}
+	c.Flags().StringVar(&programs, "programs", "", "a `FOLDER` with kube-apiserver and kube-scheduler (default: those that run here, or PATH)")
+	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also play these wrecks of the demo, on made-up data of the backup's size")
+	c.Flags().BoolVar(&history, "history", false, "show the last hundred drills, and make none")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		for _, name := range scenarios {
+			if _, err := demo.FindWreck(name); err != nil {
+				return advise.With(usageError{err}, "`salvor demo --help` lists the scenarios")
+			}
+		}
+		cfg, err := a.load()
+		if err = cmp.Or(a.formats("text", "json"), err); err != nil {
+			return err
+		}
+		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)
+		v, err := workflow.OpenVault(cfg, backup.Options{Write: !history && len(list) == 0})
+		if err != nil {
+			return err
+		}
+		defer v.Close()
+		if history {
+			return a.showDrills(a.workflow().Drills(c.Context(), v, cfg.Cluster, 100))
+		}
+		return a.drill(c.Context(), v, cfg, strings.Join(list, ""), scenarios)
+	}
+	return c
+}
+
+func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
+	r, err := a.workflow().Drill(ctx, v, cfg, id)
+	if err != nil {
+		return err
+	}
+	if len(scenarios) > 0 {
+		if err := a.playWrecks(ctx, cfg, &r, scenarios); ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil {
+			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
+		}
+	}
+	if r.Judge(nil, cfg.Objectives); id == "" {
+		err = a.workflow().KeepDrill(ctx, v, cfg, &r)
+	}
+	return findings(len(r.Findings) > 0, errors.Join(a.showDrill(r), err))
+}
+
+// demoObjectBytes is about what one object of the demo takes in a db, with its revisions.
+const demoObjectBytes = 8 << 10
+
+func (a *app) playWrecks(ctx context.Context, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
+	dir, done, err := scratch.Make(cmp.Or(workflow.Scratch(cfg), os.TempDir()), "salvor-drill-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	// Three members: the template, the wreck, and what replaces it.
+	if err := cmp.Or(drill.Room(2*r.Bytes), durable.Room(dir, 20*r.Bytes+1<<30)); err != nil {
+		return err
+	}
+	s, err := a.newStage(ctx, dir, demoOptions{scenario: "all", objects: max(300, int(r.Bytes/demoObjectBytes))})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.clear(false)) }()
+	for _, name := range scenarios {
+		played, err := s.play(ctx, name)
+		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
+			return fmt.Errorf("play %s: %w", name, err)
+		}
+		r.Wrecks = append(r.Wrecks, drill.Phase{Name: name, Seconds: played.RTOSeconds, Error: strings.TrimPrefix(played.Outcome, outcomePassed)})
+	}
+	return nil
+}
+
+func (a *app) showDrill(r drill.Record) error {
+	if a.output == "json" {
+		return report.JSON(a.out, "Drill", r)
+	}
+	t := a.table("step", "took")
+	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
+		row := report.Row{Mark: markOf(p.Error == ""), Cells: []string{p.Name, say.Took(p.Took())}}
+		if p.Skipped {
+			row = report.Row{Cells: []string{a.words("drill.no-token"), ""}}
+		} else if i < len(r.Phases) {
+			row.Cells[0] = a.words("phase." + p.Name)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	var below []say.Text
+	if r.Whole() {
+		below = append(below, say.New("drill.sum", say.Took(r.RTO()), time.Duration(r.RPO)*time.Second, r.Total(), len(r.Objects), say.Size(r.Memory), r.Version))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
+		if r.Objects[kind] < 0 {
+			below = append(below, say.New("drill.uncounted", kind))
+		}
+	}
+	for _, f := range r.Findings {
+		below = append(below, f.Text)
+	}
+	return errors.Join(report.Sheet(a.out, t, a.style()), a.lines(below...))
+}
+
+func markOf(good bool) report.Mark {
+	if good {
+		return report.MarkGood
+	}
+	return report.MarkBad
+}
+
+func (a *app) showDrills(all []drill.Record, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case a.output == "json":
+		return report.JSON(a.out, "Drills", Drills{all})
+	case len(all) == 0:
+		return a.say("%s\n", a.words("drill.none"))
+	}
+	t := a.table("time", "machine", "rto", "rpo", "objects", "finding")
+	for _, r := range all {
+		var codes []string
+		for _, f := range r.Findings {
+			codes = append(codes, f.Code)
+		}
+		t.Rows = append(t.Rows, report.Row{Mark: markOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, say.Took(r.RTO()),
+			(time.Duration(r.RPO) * time.Second).String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
+	}
+	return report.Sheet(a.out, t, a.style())
+}
+
+// drillInsideCommand is the process in the drill's namespaces.
+func (a *app) drillInsideCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "drill-inside", Hidden: true, Short: "Run the control plane of a drill",
+		RunE: func(c *cobra.Command, _ []string) error { return drill.Inside(c.Context(), a.in, a.out) },
+	}
+}

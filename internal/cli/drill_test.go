@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/test/apiserver"
+)
+
+// drillable is a shop whose backups hold the manifest of its API server.
+func drillable(t *testing.T) shop {
+	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--watch-cache=false")
+	text, err := os.ReadFile(s.at("salvor.yaml"))
+	check(t, err)
+	check(t, os.WriteFile(s.at("salvor.yaml"), bytes.Replace(text, []byte("/m/a.yaml"), []byte(s.at("api.yaml")), 1), 0o600))
+	s.manifest()
+	s.configured("drill: {schedule: '* * * * *', programs: " + filepath.Dir(apiserver.Program(t)) + "}")
+	s.make(`/api/v1/nodes {"metadata": {"name": "n"}, "status": {"capacity": {"pods": "110"}}}`,
+		`/api/v1/namespaces/kube-system/serviceaccounts {"metadata": {"name": "default"}}`,
+		`/api/v1/namespaces/default/secrets {"metadata": {"name": "sealed"}}`)
+	s.says(codeOK, "vault init")
+	return s
+}
+
+func (s shop) manifest(replace ...string) {
+	check(s.T, os.WriteFile(s.at("api.yaml"), []byte("apiVersion: v1\nkind: Pod\nmetadata: {name: kube-apiserver}\nspec:\n  containers:\n  - name: api\n    image: api\n    command:\n    - kube-apiserver\n    - "+
+		strings.NewReplacer(replace...).Replace(strings.Join(s.server.Flags, "\n    - "))), 0o600))
+}
+
+const hats = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/hats.example.com"
+
+// outside gives the shop webhooks on a port of this machine, and counts who calls there.
+func (s shop) outside() *atomic.Int32 {
+	var calls atomic.Int32
+	hook := httptest.NewUnstartedServer(nil)
+	hook.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context { calls.Add(1); return ctx }
+	hook.Start()
+	s.Cleanup(hook.Close)
+	to := `"clientConfig": {"url": "https://` + hook.Listener.Addr().String() + `"}`
+	version := func(name string, stored bool) string {
+		return fmt.Sprintf(`{"name": %q, "served": true, "storage": %t, "schema": {"openAPIV3Schema": {"type": "object"}}}`, name, stored)
+	}
+	s.make(filepath.Dir(hats)+` {"metadata": {"name": "hats.example.com"}, "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "Hat", "plural": "hats"}, "versions": [`+version("v1", true)+`]}}`,
+		`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations {"metadata": {"name": "all"}, "webhooks": [{"name": "a.example.com", `+to+`, "sideEffects": "None",
+		"admissionReviewVersions": ["v1"], "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["pods"]}]}]}`)
+	do := func(method, path, body string) bool {
+		_, err := s.api.Do(s.Context(), method, path, json.RawMessage(body), nil)
+		return err == nil
+	}
+	eventually(s.T, "a hat", func() bool {
+		return do(http.MethodPost, "/apis/example.com/v1/hats", `{"apiVersion": "example.com/v1", "kind": "Hat", "metadata": {"name": "red"}}`)
+	})
+	do(http.MethodPatch, hats, `{"spec": {"versions": [`+version("v1", false)+","+version("v2", true)+`], "conversion": {"strategy": "Webhook", "webhook": {`+to+`, "conversionReviewVersions": ["v1"]}}}}`)
+	eventually(s.T, "production calls its webhook", func() bool { return !do(http.MethodGet, "/apis/example.com/v2/hats", "{}") && calls.Load() > 0 })
+	calls.Store(0)
+	return &calls
+}
+
+func TestDrill(t *testing.T) {
+	t.Parallel()
+	s := drillable(t)
+	calls := s.outside()
+	s.says(codeOK, "drill --history", "no drill yet")
+	s.says(codeUsage, "drill --scenario flood")
+	s.says(codeError, "drill --programs /none", "find kube-apiserver")
+	s.says(codeError, "drill-inside", "has a network")
+	s.says(codeFindings, "backup")
+	s.says(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
+
+	s.manifest("kubernetes.default.svc", "other.example")
+	s.says(codeFindings, "backup")
+	s.says(codeFindings, "drill", "refuses a token of production", "✓ A pod is scheduled", "!RTO")
+	s.manifest("--encryption-provider-config", "--forgotten")
+	s.says(codeFindings, "backup")
+	s.says(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
+	s.says(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
+	if n := calls.Load(); n > 0 {
+		t.Errorf("%d calls have left the drill", n)
+	}
+
+	cfg, err := config.Load(s.at("salvor.yaml"))
+	check(t, err)
+	kept, _ := filepath.Glob(cfg.Vault.Targets[0].Dir + "/drills/*/*")
+	text, err := os.ReadFile(kept[1])
+	check(t, errors.Join(err, os.WriteFile(kept[1], bytes.ReplaceAll(text, []byte("failed"), []byte("passed")), 0o600)))
+	s.says(codeOK, "drill --history", "no trusted key has signed it", "!passed")
+}
+
+// TestDrillOfAHundredThousand measures: 10,000 pods and 90,000 ConfigMaps, put straight into etcd.
+func TestDrillOfAHundredThousand(t *testing.T) {
+	if os.Getenv("SALVOR_DISASTERS") == "" {
+		t.Skip("set SALVOR_DISASTERS: this takes minutes")
+	}
+	s := drillable(t)
+	c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.server.Etcd}})
+	check(t, err)
+	defer c.Close()
+	for batch := range 1000 {
+		kind, puts := "ConfigMap", []clientv3.Op{}
+		if batch < 100 {
+			kind = "Pod"
+		}
+		for i := range 100 {
+			name := fmt.Sprint("o", 100*batch+i)
+			puts = append(puts, clientv3.OpPut("/registry/"+strings.ToLower(kind)+"s/default/"+name, fmt.Sprintf(`{"apiVersion": "v1", "kind": %q, "metadata": {"namespace": "default",
+				"name": %q, "uid": %[2]q, "annotations": {"a": %q}}, "spec": {"nodeName": "other", "containers": [{"name": "a", "image": "a"}]}}`, kind, name, strings.Repeat("abcd", 300))))
+		}
+		_, err := c.Txn(t.Context()).Then(puts...).Commit()
+		check(t, err)
+	}
+	s.says(codeFindings, "backup")
+	begin := time.Now()
+	if t.Log(s.salvor(codeOK, "drill"), time.Since(begin)); time.Since(begin) > time.Minute {
+		t.Error("that is over a minute")
+	}
+	s.says(codeOK, "drill --history -o json", `"pods": 10000,`)
+}

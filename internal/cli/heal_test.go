@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/demo"
+)
+
+// healers runs one for each member. It gives what runs a command on m2.
+func (s *scene) healers(c cluster.Heal) func(code int, args ...string) string {
+	c.ApprovedBy, c.Every, c.DespiteLogins = "Li Wei", cluster.Duration(2*time.Second), true
+	on := func(name string, args ...string) *exec.Cmd {
+		cmd := exec.CommandContext(s.t.Context(), os.Args[0], append(args, "--config", s.path(name+".yaml"), "--cases", s.path("cases"))...)
+		cmd.Env = append(os.Environ(), ordersEnv+"={}")
+		return cmd
+	}
+	for i, name := range demo.Names() {
+		cfg := s.cluster.Config()
+		cfg.Hosts[i].Via, cfg.Heal, cfg.Backup = cluster.ViaLocal, c, &cluster.Backup{WebhookFile: s.path("hook")}
+		cfg.Vault = &cluster.Vault{Plain: true, SigningKey: s.path("sign"), Targets: []cluster.VaultTarget{{Name: "d", Dir: s.dir}}}
+		_, err := config.Save(s.path(name+".yaml"), cfg, config.SaveOptions{})
+		check(s.t, err)
+		cmd := on(name, "heal", "run")
+		cmd.Stderr, cmd.WaitDelay = s.t.Output(), time.Second
+		check(s.t, cmd.Start())
+		s.t.Cleanup(func() { _ = cmd.Wait() })
+	}
+	return func(code int, args ...string) string {
+		cmd := on("m2", args...)
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != code {
+			s.t.Fatalf("%v: %v: %s", args, err, out)
+		}
+		return string(out)
+	}
+}
+
+func TestHealMember(t *testing.T) {
+	k := newKeeping(t)
+	awaits, onM2 := k.events(), k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
+	wipe := func(name string) { check(t, errors.Join(k.cluster.Kill(name), os.RemoveAll(k.cluster.DataDir(name)))) }
+	replays := func(want string) {
+		k.eventually(func() error {
+			if got := onM2(codeOK, "heal", "--replay", "30d"); !strings.Contains(got, want) {
+				return errors.New(got)
+			}
+			return nil
+		})
+	}
+	onM2(codeOK, "heal", "off")
+	wipe("m3")
+	awaits("heal", "")
+	replays("switched off on m2")
+	onM2(codeFindings, "heal")
+	if _, err := os.Stat(k.cluster.DataDir("m3")); err == nil {
+		t.Fatal("healed against the kill switch")
+	}
+	onM2(codeOK, "heal", "on")
+	awaits("healed", "replace-member")
+	awaits("heal-recovery", "")
+	check(t, k.cluster.Ready(t.Context()))
+	wipe("m1")
+	awaits("heal", ": Self-healing leaves this to a person. m1 needs replace-member, but heal.perDay is used up.")
+}
+
+func TestHealSpace(t *testing.T) {
+	s := newScene(t, "no-space")
+	awaits := (&keeping{scene: s}).events()
+	s.healers(cluster.Heal{May: []cluster.Repair{cluster.ClearSpace}})
+	awaits("healed", "clear-space")
+	if saved, _ := filepath.Glob(s.cluster.Dir() + "/hosts/*/state/cases/*/before.db"); len(saved) != 1 {
+		t.Errorf("the history is in %v", saved)
+	}
+}

@@ -1,0 +1,26 @@
+package datadir
+
+import (
+	"context"
+
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.uber.org/zap"
+)
+
+// ServeCopy runs the built-in etcd on a restored copy until the process ends, and gives its
+// URL. DANGER: it asks nobody for a password, so the process needs a network of its own.
+func ServeCopy(ctx context.Context, member RestoreMember) (string, error) {
+	cfg, _ := checkConfig(member, member.PeerURLs[0])
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.NewExample(zap.IncreaseLevel(zap.PanicLevel)))
+	e, err := embed.StartEtcd(cfg)
+	if err != nil {
+		return "", err
+	}
+	select {
+	case <-e.Server.ReadyNotify():
+		e.Server.AuthStore().AuthDisable()
+		return "http://" + e.Clients[0].Addr().String(), nil
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}

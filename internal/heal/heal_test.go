@@ -1,0 +1,145 @@
+package heal
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// TestWhatIsRepaired goes through every known failure: all but these are left to a person.
+func TestWhatIsRepaired(t *testing.T) {
+	worlds := map[string]*stories.World{}
+	for name, s := range stories.All() {
+		worlds[name] = s.World
+	}
+	for _, f := range stories.Fixtures() {
+		worlds[string(f.Code)] = stories.Control()
+		f.Break(worlds[string(f.Code)])
+	}
+	got := "\n"
+	for _, name := range slices.Sorted(maps.Keys(worlds)) {
+		if s := See(worlds[name].Facts, diagnose.Diagnose(worlds[name].Facts), ""); s.Repair != "" && s.Doubt.Key == "" {
+			got += fmt.Sprintln(name+":", s.Repair, s.Host, "by", s.By)
+		}
+	}
+	const want = `
+etcd-already-bootstrapped: replace-member hm2 by hm2
+etcd-cluster-id-mismatch: replace-member hm3 by hm3
+etcd-data-dir-lost: replace-member hm2 by hm2
+etcd-db-behind-snapshot: replace-member hm2 by hm2
+etcd-db-damaged: replace-member hm2 by hm2
+etcd-db-lists-old-members: replace-member hm2 by hm2
+etcd-db-truncated: replace-member hm2 by hm2
+etcd-nospace-alarm: clear-space hm1 by hm1
+etcd-quota-full-of-data: clear-space hm1 by hm1
+etcd-silent-rebootstrap: replace-member hm3 by hm3
+etcd-snap-db-missing: replace-member hm2 by hm2
+etcd-wal-behind-db: replace-member hm2 by hm2
+etcd-wal-damaged: replace-member hm2 by hm2
+etcd-wal-missing: replace-member hm2 by hm2
+host-unreachable: order-machine hm2 by hm1
+no-space: clear-space hm1 by hm1
+`
+	if got != want {
+		t.Errorf("got%swant%s", got, want)
+	}
+}
+
+func sights(story string) (all []Sight) {
+	at, term := time.Unix(0, 0), uint64(1)
+	for _, c := range story {
+		s := Sight{Need: Need{cluster.ReplaceMember, "b", "b"}, Agreed: c != 'a'}
+		switch at = at.Add(time.Minute); c {
+		case '-':
+			s.Need = Need{}
+		case 'e':
+			term++
+		case 'z':
+			at = at.Add(25 * time.Hour)
+		case 'd':
+			s.Doubt = say.New("heal.login", "a")
+		case 's':
+			s.Repair = cluster.ClearSpace
+		case 'g':
+			s.Repair = cluster.OrderMachine
+		}
+		s.At, s.Term = at, term
+		all = append(all, s)
+	}
+	return all
+}
+
+// TestDecide has a letter for each look: - well, x a lost member; the same after an election
+// (e), a day later (z), seen alone (a), in doubt (d); no space (s); a machine gone (g).
+func TestDecide(t *testing.T) {
+	c := cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember, cluster.OrderMachine}, GoneAfter: cluster.Duration(5 * time.Minute)}
+	for story, want := range map[string]string{
+		"xxxxx": "3 ", "xx-xx-xx": "", "xxexx": "5 ", "xxzx": "", "ssx": "", "d-d-d": "",
+		"xexexexexexe": "12heal.unsteady ", "aaaax": "3heal.alone 5 ", "dddxxx": "3heal.login 6 ", "sss": "3heal.unapproved ",
+		"xxx-xxxzxx": "3 7heal.limit 1510 ", "ggggg-gggggg": "12 ",
+	} {
+		got := ""
+		for _, d := range Replay(c, sights(story)) {
+			got += fmt.Sprint(d.At.Unix()/60, d.Call.Key, " ")
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", story, got, want)
+		}
+	}
+}
+
+func TestConfer(t *testing.T) {
+	last := func(story string) State { return State{Last: sights(story)[0]} }
+	for i, c := range []struct {
+		mine  string
+		other cluster.Known[Status]
+		want  string
+	}{
+		{"x", cluster.Is(Status{State: last("x")}), "true"}, {"x", cluster.Is(Status{State: last("z")}), "false"},
+		{"x", cluster.Is(Status{State: last("d")}), "false"}, {"x", cluster.Is(Status{State: last("s")}), "false"},
+		{"x", cluster.Is(Status{Off: "Li"}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: "Li"}), "false"},
+		{"x", cluster.Is(Status{Terminals: 1}), "falseheal.login"}, {"x", cluster.Unknown[Status]("away"), "falseheal.unasked"},
+		{"g", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.ordered"}, {"g", cluster.Unknown[Status]("away"), "false"},
+	} {
+		s := last(c.mine).Last
+		s.Agreed = false
+		s.Confer(cluster.Heal{}, "a", map[string]cluster.Known[Status]{"a": cluster.Is(Status{State: last(c.mine)}), "b": c.other})
+		if got := fmt.Sprint(s.Agreed, s.Doubt.Key); got != c.want {
+			t.Errorf("%d: %s, want %s", i, got, c.want)
+		}
+	}
+}
+
+func TestPermits(t *testing.T) {
+	c := cluster.Heal{May: cluster.Repairs()}
+	p, err := plan.Compose(plan.TaskReplace, stories.Control().Facts.Config, "c", plan.OneAfterAnother("hm1", action.StopMember{Member: "m1"}))
+	if err != nil || Permits(c, p, "hm1") != nil || Permits(c, p, "hm2") == nil {
+		t.Errorf("only its own healer may stop a member: %v", err)
+	}
+	if p.Loss.Proven = false; Permits(c, p, "hm1") == nil {
+		t.Error("a loss that is not proven to be none is permitted")
+	}
+}
+
+func TestTheKillSwitchHolds(t *testing.T) {
+	f, s := Folder(t.TempDir()), State{}
+	if f.Off("Li") != nil || f.Begin() == nil {
+		t.Error("a repair begins against it")
+	}
+	s.Recall(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
+	for range 2 {
+		away := map[string]cluster.Known[Status]{"b": {}}
+		if s.Recall(away); away["b"].Value.Off != "Li" {
+			t.Errorf("of a machine that is away: %+v", away)
+		}
+	}
+}

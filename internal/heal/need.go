@@ -1,0 +1,118 @@
+// Package heal decides whether a repair may be made without a person, and keeps what a healer
+// has seen and done. It repairs nothing itself.
+package heal
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Need is a repair that the cluster needs.
+type Need struct {
+	Repair cluster.Repair `json:"repair,omitempty"`
+	// Host is the machine in need, By the one whose healer is to act.
+	Host string `json:"host,omitempty"`
+	By   string `json:"by,omitempty"`
+}
+
+// Sight is one look of one healer.
+type Sight struct {
+	At time.Time `json:"at"`
+	Need
+	// Term is raft's: it moves with each election.
+	Term uint64 `json:"term,omitempty"`
+	// Doubt says why this is for a person.
+	Doubt say.Text `json:"doubt,omitzero"`
+	// Agreed tells that a healer on another machine sees the same need.
+	Agreed bool `json:"agreed,omitempty"`
+}
+
+// See finds the one thing that is wrong, or the reason to leave it to a person. Expiring is
+// the first machine with certificates that are due, if any.
+func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
+	s := Sight{At: f.At}
+	var serving, others []diagnose.MemberState
+	for _, m := range d.Members {
+		if facts, _ := f.Member(m.Name); m.State == diagnose.StateServing {
+			serving, s.Term = append(serving, m), max(s.Term, facts.Live.Value.Term)
+		} else {
+			others = append(others, m)
+		}
+	}
+	switch {
+	case len(others) > 1, len(serving) <= len(d.Members)/2:
+		s.Doubt = say.New("heal.too-few", len(serving), len(d.Members))
+	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
+		s.Doubt = say.New("heal.level", d.Level)
+	case len(others) == 1:
+		s.Need, s.Doubt = needOf(f, others[0], serving[0].Host)
+	case d.Scenario == diagnose.NoSpace:
+		s.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
+	case expiring != "":
+		s.Need = Need{cluster.RenewCertificates, expiring, expiring}
+	}
+	if i := slices.IndexFunc(d.Findings, func(x diagnose.Finding) bool { return vetoes(x, s.Need) }); i >= 0 && s.Repair != "" {
+		s.Doubt = say.New("heal.also", d.Findings[i].Code, d.Findings[i].Subject)
+	}
+	return s
+}
+
+func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, say.Text) {
+	h, _ := f.Host(m.Host)
+	facts, _ := f.Member(m.Name)
+	switch {
+	case !h.Reached.OK && len(h.Heard) == 0:
+		return Need{cluster.OrderMachine, m.Host, well}, say.Text{}
+	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster}, m.State):
+		return Need{}, say.New("heal.state", m.Name, m.State) // somebody may have stopped or removed it
+	case !facts.Mount.OK:
+		return Need{}, say.New("heal.mount", m.Host, "?")
+	}
+	return Need{cluster.ReplaceMember, m.Host, m.Host}, say.Text{}
+}
+
+// vetoes tells a finding that is a second fault. A critical one is, unless it is known to be
+// the fault itself.
+func vetoes(x diagnose.Finding, n Need) bool {
+	is := func(prefixes string) bool {
+		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
+	}
+	if is("data-dir-unmounted disk-io-error disk-read-only disk-full clock-skew held-back-by-salvor node-reset etcd-restored-alone etcd-data-dir-foreign " +
+		"etcd-members-diverged etcd-corrupt-alarm etcd-versions-mixed etcd-voter- etcd-learner- kubelet-down static-pod-") {
+		return true
+	}
+	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
+		return false // they stand on that member
+	}
+	return x.Severity == diagnose.Critical && len(x.CausedBy) == 0 && !is("backup- etcd-no-spare-member "+map[cluster.Repair]string{
+		cluster.ReplaceMember: "etcd-data-dir-lost etcd-db- etcd-wal- etcd-snap-db-missing etcd-silent-rebootstrap etcd-cluster-id-mismatch etcd-wiped-member-rejoined load-balancer-sends-to-unready",
+		cluster.ClearSpace:    "etcd-nospace-alarm etcd-quota-full-of-data", // history counts as data there
+		cluster.OrderMachine:  "host-unreachable node-not-ready",
+	}[n.Repair])
+}
+
+// Confer adds what the healers of all machines say of themselves, this one's too.
+func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
+	for _, host := range slices.Sorted(maps.Keys(all)) {
+		other := all[host].Value
+		switch {
+		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
+		case !all[host].OK:
+			s.Doubt = say.New("heal.unasked", host)
+		case other.Off != "":
+			s.Doubt = say.New("heal.is-off", host, other.Off)
+		case other.Terminals > 0 && !c.DespiteLogins:
+			s.Doubt = say.New("heal.login", host)
+		case s.Repair == cluster.OrderMachine && slices.Contains(other.Ordered, s.Host):
+			s.Doubt = say.New("heal.ordered", s.Host)
+		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
+			s.Agreed = true
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// The tasks around a standby.
+const (
+	// TaskFence disables a control plane whose standby takes over.
+	TaskFence Task = "fence-control-plane"
+	// TaskUnfence lets it run again.
+	TaskUnfence Task = "unfence-control-plane"
+	// TaskPool changes the servers of the load balancer.
+	TaskPool Task = "set-pool"
+)
+
+// Fence makes the plan that disables the control plane on the machines that are up, for all
+// their later starts too. The hooks switch the others off.
+func Fence(cfg cluster.Config, up []string, hooks map[string]action.RunHook, hookHost, caseName string, notes ...say.Text) (Plan, error) {
+	var s sequence
+	var off []Step
+	for _, h := range slices.Sorted(maps.Keys(hooks)) {
+		off = append(off, step(hookHost, h, hooks[h]))
+	}
+	s.together(off)
+	s.together(slices.Concat(
+		eachComponent(cfg, up, func(r cluster.Role) action.Action { return action.DisableComponent{Role: r} }),
+		eachMember(cfg, up, func(m string) action.Action { return action.StopMember{Member: m} })))
+	return Compose(TaskFence, cfg, caseName, s.steps, notes...)
+}
+
+// Unfence makes the plan that takes Fence back.
+func Unfence(cfg cluster.Config, caseName string) (Plan, error) {
+	var s sequence
+	s.together(eachMember(cfg, cfg.Machines(), func(m string) action.Action { return action.StartMember{Member: m} }))
+	s.together(eachComponent(cfg, cfg.Machines(), func(r cluster.Role) action.Action { return action.EnableComponent{Role: r} }))
+	for _, n := range cfg.APIServers() {
+		if slices.Contains(cfg.Machines(), n.Host) {
+			s.then(n.Host, n.Host, action.AwaitAPI{})
+		}
+	}
+	return Compose(TaskUnfence, cfg, caseName, s.steps)
+}
+
+func eachComponent(cfg cluster.Config, hosts []string, do func(cluster.Role) action.Action) (out []Step) {
+	for _, n := range cfg.Kubernetes.Nodes {
+		for _, r := range cluster.Roles() {
+			if slices.Contains(hosts, n.Host) && n.Component(r) != (cluster.Component{}) {
+				out = append(out, step(n.Host, string(r)+"."+n.Host, do(r)))
+			}
+		}
+	}
+	return out
+}
+
+func eachMember(cfg cluster.Config, hosts []string, do func(string) action.Action) (out []Step) {
+	for _, m := range cfg.Members {
+		if slices.Contains(hosts, m.Host) {
+			out = append(out, step(m.Host, m.Name, do(m.Name)))
+		}
+	}
+	return out
+}
+
+// Pools are the changes of the load balancer, by host.
+type Pools map[string]action.SetPool
+
+// Plan makes them one after another.
+func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
+	var s sequence
+	for _, h := range slices.Sorted(maps.Keys(p)) {
+		s.then(h, h, p[h])
+	}
+	return Compose(TaskPool, cfg, caseName, s.steps)
+}
+
+// Takeover has a control plane rebuilt from the data of another.
+type Takeover struct {
+	// At is the moment that the data shows.
+	At    time.Time
+	Pools Pools
+	// Nodes are those of the first control plane.
+	Nodes []string
+}
+
+// TakesOver tells the plan of one.
+func (p Plan) TakesOver() bool {
+	return p.Source.Why.Key == "standby.copy" && p.Expect.BuiltBy != "" && p.Undoes == ""
+}
+
+// adopt gives the copy its loss: what the first one wrote afterwards, nobody here can count.
+func (t Takeover) adopt(c diagnose.Candidate) diagnose.Candidate {
+	if c.Integrity != diagnose.Unusable {
+		c.Why = say.New("standby.copy")
+	}
+	unknown := cluster.Unknown[int64]("the first control plane may have written more")
+	c.At, c.Loss = t.At, diagnose.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
+	return c
+}
+
+// redirect sends the nodes here, but only once the standby's own data is gone: a kubelet ends
+// every pod that its API server does not know.
+func (b *builder) redirect(after StepID) StepID {
+	if t := b.choices.Takeover; t != nil {
+		for _, h := range slices.Sorted(maps.Keys(t.Pools)) {
+			after = b.add(h, h, t.Pools[h], after)
+		}
+		if b.plan.Loss = b.plan.Source.Loss; len(t.Pools) == 0 {
+			b.warn("redirect")
+		}
+	}
+	return after
+}

@@ -1,0 +1,21 @@
+package action
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+)
+
+// ForPeers tells whether a machine does an action for the healer of another, under its own
+// approval of some repairs. They only wait, or ask of etcd what that healer could ask itself.
+func ForPeers(a Action, may []cluster.Repair) bool {
+	switch a.(type) {
+	case AwaitQuorum, Canary, AwaitAPI, AwaitNodes, AwaitBalancer, SaveSnapshot:
+		return len(may) > 0
+	case RemoveMember, AddLearner, PromoteLearner:
+		return slices.Contains(may, cluster.ReplaceMember)
+	case Compact, Defragment, DisarmAlarm:
+		return slices.Contains(may, cluster.ClearSpace)
+	}
+	return false
+}

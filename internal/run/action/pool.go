@@ -1,0 +1,87 @@
+package action
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/haproxy"
+	"github.com/salvor-project/salvor/internal/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// KindSetPool names SetPool.
+const KindSetPool Kind = "set-pool"
+
+// SetPool changes the server lines of the load balancer's backend on the step's host, and reloads it.
+type SetPool struct {
+	From []string `json:"from"`
+	To   []string `json:"to"`
+}
+
+// Kind implements Action.
+func (SetPool) Kind() Kind { return KindSetPool }
+
+// Risk implements Action.
+func (SetPool) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SetPool) Traits() Traits { return Traits{Partly: true} }
+
+// Text implements Action.
+func (a SetPool) Text() say.Text {
+	return say.New("action.set-pool", haproxy.Addresses(a.From), haproxy.Addresses(a.To))
+}
+
+func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.From}} }
+
+// Pool is what SetPool finds when it is asked.
+type Pool struct {
+	Servers    []string `json:"servers"`
+	file, text string
+}
+
+func (env Env) pool() (p Pool, err error) {
+	p.file = cmp.Or(env.Config.Balancer.File, "/etc/haproxy/haproxy.cfg")
+	b, err := os.ReadFile(p.file)
+	if err != nil {
+		return p, err
+	}
+	p.text = string(b)
+	if p.Servers, err = haproxy.Pool(p.text, env.Config.Balancer.Backend); err != nil {
+		return p, fmt.Errorf("%s: %w", p.file, err)
+	}
+	return p, nil
+}
+
+// done: the file does not tell whether it was reloaded.
+func (SetPool) done(_ context.Context, env Env) (State, any, error) {
+	p, err := env.pool()
+	return No, p, err
+}
+
+func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	p, err := env.pool()
+	if err != nil || !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To) {
+		return nil, cmp.Or(err, fmt.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
+	}
+	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, a.To)
+	if err != nil {
+		return nil, err
+	}
+	if err := operate.ConfigureHAProxy(ctx, p.file, next); err != nil {
+		return nil, err
+	}
+	reload := env.Config.Balancer.Reload
+	if len(reload) == 0 {
+		reload = []string{"systemctl", "reload", "haproxy"}
+	}
+	said, err := operate.RunHook(ctx, reload)
+	if err != nil { // the file says what runs
+		err = errors.Join(err, operate.ConfigureHAProxy(context.WithoutCancel(ctx), p.file, p.text))
+	}
+	return note{said}, err
+}

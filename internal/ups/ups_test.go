@@ -1,0 +1,50 @@
+package ups
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/test/nut"
+)
+
+func TestRead(t *testing.T) {
+	u := nut.Start(t)
+	for status, want := range map[string]Reading{"OL CHRG": {false, false, time.Minute}, "OB DISCHRG": {true, false, time.Hour}, "OB LB": {true, true, 0}, "OB CAL": {false, false, time.Second}} {
+		u.Set(status, int(want.Runtime.Seconds()))
+		for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+			if got, err := Read(t.Context(), u.Name); got == want && err == nil {
+				break
+			} else if time.Now().After(end) {
+				t.Fatalf("%s: %+v, %v", status, got, err)
+			}
+		}
+	}
+	if _, err := Read(t.Context(), "other"+u.Name); err == nil || !strings.Contains(err.Error(), "UNKNOWN-UPS") {
+		t.Errorf("another UPS: %v", err)
+	}
+}
+
+// TestWant reads every 20 s; mains have to last 30 s, and a stop needs 70.
+func TestWant(t *testing.T) {
+	readings := map[rune]Reading{'m': {}, 'e': {Low: true}, 'B': {true, false, 2 * time.Minute}, 'b': {true, false, time.Minute}, 'l': {true, true, time.Hour}, 'u': {true, false, -1}}
+	for story, want := range map[string]string{
+		"mmmbbmbbmmm": "..R.......R", // flickers
+		"BBBbmmm":     "..PS..R",
+		"leeem":       "S...R", // no start on an empty battery
+		"BBB???":      "..PPPS",
+		"uuuu":        "..PS",
+		"???m???":     ".......",
+	} {
+		m, now, got := Mains{Flicker: 30 * time.Second}, time.Now(), ""
+		for _, c := range story {
+			if now = now.Add(20 * time.Second); c != '?' {
+				m.Note(readings[c], now)
+			}
+			got += string(".RPS"[m.Want(now, 70*time.Second)])
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", story, got, want)
+		}
+	}
+}

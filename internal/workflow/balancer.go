@@ -1,0 +1,96 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/haproxy"
+	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/standby"
+)
+
+// Pools gives the changes after which the load balancer sends to the API servers of a fleet,
+// and to no others.
+func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
+	cfg, pools := fleet.Config, plan.Pools{}
+	var want []haproxy.Server
+	for _, n := range cfg.APIServers() {
+		u, err := url.Parse(n.API)
+		switch {
+		case !slices.Contains(cfg.Machines(), n.Host):
+		case err != nil || u.Host == "" || cfg.Distant(n.Host) && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()):
+			return nil, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that a load balancer reaches", n.Host, n.API)
+		default:
+			want = append(want, haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))})
+		}
+	}
+	if len(want) == 0 {
+		return nil, errors.New("salvor.yaml has no API server")
+	}
+	for _, h := range fleet.Hosts() {
+		if h.Gone || !slices.Contains(cfg.Balancer.Hosts, h.Name) {
+			continue
+		}
+		now, err := poolOn(ctx, h, cfg)
+		if err != nil {
+			return nil, fmt.Errorf("read the load balancer's pool: %w", err)
+		}
+		if next := haproxy.For(now, want); !slices.Equal(now, next) {
+			pools[h.Name] = action.SetPool{From: now, To: next}
+		}
+	}
+	return pools, nil
+}
+
+func poolOn(ctx context.Context, h *remote.Host, cfg cluster.Config) (pool []string, err error) {
+	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{})
+	var found action.Pool
+	err = cmp.Or(err, json.Unmarshal(raw, &found))
+	return found.Servers, err
+}
+
+// ownWayBack refuses the rollback of plans that have another.
+func ownWayBack(ctx context.Context, fleet *remote.Fleet, p plan.Plan) error {
+	refuse := func(hint string) error {
+		return advise.With(fmt.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
+	}
+	if back := p.Task.WayBack(); back != "" {
+		return refuse(back)
+	}
+	if !p.TakesOver() {
+		return nil
+	}
+	sent := refuse("the nodes would see the standby's own data, and end their pods; first send them elsewhere: `salvor balancer --force --config " + p.Config.Standby.Of + "`")
+	first, err := config.Load(backup.Expand(p.Config.Standby.Of))
+	if err != nil {
+		return err
+	}
+	if _, silent := pki.Served(ctx, first.Kubernetes.LoadBalancer, ""); silent == nil {
+		if state, _ := standby.FolderOf(ownHost(p.Config), first.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
+			return sent // the first one is fenced, so that is the standby
+		}
+	}
+	for _, s := range p.Steps {
+		if a, is := s.Action.(action.SetPool); is {
+			h, _ := fleet.Host(s.Host) // the plan was checked
+			now, err := poolOn(ctx, h, p.Config)
+			if err != nil || slices.ContainsFunc(haproxy.Addresses(now), func(at string) bool { return slices.Contains(haproxy.Addresses(a.To), at) }) {
+				return cmp.Or(err, sent)
+			}
+		}
+	}
+	return nil
+}

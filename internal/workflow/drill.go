@@ -1,0 +1,113 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/drill"
+	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// Drill restores a backup, by default the newest, into a throwaway control plane on this
+// machine. What kept it from trying is an error; what went wrong is in the record.
+func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
+	n, _ := cfg.Node(ownHost(cfg).Name)
+	programs, err := drill.Programs(backup.Expand(cfg.Drill.Programs), n)
+	if err != nil {
+		return r, err
+	}
+	c, err := newestBackup(ctx, v, cfg.Cluster, id)
+	if err != nil {
+		return r, err
+	}
+	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
+	r.Machine, _ = os.Hostname() // it only tells which times compare
+	below := cmp.Or(Scratch(cfg), os.TempDir())
+	dir, done, err := scratch.Make(below, "salvor-drill-")
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	_, noKey := v.Identities()
+	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, c.Bytes+256<<20)); err != nil {
+		return r, err
+	}
+	w.tell("%s", say.New("drill.begins", c.ID).In(w.Lang))
+	o := drill.Orders{Dir: dir, Token: w.productionToken(ctx, cfg)}
+	if r.Try("restore", func() error { return restoreCopy(ctx, v, c, &o) }) {
+		err = r.Run(ctx, o, programs)
+	}
+	return r, cmp.Or(ctx.Err(), err)
+}
+
+// newestBackup is the newest whether proven or not, unless id names another.
+func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup.Candidate, error) {
+	if id == "" {
+		if all, _ := backupsOf(ctx, v, catalog.Cluster{Name: name}); len(all) > 0 {
+			return slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) }), nil
+		}
+	}
+	return v.Choose(ctx, id, name, time.Now())
+}
+
+func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, o *drill.Orders) error {
+	b, err := v.Bundle(ctx, c)
+	if err != nil {
+		return err
+	}
+	command, err := backup.APIServer(b)
+	if err != nil {
+		return err
+	}
+	if o.Flags, err = drill.Flags(command, o.Dir); err != nil {
+		return err
+	}
+	m := o.Member()
+	_, err = v.Restore(ctx, c, datadir.RestoreOptions{Members: []datadir.RestoreMember{m}, InitialCluster: m.Name + "=" + m.PeerURLs[0], Token: rand.Text(), Target: datadir.Target37}, nil)
+	return err
+}
+
+// productionToken is empty where production cannot be asked: a drill does not need it.
+func (w *Workflow) productionToken(ctx context.Context, cfg cluster.Config) string {
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return ""
+	}
+	defer fleet.Close()
+	ctx, cancel := context.WithTimeout(ctx, w.budget())
+	defer cancel()
+	token, _ := fleet.Token(ctx, drill.Audience)
+	return token
+}
+
+// KeepDrill judges a drill, and adds it to the trend.
+func (w *Workflow) KeepDrill(ctx context.Context, v *backup.Vault, cfg cluster.Config, r *drill.Record) error {
+	earlier, err := w.Drills(ctx, v, cfg.Cluster, 30)
+	r.Judge(earlier, cfg.Objectives)
+	return errors.Join(err, v.KeepDrill(ctx, cfg.Cluster, r))
+}
+
+// Drills gives the last ones, oldest first.
+func (w *Workflow) Drills(ctx context.Context, v *backup.Vault, name string, last int) ([]drill.Record, error) {
+	found, doubtful, err := v.Drills(ctx, name, last)
+	for _, key := range doubtful {
+		w.tell("%s", say.New("drill.doubtful", cluster.PrintableLine(key)).In(w.Lang))
+	}
+	all := make([]drill.Record, len(found))
+	for i, raw := range found {
+		err = errors.Join(err, json.Unmarshal(raw, &all[i]))
+	}
+	return all, err
+}

@@ -1,0 +1,198 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// Standby is a control plane, Own, that can stand in for another, First.
+type Standby struct {
+	*Workflow
+	Own, First cluster.Config
+	folder     standby.Folder
+}
+
+// OpenStandby reads the first one's salvor.yaml.
+func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
+	if own.Standby.Of == "" {
+		return nil, errors.New("salvor.yaml has no standby.of: give the standby's own (docs/STANDBY.md)")
+	}
+	first, err := config.Load(backup.Expand(own.Standby.Of))
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range first.Machines() {
+		h, _ := first.Host(name)
+		if !first.Distant(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
+			return nil, fmt.Errorf("%s: %s has to be reached by SSH, and share neither name nor address with a host of the standby", own.Standby.Of, name)
+		}
+	}
+	dir := standby.FolderOf(ownHost(own), first.Cluster)
+	return &Standby{w, own, first, dir}, os.MkdirAll(string(dir), 0o700)
+}
+
+// Refresh takes the newest proven backup, or the end of the log where that is newer.
+func (s *Standby) Refresh(ctx context.Context) error {
+	v, err := OpenVault(s.First, backup.Options{ListWithin: s.budget()})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	have, err := s.folder.Read()
+	if err != nil {
+		return err
+	}
+	if !s.folder.Whole(have) {
+		have.At = time.Time{}
+	}
+	of := catalog.Cluster{Name: s.First.Cluster, KubeSystemUID: have.KubeSystemUID}
+	all, err := backupsOf(ctx, v, of)
+	if all = slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Proven == nil || c.Failed || len(c.Here) == 0 }); len(all) == 0 {
+		return cmp.Or(err, fmt.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
+	}
+	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
+	dir, done, err := scratch.Make(string(s.folder), "salvor-next-")
+	if err != nil {
+		return err
+	}
+	defer done()
+	if newest.Created.After(have.At) {
+		path := filepath.Join(dir, "backup.db")
+		if _, err = v.Fetch(ctx, newest, path); err == nil {
+			err = s.take(ctx, v, newest, path, standby.State{At: newest.Created, Revision: newest.Revision, Bytes: newest.Bytes, SHA256: newest.SHA256})
+		}
+	}
+	if err != nil || v.Config.Log.Every == 0 {
+		return err
+	}
+	img, replayed, err := s.Replay(ctx, v, newest.Cluster, replay.Moment{}, dir)
+	if err != nil {
+		return err
+	}
+	defer replayed()
+	return s.take(ctx, v, img.Base, img.Image, standby.State{At: img.At, Revision: img.Revision, Bytes: img.Bytes, SHA256: img.SHA256})
+}
+
+func (s *Standby) take(ctx context.Context, v *backup.Vault, c backup.Candidate, path string, next standby.State) error {
+	b, err := v.Bundle(ctx, c)
+	if err != nil {
+		return err
+	}
+	command, err := backup.APIServer(b)
+	if err != nil {
+		return err
+	}
+	next.Backup, next.KubeSystemUID, next.Settings = c.ID, c.Cluster.KubeSystemUID, standby.Settings(command)
+	return s.folder.Take(path, next)
+}
+
+// Standing is how ready a standby is.
+type Standing struct {
+	standby.State
+	// Behind is the copy's age in seconds. Stale tells that this is more than the first one's
+	// objectives.rpo (a day without one) and standby.every together.
+	Behind float64 `json:"behindSeconds"`
+	Stale  bool    `json:"stale"`
+	// Serves tells that it has taken over.
+	Serves bool `json:"serves"`
+	// Obstacles keep it from that.
+	Obstacles []say.Text `json:"obstacles,omitempty"`
+}
+
+// Standing looks at the copy and at the standby's machines.
+func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
+	if out.State, err = s.folder.Read(); err != nil {
+		return out, err
+	}
+	if !s.folder.Whole(out.State) {
+		out.Obstacles = []say.Text{say.New("standby.no-copy")}
+		return out, nil
+	}
+	fleet, err := s.Fleet(s.Own)
+	if err != nil {
+		return out, err
+	}
+	defer fleet.Close()
+	age := time.Since(out.At).Round(time.Second)
+	out.Behind, out.Stale = age.Seconds(), age > s.First.Objectives.RPO.Or(24*time.Hour)+s.every()
+	is, err := backup.Identity(ctx, fleet)
+	if err != nil || is.KubeSystemUID == "" {
+		return out, advise.With(errors.Join(errors.New("the standby does not tell whose data it has"), err), "`salvor diagnose`; `salvor cases` shows a takeover that has stopped")
+	}
+	if out.Serves = is.KubeSystemUID == out.KubeSystemUID; out.Serves {
+		if _, err := fleet.API(ctx); err != nil {
+			return out, advise.With(err, "the standby has the first one's data; if its takeover has stopped: `salvor resume %s`", out.Case)
+		}
+		return out, nil
+	}
+	out.Obstacles = wouldNotStart(Observe(ctx, fleet, s.budget(), observe.HashNone).Diagnosis)
+	address := s.First.Kubernetes.LoadBalancer
+	for _, n := range s.First.APIServers() {
+		address = cmp.Or(address, n.API)
+	}
+	for _, n := range s.Own.APIServers() {
+		h, _ := fleet.Host(n.Host) // it is the configuration's
+		files, err := h.Bundle(ctx, s.Own)
+		if err != nil {
+			return out, err
+		}
+		out.Obstacles = append(out.Obstacles, out.Misfits(n.Host, files.Command(n.APIServer), address)...)
+	}
+	return out, nil
+}
+
+// Text says how far behind it is.
+func (s Standing) Text() say.Text {
+	return say.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
+}
+
+func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
+
+// Follow refreshes until a takeover, and from then on disables the first one's machines as
+// they come back.
+func (s *Standby) Follow(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	planes, _ := ForHealers(s.First)
+	for _, h := range planes.Hosts {
+		wg.Go(func() { s.guard(ctx, h) })
+	}
+	for more, told := true, false; more; more = pause(ctx, s.every()) {
+		if state, err := s.folder.Read(); err == nil && !state.Fenced.IsZero() {
+			continue
+		}
+		failed := s.Refresh(ctx)
+		now, err := s.Standing(ctx)
+		if err = errors.Join(failed, err); len(now.Obstacles) > 0 || now.Stale {
+			err = errors.Join(err, errors.New(append(now.Obstacles, now.Text())[0].In(s.Lang)))
+		}
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			told = told || s.notify(ctx, s.First, agent.Event{Event: "standby"}, say.New("standby.unready", err))
+		case told:
+			told = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
+		default:
+			s.log("%s", now.Text().In(s.Lang))
+		}
+	}
+}

@@ -1,0 +1,245 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/outage"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/standby"
+)
+
+// Ready refuses a takeover that could not succeed, before anything is fenced for it.
+func (s *Standby) Ready(ctx context.Context) (Standing, error) {
+	s.tryRefresh(ctx)
+	now, err := s.Standing(ctx)
+	if now.Serves {
+		now.Obstacles = append(now.Obstacles, say.New("standby.serves"))
+	}
+	if err != nil || len(now.Obstacles) > 0 {
+		return now, cmp.Or(err, s.refuse(now.Obstacles))
+	}
+	fleet, err := s.Fleet(s.Joined())
+	if err != nil {
+		return now, err
+	}
+	defer fleet.Close()
+	if err := Lock(ctx, fleet, "takeover"); err != nil {
+		return now, err
+	}
+	if _, err := Pools(ctx, fleet); err != nil {
+		return now, advise.With(err, "name a machine that is lost with --gone")
+	}
+	return now, nil
+}
+
+// tryRefresh does without the vault, which may have gone with the first one.
+func (s *Standby) tryRefresh(ctx context.Context) {
+	if err := s.Refresh(ctx); err != nil {
+		s.tell("%s", say.New("standby.unrefreshed", err).In(s.Lang))
+	}
+}
+
+// Joined is the standby with the first one's load balancer and workers, where Salvor can send these there.
+func (s *Standby) Joined() cluster.Config {
+	cfg, first := s.Own, s.First
+	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), first.Balancer
+	cfg.Balancer.Hosts = nil
+	for _, h := range first.Hosts {
+		if !h.Gone && !first.IsControlPlane(h.Name) && slices.Contains(first.Balancer.Hosts, h.Name) {
+			cfg.Balancer.Hosts, cfg.Kubernetes.LoadBalancer = append(cfg.Balancer.Hosts, h.Name), first.Kubernetes.LoadBalancer
+		}
+	}
+	for _, h := range first.Hosts {
+		if _, known := cfg.Host(h.Name); known || h.Gone || first.IsControlPlane(h.Name) || cfg.Balancer.Hosts == nil {
+			continue
+		}
+		if n, is := first.Node(h.Name); is {
+			cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
+		}
+		cfg.Hosts = append(cfg.Hosts, h)
+	}
+	return cfg
+}
+
+// PlanFence makes the first plan of a takeover, for the fleet of First; off are the machines that it cannot disable.
+func (s *Standby) PlanFence(ctx context.Context, fleet *remote.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
+	cfg, answering, hooks := s.First, livesOf(ctx, fleet), map[string]action.RunHook{}
+	hookHost, notes := cmp.Or(cfg.Hooks.Host, ownHost(cfg).Name), []say.Text{now.Text(), say.New("warning.takeover")}
+	var up []string
+	planes, _ := ForHealers(cfg)
+	for _, h := range planes.Hosts {
+		ports := portsOf(cfg, h)
+		switch {
+		case answering[h.Name].Boot != "":
+			up, notes = append(up, h.Name), append(notes, say.New("warning.first-answers", h.Name, s.Own.Standby.Of))
+			continue
+		case h.Gone && len(outage.Listen(ctx, ports)) > 0:
+			return p, nil, s.refuse([]say.Text{say.New("standby.not-gone", h.Name)})
+		case h.Gone:
+		case len(cfg.Hooks.Fence) == 0 || hookHost == "":
+			return p, nil, s.refuse([]say.Text{say.New("standby.silent", h.Name)})
+		default:
+			command, err := hookFor(cfg, h, cfg.Hooks.Fence)
+			if err != nil {
+				return p, nil, err
+			}
+			hooks[h.Name] = action.RunHook{Command: command, Silences: slices.Sorted(maps.Values(ports))}
+		}
+		off = append(off, h.Name)
+	}
+	p, err = plan.Fence(cfg, up, hooks, hookHost, caseName, notes...)
+	return p, off, cmp.Or(ctx.Err(), err)
+}
+
+// portsOf are where a control plane answers while it is on.
+func portsOf(cfg cluster.Config, h cluster.Host) map[string]string {
+	ports := map[string]string{"sshd": sshdOf(h)}
+	for _, e := range observe.EndpointsOn(cfg, h.Name) {
+		ports[e.Address] = e.Address
+	}
+	return ports
+}
+
+// MarkFenced notes a fence. Follow disables the machines that are off when they come back.
+func (s *Standby) MarkFenced(off []string) error {
+	return s.folder.Change(func(x *standby.State) error { x.Fenced, x.Case, x.Pending = time.Now().UTC(), "", off; return nil })
+}
+
+// MarkRestoring ties the second plan to the fence, if that still stands.
+func (s *Standby) MarkRestoring(caseName string) error {
+	return s.folder.Change(func(x *standby.State) error {
+		if x.Case = caseName; x.Fenced.IsZero() {
+			return fmt.Errorf("%w: the fence was lifted meanwhile", ErrStale)
+		}
+		return nil
+	})
+}
+
+// PlanTakeover makes the second plan, for the fleet of Joined.
+func (s *Standby) PlanTakeover(ctx context.Context, fleet *remote.Fleet, caseName string) (plan.Plan, error) {
+	s.tryRefresh(ctx) // what was shipped until the fence
+	have, err := s.folder.Read()
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	if is, err := backup.Identity(ctx, fleet); err != nil || is.KubeSystemUID == have.KubeSystemUID { // now under the locks
+		return plan.Plan{}, cmp.Or(err, s.refuse([]say.Text{say.New("standby.serves")}))
+	}
+	pools, err := Pools(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	to, _ := s.Own.Host(s.Own.Members[0].Host)
+	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(have.At))
+	content := host.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.folder.Copy(have)) }}
+	if err := s.land(ctx, fleet, to.Name, content, path, func() {}); err != nil {
+		return plan.Plan{}, err
+	}
+	fleet.Config.Snapshots = []cluster.SnapshotPlace{{Host: to.Name, Path: path}}
+	seen := s.Look(ctx, fleet)
+	seen.Takeover = &plan.Takeover{At: have.At, Pools: pools}
+	for _, n := range s.First.APIServers() {
+		seen.Takeover.Nodes = append(seen.Takeover.Nodes, n.NodeName())
+	}
+	if _, err := s.writeSeen(caseName, seen); err != nil {
+		return plan.Plan{}, err
+	}
+	return s.Plan(ctx, fleet, seen, caseName, "snapshot:"+to.Name+":"+path)
+}
+
+// guard disables one machine as soon as it answers, while that is pending.
+func (s *Standby) guard(ctx context.Context, h cluster.Host) {
+	for told := false; pause(ctx, 300*time.Millisecond); {
+		state, _ := s.folder.Read() // Follow tells of it
+		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !outage.Listen(ctx, map[string]string{at: at})[at] {
+			continue
+		}
+		if err := s.disable(ctx, h, state.Fenced); err == nil {
+			s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name}, say.New("standby.disabled", h.Name))
+		} else if pause(ctx, 2*time.Second) && !told && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
+			told = s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name, Severity: string(diagnose.Critical)}, say.New("standby.undisabled", h.Name, err))
+		}
+	}
+}
+
+func (s *Standby) disable(ctx context.Context, h cluster.Host, since time.Time) error {
+	cfg := s.First
+	cfg.Hosts = []cluster.Host{h} // the others may be off, and nobody waits for them
+	fleet, err := s.Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	_, err = s.unattended(ctx, fleet, "approved with the takeover of "+since.Format(time.RFC3339), func(name string) (plan.Plan, error) {
+		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
+			return plan.Plan{}, fmt.Errorf("%w: %w", ErrUnseen, err)
+		}
+		if err := s.joinedSince(ctx, h.Name); err != nil {
+			return plan.Plan{}, err
+		}
+		return plan.Fence(s.First, []string{h.Name}, nil, "", name)
+	}, nil)
+	if err != nil {
+		return err
+	}
+	return s.folder.Change(func(x *standby.State) error {
+		x.Pending = slices.DeleteFunc(x.Pending, func(name string) bool { return name == h.Name })
+		return nil
+	})
+}
+
+// joinedSince refuses a machine that was installed anew, as a member of the standby's etcd.
+func (s *Standby) joinedSince(ctx context.Context, name string) error {
+	fleet, err := s.Fleet(s.Own)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	_, _, live, _ := backup.Living(ctx, fleet) // it is down in the middle of a takeover
+	for _, m := range s.First.Members {
+		if _, is := etcd.ByPeerURLs(live.Members.Value, m.PeerURLs); is && m.Host == name {
+			return errors.New("it has joined the standby, and is left alone")
+		}
+	}
+	return nil
+}
+
+// PlanUnfence makes the plan that lets the first one run again, unless the standby serves its data.
+func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, error) {
+	switch now, err := s.Standing(ctx); {
+	case err != nil:
+		return plan.Plan{}, err
+	case now.Behind == 0: // nobody has looked
+		return plan.Plan{}, s.refuse(now.Obstacles)
+	case now.Serves:
+		return plan.Plan{}, advise.With(s.refuse([]say.Text{say.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
+	}
+	return plan.Unfence(s.First, caseName)
+}
+
+// MarkUnfenced has Follow take copies again.
+func (s *Standby) MarkUnfenced() error {
+	return s.folder.Change(func(x *standby.State) error { x.Fenced, x.Case, x.Pending = time.Time{}, "", nil; return nil })
+}

@@ -1,0 +1,156 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/state"
+	"github.com/salvor-project/salvor/test/nut"
+)
+
+// powered has a vault, a hook that switches machines on, and a node that somebody has cordoned.
+func powered(t *testing.T) *bench {
+	b := standing(t)
+	b.workload()
+	b.backedUp()
+	b.hook("powerOn")(`flock -o "$0" ` + os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power on "$1"`)
+	b.kubectl("cordon cp-3")
+	t.Cleanup(func() { b.kubectl("uncordon cp-3") })
+	return b
+}
+
+func (b *bench) allOff() error {
+	for _, m := range b.lab.Machines {
+		if pid, err := machine.Init(b.ctx, m); pid != 0 || err != nil {
+			return errors.Join(err, errors.New(m.Name+" is on"))
+		}
+	}
+	return nil
+}
+
+func (b *bench) asBefore() {
+	b.Helper()
+	if got := b.kubectl("get nodes --field-selector spec.unschedulable=true -o name"); strings.TrimSpace(got) != "node/cp-3" {
+		b.Errorf("cordoned: %s", got)
+	}
+	b.nodesReady(time.Second)
+}
+
+func (b *bench) settled() {
+	b.until(3*time.Minute, "nothing speaks against a stop", func() error {
+		time.Sleep(10 * time.Second)
+		if _, said, err := b.try("salvor", "power", "reboot", "--workers", "--dry-run"); err != nil {
+			b.Log(said)
+			return err
+		}
+		return nil
+	})
+}
+
+// diarist is a pod that notes its preStop command and its end, which takes it some seconds.
+func diarist(namespace string, seconds int) string {
+	return fmt.Sprintf(`---
+{apiVersion: v1, kind: Pod, metadata: {name: diarist, namespace: %[1]s}, spec: {nodeName: worker-1, volumes: [{name: v, hostPath: {path: /var/tmp}}], containers: [{name: c, image: %[3]q,
+  volumeMounts: [{name: v, mountPath: /v}], lifecycle: {preStop: {exec: {command: [sh, -c, "echo preStop >>/v/diary"]}}},
+  command: [sh, -c, "trap 'sleep %[2]d; echo %[1]s >>/v/diary; exit' TERM; sleep 9999 & wait"]}]}}
+`, namespace, seconds, build.PostgresImage())
+}
+
+func TestPower(t *testing.T) {
+	b := powered(t)
+	b.sharedDisk("worker-1")
+	b.create(diarist("default", 3) + diarist("kube-system", 0))
+	b.shows("get pod diarist", "1/1")
+	b.shows("get pod diarist -n kube-system", "1/1")
+	b.says(3, "power off --for 400d --yes", "before the return")
+	b.settled()
+	b.says(0, "power off --yes", "is made", "are shutting down")
+	off := b.caseDir()
+	b.until(time.Minute, "off", b.allOff)
+	b.says(0, "power on --yes")
+	b.asBefore()
+	if diary, err := b.on("worker-1", "xargs </var/tmp/diary; rm /var/tmp/diary"); diary != "preStop default preStop kube-system" {
+		t.Errorf("the pods have noted %q, %v", diary, err)
+	}
+	b.shows("get pod diarist", "1/1")
+	b.kubectl("delete pod -A --field-selector metadata.name=diarist")
+	if _, said, _ := b.try("salvor", "resume", off); strings.Contains(said, "Stop ") {
+		t.Fatal(said)
+	}
+	b.settled()
+	go func() { // a container ends where a machine would reboot
+		for ; b.ctx.Err() == nil; time.Sleep(time.Second) {
+			for _, m := range b.lab.Machines {
+				_ = state.Site().Boot(b.ctx, m)
+			}
+		}
+	}()
+	b.says(0, "power reboot cp-1 worker-1 --yes")
+	b.asBefore()
+}
+
+// daemon runs salvor until the test ends, and gives what waits until it says something more.
+func (b *bench) daemon(args ...string) (awaits func(limit time.Duration, text string) (before string)) {
+	cmd, _, _ := b.command("salvor", args...)
+	log, err := os.CreateTemp(b.dir, "log")
+	cmd.Stderr = log
+	b.must(errors.Join(err, cmd.Start(), log.Close()))
+	said, read := func() string { all, _ := os.ReadFile(log.Name()); return string(all) }, 0
+	b.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait(); b.Log(said()) })
+	return func(limit time.Duration, text string) (before string) {
+		b.Helper()
+		b.until(limit, text, func() error {
+			var found bool
+			if before, _, found = strings.Cut(said()[read:], text); !found {
+				return errors.New("not said")
+			}
+			return nil
+		})
+		read += len(before + text)
+		return before
+	}
+}
+
+// TestUps: a flicker, mains that return in the middle of a stop, and three whole failures.
+func TestUps(t *testing.T) {
+	b := powered(t)
+	u := nut.Start(t)
+	b.append("power: {flicker: 6s, ups: " + u.Name + "}\n")
+	awaits := b.daemon("power", "ups")
+	time.Sleep(5 * time.Second)
+	u.Set("OB", 60)
+	time.Sleep(3 * time.Second)
+	u.Set("OL", 3600)
+	time.Sleep(10 * time.Second)
+	u.Set("OB", 3600)
+	if strings.Contains(awaits(time.Minute, "Backup 20"), "runs out") {
+		t.Fatal("a flicker has stopped the cluster")
+	}
+	u.Set("OB", 60)
+	b.until(time.Minute, "a kubelet stops", func() error { _, err := b.on("cp-1", "! systemctl is-active kubelet"); return err })
+	u.Set("OL", 3600)
+	awaits(4*time.Minute, "Mains are back")
+	b.asBefore()
+	for round := range 3 {
+		b.kubectl(fmt.Sprint("create configmap last-write-", round))
+		failed := time.Now()
+		u.Set("OB", 3600)
+		awaits(time.Minute, "Backup 20")
+		u.Set("OB", 60)
+		b.until(3*time.Minute-time.Since(failed), "off", b.allOff)
+		back := time.Now()
+		u.Set("OL", 3600)
+		if said := awaits(2*time.Minute, "Mains are back"); strings.Contains(said, "Trouble") {
+			t.Error("a step has failed")
+		}
+		b.figure("off %.0f s after mains failed, all Ready %.0f s after they returned", back.Sub(failed).Seconds(), time.Since(back).Seconds())
+		b.asBefore()
+		b.kubectl(fmt.Sprint("delete configmap last-write-", round))
+	}
+}

@@ -1,0 +1,113 @@
+package e2e
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/proc"
+	"github.com/salvor-project/salvor/lab/state"
+)
+
+// splitOff makes cp-3 a control plane of its own with the cluster's keys. first.yaml describes
+// the others then, and salvor.yaml the standby. It gives what writes the fence.
+func (b *bench) splitOff() func(string) {
+	v := b.vault()
+	b.append("  log: {every: 1s}\n")
+	fence := b.hook("fence")
+	first, err := config.Load(b.dir + "/salvor.yaml")
+	b.must(err)
+	own := cluster.Config{Cluster: "standby", Hosts: []cluster.Host{first.Hosts[0], first.Hosts[3]}, Members: first.Members[2:], Client: first.Client,
+		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{first.Kubernetes.Nodes[2]}}, Standby: cluster.Standby{Of: b.dir + "/first.yaml", Every: cluster.Duration(time.Minute)}}
+	first.Hosts, first.Members, first.Kubernetes.Nodes = slices.Delete(first.Hosts, 3, 4), first.Members[:2], slices.Delete(first.Kubernetes.Nodes, 2, 3)
+	first.Vault.Identity, first.Balancer = v.key, cluster.Balancer{Hosts: []string{"desk"}, Backend: "kube-apiservers", File: state.Dir() + "/haproxy.cfg",
+		Reload: machine.Inside(machine.Balancer(), "sh", "-c", `haproxy -D -f $0.cfg -st $(cat $0.pid)`, state.Dir()+"/haproxy")}
+	save := func(name string, cfg cluster.Config) {
+		_ = os.Remove(b.dir + name)
+		_, err := config.Save(b.dir+name, cfg, config.SaveOptions{})
+		b.must(err)
+	}
+	save("/first.yaml", first)
+	b.says(0, "balancer --config first.yaml --yes")
+	text, err := b.on("cp-1", "cat /root/kubeadm.yaml")
+	cp1, cp3 := b.lab.Machines[0], b.lab.Machines[2]
+	b.must(errors.Join(err, state.Site().Write(cp3, "root/kubeadm.yaml", strings.NewReplacer(cp1.Name, cp3.Name, cp1.Addr, cp3.Addr, machine.Virtual+":", cp3.Addr+":", "[lb,", "["+machine.Virtual+",").Replace(text), 0o600)))
+	_, err = machine.Exec(b.ctx, cp3, "sh", "-c", "set -e; tar -cf /root/keys.tar /etc/kubernetes/pki/ca.* /etc/kubernetes/pki/sa.* /etc/kubernetes/pki/front-proxy-ca.*; kubeadm reset -f; "+
+		"tar -C / -xf /root/keys.tar; kubeadm init --skip-phases=preflight --config /root/kubeadm.yaml")
+	b.must(err)
+	b.kubectl("delete node cp-3")
+	first.Hosts, first.Hooks, first.Balancer = first.Hosts[1:], cluster.Hooks{}, cluster.Balancer{}
+	save("/salvor.yaml", first)
+	v.install(cp1, "salvor-agent", "", ":")
+	v.logs("cp-1", "salvor-agent", "is made")
+	save("/salvor.yaml", own)
+	return fence
+}
+
+// TestStandby: it takes over while the first control plane is cut off, and that comes back.
+func TestStandby(t *testing.T) {
+	if os.Getenv("SALVOR_LAB_LAYOUT") == "external" {
+		t.Skip("the standby is split off a control plane with its own etcd")
+	}
+	b := standing(t)
+	t.Cleanup(func() {
+		if !t.Failed() {
+			b.run("lab", "down") // it is another cluster now
+		}
+	})
+	b.workload()
+	fence := b.splitOff()
+	b.says(3, "standby", "no copy")
+	pods := b.kubectl("get pods -o jsonpath={..containerID}")
+	b.says(0, "backup --prove --config first.yaml")
+	awaits := b.daemon("standby", "follow")
+	awaits(4*time.Minute, "behind")
+	b.says(0, "standby", "behind")
+	b.kubectl("create configmap last-write") // in the log alone
+	b.says(3, "standby takeover --gone cp-1,cp-2 --accept-loss unknown", "but it answers")
+	for _, m := range b.lab.Machines[:2] {
+		b.must(proc.Run(b.ctx, "ip", "link", "set", m.Port(), "down"))
+	}
+	fence("false")
+	b.says(20, "standby takeover --accept-loss unknown")
+	fence(`flock -o "$0" ` + os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1"`)
+	begin := time.Now()
+	b.says(0, "standby takeover --accept-loss unknown", "Off, but not disabled")
+	b.figure("the takeover took %.0f s", time.Since(begin).Seconds())
+	taken := b.caseDir()
+	b.kubectl("delete configmap last-write")
+	b.says(3, "standby takeover --accept-loss unknown", "already serves")
+
+	begin = time.Now()
+	b.run("lab", "power", "on", "cp-1", "cp-2")
+	awaits(2*time.Minute, "has come back")
+	awaits(2*time.Minute, "has come back")
+	b.figure("the first one was disabled %.0f s after its power returned", time.Since(begin).Seconds())
+	for _, m := range []string{"cp-1", "cp-2"} {
+		if left, _ := b.on(m, "ls /etc/kubernetes/manifests; pidof etcd kube-apiserver kube-controller-manager"); left != "" {
+			t.Errorf("%s has %s", m, left)
+		}
+	}
+	b.says(0, "standby", "already serves")
+	b.says(3, "standby unfence --yes", "already serves")
+	if _, said, err := b.try("salvor", "rollback", "--accept-loss", "unknown", taken); err == nil || !strings.Contains(said, "end their pods") {
+		t.Fatalf("rollback under the nodes: %v: %s", err, said)
+	}
+	b.says(0, "balancer --config first.yaml --force --yes")
+	b.says(0, "rollback --accept-loss unknown "+taken)
+	b.says(0, "standby unfence --yes")
+	b.until(time.Minute, "the first one's data", func() error {
+		return b.api(http.MethodGet, "/api/v1/namespaces/default/configmaps/last-write", nil, nil)
+	})
+	for id := range strings.FieldsSeq(strings.ReplaceAll(pods, "containerd://", "")) {
+		_, err := b.on("worker-1", "ctr -n k8s.io tasks ls | grep "+id+".*RUNNING")
+		b.must(err)
+	}
+}

@@ -1,0 +1,57 @@
+// Package nut gives tests a real upsd with NUT's dummy driver, on loopback.
+package nut
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/test/ports"
+)
+
+// UPS is one that says what a test wants.
+type UPS struct {
+	// Name is NAME@HOST:PORT.
+	Name string
+	t    testing.TB
+	dir  string
+}
+
+// Start runs one, on mains, until the test ends.
+func Start(t testing.TB) UPS {
+	t.Helper()
+	me, err := user.Current()
+	if _, absent := os.Stat("/lib/nut/upsd"); absent != nil || err != nil {
+		t.Skip("install nut-server")
+	}
+	port := ports.Free(t)
+	u := UPS{fmt.Sprint("ups@127.0.0.1:", port), t, t.TempDir()}
+	u.write("ups.conf", "pollinterval = 1\n[ups]\ndriver = dummy-ups\nport = ups.seq\n")
+	u.write("upsd.conf", fmt.Sprintln("MAXCONN 16\nLISTEN 127.0.0.1", port))
+	u.write("upsd.users", "")
+	u.Set("OL", 3600)
+	for _, line := range [][]string{{"dummy-ups", "-a", "ups"}, {"upsd"}} {
+		cmd := exec.CommandContext(t.Context(), "/lib/nut/"+line[0], append(line[1:], "-F", "-u", me.Username)...)
+		cmd.Env = []string{"NUT_CONFPATH=" + u.dir, "NUT_STATEPATH=" + u.dir, "NUT_ALTPIDPATH=" + u.dir}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Wait() })
+	}
+	return u
+}
+
+// Set changes its status, and the seconds that its battery lasts.
+func (u UPS) Set(status string, runtime int) {
+	u.write("ups.seq", fmt.Sprintf("battery.runtime: %d\nups.status: %s\n", runtime, status))
+}
+
+func (u UPS) write(name, text string) {
+	if err := durable.WriteFile(filepath.Join(u.dir, name), []byte(text), 0o600); err != nil {
+		u.t.Fatal(err)
+	}
+}
