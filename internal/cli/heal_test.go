@@ -80,3 +80,14 @@ func TestHealSpace(t *testing.T) {
 		t.Errorf("the history is in %v", saved)
 	}
 }
+
+func TestHealLeavesTwoFaultsAlone(t *testing.T) {
+	k := newKeeping(t)
+	check(t, errors.Join(k.cluster.Kill("m2"), k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
+	awaits := k.events()
+	k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
+	awaits("heal", ": Self-healing leaves this to a person. Only 0 of 3 members are seen to serve: `salvor diagnose`.")
+	if cases, _ := filepath.Glob(k.path("cases", "*")); len(cases) > 0 {
+		t.Errorf("begun: %v", cases)
+	}
+}

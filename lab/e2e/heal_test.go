@@ -64,7 +64,7 @@ func (v *safe) healers() {
 	v.until(3*time.Minute, "all watch", func() error { time.Sleep(10 * time.Second); _, _, err := v.try("salvor", "heal"); return err })
 }
 
-// TestHeal: a flapping network, a wiped disk, a certificate near its end, and two faults at once.
+// TestHeal: a flapping network, a wiped disk, and a certificate near its end.
 func TestHeal(t *testing.T) {
 	v := standing(t).vault()
 	v.healers()
@@ -101,9 +101,5 @@ func TestHeal(t *testing.T) {
 	openssl("-x509toreq -copy_extensions copy -key apiserver.key | openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -days 5 -out short && mv short apiserver.crt")
 	v.logs("cp-3", "salvor-heal", "has done renew-certificates")
 	openssl("-checkend 9000000")
-
-	v.breaks("wipe-data-dir", "cp-2", "cp-3")
-	v.logs("cp-1", "salvor-heal", "to a person. Only")
 	repairs("011")
-	v.run("salvor", "recover", "--accept-loss", "unknown")
 }
