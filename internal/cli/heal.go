@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -53,7 +54,7 @@ person. Without heal.may it only watches (docs/HEAL.md).
 		case replay > 0:
 			return a.replayHealing(cfg.Heal, heal.FolderOf(me), time.Duration(replay))
 		}
-		return a.showHealers(c.Context(), cfg)
+		return a.showHealers(c.Context(), cfg.ControlPlanes())
 	}
 	c.AddCommand(
 		a.healerCommand("run", "Be this machine's healer (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
@@ -64,20 +65,25 @@ person. Without heal.may it only watches (docs/HEAL.md).
 			return heal.FolderOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
 		}),
 		a.healerCommand("on", "Take this machine's kill switch back", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.FolderOf(me).On() }),
-		a.healerCommand("peer", "Answer the healer of another machine: the forced command of heal.identity", a.answerPeer))
+		a.peerCommand())
 	return c
 }
 
-// healing loads salvor.yaml as healers read it. On a control plane it reaches the others as they do.
+// healing loads salvor.yaml, and gives the control plane that this is, if any. From there it
+// reaches the others as healers do.
 func (a *app) healing(here bool) (cluster.Config, cluster.Host, error) {
-	all, err := a.load()
-	cfg, me := workflow.ForHealers(all)
+	cfg, err := a.load()
+	me := cfg.ControlPlanes().Own()
 	if me.Name != "" {
 		a.reach.forced = cfg.Heal.Identity
 	} else if here && err == nil {
-		err = advise.With(errors.New("no control plane has via: local in salvor.yaml"), "run this on one of them")
+		err = notOnAControlPlane()
 	}
 	return cfg, me, err
+}
+
+func notOnAControlPlane() error {
+	return advise.With(errors.New("no control plane has via: local in salvor.yaml"), "run this on one of them")
 }
 
 func (a *app) healerCommand(use, short string, do func(context.Context, cluster.Config, cluster.Host) error) *cobra.Command {
@@ -87,6 +93,25 @@ func (a *app) healerCommand(use, short string, do func(context.Context, cluster.
 			return err
 		}
 		return do(c.Context(), cfg, me)
+	}}
+}
+
+// peerCommand also answers on a machine that only has the load balancer.
+func (a *app) peerCommand() *cobra.Command {
+	const short = "Answer the healer of another machine: the forced command of heal.identity"
+	return &cobra.Command{Use: "peer", Short: short, Long: short + ".\n\n" + exitCodes, Args: args(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
+		all, err := a.load()
+		if err = cmp.Or(a.formats("text"), err); err != nil {
+			return err
+		}
+		me := all.ControlPlanes().Own()
+		if me.Name == "" {
+			me = all.Only(func(name string) bool { return slices.Contains(all.Balancer.Hosts, name) }).Own()
+		}
+		if me.Name == "" {
+			return notOnAControlPlane()
+		}
+		return a.answerPeer(c.Context(), all.Only(func(name string) bool { return name == me.Name || all.IsControlPlane(name) }), me)
 	}}
 }
 

@@ -38,7 +38,7 @@ keeps the copy (docs/STANDBY.md).`,
 		})
 	})
 	f.addFlags(unfence)
-	c.AddCommand(a.takeoverCommand(), unfence, a.onStandby(&cobra.Command{
+	c.AddCommand(a.takeoverCommand(), a.gateCommand(), a.gateUnitCommand(), unfence, a.onStandby(&cobra.Command{
 		Use:   "follow",
 		Short: "Keep taking the first one's proven backups and log",
 		Long: `Follow runs under systemd (packaging/salvor-standby.service). After a takeover it
@@ -76,7 +76,7 @@ func (a *app) showStandby(ctx context.Context, s *workflow.Standby) error {
 		lines = append(lines, say.New("standby.serves"))
 	case !now.Fenced.IsZero():
 		lines = append(lines, say.New("standby.halfway"))
-	case now.Behind > 0:
+	case now.Backup != "" && (now.Behind > 0 || len(lines) == 0):
 		lines = append(lines, now.Text())
 	}
 	if len(now.Pending) > 0 {
@@ -110,6 +110,7 @@ the copy into the standby, in quarantine, and sends the load balancer there.`,
 	c.Flags().StringVar(&f.acceptLoss, "accept-loss", "", "`unknown`: do not ask")
 	c.Flags().BoolVar(&f.dry, "dry-run", false, "check the standby, show the first plan, and change no cluster")
 	c.Flags().StringSliceVar(&gone, "gone", nil, "your word that these `HOSTS` of the first one are off")
+	f.addKeepPods(c)
 	a.addAftercare(c)
 	return c
 }
@@ -137,6 +138,7 @@ func (a *app) takeOver(ctx context.Context, s *workflow.Standby, f taskFlags) er
 			}
 			return cmp.Or(err, s.MarkRestoring(r.name))
 		}
+		r.after = func(casefile.Folder) error { return s.MarkServed() }
 		return s.PlanTakeover(ctx, r.fleet, r.name)
 	})
 	if fenced && (errors.Is(err, errDeclined) || errors.Is(err, plan.ErrRefused)) {

@@ -289,6 +289,25 @@ func (c Config) Machines() (names []string) {
 	return names
 }
 
+// ControlPlanes cuts the configuration down to those machines, without backups and applications.
+func (c Config) ControlPlanes() Config { return c.Only(c.IsControlPlane) }
+
+// Only cuts it down to some hosts, without backups and applications.
+func (c Config) Only(keep func(host string) bool) Config {
+	c.Hosts = slices.DeleteFunc(slices.Clone(c.Hosts), func(h Host) bool { return !keep(h.Name) })
+	c.Kubernetes.Nodes = slices.DeleteFunc(slices.Clone(c.Kubernetes.Nodes), func(n Node) bool { return !keep(n.Host) })
+	c.Applications, c.Snapshots, c.Vault = nil, nil, nil
+	return c
+}
+
+// Own gives the host that is this machine; without a name where there is none.
+func (c Config) Own() Host {
+	if i := slices.IndexFunc(c.Hosts, func(h Host) bool { return h.Via == ViaLocal }); i >= 0 {
+		return c.Hosts[i]
+	}
+	return Host{}
+}
+
 // IsControlPlane tells whether a host has a member of etcd or an API server.
 func (c Config) IsControlPlane(host string) bool {
 	n, _ := c.Node(host)

@@ -51,10 +51,13 @@ const (
 	RenewCertificates Repair = "renew-certificates"
 	ClearSpace        Repair = "clear-space"
 	OrderMachine      Repair = "order-machine"
+	JoinMachine       Repair = "join-machine"
 )
 
 // Repairs gives all.
-func Repairs() []Repair { return []Repair{ReplaceMember, RenewCertificates, ClearSpace, OrderMachine} }
+func Repairs() []Repair {
+	return []Repair{ReplaceMember, RenewCertificates, ClearSpace, OrderMachine, JoinMachine}
+}
 
 // Or gives the duration, or another where it is left out.
 func (d Duration) Or(other time.Duration) time.Duration { return cmp.Or(time.Duration(d), other) }

@@ -89,6 +89,8 @@ func (j *judge) unattended() {
 			j.add([]any{"heal", "may", i}, "%q is not known: use one of %v", r, cluster.Repairs())
 		} else if r == cluster.OrderMachine && len(j.cfg.Hooks.Replace) == 0 {
 			j.add([]any{"heal", "may", i}, "it needs hooks.replace")
+		} else if r == cluster.JoinMachine && (j.cfg.Vault == nil || !slices.Contains(h.May, cluster.OrderMachine)) {
+			j.add([]any{"heal", "may", i}, "it needs order-machine beside it, and a vault with the machine's files")
 		}
 	}
 	if len(h.May) > 0 && h.ApprovedBy == "" {

@@ -58,6 +58,27 @@ func For(pool []string, want []Server) []string {
 	return out
 }
 
+// mark follows the options of a server that Switched has disabled.
+const mark = " disabled # by salvor"
+
+// Switched gives a pool in which the server with an address is disabled, or is so no more. One
+// that somebody else has disabled stays so.
+func Switched(pool []string, at string, on bool) []string {
+	out := slices.Clone(pool)
+	for i, line := range pool {
+		options, _, _ := strings.Cut(line, "#")
+		options = strings.TrimRight(options, " \t\r")
+		switch {
+		case address(line) != at:
+		case on:
+			out[i] = strings.Replace(line, mark, "", 1)
+		case !slices.Contains(strings.Fields(options), "disabled"):
+			out[i] = options + mark + line[len(options):]
+		}
+	}
+	return out
+}
+
 // With gives a text with other server lines.
 func With(text, backend string, pool []string) (string, error) {
 	lines, at, err := find(text, backend)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -40,6 +41,8 @@ type Status struct {
 	State
 	// Off says who has switched healing off here, which holds for all machines.
 	Off string `json:"off,omitempty"`
+	// Busy tells that its healer lives, and is making a repair.
+	Busy bool `json:"busy,omitempty"`
 	// Terminals is how many are open there.
 	Terminals int `json:"terminals"`
 }
@@ -57,6 +60,10 @@ func unlessAbsent(err error) error {
 func (f Folder) Status() (s Status, err error) {
 	terminals, _ := filepath.Glob("/dev/pts/[0-9]*")
 	s.Terminals = len(terminals)
+	release, err := f.lock(syscall.LOCK_SH | syscall.LOCK_NB)
+	if s.Busy = errors.Is(err, syscall.EWOULDBLOCK); err == nil {
+		release()
+	}
 	if why, err := os.ReadFile(f.at("off")); !errors.Is(err, fs.ErrNotExist) {
 		s.Off = cmp.Or(strings.TrimSpace(string(why)), f.at("off"))
 	}
@@ -78,8 +85,28 @@ func (f Folder) Off(why string) error { return f.write("off", []byte(why+"\n")) 
 // fails or is killed.
 const Repairing = "a repair has not ended well, or not yet"
 
-// Begin throws it for that, and fails if somebody has.
-func (f Folder) Begin() error { return durable.NewFile(f.at("off"), []byte(Repairing), 0o600) }
+// Begin throws it for that, and fails if somebody has. The healer is Busy until it calls end, or dies.
+func (f Folder) Begin() (end func(), err error) {
+	if end, err = f.lock(syscall.LOCK_EX); err != nil {
+		return nil, err
+	}
+	if err := durable.NewFile(f.at("off"), []byte(Repairing), 0o600); err != nil {
+		end()
+		return nil, err
+	}
+	return end, nil
+}
+
+func (f Folder) lock(how int) (release func(), err error) {
+	dir, err := os.Open(string(f))
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), how); err != nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return func() { _ = dir.Close() }, nil
+}
 
 // On takes it back.
 func (f Folder) On() error { return unlessAbsent(os.Remove(f.at("off"))) }

@@ -1,9 +1,11 @@
 package heal
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +50,7 @@ etcd-wal-damaged: replace-member hm2 by hm2
 etcd-wal-missing: replace-member hm2 by hm2
 host-unreachable: order-machine hm2 by hm1
 no-space: clear-space hm1 by hm1
+node-reset: join-machine hm2 by hm2
 `
 	if got != want {
 		t.Errorf("got%swant%s", got, want)
@@ -71,6 +74,8 @@ func sights(story string) (all []Sight) {
 			s.Repair = cluster.ClearSpace
 		case 'g':
 			s.Repair = cluster.OrderMachine
+		case 'j':
+			s.Repair = cluster.JoinMachine
 		}
 		s.At, s.Term = at, term
 		all = append(all, s)
@@ -109,6 +114,7 @@ func TestConfer(t *testing.T) {
 		{"x", cluster.Is(Status{Off: "Li"}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: "Li"}), "false"},
 		{"x", cluster.Is(Status{Terminals: 1}), "falseheal.login"}, {"x", cluster.Unknown[Status]("away"), "falseheal.unasked"},
 		{"g", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.ordered"}, {"g", cluster.Unknown[Status]("away"), "false"},
+		{"j", cluster.Is(Status{State: last("j")}), "trueheal.unordered"}, {"j", cluster.Is(Status{State: State{Last: last("j").Last, Ordered: []string{"b"}}}), "true"},
 	} {
 		s := last(c.mine).Last
 		s.Agreed = false
@@ -132,7 +138,10 @@ func TestPermits(t *testing.T) {
 
 func TestTheKillSwitchHolds(t *testing.T) {
 	f, s := Folder(t.TempDir()), State{}
-	if f.Off("Li") != nil || f.Begin() == nil {
+	if err := f.Off("Li"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := f.Begin(); err == nil {
 		t.Error("a repair begins against it")
 	}
 	s.Recall(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
@@ -140,6 +149,42 @@ func TestTheKillSwitchHolds(t *testing.T) {
 		away := map[string]cluster.Known[Status]{"b": {}}
 		if s.Recall(away); away["b"].Value.Off != "Li" {
 			t.Errorf("of a machine that is away: %+v", away)
+		}
+	}
+}
+
+// TestOnlyALivingRepairIsAwaited: after one that has failed or was killed, somebody has to call.
+func TestOnlyALivingRepairIsAwaited(t *testing.T) {
+	f, s := Folder(t.TempDir()), sights("x")[0]
+	awaits := func(s Sight) bool { return s.Awaits(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())}) }
+	end, err := f.Begin()
+	if err = errors.Join(err, f.Keep(State{Repairs: []Decision{{At: s.At}}})); err != nil {
+		t.Fatal(err)
+	}
+	if !awaits(s) || awaits(Sight{At: s.At.Add(longestRepair)}) || awaits(Sight{At: s.At, Doubt: say.New(tooFew, 1, 3)}) {
+		t.Error("a repair is awaited while it runs, unless it hangs or the quorum is gone")
+	}
+	end()
+	if status, _ := f.Status(); awaits(s) || status.Off != Repairing {
+		t.Errorf("after its end: %+v", status)
+	}
+}
+
+// TestAJoinEndsAtASecondFault: a machine with the files of a backup is held against the others.
+func TestAJoinEndsAtASecondFault(t *testing.T) {
+	need := Need{cluster.JoinMachine, "hm2", "hm2"}
+	for codes, want := range map[string]string{
+		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": tooFew,
+		"etcd-data-dir-lost encryption-config-differs": "heal.also", "etcd-data-dir-lost service-account-key-differs": "heal.also",
+	} {
+		w := stories.Control()
+		for _, f := range stories.Fixtures() {
+			if slices.Contains(strings.Fields(codes), string(f.Code)) {
+				f.Break(w)
+			}
+		}
+		if got := StillJoins(w.Facts, diagnose.Diagnose(w.Facts), need); got.Key != want {
+			t.Errorf("%s: %q (%s), want %q", codes, got.Key, got, want)
 		}
 	}
 }

@@ -33,9 +33,21 @@ type Sight struct {
 	Agreed bool `json:"agreed,omitempty"`
 }
 
+// tooFew is the doubt that no repair under way accounts for.
+const tooFew = "heal.too-few"
+
 // See finds the one thing that is wrong, or the reason to leave it to a person. Expiring is
 // the first machine with certificates that are due, if any.
 func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
+	s := count(f, d, expiring)
+	if second := secondFault(f.Config, d, s.Need); second.Key != "" && s.Repair != "" {
+		s.Doubt = second
+	}
+	return s
+}
+
+// count goes by the members and the level alone.
+func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	s := Sight{At: f.At}
 	var serving, others []diagnose.MemberState
 	for _, m := range d.Members {
@@ -47,7 +59,7 @@ func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	}
 	switch {
 	case len(others) > 1, len(serving) <= len(d.Members)/2:
-		s.Doubt = say.New("heal.too-few", len(serving), len(d.Members))
+		s.Doubt = say.New(tooFew, len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
 		s.Doubt = say.New("heal.level", d.Level)
 	case len(others) == 1:
@@ -57,10 +69,29 @@ func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	case expiring != "":
 		s.Need = Need{cluster.RenewCertificates, expiring, expiring}
 	}
-	if i := slices.IndexFunc(d.Findings, func(x diagnose.Finding) bool { return vetoes(x, s.Need) }); i >= 0 && s.Repair != "" {
-		s.Doubt = say.New("heal.also", d.Findings[i].Code, d.Findings[i].Subject)
-	}
 	return s
+}
+
+// secondFault names a finding that is not the fault for which a repair is needed; mostly empty.
+func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) say.Text {
+	for _, x := range d.Findings {
+		m, _ := cfg.Member(x.Subject)
+		if vetoes(x, n, x.Subject == n.Host || m.Host == n.Host) {
+			return say.New("heal.also", x.Code, x.Subject)
+		}
+	}
+	return say.Text{}
+}
+
+// StillJoins says why a machine that has got its files back must not be given its member; mostly empty.
+func StillJoins(f cluster.Facts, d diagnose.Diagnosis, n Need) say.Text {
+	s := count(f, d, "")
+	if s.Doubt.Key == "" && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
+		return say.New("heal.unsteady")
+	} else if s.Doubt.Key != "" {
+		return s.Doubt
+	}
+	return secondFault(f.Config, d, n)
 }
 
 func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, say.Text) {
@@ -73,19 +104,29 @@ func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, say.Tex
 		return Need{}, say.New("heal.state", m.Name, m.State) // somebody may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, say.New("heal.mount", m.Host, "?")
+	case len(h.Reset()) > 0:
+		return Need{cluster.JoinMachine, m.Host, m.Host}, say.Text{}
 	}
 	return Need{cluster.ReplaceMember, m.Host, m.Host}, say.Text{}
 }
 
 // vetoes tells a finding that is a second fault. A critical one is, unless it is known to be
-// the fault itself.
-func vetoes(x diagnose.Finding, n Need) bool {
+// the fault itself. there tells that it is of the machine in need.
+func vetoes(x diagnose.Finding, n Need, there bool) bool {
 	is := func(prefixes string) bool {
 		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
+	}
+	if n.Repair == cluster.JoinMachine && there && is("node-reset kubelet-down static-pod-manifest-missing static-pod-file-missing") {
+		return false // it is bare
 	}
 	if is("data-dir-unmounted disk-io-error disk-read-only disk-full clock-skew held-back-by-salvor node-reset etcd-restored-alone etcd-data-dir-foreign " +
 		"etcd-members-diverged etcd-corrupt-alarm etcd-versions-mixed etcd-voter- etcd-learner- kubelet-down static-pod-") {
 		return true
+	}
+	if n.Repair == cluster.JoinMachine && there && is("node-not-ready") {
+		return false
+	} else if n.Repair == cluster.JoinMachine {
+		n.Repair = cluster.ReplaceMember
 	}
 	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
 		return false // they stand on that member
@@ -99,8 +140,10 @@ func vetoes(x diagnose.Finding, n Need) bool {
 
 // Confer adds what the healers of all machines say of themselves, this one's too.
 func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
+	ordered := false
 	for _, host := range slices.Sorted(maps.Keys(all)) {
 		other := all[host].Value
+		ordered = ordered || slices.Contains(other.Ordered, s.Host)
 		switch {
 		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
 		case !all[host].OK:
@@ -115,4 +158,21 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 			s.Agreed = true
 		}
 	}
+	if s.Repair == cluster.JoinMachine && !ordered { // somebody may have reset it for good
+		s.Doubt = say.New("heal.unordered", s.Host)
+	}
 }
+
+// Awaits tells that what a look shows may be the work of a healer that is making a repair this
+// moment. That one calls a person, if need be.
+func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
+	for _, other := range all {
+		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
+			return s.Doubt.Key != tooFew
+		}
+	}
+	return false
+}
+
+// longestRepair is the time after which one is taken to hang.
+const longestRepair = 15 * time.Minute

@@ -81,6 +81,15 @@ func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
 	return Compose(TaskPool, cfg, caseName, s.steps)
 }
 
+// SwitchServer makes the plan that enables or disables one server, on one host after another.
+func SwitchServer(cfg cluster.Config, hosts []string, a action.SwitchServer, caseName string) (Plan, error) {
+	var s sequence
+	for _, h := range hosts {
+		s.then(h, h, a)
+	}
+	return Compose(TaskPool, cfg, caseName, s.steps)
+}
+
 // Takeover has a control plane rebuilt from the data of another.
 type Takeover struct {
 	// At is the moment that the data shows.
@@ -90,15 +99,18 @@ type Takeover struct {
 	Nodes []string
 }
 
+// standbyCopy is why a takeover has chosen its source. Stored plans are known by it.
+const standbyCopy = "standby.copy"
+
 // TakesOver tells the plan of one.
 func (p Plan) TakesOver() bool {
-	return p.Source.Why.Key == "standby.copy" && p.Expect.BuiltBy != "" && p.Undoes == ""
+	return p.Source.Why.Key == standbyCopy && p.Expect.BuiltBy != "" && p.Undoes == ""
 }
 
 // adopt gives the copy its loss: what the first one wrote afterwards, nobody here can count.
 func (t Takeover) adopt(c diagnose.Candidate) diagnose.Candidate {
 	if c.Integrity != diagnose.Unusable {
-		c.Why = say.New("standby.copy")
+		c.Why = say.New(standbyCopy)
 	}
 	unknown := cluster.Unknown[int64]("the first control plane may have written more")
 	c.At, c.Loss = t.At, diagnose.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}

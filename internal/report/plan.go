@@ -17,8 +17,7 @@ import (
 // first, then what to know, every step, and what will be asked.
 func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
-	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " +
-		o.word("name", cmp.Or(string(p.Task), string(p.Scenario))))
+	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
 	if !upToOperators(p) {
 		s.item(lossMark(p.Loss), o.lossText(p.Loss))
@@ -53,10 +52,18 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	return nil
 }
 
-// upToOperators tells a plan that loses nothing itself and must not promise so: operators
-// may delete data because of it.
+// nameOf says what a plan is for. A takeover answers nothing that is wrong with the standby.
+func nameOf(p plan.Plan) string {
+	if p.TakesOver() {
+		return "takeover"
+	}
+	return cmp.Or(string(p.Task), string(p.Scenario))
+}
+
+// upToOperators tells a plan that loses nothing itself and must not promise so: operators, or the
+// plan that follows it, may lose data because of it.
 func upToOperators(p plan.Plan) bool {
-	return warns(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace")
+	return warns(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace", "warning.takeover")
 }
 
 // lost writes a list of what is lost, if it has anything.

@@ -12,6 +12,8 @@ var heals = map[string]entry{
 	"heal.is-off":     {"It is switched off on %[1]s (%[2]s); `salvor heal on` there takes that back.", "自愈已在 %[1]s 上停用（%[2]s）；在该机器上用 `salvor heal on` 启用。"},
 	"heal.login":      {"Somebody has a terminal open on %[1]s.", "%[1]s 上有人开着终端。"},
 	"heal.ordered":    {"A machine for %[1]s was ordered, and is not there yet.", "已为 %[1]s 申请新机器，尚未就位。"},
+	"heal.unordered":  {"%[1]s has lost its keys and manifests, and no healer has ordered it: `salvor explain node-reset`.", "%[1]s 的密钥和清单已丢失，且它不是自愈进程申请的机器：`salvor explain node-reset`。"},
+	"heal.pool":       {"The load balancer's pool was not changed for %[1]s: %[2]s", "未能为 %[1]s 变更负载均衡器的后端：%[2]s"},
 	"heal.unsteady":   {"What is wrong keeps changing: `salvor diagnose`.", "故障现象不断变化：`salvor diagnose`。"},
 	"heal.unapproved": {"%[2]s needs %[1]s, which heal.may does not approve.", "%[2]s 需要 %[1]s，但 heal.may 未批准。"},
 	"heal.limit":      {"%[2]s needs %[1]s, but heal.perDay is used up.", "%[2]s 需要 %[1]s，但已达到 heal.perDay 上限。"},

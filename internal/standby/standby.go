@@ -47,6 +47,8 @@ type State struct {
 	Fenced time.Time `json:"fenced,omitzero"`
 	// Case is that of its second plan.
 	Case string `json:"case,omitempty"`
+	// Served tells that the standby was seen to serve the copy since.
+	Served bool `json:"served,omitempty"`
 	// Pending are the first one's machines that were off then, and are not disabled yet.
 	Pending []string `json:"pending,omitempty"`
 }
@@ -123,7 +125,7 @@ func (f Folder) Take(path string, next State) error {
 		if s.At.After(next.At) && f.Whole(*s) {
 			return nil
 		}
-		next.Fenced, next.Case, next.Pending = s.Fenced, s.Case, s.Pending
+		next.Fenced, next.Case, next.Served, next.Pending = s.Fenced, s.Case, s.Served, s.Pending
 		*s = next
 		return os.Rename(path, f.Copy(next))
 	})
@@ -144,17 +146,33 @@ func Settings(c bundle.Command) map[string]string {
 	return out
 }
 
+// Differing names the settings that are not the same.
+func Differing(a, b map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a)), func(name string) bool { return a[name] == b[name] })
+}
+
 // Misfits says why the API server of a machine could not serve the copy at the first one's URL.
 func (s State) Misfits(host string, c bundle.Command, at string) (out []say.Text) {
-	own := Settings(c)
-	for _, name := range slices.Sorted(maps.Keys(own)) {
-		if own[name] != s.Settings[name] {
-			out = append(out, say.New("standby.differs", host, name))
-		}
+	for _, name := range Differing(Settings(c), s.Settings) {
+		out = append(out, say.New("standby.differs", host, name))
 	}
 	chain, _ := pki.ParsePEM(c.File(cmdline.Flags(c.Argv)["tls-cert-file"]))
 	if u, err := url.Parse(at); err == nil && (len(chain) == 0 || chain[0].VerifyHostname(u.Hostname()) != nil) {
 		out = append(out, say.New("standby.name", host, u.Hostname()))
+	}
+	return out
+}
+
+// Cramped names the members whose disks lack room for a takeover: for the copy as it arrives,
+// the data dir that is built of it, and a log.
+func (s State) Cramped(f cluster.Facts) (out []say.Text) {
+	need := 2*s.Bytes + 256<<20
+	for _, h := range f.Hosts {
+		for _, m := range h.Members {
+			if free := int64(m.Space.Value.FreeBytes); m.Space.OK && free < need {
+				out = append(out, say.New("standby.room", h.Name, m.Space.Value.Path, free>>20, need>>20))
+			}
+		}
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/pki"
 )
 
@@ -46,5 +47,17 @@ func TestMisfits(t *testing.T) {
 	}
 	if got := s.Misfits("s", command("api:v1.36.1", "other"), "https://vip"); len(got) != 3 {
 		t.Errorf("version, key and name differ: %v", got)
+	}
+}
+
+func TestCramped(t *testing.T) {
+	on := func(name string, space cluster.Known[cluster.Space]) cluster.HostFacts {
+		return cluster.HostFacts{Name: name, Members: []cluster.MemberFacts{{Space: space}}}
+	}
+	got := State{Bytes: 1 << 30}.Cramped(cluster.Facts{Hosts: []cluster.HostFacts{
+		on("roomy", cluster.Is(cluster.Space{FreeBytes: 3 << 30})), on("unseen", cluster.Known[cluster.Space]{}), on("full", cluster.Is(cluster.Space{Path: "/d", FreeBytes: 2 << 30})),
+	}})
+	if want := "[full: /d has 2048 MiB free, and a takeover needs 2304.]"; fmt.Sprint(got) != want {
+		t.Errorf("got %v, want %s", got, want)
 	}
 }

@@ -19,14 +19,6 @@ const (
 
 func local(h cluster.Host) bool { return h.Via != cluster.ViaSSH }
 
-// ownHost is this machine; zero if salvor.yaml does not have it.
-func ownHost(cfg cluster.Config) cluster.Host {
-	if i := slices.IndexFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Via == cluster.ViaLocal }); i >= 0 {
-		return cfg.Hosts[i]
-	}
-	return cluster.Host{}
-}
-
 // here is the configuration as this machine reads it: with its own client
 // files.
 func here(cfg cluster.Config) cluster.Config {

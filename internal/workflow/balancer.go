@@ -28,14 +28,14 @@ func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
 	cfg, pools := fleet.Config, plan.Pools{}
 	var want []haproxy.Server
 	for _, n := range cfg.APIServers() {
-		u, err := url.Parse(n.API)
-		switch {
-		case !slices.Contains(cfg.Machines(), n.Host):
-		case err != nil || u.Host == "" || cfg.Distant(n.Host) && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()):
-			return nil, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that a load balancer reaches", n.Host, n.API)
-		default:
-			want = append(want, haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))})
+		if !slices.Contains(cfg.Machines(), n.Host) {
+			continue
 		}
+		server, err := serverOf(cfg, n)
+		if err != nil {
+			return nil, err
+		}
+		want = append(want, server)
 	}
 	if len(want) == 0 {
 		return nil, errors.New("salvor.yaml has no API server")
@@ -48,18 +48,47 @@ func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the load balancer's pool: %w", err)
 		}
-		if next := haproxy.For(now, want); !slices.Equal(now, next) {
-			pools[h.Name] = action.SetPool{From: now, To: next}
+		if next := haproxy.For(now.Servers, want); !slices.Equal(now.Servers, next) {
+			pools[h.Name] = action.SetPool{From: now.Servers, To: next}
 		}
 	}
 	return pools, nil
 }
 
-func poolOn(ctx context.Context, h *remote.Host, cfg cluster.Config) (pool []string, err error) {
+// serverOf gives a node's API server as a pool has it.
+func serverOf(cfg cluster.Config, n cluster.Node) (haproxy.Server, error) {
+	u, err := url.Parse(n.API)
+	if err != nil || u.Host == "" || cfg.Distant(n.Host) && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
+		return haproxy.Server{}, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that a load balancer reaches", n.Host, n.API)
+	}
+	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
+}
+
+// planSwitch makes the plan that enables or disables a node's API server in the pools of a fleet.
+func planSwitch(ctx context.Context, fleet *remote.Fleet, n cluster.Node, on bool, caseName string) (plan.Plan, error) {
+	server, err := serverOf(fleet.Config, n)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	a := action.SwitchServer{Address: server.Address, On: on}
+	var hosts []string
+	for _, h := range fleet.Hosts() {
+		if h.Gone {
+			continue
+		}
+		if state, _, err := h.Done(ctx, fleet.Config, caseName, a); err != nil {
+			return plan.Plan{}, err
+		} else if state != action.Yes {
+			hosts = append(hosts, h.Name)
+		}
+	}
+	return plan.SwitchServer(fleet.Config, hosts, a, caseName)
+}
+
+func poolOn(ctx context.Context, h *remote.Host, cfg cluster.Config) (found action.Pool, err error) {
 	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{})
-	var found action.Pool
 	err = cmp.Or(err, json.Unmarshal(raw, &found))
-	return found.Servers, err
+	return found, err
 }
 
 // ownWayBack refuses the rollback of plans that have another.
@@ -79,7 +108,7 @@ func ownWayBack(ctx context.Context, fleet *remote.Fleet, p plan.Plan) error {
 		return err
 	}
 	if _, silent := pki.Served(ctx, first.Kubernetes.LoadBalancer, ""); silent == nil {
-		if state, _ := standby.FolderOf(ownHost(p.Config), first.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
+		if state, _ := standby.FolderOf(p.Config.Own(), first.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
 			return sent // the first one is fenced, so that is the standby
 		}
 	}
@@ -87,7 +116,7 @@ func ownWayBack(ctx context.Context, fleet *remote.Fleet, p plan.Plan) error {
 		if a, is := s.Action.(action.SetPool); is {
 			h, _ := fleet.Host(s.Host) // the plan was checked
 			now, err := poolOn(ctx, h, p.Config)
-			if err != nil || slices.ContainsFunc(haproxy.Addresses(now), func(at string) bool { return slices.Contains(haproxy.Addresses(a.To), at) }) {
+			if err != nil || slices.ContainsFunc(haproxy.Addresses(now.Servers), func(at string) bool { return slices.Contains(haproxy.Addresses(a.To), at) }) {
 				return cmp.Or(err, sent)
 			}
 		}

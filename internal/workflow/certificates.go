@@ -63,7 +63,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *remote.Fleet, within 
 	how := restarts(machines, now.Diagnosis)
 	tasks := prepare(fleet.Config, machines, now.Diagnosis, d.Tasks, how)
 	if only != "" {
-		tasks, seen = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != only }), []string{only}
+		tasks = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != only })
 	}
 	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, how, name)
 	if errors.Is(err, plan.ErrNothingToDo) {

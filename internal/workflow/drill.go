@@ -23,7 +23,7 @@ import (
 // Drill restores a backup, by default the newest, into a throwaway control plane on this
 // machine. What kept it from trying is an error; what went wrong is in the record.
 func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
-	n, _ := cfg.Node(ownHost(cfg).Name)
+	n, _ := cfg.Node(cfg.Own().Name)
 	programs, err := drill.Programs(backup.Expand(cfg.Drill.Programs), n)
 	if err != nil {
 		return r, err

@@ -4,52 +4,41 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/certs"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/heal"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/say"
 )
-
-// ForHealers cuts a configuration down to its control planes, and gives the one that this is.
-func ForHealers(cfg cluster.Config) (cluster.Config, cluster.Host) {
-	all := cfg
-	cfg.Hosts = slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return !all.IsControlPlane(h.Name) })
-	cfg.Kubernetes.Nodes = slices.DeleteFunc(slices.Clone(cfg.Kubernetes.Nodes), func(n cluster.Node) bool { return !all.IsControlPlane(n.Host) })
-	cfg.Applications, cfg.Snapshots, cfg.Vault = nil, nil, nil
-	return cfg, ownHost(cfg)
-}
 
 // healer looks after the control plane from one of its machines.
 type healer struct {
 	*Workflow
-	cfg    cluster.Config
-	me     string
-	folder heal.Folder
-	state  heal.State
-	streak heal.Streak
+	// whole is salvor.yaml, cfg its control planes.
+	whole, cfg cluster.Config
+	me         string
+	folder     heal.Folder
+	state      heal.State
+	streak     heal.Streak
 	// looked is when it last made a whole diagnosis.
 	looked time.Time
 	// told are the reasons for which a person was called since all was well.
 	told map[string]bool
 }
 
-// Heal does so until ctx ends. The configuration is that of ForHealers.
-func (w *Workflow) Heal(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
-	h := &healer{Workflow: w, cfg: cfg, me: me.Name, folder: heal.FolderOf(me), told: map[string]bool{}}
+// Heal does so until ctx ends.
+func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Host) error {
+	cfg := whole.ControlPlanes()
+	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, folder: heal.FolderOf(me), told: map[string]bool{}}
 	only, err := agent.OpenFolder(filepath.Join(string(h.folder), "lock"))
 	if err != nil {
 		return err
@@ -76,6 +65,8 @@ func (w *Workflow) Heal(ctx context.Context, cfg cluster.Config, me cluster.Host
 			h.repair(ctx, d.Need)
 		case d.Call.Key != "":
 			h.call(ctx, d.Call)
+		case h.state.Last.Well() && len(h.state.Ordered) > 0:
+			h.welcome(ctx)
 		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, agent.Event{Event: "heal-recovery"}, say.New("heal.over")):
 			clear(h.told)
 		}
@@ -100,7 +91,7 @@ func (h *healer) call(ctx context.Context, why say.Text) {
 func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
 	seen := Observe(ctx, fleet, h.budget(), hashes)
 	h.looked = time.Now()
-	listen(ctx, h.cfg, seen.Facts.Hosts)
+	signsOfLife(ctx, h.cfg, seen.Facts.Hosts)
 	s, all := heal.See(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
 	h.state.Recall(all)
 	s.Confer(h.cfg.Heal, h.me, all)
@@ -108,9 +99,9 @@ func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.H
 	var repairs []heal.Decision
 	for _, other := range all {
 		repairs = append(repairs, other.Value.Repairs...)
-		if n := len(other.Value.Repairs); n > 0 && other.Value.Off == heal.Repairing && time.Since(other.Value.Repairs[n-1].At) < 15*time.Minute && s.Doubt.Key != "heal.too-few" {
-			h.streak = heal.Streak{} // that one calls, if need be
-		}
+	}
+	if s.Awaits(all) {
+		h.streak = heal.Streak{}
 	}
 	if err := errors.Join(h.folder.Keep(h.state), h.folder.Note(s)); err != nil {
 		s.Doubt = say.New("heal.failed", err)
@@ -125,8 +116,6 @@ func (h *healer) remember(seen Seen, s *heal.Sight) {
 		switch serves := m.State == diagnose.StateServing; {
 		case serves && m.Host == h.me:
 			h.state.Mount = cmp.Or(f.Mount.Value.MountPoint, h.state.Mount)
-		case serves:
-			h.state.Ordered = slices.DeleteFunc(h.state.Ordered, func(host string) bool { return host == m.Host })
 		case m.Host == h.me && h.state.Mount != "" && h.state.Mount != f.Mount.Value.MountPoint:
 			s.Doubt = say.New("heal.mount", h.me, h.state.Mount)
 		}
@@ -144,7 +133,7 @@ func expiring(ctx context.Context, fleet *remote.Fleet) string {
 
 // stillWell spares a cluster that serves all but one diagnosis an hour.
 func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
-	if !h.state.Last.Well() || len(h.told) > 0 || time.Since(h.looked) > time.Hour {
+	if !h.state.Last.Well() || len(h.told)+len(h.state.Ordered) > 0 || time.Since(h.looked) > time.Hour {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.budget())
@@ -162,84 +151,8 @@ func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
 	return expiring(ctx, fleet) == "" && h.folder.Keep(h.state) == nil && h.folder.Note(h.state.Last) == nil
 }
 
-var errChanged = errors.New("it looks different now")
-
-func (h *healer) repair(ctx context.Context, need heal.Need) {
-	folder, err := h.attempt(ctx, need)
-	switch h.streak = (heal.Streak{}); {
-	case errors.Is(err, errChanged):
-		h.log("no %s: %v", need.Repair, err)
-	case err != nil:
-		if folder.Dir != "" { // it has begun
-			clear(h.told)
-		}
-		h.call(context.WithoutCancel(ctx), say.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
-	default:
-		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, say.New("heal.done", need.Repair, need.Host, folder.Dir))
-	}
-}
-
-// attempt decides once more under the locks, with the members' data compared.
-func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.Folder, err error) {
-	fleet, err := h.Fleet(h.cfg)
-	if err != nil {
-		return folder, err
-	}
-	defer fleet.Close()
-	folder, err = h.unattended(ctx, fleet, "approved beforehand by "+h.cfg.Heal.ApprovedBy+": "+string(need.Repair), func(name string) (plan.Plan, error) {
-		seen, d := h.look(ctx, fleet, h.Hashes)
-		if doubt := h.state.Last.Doubt; doubt.Key != "" {
-			return plan.Plan{}, errors.New(doubt.In(h.Lang))
-		} else if !d.Act || d.Need != need {
-			return plan.Plan{}, errChanged
-		}
-		p, err := h.plan(ctx, fleet, seen, need, name)
-		if err = cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me)); err != nil {
-			return p, err
-		}
-		h.state.Repairs = append(h.state.Repairs, d)
-		_, err = h.writeSeen(name, seen)
-		return p, errors.Join(err, h.folder.Keep(h.state), h.folder.Begin())
-	}, nil)
-	if err != nil {
-		return folder, err
-	}
-	if need.Repair == cluster.OrderMachine {
-		h.state.Ordered = append(h.state.Ordered, need.Host)
-	}
-	if err := h.folder.Keep(h.state); err != nil {
-		return folder, err
-	}
-	after := Observe(ctx, fleet, h.budget(), observe.HashNone)
-	for _, m := range after.Diagnosis.Members {
-		if m.State != diagnose.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
-			return folder, fmt.Errorf("member %s is %s afterwards", m.Name, m.State)
-		}
-	}
-	if now, err := h.folder.Status(); err != nil || now.Off != heal.Repairing { // a person has thrown it meanwhile
-		return folder, err
-	}
-	return folder, h.folder.On()
-}
-
-func (h *healer) plan(ctx context.Context, fleet *remote.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {
-	switch need.Repair {
-	case cluster.RenewCertificates:
-		return h.planRenewal(ctx, fleet, RenewWithin, h.me, name)
-	case cluster.OrderMachine:
-		gone, _ := h.cfg.Host(need.Host)
-		command, err := hookFor(h.cfg, gone, h.cfg.Hooks.Replace)
-		if err != nil {
-			return plan.Plan{}, err
-		}
-		return plan.Compose(plan.TaskReplace, h.cfg, name, plan.OneAfterAnother(h.me, action.RunHook{Command: command}))
-	default:
-		return h.Plan(ctx, fleet, seen, name, "")
-	}
-}
-
-// listen notes any sign of life of machines that were not reached: only their sshd may be down.
-func listen(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
+// signsOfLife notes any of machines that were not reached, a refused connection too: only their sshd may be down.
+func signsOfLife(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
 	for i, f := range hosts {
 		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
 			hosts[i].Heard = slices.Sorted(maps.Keys(outage.Listen(ctx, portsOf(cfg, h))))

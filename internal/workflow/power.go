@@ -214,7 +214,7 @@ func PlanPowerOn(ctx context.Context, fleet *remote.Fleet, caseName string) (pla
 			hooks[name] = action.SwitchOn{Command: command, Address: sshdOf(h)}
 		}
 	}
-	return plan.PowerOn(cfg, hooks, cmp.Or(cfg.Hooks.Host, ownHost(cfg).Name), caseName)
+	return plan.PowerOn(cfg, hooks, cmp.Or(cfg.Hooks.Host, cfg.Own().Name), caseName)
 }
 
 // hookFor fills a hook with what salvor.yaml knows of a machine.

@@ -83,7 +83,7 @@ func (u *onUPS) follow(ctx context.Context) {
 }
 
 func (u *onUPS) file() string {
-	return filepath.Join(ownHost(u.cfg).State(), "ups-"+url.PathEscape(u.cfg.Cluster)+".json")
+	return filepath.Join(u.cfg.Own().State(), "ups-"+url.PathEscape(u.cfg.Cluster)+".json")
 }
 
 func (u *onUPS) keep(stopped bool, took time.Duration) {

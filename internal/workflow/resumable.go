@@ -135,7 +135,7 @@ func (w *Workflow) Later(p plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	if state, err := standby.FolderOf(ownHost(p.Config), first.Cluster).Read(); err != nil || state.Case != p.Case {
+	if state, err := standby.FolderOf(p.Config.Own(), first.Cluster).Read(); err != nil || state.Case != p.Case {
 		return cmp.Or(err, advise.With(fmt.Errorf("%w: this machine knows of no fence for it", ErrOver), "`salvor standby`, where the copy is kept"))
 	}
 	return nil

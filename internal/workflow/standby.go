@@ -46,7 +46,7 @@ func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
 			return nil, fmt.Errorf("%s: %s has to be reached by SSH, and share neither name nor address with a host of the standby", own.Standby.Of, name)
 		}
 	}
-	dir := standby.FolderOf(ownHost(own), first.Cluster)
+	dir := standby.FolderOf(own.Own(), first.Cluster)
 	return &Standby{w, own, first, dir}, os.MkdirAll(string(dir), 0o700)
 }
 
@@ -116,6 +116,9 @@ type Standing struct {
 	Serves bool `json:"serves"`
 	// Obstacles keep it from that.
 	Obstacles []say.Text `json:"obstacles,omitempty"`
+
+	// looked tells that the standby has said whose data it has.
+	looked bool
 }
 
 // Standing looks at the copy and at the standby's machines.
@@ -138,13 +141,15 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 	if err != nil || is.KubeSystemUID == "" {
 		return out, advise.With(errors.Join(errors.New("the standby does not tell whose data it has"), err), "`salvor diagnose`; `salvor cases` shows a takeover that has stopped")
 	}
+	out.looked = true
 	if out.Serves = is.KubeSystemUID == out.KubeSystemUID; out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
 			return out, advise.With(err, "the standby has the first one's data; if its takeover has stopped: `salvor resume %s`", out.Case)
 		}
 		return out, nil
 	}
-	out.Obstacles = wouldNotStart(Observe(ctx, fleet, s.budget(), observe.HashNone).Diagnosis)
+	seen := Observe(ctx, fleet, s.budget(), observe.HashNone)
+	out.Obstacles = append(wouldNotStart(seen.Diagnosis), out.Cramped(seen.Facts)...)
 	address := s.First.Kubernetes.LoadBalancer
 	for _, n := range s.First.APIServers() {
 		address = cmp.Or(address, n.API)
@@ -172,12 +177,12 @@ func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time
 func (s *Standby) Follow(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	planes, _ := ForHealers(s.First)
-	for _, h := range planes.Hosts {
+	for _, h := range s.First.ControlPlanes().Hosts {
 		wg.Go(func() { s.guard(ctx, h) })
 	}
 	for more, told := true, false; more; more = pause(ctx, s.every()) {
 		if state, err := s.folder.Read(); err == nil && !state.Fenced.IsZero() {
+			s.noteServed(ctx, state)
 			continue
 		}
 		failed := s.Refresh(ctx)
@@ -193,6 +198,18 @@ func (s *Standby) Follow(ctx context.Context) {
 			told = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.log("%s", now.Text().In(s.Lang))
+		}
+	}
+}
+
+// noteServed notices the end of a takeover that was resumed.
+func (s *Standby) noteServed(ctx context.Context, state standby.State) {
+	if state.Served {
+		return
+	}
+	if now, err := s.Standing(ctx); err == nil && now.Serves {
+		if err := s.MarkServed(); err != nil {
+			s.log("%v", err)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,11 +12,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/outage"
@@ -28,7 +24,8 @@ import (
 	"github.com/salvor-project/salvor/internal/standby"
 )
 
-// Ready refuses a takeover that could not succeed, before anything is fenced for it.
+// Ready refuses a takeover before anything is fenced for it: for an obstacle of Standing, a
+// machine that is locked, or a load balancer whose file cannot be changed.
 func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	s.tryRefresh(ctx)
 	now, err := s.Standing(ctx)
@@ -46,8 +43,17 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	if err := Lock(ctx, fleet, "takeover"); err != nil {
 		return now, err
 	}
-	if _, err := Pools(ctx, fleet); err != nil {
+	pools, err := Pools(ctx, fleet)
+	if err != nil {
 		return now, advise.With(err, "name a machine that is lost with --gone")
+	}
+	for _, h := range fleet.Hosts() {
+		if _, changes := pools[h.Name]; !changes {
+			continue
+		}
+		if pool, err := poolOn(ctx, h, fleet.Config); err != nil || pool.Refused != "" {
+			return now, cmp.Or(err, s.refuse([]say.Text{say.New("standby.haproxy", h.Name, pool.Refused)}))
+		}
 	}
 	return now, nil
 }
@@ -84,10 +90,9 @@ func (s *Standby) Joined() cluster.Config {
 // PlanFence makes the first plan of a takeover, for the fleet of First; off are the machines that it cannot disable.
 func (s *Standby) PlanFence(ctx context.Context, fleet *remote.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
 	cfg, answering, hooks := s.First, livesOf(ctx, fleet), map[string]action.RunHook{}
-	hookHost, notes := cmp.Or(cfg.Hooks.Host, ownHost(cfg).Name), []say.Text{now.Text(), say.New("warning.takeover")}
+	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.Own().Name), []say.Text{now.Text(), say.New("warning.takeover")}
 	var up []string
-	planes, _ := ForHealers(cfg)
-	for _, h := range planes.Hosts {
+	for _, h := range cfg.ControlPlanes().Hosts {
 		ports := portsOf(cfg, h)
 		switch {
 		case answering[h.Name].Boot != "":
@@ -120,9 +125,23 @@ func portsOf(cfg cluster.Config, h cluster.Host) map[string]string {
 	return ports
 }
 
-// MarkFenced notes a fence. Follow disables the machines that are off when they come back.
+// MarkFenced notes a fence. Follow disables the machines that are off when they come back. They are
+// named only once the whole fence holds: until then the standby does not serve, and a first
+// control plane that comes back is the only one.
 func (s *Standby) MarkFenced(off []string) error {
-	return s.folder.Change(func(x *standby.State) error { x.Fenced, x.Case, x.Pending = time.Now().UTC(), "", off; return nil })
+	return s.mark(time.Now().UTC(), off)
+}
+
+func (s *Standby) mark(fenced time.Time, pending []string) error {
+	return s.folder.Change(func(x *standby.State) error {
+		x.Fenced, x.Case, x.Served, x.Pending = fenced, "", false, pending
+		return nil
+	})
+}
+
+// MarkServed notes that the takeover has come to its end.
+func (s *Standby) MarkServed() error {
+	return s.folder.Change(func(x *standby.State) error { x.Served = !x.Fenced.IsZero(); return nil })
 }
 
 // MarkRestoring ties the second plan to the fence, if that still stands.
@@ -167,71 +186,12 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *remote.Fleet, caseNam
 	return s.Plan(ctx, fleet, seen, caseName, "snapshot:"+to.Name+":"+path)
 }
 
-// guard disables one machine as soon as it answers, while that is pending.
-func (s *Standby) guard(ctx context.Context, h cluster.Host) {
-	for told := false; pause(ctx, 300*time.Millisecond); {
-		state, _ := s.folder.Read() // Follow tells of it
-		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !outage.Listen(ctx, map[string]string{at: at})[at] {
-			continue
-		}
-		if err := s.disable(ctx, h, state.Fenced); err == nil {
-			s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name}, say.New("standby.disabled", h.Name))
-		} else if pause(ctx, 2*time.Second) && !told && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
-			told = s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name, Severity: string(diagnose.Critical)}, say.New("standby.undisabled", h.Name, err))
-		}
-	}
-}
-
-func (s *Standby) disable(ctx context.Context, h cluster.Host, since time.Time) error {
-	cfg := s.First
-	cfg.Hosts = []cluster.Host{h} // the others may be off, and nobody waits for them
-	fleet, err := s.Fleet(cfg)
-	if err != nil {
-		return err
-	}
-	defer fleet.Close()
-	_, err = s.unattended(ctx, fleet, "approved with the takeover of "+since.Format(time.RFC3339), func(name string) (plan.Plan, error) {
-		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
-			return plan.Plan{}, fmt.Errorf("%w: %w", ErrUnseen, err)
-		}
-		if err := s.joinedSince(ctx, h.Name); err != nil {
-			return plan.Plan{}, err
-		}
-		return plan.Fence(s.First, []string{h.Name}, nil, "", name)
-	}, nil)
-	if err != nil {
-		return err
-	}
-	return s.folder.Change(func(x *standby.State) error {
-		x.Pending = slices.DeleteFunc(x.Pending, func(name string) bool { return name == h.Name })
-		return nil
-	})
-}
-
-// joinedSince refuses a machine that was installed anew, as a member of the standby's etcd.
-func (s *Standby) joinedSince(ctx context.Context, name string) error {
-	fleet, err := s.Fleet(s.Own)
-	if err != nil {
-		return err
-	}
-	defer fleet.Close()
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	_, _, live, _ := backup.Living(ctx, fleet) // it is down in the middle of a takeover
-	for _, m := range s.First.Members {
-		if _, is := etcd.ByPeerURLs(live.Members.Value, m.PeerURLs); is && m.Host == name {
-			return errors.New("it has joined the standby, and is left alone")
-		}
-	}
-	return nil
-}
-
 // PlanUnfence makes the plan that lets the first one run again, unless the standby serves its data.
 func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, error) {
 	switch now, err := s.Standing(ctx); {
 	case err != nil:
 		return plan.Plan{}, err
-	case now.Behind == 0: // nobody has looked
+	case !now.looked:
 		return plan.Plan{}, s.refuse(now.Obstacles)
 	case now.Serves:
 		return plan.Plan{}, advise.With(s.refuse([]say.Text{say.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
@@ -241,5 +201,5 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 
 // MarkUnfenced has Follow take copies again.
 func (s *Standby) MarkUnfenced() error {
-	return s.folder.Change(func(x *standby.State) error { x.Fenced, x.Case, x.Pending = time.Time{}, "", nil; return nil })
+	return s.mark(time.Time{}, nil)
 }

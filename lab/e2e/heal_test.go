@@ -20,7 +20,7 @@ func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
 	v.must(errors.Join(err, os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging"))))
 	v.Cleanup(func() {
 		v.ctx = context.Background()
-		said, _ := v.on(m.Name, "journalctl -o cat -n 150 -u "+unit+"; tail -20 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/"+unit+"* /var/lib/salvor/heal")
+		said, _ := v.on(m.Name, "journalctl -o cat -n 150 -u "+unit+"; tail -20 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/{,*.wants/}"+unit+"* /var/lib/salvor/heal")
 		v.Log(said)
 	})
 	_, err = v.on(m.Name, "set -e; echo '"+settings+"' >>/etc/salvor/salvor.yaml; ln -sf /opt/salvor/salvor /usr/local/bin; cd /etc/systemd/system; cp /opt/packaging/"+unit+".service .; "+
@@ -51,41 +51,48 @@ func TestDrill(t *testing.T) {
 }
 
 // healers reach each other through the forced command alone.
-func (v *safe) healers() {
+func (v *safe) healers(settings string, machines ...machine.Machine) {
 	key := v.dir + "/heal"
 	v.must(proc.Run(v.ctx, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key))
 	private, err := os.ReadFile(key)
 	v.must(err)
-	for _, m := range v.lab.ControlPlanes() {
+	for _, m := range machines {
 		v.must(state.Site().Write(m, "/etc/salvor/heal", string(private), 0o600))
-		v.install(m, "salvor-heal", "heal: {may: [replace-member, renew-certificates], approvedBy: Li Wei, perDay: 5, every: 20s, identity: /etc/salvor/heal}",
+		v.install(m, "salvor-heal", "heal: {approvedBy: Li Wei, perDay: 5, every: 15s, identity: /etc/salvor/heal, "+settings+"}",
 			`rm /etc/salvor/ssh; echo "restrict,command=\"salvor heal peer --config /etc/salvor/salvor.yaml\" $(ssh-keygen -yf /etc/salvor/heal)" >>/root/.ssh/authorized_keys`)
 	}
+	v.Cleanup(func() {
+		for _, m := range machines {
+			_, _ = v.on(m.Name, "sed -i '/salvor heal peer/d' /root/.ssh/authorized_keys") // the next story has another key
+		}
+	})
 	v.until(3*time.Minute, "all watch", func() error { time.Sleep(10 * time.Second); _, _, err := v.try("salvor", "heal"); return err })
 }
 
-// TestHeal: a flapping network, a wiped disk, and a certificate near its end.
+// repairs demands how many cases the healer of each control plane has begun.
+func (b *bench) repairs(want string) {
+	b.Helper()
+	got := ""
+	for _, m := range b.planes() {
+		n, _ := b.on(m, "ls /var/lib/salvor/heal/cases 2>/dev/null | wc -l")
+		got += n
+	}
+	if got != want {
+		b.Fatalf("repairs by machine: %s, want %s", got, want)
+	}
+}
+
+// TestHeal: a flapping network, a wiped disk, the same beside a second fault, and a certificate near its end.
 func TestHeal(t *testing.T) {
 	v := standing(t).vault()
-	v.healers()
-	repairs := func(want string) {
-		t.Helper()
-		got := ""
-		for _, m := range v.planes() {
-			n, _ := v.on(m, "ls /var/lib/salvor/heal/cases 2>/dev/null | wc -l")
-			got += n
-		}
-		if got != want {
-			t.Fatalf("repairs by machine: %s, want %s", got, want)
-		}
-	}
+	v.healers("may: [replace-member, renew-certificates]", v.lab.ControlPlanes()...)
 	for range 3 {
 		v.breaks("partition", "cp-3")
-		time.Sleep(25 * time.Second)
+		time.Sleep(20 * time.Second)
 		v.run("lab", "heal")
 		time.Sleep(10 * time.Second)
 	}
-	repairs("000")
+	v.repairs("000")
 
 	v.ledger = newLedger(v.bench)
 	begin := time.Now()
@@ -95,11 +102,80 @@ func TestHeal(t *testing.T) {
 	v.ledger.close()
 	v.ledger.check()
 
+	v.breaks("stop-unit", "cp-3", "unit=kubelet")
+	v.breaks("wipe-data-dir", "cp-1")
+	v.logs("cp-1", "salvor-heal", "to a person. There is a second fault.*cp-3")
+	v.repairs("010")
+	_, _, _ = v.try("lab", "heal") // it says that the data is gone
+	v.logs("cp-1", "salvor-heal", "has done replace-member")
+
 	openssl := func(line string) {
 		v.must(proc.Run(v.ctx, "sh", "-c", "cd $0/etc/kubernetes/pki && openssl x509 -in apiserver.crt "+line, state.Site().Root(v.lab.Machines[2])))
 	}
 	openssl("-x509toreq -copy_extensions copy -key apiserver.key | openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -days 5 -out short && mv short apiserver.crt")
 	v.logs("cp-3", "salvor-heal", "has done renew-certificates")
 	openssl("-checkend 9000000")
-	repairs("011")
+	v.repairs("111")
+	if said, _ := v.on("cp-3", "journalctl -o cat -u salvor-heal | grep -i 'not reached'"); said != "" {
+		t.Error(said)
+	}
+}
+
+// haproxy runs this box's on a machine, before all API servers, and gives what reads its pool.
+func (b *bench) haproxy(m machine.Machine) (pool func() string) {
+	b.must(proc.Run(b.ctx, "sh", "-c", `tar -ch /usr/sbin/haproxy $(ldd /usr/sbin/haproxy | grep -o '/[^ ]*') | tar -C "$0" -x --skip-old-files --keep-directory-symlink`, state.Site().Root(m)))
+	text := "listen api\n  mode tcp\n  bind 127.0.0.1:7443\n  timeout client 1m\n  timeout server 1m\n  timeout connect 1s\n"
+	for _, cp := range b.lab.ControlPlanes() {
+		text += "  server " + cp.Name + " " + cp.Addr + ":6443\n"
+	}
+	b.must(state.Site().Write(m, "/etc/haproxy/haproxy.cfg", text, 0o644))
+	_, err := b.on(m.Name, "systemd-run --collect -u haproxy -p Type=notify -p 'ExecReload=/bin/sh -c \"kill -USR2 $MAINPID\"' /usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg")
+	b.must(err)
+	b.Cleanup(func() { _, _ = b.on(m.Name, "systemctl stop haproxy") })
+	b.append("balancer: {hosts: [" + m.Name + "], backend: api}\n")
+	return func() string {
+		pool, _ := b.on(m.Name, "systemctl is-active haproxy && grep disabled /etc/haproxy/haproxy.cfg")
+		return pool
+	}
+}
+
+// TestHealMachine: a master dies. Another is ordered, comes bare, and is joined; the pool follows.
+func TestHealMachine(t *testing.T) {
+	v := standing(t).vault()
+	v.run("salvor", "backup")
+	pool := v.haproxy(v.lab.Machines[3])
+	v.append("hooks: {replace: [touch, \"/var/tmp/order-{node}\"]}\n")
+	v.healers("may: [order-machine, join-machine], goneAfter: 30s", v.lab.Machines...)
+	_, err := v.on("worker-1", "systemctl stop salvor-heal") // it only answers
+	v.must(err)
+	_, err = v.on("cp-3", "systemctl enable salvor-heal")
+	v.must(err)
+	v.ledger = newLedger(v.bench)
+	v.run("lab", "power", "cut", "cp-3")
+	v.logs("cp-1", "salvor-heal", "has done order-machine")
+	v.until(time.Minute, "cp-3 leaves the pool", func() error {
+		if got := pool(); !strings.Contains(got, "server cp-3") {
+			return errors.New(got)
+		}
+		return nil
+	})
+	_, err = v.on("cp-1", "rm /var/tmp/order-cp-3")
+	v.must(err)
+	_, _, _ = v.try("salvor", "backup") // the newest one lacks the machine's files
+
+	v.must(proc.Run(v.ctx, "sh", "-c", "cd $0 && rm -rf var/lib/etcd/* var/lib/salvor etc/kubernetes etc/etcd.env etc/ssl/etcd var/lib/kubelet/*", state.Site().Root(v.lab.Machines[2])))
+	begin := time.Now()
+	v.run("lab", "power", "on", "cp-3")
+	v.logs("cp-3", "salvor-heal", "has done join-machine")
+	v.figure("joined %.0f s after it was switched on; the longest gap between writes was %.1f s", time.Since(begin).Seconds(), v.ledger.gap().Seconds())
+	v.until(2*time.Minute, "cp-3 is in the pool again", func() error {
+		if got := pool(); got != "active" {
+			return errors.New(got)
+		}
+		return nil
+	})
+	v.ledger.close()
+	v.ledger.check()
+	v.nodesReady(time.Minute)
+	v.repairs("302")
 }

@@ -1,15 +1,18 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/proc"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/nut"
 )
@@ -96,7 +99,7 @@ func TestPower(t *testing.T) {
 }
 
 // daemon runs salvor until the test ends, and gives what waits until it says something more.
-func (b *bench) daemon(args ...string) (awaits func(limit time.Duration, text string) (before string)) {
+func (b *bench) daemon(args ...string) (awaits func(limit time.Duration, text string) (before string), p *os.Process) {
 	cmd, _, _ := b.command("salvor", args...)
 	log, err := os.CreateTemp(b.dir, "log")
 	cmd.Stderr = log
@@ -114,15 +117,21 @@ func (b *bench) daemon(args ...string) (awaits func(limit time.Duration, text st
 		})
 		read += len(before + text)
 		return before
-	}
+	}, cmd.Process
 }
 
-// TestUps: a flicker, mains that return in the middle of a stop, and three whole failures.
+// TestUps: a flicker; mains that return in the middle of a stop, whose service has no room on its
+// disk and is being ended; and three whole failures.
 func TestUps(t *testing.T) {
 	b := powered(t)
 	u := nut.Start(t)
 	b.append("power: {flicker: 6s, ups: " + u.Name + "}\n")
-	awaits := b.daemon("power", "ups")
+	full := t.TempDir()
+	b.must(proc.Run(b.ctx, "sh", "-c", "mount -t tmpfs -o size=4k full $0 && head -c 4096 /dev/zero >$0/full", full))
+	t.Cleanup(func() {
+		_ = proc.Run(context.Background(), "sh", "-c", "umount $0; rm -rf /dev/shm/salvor-cases-*", full)
+	})
+	awaits, service := b.daemon("power", "ups", "--cases", full)
 	time.Sleep(5 * time.Second)
 	u.Set("OB", 60)
 	time.Sleep(3 * time.Second)
@@ -134,9 +143,12 @@ func TestUps(t *testing.T) {
 	}
 	u.Set("OB", 60)
 	b.until(time.Minute, "a kubelet stops", func() error { _, err := b.on("cp-1", "! systemctl is-active kubelet"); return err })
+	b.must(service.Signal(syscall.SIGTERM))
 	u.Set("OL", 3600)
+	awaits(time.Minute, "does not outlast a reboot")
 	awaits(4*time.Minute, "Mains are back")
 	b.asBefore()
+	awaits, _ = b.daemon("power", "ups")
 	for round := range 3 {
 		b.kubectl(fmt.Sprint("create configmap last-write-", round))
 		failed := time.Now()

@@ -51,6 +51,16 @@ func (b *bench) splitOff() func(string) {
 	return fence
 }
 
+// gate installs on a machine of the first control plane what the standby has written for it.
+func (b *bench) gate(m machine.Machine) {
+	program, err := os.ReadFile(os.Getenv("SALVOR_E2E_PROGRAMS") + "/salvor")
+	b.must(errors.Join(err, state.Site().Write(m, "/usr/bin/salvor", string(program), 0o755),
+		state.Site().Write(m, "/etc/systemd/system/salvor-gate.service", b.run("salvor", "standby", "gate-unit"), 0o644)))
+	_, err = b.on(m.Name, "systemctl enable --now salvor-gate && sync")
+	b.must(err)
+	b.logs(m.Name, "salvor-gate", "may start")
+}
+
 // TestStandby: it takes over while the first control plane is cut off, and that comes back.
 func TestStandby(t *testing.T) {
 	if os.Getenv("SALVOR_LAB_LAYOUT") == "external" {
@@ -67,9 +77,12 @@ func TestStandby(t *testing.T) {
 	b.says(3, "standby", "no copy")
 	pods := b.kubectl("get pods -o jsonpath={..containerID}")
 	b.says(0, "backup --prove --config first.yaml")
-	awaits := b.daemon("standby", "follow")
+	awaits, _ := b.daemon("standby", "follow")
 	awaits(4*time.Minute, "behind")
 	b.says(0, "standby", "behind")
+	for _, m := range b.lab.Machines[:2] {
+		b.gate(m)
+	}
 	b.kubectl("create configmap last-write") // in the log alone
 	b.says(3, "standby takeover --gone cp-1,cp-2 --accept-loss unknown", "but it answers")
 	for _, m := range b.lab.Machines[:2] {
@@ -79,7 +92,7 @@ func TestStandby(t *testing.T) {
 	b.says(20, "standby takeover --accept-loss unknown")
 	fence(`flock -o "$0" ` + os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1"`)
 	begin := time.Now()
-	b.says(0, "standby takeover --accept-loss unknown", "Off, but not disabled")
+	b.says(0, "standby takeover --accept-loss unknown", "Off, but not disabled", "takeover by the standby")
 	b.figure("the takeover took %.0f s", time.Since(begin).Seconds())
 	taken := b.caseDir()
 	b.kubectl("delete configmap last-write")
@@ -91,6 +104,10 @@ func TestStandby(t *testing.T) {
 	awaits(2*time.Minute, "has come back")
 	b.figure("the first one was disabled %.0f s after its power returned", time.Since(begin).Seconds())
 	for _, m := range []string{"cp-1", "cp-2"} {
+		b.logs(m, "salvor-gate", "kept from starting")
+		if started, _ := b.on(m, "systemctl show -P ExecMainPID kubelet"); started != "0" {
+			t.Errorf("the kubelet of %s has run beside the standby, as process %s", m, started)
+		}
 		if left, _ := b.on(m, "ls /etc/kubernetes/manifests; pidof etcd kube-apiserver kube-controller-manager"); left != "" {
 			t.Errorf("%s has %s", m, left)
 		}

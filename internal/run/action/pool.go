@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/haproxy"
+	"github.com/salvor-project/salvor/internal/outage"
 	"github.com/salvor-project/salvor/internal/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/say"
 )
@@ -40,7 +41,9 @@ func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.Fro
 
 // Pool is what SetPool finds when it is asked.
 type Pool struct {
-	Servers    []string `json:"servers"`
+	Servers []string `json:"servers"`
+	// Refused is what HAProxy has against its file as it is.
+	Refused    string `json:"refused,omitempty"`
 	file, text string
 }
 
@@ -58,9 +61,15 @@ func (env Env) pool() (p Pool, err error) {
 }
 
 // done: the file does not tell whether it was reloaded.
-func (SetPool) done(_ context.Context, env Env) (State, any, error) {
+func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
 	p, err := env.pool()
-	return No, p, err
+	if err != nil {
+		return No, p, err
+	}
+	if err := operate.CheckHAProxy(ctx, p.file); err != nil {
+		p.Refused = err.Error()
+	}
+	return No, p, nil
 }
 
 func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -68,7 +77,12 @@ func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil || !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To) {
 		return nil, cmp.Or(err, fmt.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
 	}
-	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, a.To)
+	return p.become(ctx, env, a.To)
+}
+
+// become writes other server lines, and reloads HAProxy.
+func (p Pool) become(ctx context.Context, env Env, servers []string) (any, error) {
+	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, servers)
 	if err != nil {
 		return nil, err
 	}
@@ -84,4 +98,50 @@ func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		err = errors.Join(err, operate.ConfigureHAProxy(context.WithoutCancel(ctx), p.file, p.text))
 	}
 	return note{said}, err
+}
+
+// KindSwitchServer names SwitchServer.
+const KindSwitchServer Kind = "switch-server"
+
+// SwitchServer enables or disables the server with an address in the load balancer's backend on
+// the step's host. It adds none, since the pool may be a standby's by now, and disables none that
+// answers there.
+type SwitchServer struct {
+	Address string `json:"address"`
+	On      bool   `json:"on"`
+}
+
+// Kind implements Action.
+func (SwitchServer) Kind() Kind { return KindSwitchServer }
+
+// Risk implements Action.
+func (SwitchServer) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SwitchServer) Traits() Traits { return Traits{Partly: true} }
+
+// Text implements Action.
+func (a SwitchServer) Text() say.Text {
+	if a.On {
+		return say.New("action.switch-server-on", a.Address)
+	}
+	return say.New("action.switch-server", a.Address)
+}
+
+func (a SwitchServer) undo() []Action { return []Action{SwitchServer{a.Address, !a.On}} }
+
+func (a SwitchServer) done(_ context.Context, env Env) (State, any, error) {
+	p, err := env.pool()
+	return stateOf(err == nil && slices.Equal(p.Servers, haproxy.Switched(p.Servers, a.Address, a.On))), nil, err
+}
+
+func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	p, err := env.pool()
+	if err != nil {
+		return nil, err
+	}
+	if !a.On && outage.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
+		return nil, fmt.Errorf("%s answers the load balancer, and stays in its pool", a.Address)
+	}
+	return p.become(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
 }

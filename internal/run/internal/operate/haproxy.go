@@ -26,9 +26,15 @@ func ConfigureHAProxy(ctx context.Context, file, text string) error {
 	if err := cmp.Or(durable.WriteFile(next, []byte(text), info.Mode().Perm()), os.Chown(next, int(owner.Uid), int(owner.Gid))); err != nil {
 		return err
 	}
-	program, _ := exec.LookPath("haproxy")
-	if _, err := RunHook(ctx, []string{cmp.Or(program, "/usr/sbin/haproxy"), "-c", "-f", next}); err != nil {
+	if err := CheckHAProxy(ctx, next); err != nil {
 		return err
 	}
 	return cmp.Or(os.Rename(next, file), durable.SyncDir(filepath.Dir(file)))
+}
+
+// CheckHAProxy asks HAProxy whether it would take a file.
+func CheckHAProxy(ctx context.Context, file string) error {
+	program, _ := exec.LookPath("haproxy")
+	_, err := RunHook(ctx, []string{cmp.Or(program, "/usr/sbin/haproxy"), "-c", "-f", file})
+	return err
 }

@@ -1,0 +1,23 @@
+package haproxy
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestSwitched(t *testing.T) {
+	pool := []string{"  server a 10.0.0.1:6443 check\r", "\tserver b 10.0.0.2:6443 check  # rack 2", "  server c 10.0.0.3:6443 disabled"}
+	for i, want := range []string{"  server a 10.0.0.1:6443 check disabled # by salvor\r", "\tserver b 10.0.0.2:6443 check disabled # by salvor  # rack 2", pool[2]} {
+		at := Addresses(pool)[i]
+		off := Switched(pool, at, false)
+		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, Switched(off, at, false)) {
+			t.Errorf("%s disabled: %q", at, off)
+		}
+		if on := Switched(off, at, true); !slices.Equal(on, pool) {
+			t.Errorf("%s enabled again: %q", at, on)
+		}
+	}
+	if got := Switched(pool, "10.0.0.9:6443", true); !slices.Equal(got, pool) {
+		t.Errorf("a server that the pool lacks: %q", got)
+	}
+}

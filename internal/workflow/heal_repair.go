@@ -1,0 +1,125 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/agent"
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/heal"
+	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+var errChanged = errors.New("it looks different now")
+
+func (h *healer) repair(ctx context.Context, need heal.Need) {
+	folder, err := h.attempt(ctx, need)
+	switch h.streak = (heal.Streak{}); {
+	case errors.Is(err, errChanged):
+		h.log("no %s: %v", need.Repair, err)
+	case err != nil:
+		if folder.Dir != "" { // it has begun
+			clear(h.told)
+		}
+		h.call(context.WithoutCancel(ctx), say.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
+	default:
+		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, say.New("heal.done", need.Repair, need.Host, folder.Dir))
+		if need.Repair == cluster.OrderMachine {
+			h.switchServer(ctx, need.Host, false)
+		}
+	}
+}
+
+// attempt decides once more under the locks, with the members' data compared.
+func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.Folder, err error) {
+	fleet, err := h.Fleet(h.cfg)
+	if err != nil {
+		return folder, err
+	}
+	defer fleet.Close()
+	end := func() {}
+	defer func() { end() }()
+	folder, err = h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+		seen, d := h.look(ctx, fleet, h.Hashes)
+		if doubt := h.state.Last.Doubt; doubt.Key != "" {
+			return plan.Plan{}, errors.New(doubt.In(h.Lang))
+		} else if !d.Act || d.Need != need {
+			return plan.Plan{}, errChanged
+		}
+		p, err := h.plan(ctx, fleet, seen, need, name)
+		if err = cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me)); err != nil {
+			return p, err
+		}
+		h.state.Repairs = append(h.state.Repairs, d)
+		_, err = h.writeSeen(name, seen)
+		if err = errors.Join(err, h.folder.Keep(h.state)); err != nil {
+			return p, err
+		}
+		ended, err := h.folder.Begin()
+		if err == nil {
+			end = ended
+		}
+		return p, err
+	}, nil)
+	if err == nil && need.Repair == cluster.JoinMachine {
+		var second casefile.Folder
+		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
+			folder = second
+		}
+	}
+	if err != nil {
+		return folder, err
+	}
+	return folder, h.finish(ctx, fleet, need)
+}
+
+func (h *healer) approval(r cluster.Repair) string {
+	return "approved beforehand by " + h.cfg.Heal.ApprovedBy + ": " + string(r)
+}
+
+// finish counts the members once more, and takes the kill switch back.
+func (h *healer) finish(ctx context.Context, fleet *remote.Fleet, need heal.Need) error {
+	if need.Repair == cluster.OrderMachine {
+		h.state.Ordered = append(h.state.Ordered, need.Host)
+	}
+	if err := h.folder.Keep(h.state); err != nil {
+		return err
+	}
+	after := Observe(ctx, fleet, h.budget(), observe.HashNone)
+	for _, m := range after.Diagnosis.Members {
+		if m.State != diagnose.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
+			return fmt.Errorf("member %s is %s afterwards", m.Name, m.State)
+		}
+	}
+	if now, err := h.folder.Status(); err != nil || now.Off != heal.Repairing { // a person has thrown it meanwhile
+		return err
+	}
+	return h.folder.On()
+}
+
+func (h *healer) plan(ctx context.Context, fleet *remote.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {
+	switch need.Repair {
+	case cluster.RenewCertificates:
+		return h.planRenewal(ctx, fleet, RenewWithin, h.me, name)
+	case cluster.OrderMachine:
+		gone, _ := h.cfg.Host(need.Host)
+		command, err := hookFor(h.cfg, gone, h.cfg.Hooks.Replace)
+		if err != nil {
+			return plan.Plan{}, err
+		}
+		return plan.Compose(plan.TaskReplace, h.cfg, name, plan.OneAfterAnother(h.me, action.RunHook{Command: command}))
+	case cluster.JoinMachine:
+		return h.planFiles(ctx, fleet, seen, name)
+	default:
+		return h.Plan(ctx, fleet, seen, name, "")
+	}
+}
