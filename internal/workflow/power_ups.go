@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
@@ -26,7 +27,7 @@ import (
 type onUPS struct {
 	*Workflow
 	cfg  cluster.Config
-	news chan func()
+	news chan func(context.Context)
 	// failed is what was told last.
 	failed string
 	mu     sync.Mutex
@@ -44,18 +45,35 @@ const upsApproval = "approved beforehand by power.ups"
 
 // FollowUPS does so until ctx ends.
 func (w *Workflow) FollowUPS(ctx context.Context, cfg cluster.Config) error {
-	u := &onUPS{Workflow: w, cfg: cfg, news: make(chan func(), 64), mains: ups.Mains{Flicker: cfg.Power.Flicker.Or(10 * time.Second)}}
-	if err := os.MkdirAll(filepath.Dir(u.file()), 0o700); err != nil {
+	u := &onUPS{Workflow: w, cfg: cfg, news: make(chan func(context.Context), 64), mains: ups.Mains{Flicker: cfg.Power.Flicker.Or(10 * time.Second)}}
+	if err := os.MkdirAll(filepath.Dir(u.file()), 0o700); err != nil && !errors.Is(err, syscall.ENOSPC) {
 		return err
 	}
 	if b, err := os.ReadFile(u.file()); err == nil && json.Unmarshal(b, &u.kept) != nil {
 		w.log("%s is damaged: if the cluster is off, `salvor power on` starts it", u.file())
 	}
 	w.log("following %s: the stop begins when the battery has %s left", cfg.Power.UPS, u.need())
-	go u.read(ctx)
-	go u.tellNews(ctx)
+	// A stop that has begun outlasts ctx, and has to hear of the mains and to be heard until its end.
+	last, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	go u.read(last)
+	go u.tellNews(last)
 	u.follow(ctx)
+	u.awaitNews()
 	return nil
+}
+
+// awaitNews gives the webhook a moment for what is left to tell.
+func (u *onUPS) awaitNews() {
+	told := make(chan struct{})
+	select {
+	case u.news <- func(context.Context) { close(told) }:
+	default:
+	}
+	select {
+	case <-told:
+	case <-time.After(5 * time.Second):
+	}
 }
 
 func (u *onUPS) follow(ctx context.Context) {
@@ -63,10 +81,13 @@ func (u *onUPS) follow(ctx context.Context) {
 	for tries := 0; pause(ctx, 200*time.Millisecond); {
 		switch want := u.want(); {
 		case want == ups.Prepare && !away && !u.kept.Stopped:
-			u.say(ctx, "power", say.New("ups.battery", u.need()))
+			u.say("power", say.New("ups.battery", u.need()))
 			away, backedUp = true, u.unless(ctx, func() bool { return u.want() == ups.Stop }, func(ctx context.Context) error { return u.LastBackup(ctx, u.cfg) })
 		case want == ups.Stop && !off:
 			away, off, tries = true, u.stop(context.WithoutCancel(ctx), backedUp), 0 // upsmon may be ending this machine
+			if !off && ctx.Err() != nil && u.kept.Stopped && u.want() == ups.Run {   // nobody else would end this half stop
+				u.startLast(context.WithoutCancel(ctx))
+			}
 		case want != ups.Run:
 		case u.kept.Stopped && tries < 3:
 			away, off, tries = true, false, tries+1
@@ -74,11 +95,19 @@ func (u *onUPS) follow(ctx context.Context) {
 		case u.kept.Stopped:
 			u.keep(false, 0)
 			away, backedUp = false, false
-			u.say(ctx, "power", say.New("ups.given-up"))
+			u.say("power", say.New("ups.given-up"))
 		case away:
 			away, backedUp, off, u.failed = false, false, false, ""
-			u.say(ctx, "power-recovery", say.New("ups.back"))
+			u.say("power-recovery", say.New("ups.back"))
 		}
+	}
+}
+
+// startLast is the one start of a service that is being ended.
+func (u *onUPS) startLast(ctx context.Context) {
+	back := u.start(ctx)
+	if u.keep(!back, 0); back {
+		u.say("power-recovery", say.New("ups.back"))
 	}
 }
 
@@ -107,9 +136,9 @@ func (u *onUPS) want() ups.Want {
 }
 
 // say does not wait for the webhook, whose network may have no power.
-func (u *onUPS) say(ctx context.Context, event string, text say.Text) {
+func (u *onUPS) say(event string, text say.Text) {
 	select {
-	case u.news <- func() { u.notify(ctx, u.cfg, agent.Event{Event: event}, text) }:
+	case u.news <- func(ctx context.Context) { u.notify(ctx, u.cfg, agent.Event{Event: event}, text) }:
 	default:
 		u.log("%s", text)
 	}
@@ -119,7 +148,7 @@ func (u *onUPS) tellNews(ctx context.Context) {
 	for {
 		select {
 		case tell := <-u.news:
-			tell()
+			tell(ctx)
 		case <-ctx.Done():
 			return
 		}
@@ -132,12 +161,12 @@ func (u *onUPS) read(ctx context.Context) {
 		r, err := ups.Read(ctx, u.cfg.Power.UPS)
 		if err != nil {
 			if failures++; failures == patience {
-				u.say(ctx, "ups", say.New("ups.silent", u.cfg.Power.UPS, err))
+				u.say("ups", say.New("ups.silent", u.cfg.Power.UPS, err))
 			}
 			continue
 		}
 		if failures >= patience {
-			u.say(ctx, "ups-recovery", say.New("ups.heard", u.cfg.Power.UPS))
+			u.say("ups-recovery", say.New("ups.heard", u.cfg.Power.UPS))
 		}
 		failures = 0
 		u.mu.Lock()
@@ -157,7 +186,7 @@ func (u *onUPS) unless(ctx context.Context, overtaken func() bool, do func(conte
 		case err := <-done:
 			if err != nil && ctx.Err() == nil {
 				if err.Error() != u.failed {
-					u.say(ctx, "power", say.New("ups.failed", err))
+					u.say("power", say.New("ups.failed", err))
 				}
 				u.failed = err.Error()
 				pause(ctx, 5*time.Second)
@@ -175,6 +204,25 @@ func (u *onUPS) unless(ctx context.Context, overtaken func() bool, do func(conte
 	return false
 }
 
+// withRoom keeps the next case in memory where the disk has no room for it: a battery does not
+// wait until somebody has made some.
+func (u *onUPS) withRoom() *Workflow {
+	const room = 16 << 20
+	full := durable.Room(u.Cases, room)
+	if full == nil {
+		return u.Workflow
+	}
+	dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
+	if err != nil {
+		u.log("%v", err)
+		return u.Workflow
+	}
+	u.say("power", say.New("ups.no-room", dir, full))
+	w := *u.Workflow
+	w.Cases = dir
+	return &w
+}
+
 // stop gives up when mains return, until the first machine is told to go.
 func (u *onUPS) stop(ctx context.Context, backedUp bool) bool {
 	begin, whole := time.Now(), !u.kept.Stopped
@@ -185,12 +233,12 @@ func (u *onUPS) stop(ctx context.Context, backedUp bool) bool {
 			return err
 		}
 		defer fleet.Close()
-		folder, err := u.unattended(ctx, fleet, upsApproval, func(name string) (plan.Plan, error) {
+		folder, err := u.withRoom().unattended(ctx, fleet, upsApproval, func(name string) (plan.Plan, error) {
 			p, err := u.PlanPowerOff(ctx, fleet, Stopping{Grace: 30 * time.Second, Force: true}, name)
 			if err = cmp.Or(ctx.Err(), err); err == nil { // what somebody else has switched off stays so
 				u.keep(true, 0)
-				if u.say(ctx, "power", say.New("ups.stopping")); !backedUp {
-					u.say(ctx, "power", say.New("ups.no-backup"))
+				if u.say("power", say.New("ups.stopping")); !backedUp {
+					u.say("power", say.New("ups.no-backup"))
 				}
 			}
 			return p, err
@@ -213,7 +261,7 @@ func (u *onUPS) start(ctx context.Context) bool {
 			return err
 		}
 		defer fleet.Close()
-		_, err = u.unattended(ctx, fleet, upsApproval, func(name string) (plan.Plan, error) { return PlanPowerOn(ctx, fleet, name) }, nil)
+		_, err = u.withRoom().unattended(ctx, fleet, upsApproval, func(name string) (plan.Plan, error) { return PlanPowerOn(ctx, fleet, name) }, nil)
 		return err
 	})
 }
