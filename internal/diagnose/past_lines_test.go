@@ -92,3 +92,55 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 		}
 	}
 }
+
+// started lets a component's process be of some age.
+func started(w *stories.World, n, component string, ago time.Duration) {
+	p := w.Kube(n).Running.Value[component]
+	p.Since = w.Facts.At.Add(-ago)
+	w.Kube(n).Running.Value[component] = p
+}
+
+// TestWhatClientsSayWhileAnAPIServerBegins: it refuses every list of a scheduler
+// until it knows its roles. Those lines are no finding; later ones are.
+func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
+	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.SaidForbiddenRBAC: diagnose.RBACMissing, cluster.SaidUnauthorized: diagnose.CannotReadClient,
+		cluster.SaidRVTooLarge: diagnose.RVRegressed, cluster.SaidTooManyRequests: diagnose.APIOverloaded} {
+		for _, c := range []struct {
+			name, on, component string
+			ago                 time.Duration
+			unready, told       bool
+		}{
+			{"its own API server began", "m1", "kube-apiserver", 12 * time.Second, false, false},
+			{"its own is not ready yet", "m1", "kube-apiserver", 12 * time.Second, true, false},
+			{"one behind the balancer began", "m2", "kube-apiserver", 12 * time.Second, false, false},
+			{"one was started to mend it", "m2", "kube-apiserver", 5 * time.Second, false, false},
+			{"the client was started anew", "m1", "kube-controller-manager", 5 * time.Second, false, false},
+			{"the client that runs said it", "m1", "kube-controller-manager", 12 * time.Second, false, true},
+			{"another begins again and again", "m2", "kube-apiserver", 12 * time.Second, true, true},
+			{"it goes on after the start", "m1", "kube-apiserver", 70 * time.Second, false, true},
+		} {
+			w := stories.Control()
+			w.SaidAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
+			started(w, c.on, c.component, c.ago)
+			if c.unready {
+				w.API(c.on).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"poststarthook/rbac/bootstrap-roles"}})
+			}
+			if _, told := find(diagnose.Diagnose(w.Facts), code); told != c.told {
+				t.Errorf("%s: %s told: %v, want %v", c.name, code, told, c.told)
+			}
+		}
+	}
+}
+
+// TestARealStartAccusesNobody looks at what a real scheduler said at a real start,
+// half a minute later.
+func TestARealStartAccusesNobody(t *testing.T) {
+	w := worldOf(fixtures(t)["etcd-member-stopped.external"])
+	for i := range w.Facts.Hosts {
+		clock := &w.Facts.Hosts[i].Reached.Value.Clock
+		*clock = clock.Add(-2 * time.Minute)
+	}
+	if f, told := find(diagnose.Diagnose(w.Facts), diagnose.RBACMissing); told {
+		t.Errorf("told: %v", f.Evidence)
+	}
+}

@@ -93,7 +93,7 @@ func findOverloaded(v view) []sighting {
 		}
 	}
 	if v.anyAnswers() {
-		out = append(out, gatherSigns(slices.DeleteFunc(often(v.said(cluster.SaidTooManyRequests), refusals), said.past))...)
+		out = append(out, gatherSigns(slices.DeleteFunc(v.goingOn(cluster.SaidTooManyRequests, refusals), said.past))...)
 	}
 	return merged(out)
 }

@@ -1,10 +1,6 @@
 package diagnose
 
-import (
-	"slices"
-
-	"github.com/salvor-project/salvor/internal/cluster"
-)
+import "github.com/salvor-project/salvor/internal/cluster"
 
 // The codes of what controllers and kubelets complain of.
 const (
@@ -105,7 +101,7 @@ func clientRules() []rule {
 // findRegressed finds clients that have seen a later revision than the API has.
 // They ask again and again; a cache that is behind for a moment is said once.
 func findRegressed(v view) []sighting {
-	return gatherSigns(slices.DeleteFunc(often(v.said(cluster.SaidRVTooLarge), regressions), said.old))
+	return gatherSigns(v.goingOn(cluster.SaidRVTooLarge, regressions))
 }
 
 func findFights(v view) []sighting {
@@ -113,9 +109,6 @@ func findFights(v view) []sighting {
 }
 
 // findRefused finds controllers and schedulers that are refused again and again.
-// Once is ordinary: an API server that begins does not know its roles yet.
 func findRefused(cause cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting {
-		return gatherSigns(slices.DeleteFunc(often(v.said(cause), refusals), said.old))
-	}
+	return func(v view) []sighting { return gatherSigns(v.goingOn(cause, refusals)) }
 }

@@ -156,6 +156,32 @@ func (s said) old() bool { return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last
 // past tells that a line is of an earlier run, or old.
 func (s said) past() bool { return s.previous || s.old() }
 
+// warmUp is how long an API server may take after its start to know its roles and
+// to fill its caches. It refuses its clients until then.
+const warmUp = time.Minute
+
+// ofAStart tells that a line was last said before an API server was warm: that of
+// the same machine, or one that is ready now. Ages are compared, since the clocks of
+// two machines may differ.
+func (v view) ofAStart(s said) bool {
+	return !s.sign.Last.IsZero() && slices.ContainsFunc(v.kubes(), func(k kubeView) bool {
+		since := k.facts.Running.Value["kube-apiserver"].Since
+		return !since.IsZero() && (k.host == s.host || v.apiReady(k.host)) && k.now.Sub(since)-s.now.Sub(s.sign.Last) < warmUp
+	})
+}
+
+// startedSince tells that who said a line runs, and was started after it.
+func (v view) startedSince(s said) bool {
+	k, _ := v.kube(s.host)
+	return !s.sign.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.sign.Last)
+}
+
+// goingOn gives the complaints of an API server's clients that were made so often and
+// are not over. A client that is still refused says so again, and is heard then.
+func (v view) goingOn(cause cluster.Cause, least int) []said {
+	return slices.DeleteFunc(often(v.said(cause), least), func(s said) bool { return s.old() || v.ofAStart(s) || v.startedSince(s) })
+}
+
 // merged makes one sighting of all that have the same subject.
 func merged(all []sighting) []sighting {
 	var out []sighting
