@@ -48,11 +48,13 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 	switch {
 	case s.Well():
 		k.troubled = 0
+	case awaitsMachine(c, s, repairs):
+		k.troubled = min(k.troubled, looks)
 	case s.Doubt.Key != "" && k.troubled >= looks:
 		d.Call = s.Doubt
 	case k.same < looks && k.troubled >= 4*looks:
 		d.Call = say.New("heal.unsteady")
-	case k.same < looks, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < c.GoneAfter.Or(30*time.Minute):
+	case k.same < looks, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
 	case !slices.Contains(c.May, s.Repair):
 		d.Call = say.New("heal.unapproved", s.Repair, s.Host)
 	case len(today) >= cmp.Or(c.PerDay, 1) && s.Repair == cluster.RenewCertificates: // tomorrow
@@ -64,6 +66,16 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 		d.Act = true
 	}
 	return d
+}
+
+func goneAfter(c cluster.Heal) time.Duration { return c.GoneAfter.Or(30 * time.Minute) }
+
+// awaitsMachine gives an ordered machine as long to come, and to be installed, as the old one was
+// waited for.
+func awaitsMachine(c cluster.Heal, s Sight, repairs []Decision) bool {
+	return (s.Doubt.Key == notThereYet || s.Doubt.Key == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
+		return r.Repair == cluster.OrderMachine && r.Host == s.Down && s.At.Sub(r.At) < goneAfter(c)
+	})
 }
 
 // Well tells that there is nothing for a healer.

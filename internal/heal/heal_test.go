@@ -188,3 +188,18 @@ func TestAJoinEndsAtASecondFault(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOrderedMachineHasItsTime(t *testing.T) {
+	c := cluster.Heal{GoneAfter: cluster.Duration(5 * time.Minute)}
+	order := []Decision{{At: time.Unix(0, 0), Need: Need{cluster.OrderMachine, "b", "a"}}}
+	for look, want := range map[[2]string]int{{"b", notThereYet}: 5, {"b", notRepairable}: 5, {"c", notRepairable}: 3, {"b", "heal.also"}: 3} {
+		var k Streak
+		minute := 1
+		for minute < 10 && k.Decide(c, Sight{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: say.New(look[1])}, order).Call.Key == "" {
+			minute++
+		}
+		if minute != want {
+			t.Errorf("%v: a person is called after %d minutes, want %d", look, minute, want)
+		}
+	}
+}

@@ -25,6 +25,8 @@ type Need struct {
 type Sight struct {
 	At time.Time `json:"at"`
 	Need
+	// Down is the machine of the only member that does not serve.
+	Down string `json:"down,omitempty"`
 	// Term is raft's: it moves with each election.
 	Term uint64 `json:"term,omitempty"`
 	// Doubt says why this is for a person.
@@ -33,8 +35,14 @@ type Sight struct {
 	Agreed bool `json:"agreed,omitempty"`
 }
 
-// tooFew is the doubt that no repair under way accounts for.
-const tooFew = "heal.too-few"
+// Doubts that say more than that a person is needed.
+const (
+	// tooFew is what no repair under way accounts for.
+	tooFew = "heal.too-few"
+	// notThereYet and notRepairable are what an ordered machine gives until it is installed.
+	notThereYet   = "heal.ordered"
+	notRepairable = "heal.state"
+)
 
 // See finds the one thing that is wrong, or the reason to leave it to a person. Expiring is
 // the first machine with certificates that are due, if any.
@@ -63,6 +71,7 @@ func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
 		s.Doubt = say.New("heal.level", d.Level)
 	case len(others) == 1:
+		s.Down = others[0].Host
 		s.Need, s.Doubt = needOf(f, others[0], serving[0].Host)
 	case d.Scenario == diagnose.NoSpace:
 		s.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
@@ -101,7 +110,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, say.Tex
 	case !h.Reached.OK && len(h.Heard) == 0:
 		return Need{cluster.OrderMachine, m.Host, well}, say.Text{}
 	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster}, m.State):
-		return Need{}, say.New("heal.state", m.Name, m.State) // somebody may have stopped or removed it
+		return Need{}, say.New(notRepairable, m.Name, m.State) // somebody may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, say.New("heal.mount", m.Host, "?")
 	case len(h.Reset()) > 0:
@@ -153,7 +162,7 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 		case other.Terminals > 0 && !c.DespiteLogins:
 			s.Doubt = say.New("heal.login", host)
 		case s.Repair == cluster.OrderMachine && slices.Contains(other.Ordered, s.Host):
-			s.Doubt = say.New("heal.ordered", s.Host)
+			s.Doubt = say.New(notThereYet, s.Host)
 		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
 			s.Agreed = true
 		}

@@ -20,11 +20,11 @@ func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
 	v.must(errors.Join(err, os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging"))))
 	v.Cleanup(func() {
 		v.ctx = context.Background()
-		said, _ := v.on(m.Name, "journalctl -o cat -n 150 -u "+unit+"; tail -20 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/{,*.wants/}"+unit+"* /var/lib/salvor/heal")
+		said, _ := v.on(m.Name, "journalctl -o cat -n 150 _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+"); tail -8 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/{,*.wants/}"+unit+"* /var/lib/salvor/heal")
 		v.Log(said)
 	})
 	_, err = v.on(m.Name, "set -e; echo '"+settings+"' >>/etc/salvor/salvor.yaml; ln -sf /opt/salvor/salvor /usr/local/bin; cd /etc/systemd/system; cp /opt/packaging/"+unit+".service .; "+
-		prepare+"; systemctl daemon-reload; systemctl start "+unit)
+		prepare+"; systemctl daemon-reload; systemctl restart "+unit)
 	v.must(err)
 }
 
@@ -129,7 +129,7 @@ func (b *bench) haproxy(m machine.Machine) (pool func() string) {
 		text += "  server " + cp.Name + " " + cp.Addr + ":6443\n"
 	}
 	b.must(state.Site().Write(m, "/etc/haproxy/haproxy.cfg", text, 0o644))
-	_, err := b.on(m.Name, "systemd-run --collect -u haproxy -p Type=notify -p 'ExecReload=/bin/sh -c \"kill -USR2 $MAINPID\"' /usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg")
+	_, err := b.on(m.Name, "systemd-run --collect -u haproxy -p Type=notify -p 'ExecReload=pkill -USR2 --oldest haproxy' /usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg")
 	b.must(err)
 	b.Cleanup(func() { _, _ = b.on(m.Name, "systemctl stop haproxy") })
 	b.append("balancer: {hosts: [" + m.Name + "], backend: api}\n")
@@ -152,6 +152,7 @@ func TestHealMachine(t *testing.T) {
 	v.must(err)
 	v.ledger = newLedger(v.bench)
 	v.run("lab", "power", "cut", "cp-3")
+	v.must(machine.Link(v.ctx, v.lab.Machines[2], false)) // or its kernel, which is this box's, would refuse connections
 	v.logs("cp-1", "salvor-heal", "has done order-machine")
 	v.until(time.Minute, "cp-3 leaves the pool", func() error {
 		if got := pool(); !strings.Contains(got, "server cp-3") {
@@ -164,6 +165,7 @@ func TestHealMachine(t *testing.T) {
 	_, _, _ = v.try("salvor", "backup") // the newest one lacks the machine's files
 
 	v.must(proc.Run(v.ctx, "sh", "-c", "cd $0 && rm -rf var/lib/etcd/* var/lib/salvor etc/kubernetes etc/etcd.env etc/ssl/etcd var/lib/kubelet/*", state.Site().Root(v.lab.Machines[2])))
+	v.must(machine.Link(v.ctx, v.lab.Machines[2], true))
 	begin := time.Now()
 	v.run("lab", "power", "on", "cp-3")
 	v.logs("cp-3", "salvor-heal", "has done join-machine")
