@@ -82,7 +82,8 @@ type Event struct {
 	// "target-recovery" of one target, of which the newest backup has no copy;
 	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target;
 	// "verify-failure" or "verify-recovery" of a check of `verify --for`; "finding" or
-	// "finding-recovery" of the watch; "test".
+	// "finding-recovery" of the watch; "heal", "heal-recovery" and "healed" of a healer; "power", "ups",
+	// "standby" and "fenced", each also with "-recovery"; "test".
 	Event   string    `json:"event"`
 	Cluster string    `json:"cluster"`
 	Agent   string    `json:"agent"`

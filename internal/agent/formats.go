@@ -18,6 +18,11 @@ import (
 // Over tells an event that ends a trouble.
 func (e Event) Over() bool { return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current" }
 
+// glad tells an event that is no trouble, and ends none.
+func (e Event) glad() bool {
+	return e.Event == "test" || e.Event == "healed" || e.Event == "fenced" && e.Severity == ""
+}
+
 // about is the same for a trouble and its end.
 func (e Event) about() string {
 	if e.Event == "failure" || e.Event == "recovery" {
@@ -34,7 +39,7 @@ const maxLine = 2000
 // nothing in it calls anybody: Slack and Feishu do that with <…>.
 func (e Event) line() string {
 	mark := "✗"
-	if e.Over() || e.Event == "test" {
+	if e.Over() || e.glad() {
 		mark = "✓"
 	}
 	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
@@ -48,7 +53,7 @@ func (e Event) alert() []object {
 	end := e.At.AddDate(0, 0, 30)
 	if e.Over() {
 		end = e.At
-	} else if e.Event == "test" {
+	} else if e.glad() {
 		end = e.At.Add(5 * time.Minute)
 	}
 	return []object{{"startsAt": e.At.Add(-time.Second), "endsAt": end, "annotations": object{"summary": e.Text, "agent": e.Agent},

@@ -50,3 +50,15 @@ func TestAChatSaysNoWithStatus200(t *testing.T) {
 		}
 	}
 }
+
+func TestGoodNewsIsNoLastingAlert(t *testing.T) {
+	for _, c := range []struct {
+		Event
+		good bool
+	}{{Event{Event: "healed"}, true}, {Event{Event: "fenced"}, true}, {Event{Event: "fenced", Severity: "critical"}, false}, {Event{Event: "heal"}, false}} {
+		end, _ := c.alert()[0]["endsAt"].(time.Time)
+		if strings.Contains(c.line(), "✓") != c.good || end.Sub(c.At) < time.Hour != c.good {
+			t.Errorf("%+v: %s, until %s", c, c.line(), end)
+		}
+	}
+}

@@ -138,7 +138,6 @@ func (a *app) takeOver(ctx context.Context, s *workflow.Standby, f taskFlags) er
 			}
 			return cmp.Or(err, s.MarkRestoring(r.name))
 		}
-		r.after = func(casefile.Folder) error { return s.MarkServed() }
 		return s.PlanTakeover(ctx, r.fleet, r.name)
 	})
 	if fenced && (errors.Is(err, errDeclined) || errors.Is(err, plan.ErrRefused)) {

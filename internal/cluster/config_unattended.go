@@ -52,11 +52,12 @@ const (
 	ClearSpace        Repair = "clear-space"
 	OrderMachine      Repair = "order-machine"
 	JoinMachine       Repair = "join-machine"
+	FollowPool        Repair = "follow-pool"
 )
 
 // Repairs gives all.
 func Repairs() []Repair {
-	return []Repair{ReplaceMember, RenewCertificates, ClearSpace, OrderMachine, JoinMachine}
+	return []Repair{ReplaceMember, RenewCertificates, ClearSpace, OrderMachine, JoinMachine, FollowPool}
 }
 
 // Or gives the duration, or another where it is left out.

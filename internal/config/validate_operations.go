@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -85,12 +86,8 @@ func (j *judge) unattended() {
 		j.add([]any{"power"}, "margin and flicker must not be negative")
 	}
 	for i, r := range h.May {
-		if !slices.Contains(cluster.Repairs(), r) {
-			j.add([]any{"heal", "may", i}, "%q is not known: use one of %v", r, cluster.Repairs())
-		} else if r == cluster.OrderMachine && len(j.cfg.Hooks.Replace) == 0 {
-			j.add([]any{"heal", "may", i}, "it needs hooks.replace")
-		} else if r == cluster.JoinMachine && (j.cfg.Vault == nil || !slices.Contains(h.May, cluster.OrderMachine)) {
-			j.add([]any{"heal", "may", i}, "it needs order-machine beside it, and a vault with the machine's files")
+		if lacks := repairLacks(j.cfg, r); lacks != "" {
+			j.add([]any{"heal", "may", i}, "%s", lacks)
 		}
 	}
 	if len(h.May) > 0 && h.ApprovedBy == "" {
@@ -114,4 +111,21 @@ func (j *judge) standby() {
 	if (len(b.Hosts) == 0) != (b.Backend == "") {
 		j.add([]any{"balancer"}, "it needs hosts, and the name of HAProxy's backend")
 	}
+}
+
+// repairLacks says why a repair could not be made with a configuration; mostly empty.
+func repairLacks(cfg cluster.Config, r cluster.Repair) string {
+	switch {
+	case !slices.Contains(cluster.Repairs(), r):
+		return fmt.Sprintf("%q is not known: use one of %v", r, cluster.Repairs())
+	case r == cluster.OrderMachine && len(cfg.Hooks.Replace) == 0:
+		return "it needs hooks.replace"
+	case r == cluster.JoinMachine && cfg.Vault == nil:
+		return "it needs a vault with the machine's files"
+	case r == cluster.FollowPool && len(cfg.Balancer.Hosts) == 0:
+		return "it needs balancer.hosts"
+	case (r == cluster.JoinMachine || r == cluster.FollowPool) && !slices.Contains(cfg.Heal.May, cluster.OrderMachine):
+		return "it needs order-machine beside it"
+	}
+	return ""
 }

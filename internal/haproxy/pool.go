@@ -41,8 +41,8 @@ func Pool(text, backend string) (pool []string, err error) {
 	return pool, err
 }
 
-// For gives the lines for some servers. Those that a pool has stay; new ones get the options
-// of its first.
+// For gives the lines for some servers. Those that a pool has stay, enabled where Switched has
+// disabled them; new ones get the options of its first.
 func For(pool []string, want []Server) []string {
 	out := slices.DeleteFunc(slices.Clone(pool), func(line string) bool {
 		return !slices.ContainsFunc(want, func(s Server) bool { return s.Address == address(line) })
@@ -51,7 +51,7 @@ func For(pool []string, want []Server) []string {
 	first, _, _ = strings.Cut(first, "#")
 	options := slices.DeleteFunc(strings.Fields(first)[2:], func(o string) bool { return o == "disabled" || o == "backup" })
 	for _, s := range want {
-		if !slices.ContainsFunc(pool, func(line string) bool { return address(line) == s.Address }) {
+		if out = Switched(out, s.Address, true); !slices.ContainsFunc(pool, func(line string) bool { return address(line) == s.Address }) {
 			out = append(out, strings.Join(append([]string{indent + "server", s.Name, s.Address}, options...), " "))
 		}
 	}

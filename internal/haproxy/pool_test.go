@@ -13,6 +13,9 @@ func TestSwitched(t *testing.T) {
 		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, Switched(off, at, false)) {
 			t.Errorf("%s disabled: %q", at, off)
 		}
+		if all := For(off, []Server{{"x", at}}); !slices.Equal(all, pool[i:i+1]) {
+			t.Errorf("%s is wanted: %q", at, all)
+		}
 		if on := Switched(off, at, true); !slices.Equal(on, pool) {
 			t.Errorf("%s enabled again: %q", at, on)
 		}

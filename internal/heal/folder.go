@@ -30,10 +30,14 @@ type State struct {
 	Repairs []Decision `json:"repairs,omitempty"`
 	// Ordered are the machines that it has ordered and not seen since.
 	Ordered []string `json:"ordered,omitempty"`
+	// Disabled are those that it has still to enable in the load balancer's pool.
+	Disabled []string `json:"disabled,omitempty"`
 	// Switches are the kill switches as they were last seen, by host.
 	Switches map[string]string `json:"switches,omitempty"`
 	// Mount is where its member's volume was mounted while that served.
 	Mount string `json:"mount,omitempty"`
+	// Mounts are the same of the other machines, by host: a new one does not know it of the old.
+	Mounts map[string]string `json:"mounts,omitempty"`
 }
 
 // Status is what a machine says of its healer.
@@ -46,6 +50,9 @@ type Status struct {
 	// Terminals is how many are open there.
 	Terminals int `json:"terminals"`
 }
+
+// Abandoned tells of a repair that has failed, or whose healer was killed.
+func (s Status) Abandoned() bool { return s.Off == Repairing && !s.Busy }
 
 func (f Folder) at(name string) string { return filepath.Join(string(f), name) }
 

@@ -74,6 +74,8 @@ func sights(story string) (all []Sight) {
 			s.Repair = cluster.ClearSpace
 		case 'g':
 			s.Repair = cluster.OrderMachine
+		case 'G':
+			s.Repair, s.Doubt = cluster.OrderMachine, say.New("heal.also", "disk-full", "c")
 		case 'j':
 			s.Repair = cluster.JoinMachine
 		}
@@ -113,7 +115,9 @@ func TestConfer(t *testing.T) {
 		{"x", cluster.Is(Status{State: last("d")}), "false"}, {"x", cluster.Is(Status{State: last("s")}), "false"},
 		{"x", cluster.Is(Status{Off: "Li"}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: "Li"}), "false"},
 		{"x", cluster.Is(Status{Terminals: 1}), "falseheal.login"}, {"x", cluster.Unknown[Status]("away"), "falseheal.unasked"},
-		{"g", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.ordered"}, {"g", cluster.Unknown[Status]("away"), "false"},
+		{"g", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.ordered"}, {"G", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.also"},
+		{"-", cluster.Is(Status{Off: Repairing}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: Repairing, Busy: true}), "false"},
+		{"g", cluster.Unknown[Status]("away"), "false"},
 		{"j", cluster.Is(Status{State: last("j")}), "trueheal.unordered"}, {"j", cluster.Is(Status{State: State{Last: last("j").Last, Ordered: []string{"b"}}}), "true"},
 	} {
 		s := last(c.mine).Last
@@ -177,12 +181,7 @@ func TestAJoinEndsAtASecondFault(t *testing.T) {
 		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": tooFew,
 		"etcd-data-dir-lost encryption-config-differs": "heal.also", "etcd-data-dir-lost service-account-key-differs": "heal.also",
 	} {
-		w := stories.Control()
-		for _, f := range stories.Fixtures() {
-			if slices.Contains(strings.Fields(codes), string(f.Code)) {
-				f.Break(w)
-			}
-		}
+		w := broken(codes)
 		if got := StillJoins(w.Facts, diagnose.Diagnose(w.Facts), need); got.Key != want {
 			t.Errorf("%s: %q (%s), want %q", codes, got.Key, got, want)
 		}
@@ -201,5 +200,62 @@ func TestAnOrderedMachineHasItsTime(t *testing.T) {
 		if minute != want {
 			t.Errorf("%v: a person is called after %d minutes, want %d", look, minute, want)
 		}
+	}
+}
+
+// broken is the healthy world with some failures, by their codes.
+func broken(codes string) *stories.World {
+	w := stories.Control()
+	for _, f := range stories.Fixtures() {
+		if slices.Contains(strings.Fields(codes), string(f.Code)) {
+			f.Break(w)
+		}
+	}
+	return w
+}
+
+// TestAMachineThatIsInstalledHidesNoSecondFault: it answers, and Salvor is not there yet.
+func TestAMachineThatIsInstalledHidesNoSecondFault(t *testing.T) {
+	for host, want := range map[string]string{"hm2": notRepairable, "hm1": "heal.also"} {
+		w := broken("host-unreachable")
+		w.Facts.Hosts[1].Heard = []string{"sshd"}
+		d := diagnose.Diagnose(w.Facts)
+		d.Findings = append(d.Findings, diagnose.Finding{Code: "kubelet-down", Subject: host})
+		if got := See(w.Facts, d, ""); got.Doubt.Key != want || got.Down != "hm2" {
+			t.Errorf("no kubelet on %s: %+v, want %s", host, got, want)
+		}
+	}
+}
+
+func TestRemember(t *testing.T) {
+	st := State{Ordered: []string{"hm2"}}
+	look := func(codes, mount string) (s Sight, back []string) {
+		f := broken(codes).Facts
+		f.Hosts[1].Members[0].Mount = cluster.Is(cluster.FileSystem{MountPoint: mount})
+		back = st.Remember(f, diagnose.Diagnose(f), "hm1", &s)
+		return s, back
+	}
+	if _, back := look("etcd-data-dir-lost", "/data"); len(back) > 0 {
+		t.Errorf("%v are back without a member", back)
+	}
+	if _, back := look("", "/data"); !slices.Equal(back, []string{"hm2"}) || len(st.Ordered) > 0 {
+		t.Errorf("back are %v, ordered %v", back, st.Ordered)
+	}
+	for mount, want := range map[string]string{"/data": "", "/": "heal.mount"} {
+		if s, _ := look("etcd-data-dir-lost", mount); s.Doubt.Key != want {
+			t.Errorf("another machine's member is lost on %s: %q, want %q", mount, s.Doubt.Key, want)
+		}
+	}
+	order, join := Decision{At: time.Unix(1, 0), Need: Need{cluster.OrderMachine, "b", "a"}}, Decision{At: time.Unix(2, 0), Need: Need{cluster.JoinMachine, "b", "b"}}
+	if Joined("b", []Decision{order}) || !Joined("b", []Decision{join, order}) {
+		t.Error("only a repair after the order joins a machine")
+	}
+}
+
+// TestMembersThatDisagreeAreNotWell: a wiped member can come back by itself, with other data.
+func TestMembersThatDisagreeAreNotWell(t *testing.T) {
+	f := broken("etcd-members-disagree").Facts
+	if s := See(f, diagnose.Diagnose(f), ""); s.Repair != "" || s.Doubt.Key != "heal.disagree" {
+		t.Errorf("got %+v", s)
 	}
 }

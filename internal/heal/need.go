@@ -3,7 +3,6 @@
 package heal
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +47,12 @@ const (
 // the first machine with certificates that are due, if any.
 func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	s := count(f, d, expiring)
-	if second := secondFault(f.Config, d, s.Need); second.Key != "" && s.Repair != "" {
+	need := s.Need
+	if s.Doubt.Key == notRepairable { // it may be an ordered machine, which is waited for: the others are not
+		need = Need{Repair: cluster.OrderMachine, Host: s.Down}
+		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool { return isOf(f.Config, x, s.Down) })
+	}
+	if second := secondFault(f.Config, d, need); second.Key != "" && need.Repair != "" {
 		s.Doubt = second
 	}
 	return s
@@ -73,6 +77,8 @@ func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	case len(others) == 1:
 		s.Down = others[0].Host
 		s.Need, s.Doubt = needOf(f, others[0], serving[0].Host)
+	case slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.MembersDisagree }):
+		s.Doubt = say.New("heal.disagree")
 	case d.Scenario == diagnose.NoSpace:
 		s.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
 	case expiring != "":
@@ -84,12 +90,17 @@ func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 // secondFault names a finding that is not the fault for which a repair is needed; mostly empty.
 func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) say.Text {
 	for _, x := range d.Findings {
-		m, _ := cfg.Member(x.Subject)
-		if vetoes(x, n, x.Subject == n.Host || m.Host == n.Host) {
+		if vetoes(x, n, isOf(cfg, x, n.Host)) {
 			return say.New("heal.also", x.Code, x.Subject)
 		}
 	}
 	return say.Text{}
+}
+
+// isOf tells a finding of a machine, or of its member.
+func isOf(cfg cluster.Config, x diagnose.Finding, host string) bool {
+	m, _ := cfg.Member(x.Subject)
+	return x.Subject == host || m.Host == host
 }
 
 // StillJoins says why a machine that has got its files back must not be given its member; mostly empty.
@@ -100,6 +111,9 @@ func StillJoins(f cluster.Facts, d diagnose.Diagnosis, n Need) say.Text {
 	} else if s.Doubt.Key != "" {
 		return s.Doubt
 	}
+	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool {
+		return x.Code == diagnose.LeftDisabled && isOf(f.Config, x, n.Host) // by the first plan
+	})
 	return secondFault(f.Config, d, n)
 }
 
@@ -125,16 +139,14 @@ func vetoes(x diagnose.Finding, n Need, there bool) bool {
 	is := func(prefixes string) bool {
 		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
 	}
-	if n.Repair == cluster.JoinMachine && there && is("node-reset kubelet-down static-pod-manifest-missing static-pod-file-missing") {
+	if n.Repair == cluster.JoinMachine && there && is("node-reset node-not-ready kubelet-down static-pod-manifest-missing static-pod-file-missing") {
 		return false // it is bare
 	}
 	if is("data-dir-unmounted disk-io-error disk-read-only disk-full clock-skew held-back-by-salvor node-reset etcd-restored-alone etcd-data-dir-foreign " +
 		"etcd-members-diverged etcd-corrupt-alarm etcd-versions-mixed etcd-voter- etcd-learner- kubelet-down static-pod-") {
 		return true
 	}
-	if n.Repair == cluster.JoinMachine && there && is("node-not-ready") {
-		return false
-	} else if n.Repair == cluster.JoinMachine {
+	if n.Repair == cluster.JoinMachine {
 		n.Repair = cluster.ReplaceMember
 	}
 	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
@@ -146,42 +158,3 @@ func vetoes(x diagnose.Finding, n Need, there bool) bool {
 		cluster.OrderMachine:  "host-unreachable node-not-ready",
 	}[n.Repair])
 }
-
-// Confer adds what the healers of all machines say of themselves, this one's too.
-func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
-	ordered := false
-	for _, host := range slices.Sorted(maps.Keys(all)) {
-		other := all[host].Value
-		ordered = ordered || slices.Contains(other.Ordered, s.Host)
-		switch {
-		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
-		case !all[host].OK:
-			s.Doubt = say.New("heal.unasked", host)
-		case other.Off != "":
-			s.Doubt = say.New("heal.is-off", host, other.Off)
-		case other.Terminals > 0 && !c.DespiteLogins:
-			s.Doubt = say.New("heal.login", host)
-		case s.Repair == cluster.OrderMachine && slices.Contains(other.Ordered, s.Host):
-			s.Doubt = say.New(notThereYet, s.Host)
-		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
-			s.Agreed = true
-		}
-	}
-	if s.Repair == cluster.JoinMachine && !ordered { // somebody may have reset it for good
-		s.Doubt = say.New("heal.unordered", s.Host)
-	}
-}
-
-// Awaits tells that what a look shows may be the work of a healer that is making a repair this
-// moment. That one calls a person, if need be.
-func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
-	for _, other := range all {
-		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
-			return s.Doubt.Key != tooFew
-		}
-	}
-	return false
-}
-
-// longestRepair is the time after which one is taken to hang.
-const longestRepair = 15 * time.Minute

@@ -183,3 +183,7 @@ func nodesOn(cfg cluster.Config, hosts []string) (names []string) {
 
 // Forced tells a stop that nothing may hold up, not even a machine without room for a journal.
 func (p Plan) Forced() bool { return p.Task == TaskPowerOff && p.Steps[0].Spare }
+
+// DespiteFullDisks tells such a stop, and the start that has to follow it: neither is resumed, so
+// they do without mirrors, and without a lock that cannot be written.
+func (p Plan) DespiteFullDisks() bool { return p.Forced() || p.Task == TaskPowerOn }

@@ -30,10 +30,15 @@ func Fence(cfg cluster.Config, up []string, hooks map[string]action.RunHook, hoo
 		off = append(off, step(hookHost, h, hooks[h]))
 	}
 	s.together(off)
-	s.together(slices.Concat(
-		eachComponent(cfg, up, func(r cluster.Role) action.Action { return action.DisableComponent{Role: r} }),
-		eachMember(cfg, up, func(m string) action.Action { return action.StopMember{Member: m} })))
+	s.together(disableAll(cfg, up))
 	return Compose(TaskFence, cfg, caseName, s.steps, notes...)
+}
+
+// disableAll are the steps after which nothing of the control plane starts on some machines.
+func disableAll(cfg cluster.Config, hosts []string) []Step {
+	return slices.Concat(
+		eachComponent(cfg, hosts, func(r cluster.Role) action.Action { return action.DisableComponent{Role: r} }),
+		eachMember(cfg, hosts, func(m string) action.Action { return action.StopMember{Member: m} }))
 }
 
 // Unfence makes the plan that takes Fence back.
@@ -81,13 +86,9 @@ func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
 	return Compose(TaskPool, cfg, caseName, s.steps)
 }
 
-// SwitchServer makes the plan that enables or disables one server, on one host after another.
-func SwitchServer(cfg cluster.Config, hosts []string, a action.SwitchServer, caseName string) (Plan, error) {
-	var s sequence
-	for _, h := range hosts {
-		s.then(h, h, a)
-	}
-	return Compose(TaskPool, cfg, caseName, s.steps)
+// SwitchServer makes the plan that enables or disables one server of a load balancer.
+func SwitchServer(cfg cluster.Config, host string, a action.SwitchServer, caseName string) (Plan, error) {
+	return Compose(TaskPool, cfg, caseName, []Step{step(host, host, a)})
 }
 
 // Takeover has a control plane rebuilt from the data of another.

@@ -31,6 +31,8 @@ func (t Task) WayBack() string {
 		return "`salvor power on` starts whatever is stopped, `salvor power off --force` stops the rest"
 	case TaskFence, TaskUnfence:
 		return "`salvor standby unfence` lets the first control plane run, `salvor standby takeover` the standby"
+	case TaskHoldBack:
+		return "mend what the healer has named; `salvor recover` then joins the machine"
 	default:
 		return ""
 	}

@@ -47,7 +47,7 @@ func (r *Runner) openLedger() (l *ledger, done, begun map[plan.StepID]bool, err 
 	}
 	l = &ledger{folder: folder, journal: j}
 	for _, name := range p.Hosts() {
-		if _, away := r.away[name]; away || r.boots(name) || p.Forced() {
+		if _, away := r.away[name]; away || r.boots(name) || p.DespiteFullDisks() {
 			continue
 		}
 		h, err := r.Fleet.Host(name)

@@ -34,7 +34,7 @@ func (r *Runner) lock(ctx context.Context) error {
 			r.away[name] = err
 		case r.plan.Forced() && Unreachable(err):
 			r.away[name] = err
-		case r.plan.Forced() && !errors.Is(err, host.ErrLocked):
+		case r.plan.DespiteFullDisks() && !Unreachable(err) && !errors.Is(err, host.ErrLocked):
 		default:
 			return fmt.Errorf("lock %s: %w", name, err)
 		}

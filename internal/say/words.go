@@ -26,6 +26,7 @@ var words = map[string]entry{
 	"name.blocked":       {"blocked by disk or network", "受阻于磁盘或网络"},
 	"name.rewound":       {"two histories", "两段历史"},
 	"name.certificates":  {"renewal of certificates", "续签证书"},
+	"name.hold-back":     {"hold on a machine that is not joined", "暂停尚未加入的机器"},
 	"name.put-back":      {"files of a backup", "备份中的文件"},
 	"name.undelete":      {"deleted objects", "已删除的对象"},
 	"name.degraded":      {"degraded", "降级"},

@@ -41,14 +41,14 @@ type State struct {
 	SHA256 string `json:"sha256,omitempty"`
 	// KubeSystemUID tells whose data it is.
 	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
+	// ClusterID is that of the first one's etcd.
+	ClusterID string `json:"clusterID,omitempty"`
 	// Settings are those that both control planes must share, keys as digests.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Fenced is when a takeover began.
 	Fenced time.Time `json:"fenced,omitzero"`
 	// Case is that of its second plan.
 	Case string `json:"case,omitempty"`
-	// Served tells that the standby was seen to serve the copy since.
-	Served bool `json:"served,omitempty"`
 	// Pending are the first one's machines that were off then, and are not disabled yet.
 	Pending []string `json:"pending,omitempty"`
 }
@@ -125,7 +125,7 @@ func (f Folder) Take(path string, next State) error {
 		if s.At.After(next.At) && f.Whole(*s) {
 			return nil
 		}
-		next.Fenced, next.Case, next.Served, next.Pending = s.Fenced, s.Case, s.Served, s.Pending
+		next.Fenced, next.Case, next.Pending = s.Fenced, s.Case, s.Pending
 		*s = next
 		return os.Rename(path, f.Copy(next))
 	})

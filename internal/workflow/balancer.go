@@ -31,7 +31,7 @@ func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
 		if !slices.Contains(cfg.Machines(), n.Host) {
 			continue
 		}
-		server, err := serverOf(cfg, n)
+		server, err := serverOf(n, cfg.Distant(n.Host))
 		if err != nil {
 			return nil, err
 		}
@@ -55,34 +55,13 @@ func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
 	return pools, nil
 }
 
-// serverOf gives a node's API server as a pool has it.
-func serverOf(cfg cluster.Config, n cluster.Node) (haproxy.Server, error) {
+// serverOf gives a node's API server as a pool has it; distant tells that loopback does not lead there.
+func serverOf(n cluster.Node, distant bool) (haproxy.Server, error) {
 	u, err := url.Parse(n.API)
-	if err != nil || u.Host == "" || cfg.Distant(n.Host) && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
-		return haproxy.Server{}, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that a load balancer reaches", n.Host, n.API)
+	if err != nil || u.Host == "" || distant && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
+		return haproxy.Server{}, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that another machine reaches", n.Host, n.API)
 	}
 	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
-}
-
-// planSwitch makes the plan that enables or disables a node's API server in the pools of a fleet.
-func planSwitch(ctx context.Context, fleet *remote.Fleet, n cluster.Node, on bool, caseName string) (plan.Plan, error) {
-	server, err := serverOf(fleet.Config, n)
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	a := action.SwitchServer{Address: server.Address, On: on}
-	var hosts []string
-	for _, h := range fleet.Hosts() {
-		if h.Gone {
-			continue
-		}
-		if state, _, err := h.Done(ctx, fleet.Config, caseName, a); err != nil {
-			return plan.Plan{}, err
-		} else if state != action.Yes {
-			hosts = append(hosts, h.Name)
-		}
-	}
-	return plan.SwitchServer(fleet.Config, hosts, a, caseName)
 }
 
 func poolOn(ctx context.Context, h *remote.Host, cfg cluster.Config) (found action.Pool, err error) {

@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -12,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/certs"
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/heal"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/outage"
@@ -31,6 +29,8 @@ type healer struct {
 	streak     heal.Streak
 	// looked is when it last made a whole diagnosis.
 	looked time.Time
+	// poolFailed is when a load balancer last refused a change; zero once one has worked.
+	poolFailed time.Time
 	// told are the reasons for which a person was called since all was well.
 	told map[string]bool
 }
@@ -57,6 +57,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 	w.log("healer of %s; it may: %v", h.me, cfg.Heal.May)
 	for pause(ctx, h.untilTurn()) {
 		if h.stillWell(ctx, fleet) {
+			h.welcome(ctx)
 			continue
 		}
 		switch _, d := h.look(ctx, fleet, observe.HashNone); {
@@ -65,11 +66,10 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 			h.repair(ctx, d.Need)
 		case d.Call.Key != "":
 			h.call(ctx, d.Call)
-		case h.state.Last.Well() && len(h.state.Ordered) > 0:
-			h.welcome(ctx)
-		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, agent.Event{Event: "heal-recovery"}, say.New("heal.over")):
+		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), say.New("heal.over")):
 			clear(h.told)
 		}
+		h.welcome(ctx)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (h *healer) untilTurn() time.Duration {
 
 func (h *healer) call(ctx context.Context, why say.Text) {
 	if !h.told[why.Key] {
-		h.told[why.Key] = h.notify(ctx, h.cfg, agent.Event{Event: "heal", Severity: string(diagnose.Critical)}, say.New("heal.call", why.In(h.Lang)))
+		h.told[why.Key] = h.notify(ctx, h.cfg, critical("heal", ""), say.New("heal.call", why.In(h.Lang)))
 	}
 }
 
@@ -95,10 +95,15 @@ func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.H
 	s, all := heal.See(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
 	h.state.Recall(all)
 	s.Confer(h.cfg.Heal, h.me, all)
-	h.remember(seen, &s)
+	back := h.state.Remember(seen.Facts, seen.Diagnosis, h.me, &s)
 	var repairs []heal.Decision
 	for _, other := range all {
 		repairs = append(repairs, other.Value.Repairs...)
+	}
+	for _, host := range back {
+		if !heal.Joined(host, repairs) {
+			h.notify(ctx, h.cfg, agent.Event{Event: "heal", Subject: host}, say.New("heal.returned", host))
+		}
 	}
 	if s.Awaits(all) {
 		h.streak = heal.Streak{}
@@ -107,20 +112,6 @@ func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.H
 		s.Doubt = say.New("heal.failed", err)
 	}
 	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
-}
-
-// remember also doubts where this machine's volume is not where it was: fstab need not know it.
-func (h *healer) remember(seen Seen, s *heal.Sight) {
-	for _, m := range seen.Diagnosis.Members {
-		f, _ := seen.Facts.Member(m.Name)
-		switch serves := m.State == diagnose.StateServing; {
-		case serves && m.Host == h.me:
-			h.state.Mount = cmp.Or(f.Mount.Value.MountPoint, h.state.Mount)
-		case m.Host == h.me && h.state.Mount != "" && h.state.Mount != f.Mount.Value.MountPoint:
-			s.Doubt = say.New("heal.mount", h.me, h.state.Mount)
-		}
-	}
-	h.state.Last = *s
 }
 
 // expiring is the first machine with certificates that are due.
@@ -133,7 +124,7 @@ func expiring(ctx context.Context, fleet *remote.Fleet) string {
 
 // stillWell spares a cluster that serves all but one diagnosis an hour.
 func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
-	if !h.state.Last.Well() || len(h.told)+len(h.state.Ordered) > 0 || time.Since(h.looked) > time.Hour {
+	if !h.state.Last.Well() || len(h.told) > 0 || time.Since(h.looked) > time.Hour {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.budget())
@@ -142,11 +133,18 @@ func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
 	for _, m := range h.cfg.Members {
 		at, _ := fleet.Host(m.Host) // it is the configuration's
 		live, _ := at.Live(ctx, h.cfg, m.Name)
-		if leaders[live.Value.Leader] = true; !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 {
+		if leaders[live.Value.Leader] = true; !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 ||
+			live.Value.Term != h.state.Last.Term { // a member may have come back as another
 			return false
 		}
 	}
-	h.state.Recall(fleet.Healers(ctx))
+	all := fleet.Healers(ctx)
+	h.state.Recall(all)
+	for _, other := range all {
+		if other.Value.Abandoned() {
+			return false
+		}
+	}
 	h.state.Last.At = time.Now()
 	return expiring(ctx, fleet) == "" && h.folder.Keep(h.state) == nil && h.folder.Note(h.state.Last) == nil
 }

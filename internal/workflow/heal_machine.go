@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/heal"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/standby"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -23,7 +22,7 @@ import (
 // planFiles makes the first plan for a machine that has come bare: it gets the files of the one
 // that it stands in for.
 func (h *healer) planFiles(ctx context.Context, fleet *remote.Fleet, seen Seen, name string) (plan.Plan, error) {
-	b, err := h.ownFiles(ctx, seen.Diagnosis.ClusterID.Value)
+	b, err := h.ownFiles(ctx, seen)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -32,53 +31,72 @@ func (h *healer) planFiles(ctx context.Context, fleet *remote.Fleet, seen Seen, 
 		return plan.Plan{}, err
 	}
 	LookBare(ctx, h.cfg, lines, nil, false)
-	_, p, err := h.PlanPutBack(ctx, fleet, lines, nil, name)
-	if why := lines[0].Why; why != "" {
-		return p, errors.New(why)
+	refills := bringFiles(ctx, lines, nil, name)
+	if len(refills) == 0 {
+		return plan.Plan{}, errors.New(cmp.Or(lines[0].Why, "the backup has none of the files that the machine lacks"))
 	}
-	return p, err
+	refills[0].Units = true
+	return plan.PutBack(h.cfg, refills, name)
 }
 
 // ownFiles gives the newest bundle that has this machine. It refuses one from before an upgrade or
-// a change of keys, which the later backups show.
-func (h *healer) ownFiles(ctx context.Context, id cluster.ID) (bundle.Bundle, error) {
+// a change of keys.
+func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error) {
 	v, err := OpenVault(h.whole, backup.Options{ListWithin: h.budget()})
 	if err != nil {
 		return bundle.Bundle{}, err
 	}
 	defer v.Close()
 	all, err := backupsOf(ctx, v, catalog.Cluster{Name: h.cfg.Cluster})
-	all = slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID != id.String() || len(c.Here) == 0 })
+	if err != nil {
+		return bundle.Bundle{}, err
+	}
+	all = slices.DeleteFunc(all, func(c backup.Candidate) bool {
+		return c.Cluster.ID != seen.Diagnosis.ClusterID.Value.String() || len(c.Here) == 0
+	})
 	slices.SortFunc(all, func(a, b backup.Candidate) int { return b.Created.Compare(a.Created) })
-	var bundles []bundle.Bundle
-	for _, c := range all {
+	var newest bundle.Command
+	for i, c := range all {
 		b, err := v.Bundle(ctx, c)
 		if err != nil {
 			return b, AdviseFetch(err)
 		}
-		bundles = append(bundles[:min(1, len(bundles))], b)
-		if !slices.ContainsFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.me && len(x.Files) > 0 }) {
-			continue
+		if i == 0 {
+			newest, _ = backup.APIServer(b) // there may be none
 		}
-		if changed := changedSettings(b, bundles[0]); len(changed) > 0 {
-			return b, fmt.Errorf("backup %s is the last with files of %s, and since then the API servers have another %s", c.ID, h.me, strings.Join(changed, ", "))
+		if at := slices.IndexFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.me && len(x.Files) > 0 }); at >= 0 {
+			n, _ := h.cfg.Node(h.me)
+			if changed := outdated(b.Hosts[at].Command(n.APIServer), newest, seen.Facts); len(changed) > 0 {
+				return b, fmt.Errorf("backup %s is the last with files of %s, and the other API servers have another %s", c.ID, h.me, strings.Join(changed, ", "))
+			}
+			return b, nil
 		}
-		return b, nil
 	}
-	return bundle.Bundle{}, cmp.Or(err, fmt.Errorf("no backup of this etcd cluster with files of %s is within reach", h.me))
+	return bundle.Bundle{}, fmt.Errorf("no backup of this etcd cluster with files of %s is within reach", h.me)
 }
 
-// changedSettings names what the API servers of one cluster have to share, and two bundles do not.
-func changedSettings(then, now bundle.Bundle) []string {
-	before, _ := backup.APIServer(then) // there may be none
-	after, _ := backup.APIServer(now)
-	return standby.Differing(standby.Settings(before), standby.Settings(after))
+// outdated names what a machine's API server would have to share with the newest backup's, and with
+// those that run, and does not.
+func outdated(own, newest bundle.Command, f cluster.Facts) []string {
+	if len(own.Argv) == 0 || len(newest.Argv) == 0 {
+		return nil
+	}
+	mine, theirs := standby.Settings(own), standby.Settings(newest)
+	for _, h := range f.Hosts {
+		for _, api := range h.Node.APIServers {
+			if mine["version"] != "" && api.Version != "" && !strings.HasPrefix(":"+api.Version, mine["version"]+".") {
+				theirs["version"] = api.Version
+			}
+		}
+	}
+	return standby.Differing(mine, theirs)
 }
 
 // joinMember makes and carries out the second plan. Only now that the machine has its files can
-// they be held against the cluster's.
+// they be held against the cluster's. Where it comes to no such plan, the machine is held back: its
+// next boot would start an etcd without data, and an API server on that.
 func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.Need) (casefile.Folder, error) {
-	return h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+	folder, err := h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		seen := Observe(ctx, fleet, h.budget(), h.Hashes)
 		if _, err := h.writeSeen(name, seen); err != nil {
 			return plan.Plan{}, err
@@ -89,40 +107,11 @@ func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.
 		p, err := h.Plan(ctx, fleet, seen, name, "")
 		return p, cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me))
 	}, nil)
-}
-
-// welcome has the load balancer send to the ordered machines again, once all members serve: however
-// they have come to, and also if it is the old machine that is back.
-func (h *healer) welcome(ctx context.Context) {
-	for _, off := range h.state.Switches {
-		if off != "" {
-			return
-		}
+	if err == nil || folder.Dir != "" {
+		return folder, err
 	}
-	h.state.Ordered = slices.DeleteFunc(h.state.Ordered, func(host string) bool { return h.switchServer(ctx, host, true) })
-	if err := h.folder.Keep(h.state); err != nil {
-		h.log("%v", err)
-	}
-}
-
-// switchServer enables or disables a machine in the load balancer's pool, and calls a person where
-// it cannot.
-func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
-	cfg := h.whole.Only(func(name string) bool { return slices.Contains(h.whole.Balancer.Hosts, name) && name != host })
-	n, _ := h.cfg.Node(host)
-	if len(cfg.Hosts) == 0 || n.API == "" || !slices.Contains(h.cfg.Heal.May, cluster.OrderMachine) {
-		return true
-	}
-	fleet, err := h.Fleet(cfg)
-	if err == nil {
-		defer fleet.Close()
-		_, err = h.unattended(ctx, fleet, h.approval(cluster.OrderMachine), func(name string) (plan.Plan, error) {
-			return planSwitch(ctx, fleet, n, on, name)
-		}, nil)
-	}
-	if err != nil && !errors.Is(err, plan.ErrNothingToDo) {
-		h.call(ctx, say.New("heal.pool", host, err))
-		return false
-	}
-	return true
+	folder, failed := h.unattended(context.WithoutCancel(ctx), fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+		return plan.HoldBack(h.cfg, h.me, name)
+	}, nil)
+	return folder, errors.Join(err, failed)
 }

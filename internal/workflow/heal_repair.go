@@ -33,7 +33,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		h.call(context.WithoutCancel(ctx), say.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
 	default:
 		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, say.New("heal.done", need.Repair, need.Host, folder.Dir))
-		if need.Repair == cluster.OrderMachine {
+		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}
 	}
@@ -90,6 +90,9 @@ func (h *healer) approval(r cluster.Repair) string {
 func (h *healer) finish(ctx context.Context, fleet *remote.Fleet, need heal.Need) error {
 	if need.Repair == cluster.OrderMachine {
 		h.state.Ordered = append(h.state.Ordered, need.Host)
+		if slices.Contains(h.cfg.Heal.May, cluster.FollowPool) && !slices.Contains(h.state.Disabled, need.Host) {
+			h.state.Disabled = append(h.state.Disabled, need.Host)
+		}
 	}
 	if err := h.folder.Keep(h.state); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -22,6 +23,11 @@ func webhook(cfg cluster.Config) func(context.Context, agent.Event) error {
 func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) error {
 	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Lang)
 	return webhook(cfg)(ctx, e)
+}
+
+// critical is a trouble that needs a person, or its end: Alertmanager pairs them by their labels.
+func critical(event, subject string) agent.Event {
+	return agent.Event{Event: event, Subject: subject, Severity: string(diagnose.Critical)}
 }
 
 // notify tells the log and the webhook; false if that has failed.

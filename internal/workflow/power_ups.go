@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -52,6 +53,7 @@ func (w *Workflow) FollowUPS(ctx context.Context, cfg cluster.Config) error {
 	if b, err := os.ReadFile(u.file()); err == nil && json.Unmarshal(b, &u.kept) != nil {
 		w.log("%s is damaged: if the cluster is off, `salvor power on` starts it", u.file())
 	}
+	u.keep(u.kept.Stopped, 0) // while there is room
 	w.log("following %s: the stop begins when the battery has %s left", cfg.Power.UPS, u.need())
 	// A stop that has begun outlasts ctx, and has to hear of the mains and to be heard until its end.
 	last, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -119,10 +121,20 @@ func (u *onUPS) keep(stopped bool, took time.Duration) {
 	u.mu.Lock()
 	u.kept.Stopped, u.kept.Took = stopped, cmp.Or(cluster.Duration(took.Round(time.Second)), u.kept.Took)
 	u.mu.Unlock()
-	b, err := json.Marshal(u.kept)
-	if err = cmp.Or(err, durable.WriteFile(u.file(), b, 0o600)); err != nil {
-		u.log("%v", err)
+	b, _ := json.Marshal(u.kept) // plain data
+	if err := overwrite(u.file(), fmt.Appendf(nil, "%-127s\n", b)); err != nil {
+		u.say("power", say.New("ups.unkept", err))
 	}
+}
+
+// overwrite writes a part of one sector in its place, which a full disk allows once the file is there.
+func overwrite(path string, b []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(b)
+	return errors.Join(err, f.Sync(), f.Close(), durable.SyncDir(filepath.Dir(path)))
 }
 
 func (u *onUPS) need() time.Duration {

@@ -103,6 +103,23 @@ func toBeWritten(s putback.State, replace []string) bool {
 // PlanPutBack brings the contents to the machines and opens a case with the plan that puts
 // them in their place; plan.ErrNothingToDo where there is no such machine.
 func (w *Workflow) PlanPutBack(ctx context.Context, fleet *remote.Fleet, lines []*PutBackLine, replace []string, caseName string) (casefile.Folder, plan.Plan, error) {
+	refills := bringFiles(ctx, lines, replace, caseName)
+	if len(refills) == 0 {
+		return casefile.Folder{}, plan.Plan{}, plan.ErrNothingToDo
+	}
+	p, err := plan.PutBack(fleet.Config, refills, caseName)
+	if err != nil {
+		return casefile.Folder{}, p, err
+	}
+	folder, err := casefile.Create(w.Cases, caseName)
+	if err != nil {
+		return folder, p, err
+	}
+	return folder, p, folder.Write(casefile.PlanFile, p)
+}
+
+// bringFiles sends the machines what would be written there; one that fails gets its Why.
+func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) []plan.Refill {
 	var refills []plan.Refill
 	for _, l := range lines {
 		if l.Why != "" || !l.Changes(replace) {
@@ -121,18 +138,7 @@ func (w *Workflow) PlanPutBack(ctx context.Context, fleet *remote.Fleet, lines [
 		}
 		refills = append(refills, r)
 	}
-	if len(refills) == 0 {
-		return casefile.Folder{}, plan.Plan{}, plan.ErrNothingToDo
-	}
-	p, err := plan.PutBack(fleet.Config, refills, caseName)
-	if err != nil {
-		return casefile.Folder{}, p, err
-	}
-	folder, err := casefile.Create(w.Cases, caseName)
-	if err != nil {
-		return folder, p, err
-	}
-	return folder, p, folder.Write(casefile.PlanFile, p)
+	return refills
 }
 
 // ReadPutBack takes from a case's journal how it went on each machine.

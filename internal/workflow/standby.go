@@ -102,6 +102,7 @@ func (s *Standby) take(ctx context.Context, v *backup.Vault, c backup.Candidate,
 		return err
 	}
 	next.Backup, next.KubeSystemUID, next.Settings = c.ID, c.Cluster.KubeSystemUID, standby.Settings(command)
+	next.ClusterID = c.Cluster.ID
 	return s.folder.Take(path, next)
 }
 
@@ -182,7 +183,6 @@ func (s *Standby) Follow(ctx context.Context) {
 	}
 	for more, told := true, false; more; more = pause(ctx, s.every()) {
 		if state, err := s.folder.Read(); err == nil && !state.Fenced.IsZero() {
-			s.noteServed(ctx, state)
 			continue
 		}
 		failed := s.Refresh(ctx)
@@ -198,18 +198,6 @@ func (s *Standby) Follow(ctx context.Context) {
 			told = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.log("%s", now.Text().In(s.Lang))
-		}
-	}
-}
-
-// noteServed notices the end of a takeover that was resumed.
-func (s *Standby) noteServed(ctx context.Context, state standby.State) {
-	if state.Served {
-		return
-	}
-	if now, err := s.Standing(ctx); err == nil && now.Serves {
-		if err := s.MarkServed(); err != nil {
-			s.log("%v", err)
 		}
 	}
 }

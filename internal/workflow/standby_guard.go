@@ -6,16 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/node"
+	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/outage"
 	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/standby"
 )
@@ -28,9 +29,13 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 			continue
 		}
 		if err := s.disable(ctx, h, state); err == nil {
-			s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name}, say.New("standby.disabled", h.Name))
+			e := agent.Event{Event: "fenced", Subject: h.Name}
+			if told {
+				e, told = critical("fenced-recovery", h.Name), false
+			}
+			s.notify(ctx, s.First, e, say.New("standby.disabled", h.Name))
 		} else if pause(ctx, 2*time.Second) && !told && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
-			told = s.notify(ctx, s.First, agent.Event{Event: "fenced", Subject: h.Name, Severity: string(diagnose.Critical)}, say.New("standby.undisabled", h.Name, err))
+			told = s.notify(ctx, s.First, critical("fenced", h.Name), say.New("standby.undisabled", h.Name, err))
 		}
 	}
 }
@@ -47,7 +52,7 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
 			return plan.Plan{}, fmt.Errorf("%w: %w", ErrUnseen, err)
 		}
-		if err := s.joinedSince(ctx, h.Name, state.Served); err != nil {
+		if err := s.stillTheFirsts(ctx, fleet, h.Name, state.ClusterID); err != nil {
 			return plan.Plan{}, err
 		}
 		return plan.Fence(s.First, []string{h.Name}, nil, "", name)
@@ -61,27 +66,47 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 	})
 }
 
-// joinedSince refuses a machine that was installed anew, as a member of the standby's etcd.
-// A standby that has served and is silent may have such a member; one in the middle of its
-// takeover is down, and has none.
-func (s *Standby) joinedSince(ctx context.Context, name string, served bool) error {
+// stillTheFirsts refuses a machine that was installed anew as a member of the standby's etcd, and one
+// of which that cannot be ruled out: by the standby's members, or else by its own disk.
+func (s *Standby) stillTheFirsts(ctx context.Context, fleet *remote.Fleet, name, id string) error {
+	i := slices.IndexFunc(s.First.Members, func(m cluster.Member) bool { return m.Host == name })
+	if i < 0 {
+		return nil
+	}
+	if members, known := s.members(ctx); known {
+		if _, is := etcd.ByPeerURLs(members, s.First.Members[i].PeerURLs); is {
+			return errors.New("it has joined the standby, and is left alone")
+		}
+		return nil
+	}
+	m, _ := Observe(ctx, fleet, s.budget(), observe.HashNone).Facts.Member(s.First.Members[i].Name)
+	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != id {
+		return errors.New("the standby does not answer, and the machine's data is not the first one's: it may have joined")
+	}
+	return nil
+}
+
+// members are those of the standby's etcd, as the first of them says that answers.
+func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known bool) {
 	fleet, err := s.Fleet(s.Own)
 	if err != nil {
-		return err
+		return nil, false
 	}
 	defer fleet.Close()
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	_, _, live, err := backup.Living(ctx, fleet)
-	if served && !live.Members.OK {
-		return errors.Join(errors.New("the standby does not say whether it has joined"), err)
+	var once sync.Once
+	var wg sync.WaitGroup
+	for _, m := range s.Own.Members {
+		at, _ := fleet.Host(m.Host) // it is the configuration's
+		wg.Go(func() {
+			if live, _ := at.Live(ctx, s.Own, m.Name); live.Value.Members.OK {
+				once.Do(func() { all, known = live.Value.Members.Value, true; cancel() })
+			}
+		})
 	}
-	for _, m := range s.First.Members {
-		if _, is := etcd.ByPeerURLs(live.Members.Value, m.PeerURLs); is && m.Host == name {
-			return errors.New("it has joined the standby, and is left alone")
-		}
-	}
-	return nil
+	wg.Wait()
+	return all, known
 }
 
 // GateUnit gives the unit that keeps the first one's machines from starting after a takeover.
@@ -92,7 +117,7 @@ func (s *Standby) GateUnit() (string, error) {
 	}
 	g := standby.Gate{KubeSystemUID: state.KubeSystemUID}
 	for _, n := range s.Own.APIServers() {
-		server, err := serverOf(s.Own, n)
+		server, err := serverOf(n, true)
 		if err != nil {
 			return "", err
 		}

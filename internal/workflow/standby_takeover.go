@@ -134,14 +134,9 @@ func (s *Standby) MarkFenced(off []string) error {
 
 func (s *Standby) mark(fenced time.Time, pending []string) error {
 	return s.folder.Change(func(x *standby.State) error {
-		x.Fenced, x.Case, x.Served, x.Pending = fenced, "", false, pending
+		x.Fenced, x.Case, x.Pending = fenced, "", pending
 		return nil
 	})
-}
-
-// MarkServed notes that the takeover has come to its end.
-func (s *Standby) MarkServed() error {
-	return s.folder.Change(func(x *standby.State) error { x.Served = !x.Fenced.IsZero(); return nil })
 }
 
 // MarkRestoring ties the second plan to the fence, if that still stands.

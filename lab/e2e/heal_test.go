@@ -103,11 +103,13 @@ func TestHeal(t *testing.T) {
 	v.ledger.check()
 
 	v.breaks("stop-unit", "cp-3", "unit=kubelet")
-	v.breaks("wipe-data-dir", "cp-1")
-	v.logs("cp-1", "salvor-heal", "to a person. There is a second fault.*cp-3")
+	_, err := v.on("cp-2", "systemctl restart salvor-heal") // its log begins anew
+	v.must(err)
+	v.breaks("wipe-data-dir", "cp-2")
+	v.logs("cp-2", "salvor-heal", "to a person. There is a second fault.*cp-3")
 	v.repairs("010")
 	_, _, _ = v.try("lab", "heal") // it says that the data is gone
-	v.logs("cp-1", "salvor-heal", "has done replace-member")
+	v.logs("cp-2", "salvor-heal", "has done replace-member")
 
 	openssl := func(line string) {
 		v.must(proc.Run(v.ctx, "sh", "-c", "cd $0/etc/kubernetes/pki && openssl x509 -in apiserver.crt "+line, state.Site().Root(v.lab.Machines[2])))
@@ -115,7 +117,7 @@ func TestHeal(t *testing.T) {
 	openssl("-x509toreq -copy_extensions copy -key apiserver.key | openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -days 5 -out short && mv short apiserver.crt")
 	v.logs("cp-3", "salvor-heal", "has done renew-certificates")
 	openssl("-checkend 9000000")
-	v.repairs("111")
+	v.repairs("021")
 	if said, _ := v.on("cp-3", "journalctl -o cat -u salvor-heal | grep -i 'not reached'"); said != "" {
 		t.Error(said)
 	}
@@ -145,7 +147,7 @@ func TestHealMachine(t *testing.T) {
 	v.run("salvor", "backup")
 	pool := v.haproxy(v.lab.Machines[3])
 	v.append("hooks: {replace: [touch, \"/var/tmp/order-{node}\"]}\n")
-	v.healers("may: [order-machine, join-machine], goneAfter: 30s", v.lab.Machines...)
+	v.healers("may: [order-machine, join-machine, follow-pool], goneAfter: 30s", v.lab.Machines...)
 	_, err := v.on("worker-1", "systemctl stop salvor-heal") // it only answers
 	v.must(err)
 	_, err = v.on("cp-3", "systemctl enable salvor-heal")

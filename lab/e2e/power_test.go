@@ -126,12 +126,12 @@ func TestUps(t *testing.T) {
 	b := powered(t)
 	u := nut.Start(t)
 	b.append("power: {flicker: 6s, ups: " + u.Name + "}\n")
-	full := t.TempDir()
-	b.must(proc.Run(b.ctx, "sh", "-c", "mount -t tmpfs -o size=4k full $0 && head -c 4096 /dev/zero >$0/full", full))
+	disk := b.dir + "/state"
+	b.must(proc.Run(b.ctx, "sh", "-c", "mkdir -p $0 && mount -t tmpfs -o size=64m,mode=700 desk $0", disk))
 	t.Cleanup(func() {
-		_ = proc.Run(context.Background(), "sh", "-c", "umount $0; rm -rf /dev/shm/salvor-cases-*", full)
+		_ = proc.Run(context.Background(), "sh", "-c", "umount -l $0; rm -rf /dev/shm/salvor-cases-*", disk)
 	})
-	awaits, service := b.daemon("power", "ups", "--cases", full)
+	awaits, service := b.daemon("power", "ups", "--cases", disk+"/ups")
 	time.Sleep(5 * time.Second)
 	u.Set("OB", 60)
 	time.Sleep(3 * time.Second)
@@ -141,13 +141,17 @@ func TestUps(t *testing.T) {
 	if strings.Contains(awaits(time.Minute, "Backup 20"), "runs out") {
 		t.Fatal("a flicker has stopped the cluster")
 	}
+	b.must(proc.Run(b.ctx, "sh", "-c", "! cat /dev/zero >$0/full", disk))
 	u.Set("OB", 60)
 	b.until(time.Minute, "a kubelet stops", func() error { _, err := b.on("cp-1", "! systemctl is-active kubelet"); return err })
 	b.must(service.Signal(syscall.SIGTERM))
 	u.Set("OL", 3600)
 	awaits(time.Minute, "does not outlast a reboot")
-	awaits(4*time.Minute, "Mains are back")
+	if said := awaits(4*time.Minute, "Mains are back"); strings.Contains(said, "yourself") {
+		t.Error("the stop could not be noted")
+	}
 	b.asBefore()
+	b.must(os.Remove(disk + "/full"))
 	awaits, _ = b.daemon("power", "ups")
 	for round := range 3 {
 		b.kubectl(fmt.Sprint("create configmap last-write-", round))

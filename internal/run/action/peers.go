@@ -16,7 +16,7 @@ func ForPeers(a Action, may []cluster.Repair) bool {
 	case RemoveMember, AddLearner, PromoteLearner:
 		return slices.Contains(may, cluster.ReplaceMember) || slices.Contains(may, cluster.JoinMachine)
 	case SwitchServer:
-		return slices.Contains(may, cluster.OrderMachine)
+		return slices.Contains(may, cluster.FollowPool)
 	case Compact, Defragment, DisarmAlarm:
 		return slices.Contains(may, cluster.ClearSpace)
 	}

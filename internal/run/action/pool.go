@@ -130,15 +130,16 @@ func (a SwitchServer) Text() say.Text {
 
 func (a SwitchServer) undo() []Action { return []Action{SwitchServer{a.Address, !a.On}} }
 
-func (a SwitchServer) done(_ context.Context, env Env) (State, any, error) {
-	p, err := env.pool()
-	return stateOf(err == nil && slices.Equal(p.Servers, haproxy.Switched(p.Servers, a.Address, a.On))), nil, err
-}
+// done: the file does not tell whether it was reloaded.
+func (SwitchServer) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	p, err := env.pool()
 	if err != nil {
 		return nil, err
+	}
+	if !slices.Contains(haproxy.Addresses(p.Servers), a.Address) {
+		return nil, fmt.Errorf("%s has no server %s", p.file, a.Address)
 	}
 	if !a.On && outage.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
 		return nil, fmt.Errorf("%s answers the load balancer, and stays in its pool", a.Address)

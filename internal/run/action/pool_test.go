@@ -26,10 +26,9 @@ func TestOnlyASilentServerIsDisabled(t *testing.T) {
 	m.must(os.WriteFile(file, []byte(before), 0o600))
 	m.refuses(off, "answers the load balancer")
 	m.must(server.Close())
+	m.refuses(SwitchServer{Address: "127.0.0.1:5", On: true}, "has no server")
 	for _, a := range []Action{off, off.undo()[0]} {
-		m.is(a, No)
 		m.do(a)
-		m.is(a, Yes)
 		if got, _ := os.ReadFile(loaded); (a == off) != strings.Contains(string(got), "check disabled") || a != off && string(got) != before {
 			t.Errorf("after %+v HAProxy has %q", a, got)
 		}

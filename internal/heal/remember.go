@@ -1,0 +1,50 @@
+package heal
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Remember keeps a look of the healer of a machine. It doubts where a volume is not mounted where
+// it was, which fstab need not know. It gives the ordered machines that serve again.
+func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Sight) (back []string) {
+	if st.Mounts == nil {
+		st.Mounts = map[string]string{}
+	}
+	for _, m := range d.Members {
+		facts, _ := f.Member(m.Name)
+		was, now := st.Mounts[m.Host], facts.Mount.Value.MountPoint
+		if m.Host == me {
+			was = st.Mount
+		}
+		switch serves := m.State == diagnose.StateServing; {
+		case serves && m.Host == me:
+			st.Mount = cmp.Or(now, was)
+		case serves:
+			st.Mounts[m.Host] = cmp.Or(now, was)
+			if i := slices.Index(st.Ordered, m.Host); i >= 0 {
+				st.Ordered, back = slices.Delete(st.Ordered, i, i+1), append(back, m.Host)
+			}
+		case was != "" && was != now && (m.Host == me || facts.Mount.OK):
+			s.Doubt = say.New("heal.mount", m.Host, was)
+		}
+	}
+	st.Last = *s
+	return back
+}
+
+// Joined tells whether a healer has worked on a machine since it was last ordered. If none has,
+// the one that serves may be the old one.
+func Joined(host string, repairs []Decision) bool {
+	var last Decision
+	for _, r := range repairs {
+		if r.Host == host && r.At.After(last.At) {
+			last = r
+		}
+	}
+	return last.Repair != cluster.OrderMachine
+}
