@@ -41,6 +41,7 @@ func (a *app) drillCommand() *cobra.Command {
 		Short: "Restore the newest backup into a throwaway control plane, and time it",
 		Long: `Drill starts etcd, an API server and a scheduler on a copy of a backup, on this
 machine, in a network that has only loopback: no webhook or cloud can be called.
+Where the log is shipped it is replayed, and the RPO is the age of its end.
 The copy has to accept a token of production, schedule a pod and read every object.
 The result is signed and kept in the vault; a failure or a regression exits with 3.
 The drill of a backup that you name is not kept (docs/DRILL.md).
@@ -137,7 +138,10 @@ func (a *app) showDrill(r drill.Record) error {
 	}
 	var below []say.Text
 	if r.Whole() {
-		below = append(below, say.New("drill.sum", say.Took(r.RTO()), time.Duration(r.RPO)*time.Second, r.Total(), len(r.Objects), say.Size(r.Memory), r.Version))
+		below = append(below, say.New("drill.sum", say.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), say.Size(r.Memory), r.Version))
+	}
+	if r.Log != nil {
+		below = append(below, say.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
 		if r.Objects[kind] < 0 {
@@ -173,7 +177,7 @@ func (a *app) showDrills(all []drill.Record, err error) error {
 			codes = append(codes, f.Code)
 		}
 		t.Rows = append(t.Rows, report.Row{Mark: markOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, say.Took(r.RTO()),
-			(time.Duration(r.RPO) * time.Second).String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
+			r.Lost().String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
 	}
 	return report.Sheet(a.out, t, a.style())
 }

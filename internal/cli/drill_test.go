@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -129,4 +131,35 @@ func TestDrillOfAHundredThousand(t *testing.T) {
 		t.Error("that is over a minute")
 	}
 	s.says(codeOK, "drill --history -o json", `"pods": 10000,`)
+}
+
+// TestDrillWithTheLog finds in the copy what was written after the backup.
+func TestDrillWithTheLog(t *testing.T) {
+	t.Parallel()
+	s := drillable(t)
+	text, err := os.ReadFile(s.at("salvor.yaml"))
+	text = []byte(strings.NewReplacer("vault: {", "vault: {log: {every: 1s}, ", "backup: {", "backup: {schedule: '0 0 1 1 *', ", "schedule: '* * * * *', ", "").Replace(string(text)))
+	check(t, errors.Join(err, os.WriteFile(s.at("salvor.yaml"), text, 0o600)))
+	s.says(codeFindings, "backup")
+	s.says(codeOK, "drill", "No shipped log goes on from this backup", "!is replayed")
+
+	ctx, stop := context.WithCancel(t.Context())
+	var agent sync.WaitGroup
+	defer agent.Wait()
+	defer stop()
+	agent.Go(func() {
+		execute(ctx, &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, version: "dev"}, []string{"agent", "-c", s.at("salvor.yaml")})
+	})
+	shipped := func(key string) {
+		eventually(t, key+" is shipped", func() bool {
+			var out strings.Builder
+			execute(ctx, &app{out: &out, err: io.Discard, version: "dev"}, []string{"snapshot", "ls", "vault:newest@end", key, "-c", s.at("salvor.yaml")})
+			return strings.Contains(out.String(), key)
+		})
+	}
+	shipped("/registry/secrets/default/sealed")
+	s.make(`/api/v1/namespaces/default/secrets {"metadata": {"name": "later"}}`)
+	shipped("/registry/secrets/default/later")
+	s.says(codeOK, "drill", "✓ The shipped log is replayed", "the backup alone would lose")
+	s.says(codeOK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
 }

@@ -24,12 +24,14 @@ type Record struct {
 	Machine string    `json:"machine"`
 	// RPO is the backup's age then, in seconds; a shipped log is not counted.
 	RPO float64 `json:"rpoSeconds"`
+	// Log is there when the shipped log was replayed on the backup.
+	Log *Log `json:"log,omitempty"`
 	// Bytes is the size of its snapshot, Memory the sum of the peaks of the copy's programs.
 	Bytes  int64 `json:"bytes"`
 	Memory int64 `json:"memoryBytes"`
 	// Version is the API server's.
 	Version string `json:"version,omitempty"`
-	// Phases are restore, etcd, api, token, pod and objects, as far as it came.
+	// Phases are log (where one is replayed), restore, etcd, api, token, pod and objects, as far as it came.
 	Phases []Phase `json:"phases"`
 	// Wrecks are the scenarios that were played on made-up data of this size.
 	Wrecks []Phase `json:"wrecks,omitempty"`
@@ -38,6 +40,17 @@ type Record struct {
 	// Findings are empty when all is well.
 	Findings []Finding `json:"findings"`
 }
+
+// Log is how far the shipped log has led.
+type Log struct {
+	// Revision is the one that the copy got.
+	Revision int64 `json:"revision"`
+	// Lost is the age of the log's end, in seconds: the most that a recovery would have lost.
+	Lost float64 `json:"lostSeconds"`
+}
+
+// LogPhase fetches the backup with the log after it, and replays that.
+const LogPhase = "log"
 
 // Phase is one thing that was tried.
 type Phase struct {
@@ -62,6 +75,22 @@ func (r Record) RTO() (sum time.Duration) {
 		sum += p.Took()
 	}
 	return sum
+}
+
+// Lost is the span whose writes a recovery would have lost, at most.
+func (r Record) Lost() time.Duration {
+	if r.Log != nil {
+		return time.Duration(r.Log.Lost) * time.Second
+	}
+	return time.Duration(r.RPO) * time.Second
+}
+
+// steady is the RTO without the replay, which depends on when the last backup was made.
+func (r Record) steady() time.Duration {
+	if len(r.Phases) > 0 && r.Phases[0].Name == LogPhase {
+		return r.RTO() - r.Phases[0].Took()
+	}
+	return r.RTO()
 }
 
 // Took is how long it took.
@@ -121,12 +150,12 @@ func (r *Record) slower(earlier []Record) {
 	var times []time.Duration
 	for _, e := range slices.Backward(earlier) {
 		if e.Machine == r.Machine && len(times) < 5 {
-			times = append(times, e.RTO())
+			times = append(times, e.steady())
 		}
 	}
 	if slices.Sort(times); len(times) > 0 {
-		if usual := times[len(times)/2]; r.RTO() > usual+max(usual/5, 5*time.Second) {
-			r.find("slower", say.Took(r.RTO()), say.Took(usual))
+		if usual := times[len(times)/2]; r.steady() > usual+max(usual/5, 5*time.Second) {
+			r.find("slower", say.Took(r.steady()), say.Took(usual))
 		}
 	}
 }

@@ -22,6 +22,7 @@ func TestJudge(t *testing.T) {
 	}{
 		{record("a", 60, map[string]int{"pods": 1, "hats": 0}), ""}, {record("a", 61, usual), "slower "}, {record("b", 121, usual), "objective "},
 		{record("a", 1, map[string]int{"pods": 0}), "vanished vanished "}, {earlier[3], "failed "},
+		{Record{Machine: "a", Phases: []Phase{{Name: LogPhase, Seconds: 30}, {Seconds: 60}}, Objects: usual}, ""},
 	} {
 		got := ""
 		c.Judge(earlier, cluster.Objectives{RTO: cluster.Duration(2 * time.Minute)})

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -15,13 +16,15 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/drill"
 	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/replay"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/scratch"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // Drill restores a backup, by default the newest, into a throwaway control plane on this
-// machine. What kept it from trying is an error; what went wrong is in the record.
+// machine; the newest with the shipped log, as a recovery would. What kept it from trying is
+// an error; what went wrong is in the record.
 func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
 	n, _ := cfg.Node(cfg.Own().Name)
 	programs, err := drill.Programs(backup.Expand(cfg.Drill.Programs), n)
@@ -41,15 +44,49 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	_, noKey := v.Identities()
-	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, c.Bytes+256<<20)); err != nil {
+	withLog, room := id == "" && cfg.Vault.Log.Every > 0, c.Bytes
+	if withLog {
+		room *= 3
+	}
+	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, room+256<<20)); err != nil {
 		return r, err
 	}
 	w.tell("%s", say.New("drill.begins", c.ID).In(w.Lang))
 	o := drill.Orders{Dir: dir, Token: w.productionToken(ctx, cfg)}
-	if r.Try("restore", func() error { return restoreCopy(ctx, v, c, &o) }) {
+	var image string
+	if withLog {
+		image = w.replayCopy(ctx, v, c, dir, &r)
+	}
+	if r.Whole() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &o) }) {
 		err = r.Run(ctx, o, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)
+}
+
+// replayCopy replays the shipped log on a backup, and gives the snapshot file that comes of
+// it; none where no log goes on from that backup, or the phase has failed.
+func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, dir string, r *drill.Record) (image string) {
+	log, err := replay.Open(ctx, v, c.Cluster.Name)
+	listed := time.Now()
+	if err == nil {
+		log.Remark = w.tell
+		log.Only(func(b backup.Candidate) bool { return b.ID == c.ID })
+		if _, err = log.End(ctx); errors.Is(err, replay.ErrOutOfReach) {
+			w.tell("%s", say.New("drill.no-log").In(w.Lang))
+			return ""
+		}
+	}
+	r.Try(drill.LogPhase, func() error {
+		if err != nil {
+			return err
+		}
+		img, err := log.Image(ctx, replay.Moment{}, dir)
+		if err == nil {
+			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
+		}
+		return err
+	})
+	return image
 }
 
 // newestBackup is the newest whether proven or not, unless id names another.
@@ -62,7 +99,8 @@ func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup
 	return v.Choose(ctx, id, name, time.Now())
 }
 
-func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, o *drill.Orders) error {
+// restoreCopy writes the copy's data dir: of an image, or without one of the backup.
+func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Orders) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
 		return err
@@ -75,7 +113,12 @@ func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, o *dr
 		return err
 	}
 	m := o.Member()
-	_, err = v.Restore(ctx, c, datadir.RestoreOptions{Members: []datadir.RestoreMember{m}, InitialCluster: m.Name + "=" + m.PeerURLs[0], Token: rand.Text(), Target: datadir.Target37}, nil)
+	to := datadir.RestoreOptions{Source: image, Members: []datadir.RestoreMember{m}, InitialCluster: m.Name + "=" + m.PeerURLs[0], Token: rand.Text(), Target: datadir.Target37}
+	if image != "" {
+		_, err = datadir.Restore(ctx, to, nil)
+	} else {
+		_, err = v.Restore(ctx, c, to, nil)
+	}
 	return err
 }
 
