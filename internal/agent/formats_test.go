@@ -62,3 +62,19 @@ func TestGoodNewsIsNoLastingAlert(t *testing.T) {
 		}
 	}
 }
+
+func TestARedirectThatDropsTheEventIsNoDelivery(t *testing.T) {
+	t.Parallel()
+	mux := http.NewServeMux()
+	mux.Handle("/login", http.RedirectHandler("/", http.StatusFound))
+	mux.Handle("/moved", http.RedirectHandler("/", http.StatusPermanentRedirect))
+	mux.HandleFunc("/", func(http.ResponseWriter, *http.Request) {})
+	s := httptest.NewServer(mux)
+	defer s.Close()
+	file := filepath.Join(t.TempDir(), "hook")
+	for path, want := range map[string]string{"/login": "302 Found", "/moved": "<nil>"} {
+		if err := errors.Join(os.WriteFile(file, []byte(s.URL+path), 0o600), Webhook(file, cluster.Slack)(t.Context(), Event{})); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want %s", path, err, want)
+		}
+	}
+}

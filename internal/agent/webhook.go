@@ -18,7 +18,12 @@ import (
 // Webhook gives a Notify that posts an event to the URL in a file, up to three times. A
 // second line is the secret to sign with. Its errors never hold the URL, which is a secret.
 func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context, e Event) error {
-	client := &http.Client{Timeout: 10 * time.Second}
+	client := &http.Client{Timeout: 10 * time.Second, CheckRedirect: func(next *http.Request, before []*http.Request) error {
+		if next.Method != http.MethodPost || len(before) >= 10 { // a GET has lost the event, as to a login page
+			return http.ErrUseLastResponse
+		}
+		return nil
+	}}
 	return func(ctx context.Context, e Event) error {
 		b, err := os.ReadFile(file)
 		if err != nil {
