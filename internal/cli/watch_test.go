@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -92,4 +93,33 @@ func (r *running) servesWhatIsShipped() error {
 		}
 	}
 	return nil
+}
+
+// TestAChatHearsWhatHasFailed: it sees no event's name, and has a language.
+func TestAChatHearsWhatHasFailed(t *testing.T) {
+	k := newKeeping(t)
+	heard := make(chan string, 8)
+	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		heard <- string(body)
+	}))
+	defer chat.Close()
+	check(t, os.WriteFile(k.path("hook"), []byte(chat.URL), 0o600))
+	k.configure(func(c *cluster.Config) {
+		c.Backup.WebhookFile, c.Backup.WebhookFormat, c.Backup.StateDir = k.path("hook"), cluster.WeCom, k.path("agent")
+	})
+	k.must(codeOK, "vault", "init")
+	move := func(from, to string) {
+		check(t, errors.Join(os.Rename(k.path("disk1"+from), k.path("disk1"+to)), os.Rename(k.path("disk2"+from), k.path("disk2"+to))))
+	}
+	move("", "-away")
+	k.must(codeError, "agent", "--once", "--lang", "zh")
+	move("-away", "")
+	k.must(codeOK, "agent", "--once", "--lang", "zh")
+	close(heard)
+	for _, want := range []string{"✗ demo: 备份失败：", "✓ demo: 备份已恢复正常"} {
+		if got := <-heard; !strings.Contains(got, want) {
+			t.Errorf("the chat has heard %q, want %q", got, want)
+		}
+	}
 }

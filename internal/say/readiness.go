@@ -5,6 +5,11 @@ var readiness = map[string]entry{
 	"watch.test": {"This is a test: the webhook works.", "这是一条测试消息：webhook 工作正常。"},
 	"watch.sent": {"The webhook has taken the test.", "webhook 已接收测试消息。"},
 
+	"watch.failure":         {"The backup has failed: %[1]s", "备份失败：%[1]s"},
+	"watch.recovery":        {"Backups work again.", "备份已恢复正常。"},
+	"watch.target-failure":  {"Target %[1]s lacks the newest backup: %[2]s", "目标 %[1]s 缺少最新备份：%[2]s"},
+	"watch.target-recovery": {"Target %[1]s has copies again.", "目标 %[1]s 已重新获得备份副本。"},
+
 	"audited.health":          {"Health today", "当前健康状况"},
 	"audited.backups":         {"Backups are fresh, proven and spread", "备份及时、已验证、多地存放"},
 	"audited.keys":            {"The newest backup has all keys", "最新备份包含全部密钥"},

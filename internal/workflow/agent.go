@@ -31,7 +31,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, local))
 	}
 	conf.ReadTold, conf.WriteTold = readTold(here(cfg)), writeTold(here(cfg))
-	conf.Notify = webhook(cfg)
+	conf.Notify = w.agentWebhook(cfg)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
 			return err

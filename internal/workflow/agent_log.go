@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/ship"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -42,7 +43,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	}
 	s := ship.New(ship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
-		Base: baseBackup(v, one), Notify: notifyLog(conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
+		Base: baseBackup(v, one), Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -82,14 +83,18 @@ func baseBackup(v *backup.Vault, one *agent.Agent) func(context.Context, raftlog
 	}
 }
 
-func notifyLog(conf agent.Config) func(context.Context, raftlog.Standing) error {
+func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context.Context, raftlog.Standing) error {
 	if conf.Notify == nil {
 		return nil
+	}
+	lang := say.English
+	if forPeople(cfg) {
+		lang = w.Lang
 	}
 	return func(ctx context.Context, s raftlog.Standing) error {
 		var text []string
 		for _, t := range backup.LogText(s) {
-			text = append(text, t.String())
+			text = append(text, t.In(lang))
 		}
 		return conf.Notify(ctx, agent.Event{Event: "log-" + string(s.State), Cluster: conf.Cluster, Agent: conf.Who,
 			At: time.Now().UTC(), Text: strings.Join(text, " "), Target: s.Target})

@@ -20,6 +20,33 @@ func webhook(cfg cluster.Config) func(context.Context, agent.Event) error {
 	return agent.Webhook(backup.Expand(cfg.Backup.WebhookFile), cfg.Backup.WebhookFormat)
 }
 
+// agentWebhook is that for the events of backups. People read a service's message without
+// the event's name, so it has to say what is the matter, and in their language.
+func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.Event) error {
+	send := webhook(cfg)
+	if send == nil || !forPeople(cfg) {
+		return send
+	}
+	return func(ctx context.Context, e agent.Event) error {
+		switch e.Event {
+		case "failure":
+			e.Text = say.New("watch.failure", e.Text).In(w.Lang)
+		case "recovery":
+			e.Text = say.New("watch.recovery").In(w.Lang)
+		case "target-failure":
+			e.Text = say.New("watch.target-failure", e.Target, e.Text).In(w.Lang)
+		case "target-recovery":
+			e.Text = say.New("watch.target-recovery", e.Target).In(w.Lang)
+		}
+		return send(ctx, e)
+	}
+}
+
+// forPeople tells a webhook that gets a service's form, and not the event itself.
+func forPeople(cfg cluster.Config) bool {
+	return cfg.Backup != nil && cfg.Backup.WebhookFormat != ""
+}
+
 func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) error {
 	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Lang)
 	return webhook(cfg)(ctx, e)
