@@ -6,11 +6,13 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -38,7 +40,7 @@ func TestPodManifest(t *testing.T) {
 		t.Errorf("node selector %v", pod.NodeSelector)
 	}
 	c := pod.Containers[0]
-	wellFormed(t, c.Command[1:])
+	wellFormed(t, c.Command[1:], "agent")
 	if s := c.SecurityContext; s.Privileged != nil || !*s.ReadOnlyRootFilesystem || *s.AllowPrivilegeEscalation || !slices.Contains(s.Capabilities.Drop, "ALL") {
 		t.Errorf("security context %+v", s)
 	}
@@ -96,8 +98,8 @@ func decodeDaemonSet(t *testing.T, text []byte) appsv1.DaemonSet {
 	return d
 }
 
-// wellFormed tells whether salvor knows a command line with all its flags.
-func wellFormed(t *testing.T, line []string) {
+// commandOf demands that salvor knows a command line with all its flags. It runs nothing.
+func commandOf(t *testing.T, line []string) *cobra.Command {
 	t.Helper()
 	a := &app{version: version}
 	c, rest, err := a.root().Find(line)
@@ -107,18 +109,34 @@ func wellFormed(t *testing.T, line []string) {
 	if err == nil {
 		err = c.ValidateArgs(c.Flags().Args())
 	}
-	if err != nil || c.Name() != "agent" || c.Flag("config").Value.String() != "/etc/salvor/salvor.yaml" {
-		t.Errorf("%v: %v", line, err)
+	if err != nil || !c.Runnable() || !c.HasParent() {
+		t.Fatalf("salvor %q is no command: %v", line, err)
+	}
+	return c
+}
+
+// wellFormed demands that a line starts a command on the machine's salvor.yaml.
+func wellFormed(t *testing.T, line []string, command string) {
+	t.Helper()
+	if c := commandOf(t, line); c.CommandPath() != "salvor "+command || c.Flag("config").Value.String() != "/etc/salvor/salvor.yaml" {
+		t.Errorf("%q, want %s with /etc/salvor/salvor.yaml", line, command)
 	}
 }
 
-// TestUnit holds the unit's command line against the program's.
-func TestUnit(t *testing.T) {
-	text, err := os.ReadFile("../../packaging/salvor-agent.service")
-	check(t, err)
-	line := regexp.MustCompile(`(?m)^ExecStart=(\S+) (.+)$`).FindSubmatch(text)
-	if line == nil || string(line[1]) != "/usr/local/bin/salvor" {
-		t.Fatalf("no command line: %q", line)
+// TestUnits holds each unit's command line against the program's.
+func TestUnits(t *testing.T) {
+	commands := map[string]string{"salvor-agent.service": "agent", "salvor-heal.service": "heal run", "salvor-standby.service": "standby follow", "salvor-ups.service": "power ups"}
+	units, err := filepath.Glob("../../packaging/*.service")
+	if err != nil || len(units) != len(commands) {
+		t.Fatalf("the units are %v, want those of %v: %v", units, commands, err)
 	}
-	wellFormed(t, strings.Fields(string(line[2])))
+	for _, unit := range units {
+		text, err := os.ReadFile(unit)
+		check(t, err)
+		line := regexp.MustCompile(`(?m)^ExecStart=(\S+) (.+)$`).FindSubmatch(text)
+		if line == nil || string(line[1]) != "/usr/local/bin/salvor" {
+			t.Fatalf("%s has no command line: %q", unit, line)
+		}
+		wellFormed(t, strings.Fields(string(line[2])), commands[filepath.Base(unit)])
+	}
 }

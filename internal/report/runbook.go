@@ -54,71 +54,112 @@ func (h Handbook) contacts(s *Section, o Options) {
 	}
 }
 
+// typed quotes a word of a command. A backtick would end the code in which that is set.
+func typed(word string) string {
+	return strings.ReplaceAll(cmdline.QuoteShell(word), "`", `'"$(printf '\140')"'`)
+}
+
 // reach gives the flags by which init, and put-back, find the machines from another one.
+// Any control plane may have made the newest backup, whose salvor.yaml calls it local.
 func (h Handbook) reach() (hosts, at string) {
-	var jump, sudo string
+	var jump, sudo, state string
 	for _, m := range h.Config.Hosts {
 		address := h.address(m)
 		if m.Gone || address == "" {
 			continue
 		}
-		if hosts += " --host " + cmdline.QuoteShell(address); m.Address == "" {
-			at += " --at " + cmdline.QuoteShell(m.Name+"="+address)
+		if hosts += " --host " + typed(address); m.Address == "" || h.Config.IsControlPlane(m.Name) {
+			at += " --at " + typed(m.Name+"="+address)
 		}
 		if m.Sudo {
 			sudo = " --sudo"
 		}
+		if state == "" && m.State() != cluster.DefaultStateDir {
+			state = " --state-dir " + typed(m.State())
+		}
 		if jump == "" {
 			for _, j := range m.Jump {
-				jump += " --jump " + cmdline.QuoteShell(j)
+				jump += " --jump " + typed(j)
 			}
 		}
 	}
-	return hosts + jump + sudo, at
+	return hosts + jump + sudo + state, at
+}
+
+// vault gives the flags that find and open the backups. --identity would displace a passphrase.
+func (h Handbook) vault() (flags string) {
+	v := h.Config.Vault
+	if v == nil {
+		return ""
+	}
+	for _, t := range v.Targets {
+		flags += " --target " + typed(t.Argument())
+	}
+	if !v.Plain && v.PassphraseFile == "" {
+		flags += " --identity KEY.txt"
+	}
+	return flags
 }
 
 func (h Handbook) disasters(s *Section, o Options) {
-	cfg, from := h.Config, ""
+	cfg, from := h.Config, h.vault()
 	hosts, at := h.reach()
-	if cfg.Vault != nil {
-		for _, t := range cfg.Vault.Targets {
-			from += " --target " + cmdline.QuoteShell(t.Argument())
-		}
-		from += map[bool]string{false: " --identity KEY.txt"}[cfg.Vault.Plain]
-	}
 	t := Table{Head: o.heads("happened", "do")}
 	cure := func(when bool, key string, commands ...string) {
 		if when {
 			t.add(o.word("disaster", key), "`"+strings.Join(commands, "` → `")+"`")
 		}
 	}
-	k8s := len(cfg.APIServers()) > 0
-	cure(true, "config", "salvor init"+hosts)
+	k8s, vault := len(cfg.APIServers()) > 0, cfg.Vault != nil
+	cure(true, "config", "salvor init --name "+typed(cfg.Cluster)+hosts) // its backups go by the name
 	cure(true, "etcd", "salvor diagnose", "salvor recover")
-	for _, m := range cfg.Members {
-		t.add(o.say("runbook.gone", m.Host), code("salvor recover --gone "+cmdline.QuoteShell(m.Host)))
+	for _, m := range cfg.Hosts {
+		if !m.Gone && cfg.HasMember(m.Name) {
+			t.add(o.say("runbook.gone", m.Name), code("salvor recover --gone "+typed(m.Name)))
+		}
 	}
-	cure(cfg.Vault != nil, "disks", "salvor recover"+from)
-	cure(cfg.Vault != nil, "machines", "salvor vault put-back"+from+at, "salvor recover"+from)
+	cure(vault, "disks", "salvor recover"+from)
+	cure(vault, "machines", "salvor vault put-back"+from+at, "salvor recover"+from)
+	cure(cfg.Standby.Of != "", "first", "salvor standby", "salvor standby takeover")
+	cure(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
 	cure(true, "certificates", "salvor certs", "salvor certs renew")
-	cure(true, "ca", "salvor certs new-ca")
+	cure(!vault || !k8s, "ca", "salvor certs new-ca")
+	cure(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+from, "salvor verify --canary")
 	cure(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
-	cure(cfg.Vault != nil && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline", "salvor recover --at TIME")
+	cure(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+from)
+	cure(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+from, "salvor recover --at TIME"+from)
 	cure(k8s, "node", "salvor nodes", "salvor nodes release NAME")
 	cure(k8s, "volume", "salvor volumes", "salvor volumes restore NAMESPACE")
 	cure(k8s, "restored", "salvor quarantine show", "salvor quarantine lift all", "salvor verify --for 24h")
+	cure(len(cfg.Heal.May) > 0, "healer", "salvor heal", "salvor diagnose")
 	cure(true, "interrupted", "salvor cases", "salvor resume")
+	cure(k8s && vault, "none", "salvor audit", "salvor drill"+from)
+	if len(cfg.Heal.May) > 0 {
+		s.text(MarkWarn, o.say("runbook.heal"))
+	}
 	s.table(t)
+	s.text(MarkNone, o.say("runbook.host-keys"))
 }
 
 // address is how others reach a machine, also the one on which this is written.
 func (h Handbook) address(m cluster.Host) string {
+	n, _ := h.Config.Node(m.Name)
+	own := n.API
 	for _, member := range h.Config.Members {
-		if u, err := url.Parse(cmp.Or(member.PeerURLs...)); err == nil && member.Host == m.Name && m.Address == "" {
-			return "root@" + u.Hostname()
+		if member.Host == m.Name {
+			own = cmp.Or(member.PeerURLs...)
 		}
 	}
-	return m.Address
+	u, err := url.Parse(own)
+	if m.Address != "" || err != nil || u.Hostname() == "" {
+		return m.Address
+	}
+	for _, other := range h.Config.Hosts { // where sudo is the way, root may not log in
+		if a, err := cluster.ParseSSHAddress(other.Address); err == nil && other.Sudo && a.User != "" {
+			return a.User + "@" + u.Hostname()
+		}
+	}
+	return "root@" + u.Hostname()
 }
 
 func (h Handbook) machines(s *Section, o Options) {
@@ -145,6 +186,8 @@ func (h Handbook) keys(s *Section, o Options) {
 	case v.Plain:
 	case h.Config.Runbook.KeyPlace == "":
 		s.text(MarkWarn, o.say("audit.unset", "runbook.keyPlace"))
+	case v.PassphraseFile != "":
+		s.text(MarkNone, o.say("runbook.passphrase", h.Config.Runbook.KeyPlace))
 	default:
 		s.text(MarkNone, o.say("runbook.key", h.Config.Runbook.KeyPlace))
 	}
@@ -189,12 +232,18 @@ func (h Handbook) power(s *Section, o Options) {
 	on := o.say("runbook.on", strings.Join(order, " → "))
 	slices.Reverse(order)
 	s.items([]string{o.say("runbook.off", strings.Join(order, " → ")), on})
+	if len(h.Config.Hooks.PowerOn) > 0 {
+		s.text(MarkNone, o.say("runbook.power-hook"))
+	}
+	if ups := h.Config.Power.UPS; ups != "" {
+		s.text(MarkNone, o.say("runbook.ups", code("upsc "+typed(ups))))
+	}
 }
 
 func (h Handbook) applications(s *Section, o Options) {
 	t := Table{Head: o.heads("name", "owner", "selector", "check")}
 	for _, a := range h.Config.ByPriority() {
-		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+cmdline.QuoteShell(a.Name)))
+		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+typed(a.Name)))
 	}
 	s.table(t)
 }

@@ -191,7 +191,8 @@ func (l *PutBackLine) read(journal []casefile.Entry) {
 	}
 }
 
-// PlaceAt puts where machines are now in the place of where they were.
+// PlaceAt puts where machines are now in the place of where they were. One that was local
+// gets sudo if its user has that on another.
 func PlaceAt(cfg *cluster.Config, at []string) error {
 	cfg.Hosts = slices.Clone(cfg.Hosts)
 	for _, text := range at {
@@ -200,12 +201,14 @@ func PlaceAt(cfg *cluster.Config, at []string) error {
 		if !ok || i < 0 {
 			return UsageError{fmt.Errorf("--at %q: write NAME=root@10.0.0.11, with the name of a host of salvor.yaml", text)}
 		}
-		if _, err := cluster.ParseSSHAddress(address); err != nil {
+		to, err := cluster.ParseSSHAddress(address)
+		if err != nil {
 			return UsageError{fmt.Errorf("--at %s: %w", name, err)}
 		}
 		h := &cfg.Hosts[i]
 		if h.Via != cluster.ViaSSH {
-			*h = cluster.Host{Name: h.Name, StateDir: h.StateDir}
+			sudo := slices.ContainsFunc(cfg.Hosts, func(o cluster.Host) bool { return o.Sudo && strings.HasPrefix(o.Address, to.User+"@") })
+			*h = cluster.Host{Name: h.Name, StateDir: h.StateDir, Sudo: sudo}
 		}
 		h.Via, h.Address = cluster.ViaSSH, address
 	}

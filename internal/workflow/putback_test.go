@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/putback"
 )
 
@@ -27,6 +28,15 @@ func TestPutBackRefuses(t *testing.T) {
 		l.judge(k.look, nil, k.other)
 		if (k.says == "") != (l.Why == "") || !strings.Contains(l.Why, k.says) {
 			t.Errorf("%s: %q", name, l.Why)
+		}
+	}
+}
+
+func TestALocalHostGetsTheSudoOfItsUser(t *testing.T) {
+	for address, want := range map[string]bool{"ops@10.0.0.1": true, "root@10.0.0.1": false} {
+		cfg := cluster.Config{Hosts: []cluster.Host{{Name: "a", Via: cluster.ViaLocal}, {Name: "b", Via: cluster.ViaSSH, Address: "ops@10.0.0.2", Sudo: true}}}
+		if err := PlaceAt(&cfg, []string{"a=" + address}); err != nil || cfg.Hosts[0].Sudo != want {
+			t.Errorf("%s: %+v, %v; want sudo %v", address, cfg.Hosts[0], err, want)
 		}
 	}
 }

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// commandsOf gives those of a runbook, as a shell splits them; each has to be one of salvor's.
+func commandsOf(t *testing.T, cfg cluster.Config, lang say.Language) (lines string) {
+	t.Helper()
+	var page strings.Builder
+	check(t, report.Handbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
+	for _, found := range regexp.MustCompile("`salvor ([^`]+)`").FindAllStringSubmatch(page.String(), -1) {
+		if found[1] == "init --identity" { // names a flag
+			continue
+		}
+		out, err := exec.Command("sh", "-c", `printf '%s\n' `+found[1]).Output()
+		check(t, err)
+		words := strings.Split(strings.TrimSpace(string(out)), "\n")
+		commandOf(t, words)
+		lines += strings.Join(words, " ") + "\n"
+	}
+	return lines
+}
+
+func TestCommandsOfTheRunbook(t *testing.T) {
+	cfg, err := config.Load("../config/testdata/full.yaml")
+	check(t, err)
+	cfg.Cluster, cfg.Heal.May, cfg.Power.UPS = "Li's `prod` $x", cluster.Repairs(), "ups@localhost"
+	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Dir: "/mnt/a b"}}}
+	cfg.Vault.Log.Every = 1
+	const from = " --target /mnt/a b --identity KEY.txt"
+	for _, lang := range []say.Language{say.English, say.Chinese} {
+		got := commandsOf(t, cfg, lang)
+		for _, want := range []string{"init --name Li's `prod` $x --host ops@10.0.0.1 ", "--state-dir /srv/b", "--at a=ops@10.0.0.1 ", "--at c=ops@10.0.0.3:2222",
+			"new-ca --from vault:newest" + from, "timeline" + from, "heal off", "standby takeover", "drill" + from} {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: no %q among\n%s", lang, want, got)
+			}
+		}
+	}
+	cfg.Vault.PassphraseFile = "/etc/salvor/passphrase"
+	if got := commandsOf(t, cfg, say.English); strings.Contains(got, "--identity") {
+		t.Errorf("--identity takes the place of the passphrase:\n%s", got)
+	}
+}
