@@ -39,5 +39,5 @@ func AuditPage(a audit.Audit, o Options) Page {
 		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.sentences(o.all(i.Notes)...)}})
 	}
 	s.table(t)
-	return Page{o.Lang, o.say("audit.title", a.Cluster), stamp(a.At), o.auditSum(a), o.say("runbook.foot", "salvor audit", stamp(a.At)), gradeMark(a.Grade), []Section{s}}
+	return Page{o.Lang, o.say("audit.title", a.Cluster), stamp(a.At), o.auditSum(a), o.say("runbook.foot", "salvor audit", stamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
 }

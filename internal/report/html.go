@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"regexp"
 	"strings"
 )
 
@@ -18,7 +19,7 @@ var page string
 // from anywhere, ready to print.
 func (d Page) HTML(w io.Writer) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
-		"rich": rich,
+		"rich": d.rich,
 		"line": oneLine,
 		"sign": func(m Mark) string { return strings.TrimSpace(lead(m)) },
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
@@ -34,11 +35,14 @@ func (d Page) HTML(w io.Writer) error {
 }
 
 // rich escapes a text and sets what stands in backticks as code.
-func rich(text string) template.HTML {
+func (d Page) rich(text string) template.HTML {
 	var b strings.Builder
 	for i, piece := range spans(text) {
 		safe := template.HTMLEscapeString(piece)
 		if i%2 == 1 {
+			if d.Typed { // a browser breaks behind any hyphen
+				safe = regexp.MustCompile(`\S*-\S*`).ReplaceAllString(safe, `<span style="display:inline-block">$0</span>`)
+			}
 			safe = "<code>" + safe + "</code>"
 		}
 		b.WriteString(safe)

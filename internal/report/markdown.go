@@ -77,11 +77,11 @@ func spans(text string) []string {
 func escapeMarkdown(text string) string {
 	var b strings.Builder
 	for i, piece := range spans(text) {
-		if i%2 == 1 {
+		if i%2 == 0 {
+			b.WriteString(escapePiece(piece, i == 0))
+		} else if piece != "" { // a row of backticks would leave the next piece outside of any code
 			b.WriteString("`" + strings.ReplaceAll(piece, "|", "\\|") + "`")
-			continue
 		}
-		b.WriteString(escapePiece(piece, i == 0))
 	}
 	return b.String()
 }

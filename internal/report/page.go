@@ -13,10 +13,12 @@ type Page struct {
 	// Mark grades the headline.
 	Mark     Mark
 	Sections []Section
+	// Typed tells that people type its commands from paper: no line ends within a word of them.
+	Typed bool
 }
 
 func (d Document) page() Page {
-	return Page{d.Lang, d.Title, d.Case, d.Headline, Options{Lang: d.Lang}.say("foot.made", code(d.Case)), d.mark(), d.Sections}
+	return Page{d.Lang, d.Title, d.Case, d.Headline, Options{Lang: d.Lang}.say("foot.made", code(d.Case)), d.mark(), d.Sections, false}
 }
 
 // Markdown writes the report as its page does.

@@ -21,7 +21,7 @@ type Handbook struct {
 
 // Page writes it in one language. Only its head and foot depend on the time.
 func (h Handbook) Page(o Options) Page {
-	p := Page{Lang: o.Lang, Title: o.say("runbook.title", h.Config.Cluster), Subtitle: stamp(h.At), Headline: o.say("runbook.first"), Mark: MarkWarn,
+	p := Page{Lang: o.Lang, Title: o.say("runbook.title", h.Config.Cluster), Subtitle: stamp(h.At), Headline: o.say("runbook.first"), Mark: MarkWarn, Typed: true,
 		Foot: o.say("runbook.foot", "salvor runbook", stamp(h.At))}
 	for _, c := range []struct {
 		id    string

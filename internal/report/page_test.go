@@ -1,0 +1,19 @@
+package report
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestARowOfBackticksOpensNoHTML(t *testing.T) {
+	if got, want := escapeMarkdown("```<img src=x>`"), "`<img src=x>`"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestWordsOfARunbookStayWhole(t *testing.T) {
+	var page strings.Builder
+	if err := (Handbook{}).Page(Options{}).HTML(&page); err != nil || !strings.Contains(page.String(), `salvor init <span style="display:inline-block">--name</span>`) {
+		t.Errorf("%v:\n%s", err, &page)
+	}
+}
