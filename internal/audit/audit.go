@@ -74,6 +74,12 @@ type Backups struct {
 	Missing cluster.Known[[]say.Text]
 }
 
+// Drill is the last one; zero if there was none.
+type Drill struct {
+	At       time.Time
+	Findings []say.Text
+}
+
 // Seen is all that an audit goes by.
 type Seen struct {
 	Facts        cluster.Facts
@@ -82,21 +88,28 @@ type Seen struct {
 	Machines     map[string]cluster.Known[Machine]
 	Objects      cluster.Known[*inventory.Inventory]
 	Backups      cluster.Known[Backups]
+	Drill        cluster.Known[Drill]
+	// Healers, by host, and Standby say what keeps them from their work.
+	Healers map[string]cluster.Known[[]say.Text]
+	Standby cluster.Known[[]say.Text]
 }
 
 // Judge grades it.
 func Judge(s Seen) Audit {
 	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At, Grade: Pass}
+	cfg := s.Facts.Config
+	k8s := len(cfg.APIServers()) > 0
 	for _, c := range []struct {
-		name       string
-		judge      func(Seen, *Item)
-		kubernetes bool
+		name    string
+		judge   func(Seen, *Item)
+		applies bool
 	}{
-		{"health", Seen.health, false}, {"backups", Seen.backups, false}, {"keys", Seen.keys, false}, {"alarm", Seen.alarm, false},
-		{"certificates", Seen.certificates, false}, {"failure-domains", Seen.domains, false}, {"clocks", Seen.clocks, false}, {"write-caches", Seen.caches, false},
-		{"load-balancer", Seen.balancer, true}, {"rebuild", Seen.rebuild, true}, {"volumes", Seen.volumes, true}, {"api-versions", Seen.versions, true},
+		{"health", Seen.health, true}, {"backups", Seen.backups, true}, {"keys", Seen.keys, true}, {"drill", Seen.drill, k8s && cfg.Vault != nil}, {"alarm", Seen.alarm, true},
+		{"certificates", Seen.certificates, true}, {"failure-domains", Seen.domains, true}, {"clocks", Seen.clocks, true}, {"write-caches", Seen.caches, true},
+		{"load-balancer", Seen.balancer, k8s}, {"rebuild", Seen.rebuild, k8s}, {"volumes", Seen.volumes, k8s}, {"api-versions", Seen.versions, k8s},
+		{"heal", Seen.heal, len(cfg.Heal.May) > 0}, {"standby", Seen.standby, cfg.Standby.Of != ""}, {"power", Seen.power, cfg.Power.UPS != ""},
 	} {
-		if c.kubernetes && len(s.Facts.Config.APIServers()) == 0 {
+		if !c.applies {
 			continue
 		}
 		item := Item{Check: c.name, Grade: Pass}

@@ -17,6 +17,7 @@ import (
 func ready() Seen {
 	s := Seen{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[Machine]{},
 		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]say.Text{})})}
+	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
 	cfg := &s.Facts.Config
 	cfg.Vault, cfg.Backup, cfg.Watch.Every, cfg.Runbook.Contacts = &cluster.Vault{}, &cluster.Backup{Schedule: "@daily", Listen: ":1"}, 1, []cluster.Contact{{}}
 	cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: "https://lb", Nodes: []cluster.Node{{API: "https://a:6443", APIServer: cluster.Component{Systemd: "a"}}}}
@@ -50,6 +51,14 @@ func TestGrades(t *testing.T) {
 		{"fail backups", func(s *Seen) { s.Backups.Value.Proven = false }},
 		{"warn backups", func(s *Seen) { s.Backups.Value.Unmet = []say.Text{{}} }},
 		{"fail keys", func(s *Seen) { s.Backups.Value.Missing.Value = []say.Text{{}} }},
+		{"warn drill", func(s *Seen) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
+		{"warn drill", func(s *Seen) { s.Drill.Value.Findings = []say.Text{{}} }},
+		{"unknown drill", func(s *Seen) { s.Drill = cluster.Unknown[Drill]("away") }},
+		{"unknown standby", func(s *Seen) { s.Facts.Config.Standby.Of = "first.yaml" }},
+		{"warn power", func(s *Seen) { s.Facts.Config.Power.UPS = "ups@localhost" }},
+		{"pass", func(s *Seen) {
+			s.Facts.Config.Power.UPS, s.Facts.Config.Hooks.PowerOn = "ups@localhost", []string{"wake"}
+		}},
 		{"warn alarm", func(s *Seen) { s.Facts.Config.Backup = nil }},
 		{"warn clocks", func(s *Seen) { s.Facts.Hosts[0].Node.Clock.Value.Synchronized.Value = false }},
 		{"warn failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "hm2" }},

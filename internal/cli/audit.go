@@ -16,9 +16,10 @@ func (a *app) auditCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "audit",
 		Short: "Grade how ready the cluster is for its next disaster",
-		Long: `Audit looks at backups and their keys, certificates, failure domains, clocks, write
-caches, the load balancer, images, volumes and API versions. It changes nothing, and
-exits with 3 when a check reaches --fail-on. -o md and -o html write a page.
+		Long: `Audit looks at backups and their keys, drills, certificates, failure domains, clocks,
+write caches, the load balancer, images, volumes and API versions; at healers and a
+standby where there are any. It changes nothing, and exits with 3 when a check
+reaches --fail-on. -o md and -o html write a page.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),

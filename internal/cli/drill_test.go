@@ -90,6 +90,7 @@ func TestDrill(t *testing.T) {
 	s.manifest("--encryption-provider-config", "--forgotten")
 	s.says(codeFindings, "backup")
 	s.says(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
+	s.says(codeFindings, "audit", "The drill has failed at api", "!no drill within")
 	s.says(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
 	if n := calls.Load(); n > 0 {
 		t.Errorf("%d calls have left the drill", n)

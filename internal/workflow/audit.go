@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/heal"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -37,8 +38,60 @@ func (w *Workflow) Audit(ctx context.Context, fleet *remote.Fleet) (audit.Audit,
 	wg.Go(func() { s.Certificates, s.Machines = fleet.Certificates(asking, DefaultBudget), fleet.Audit(asking) })
 	wg.Go(func() { s.Objects = cluster.From(w.Inventory(asking, fleet.Config)) })
 	wg.Go(func() { s.Backups = cluster.From(w.auditVault(asking, fleet.Config)) })
+	wg.Go(func() { s.Drill = cluster.From(w.auditDrill(asking, fleet.Config)) })
+	if len(fleet.Config.Heal.May) > 0 {
+		wg.Go(func() { s.Healers = auditHealers(asking, fleet) })
+	}
+	if fleet.Config.Standby.Of != "" {
+		wg.Go(func() { s.Standby = cluster.From(w.auditStandby(asking, fleet.Config)) })
+	}
 	wg.Wait()
 	return audit.Judge(s), ctx.Err()
+}
+
+func (w *Workflow) auditDrill(ctx context.Context, cfg cluster.Config) (d audit.Drill, err error) {
+	v, err := OpenVault(cfg, backup.Options{})
+	if err != nil {
+		return d, err
+	}
+	defer v.Close()
+	last, err := w.Drills(ctx, v, cfg.Cluster, 1)
+	for _, r := range last {
+		d.At = r.At
+		for _, f := range r.Findings {
+			d.Findings = append(d.Findings, f.Text)
+		}
+	}
+	return d, err
+}
+
+func auditHealers(ctx context.Context, fleet *remote.Fleet) map[string]cluster.Known[[]say.Text] {
+	out := map[string]cluster.Known[[]say.Text]{}
+	for name, s := range fleet.Healers(ctx) {
+		switch h, _ := fleet.Config.Host(name); {
+		case h.Gone || !fleet.Config.IsControlPlane(name):
+		case !s.OK:
+			out[name] = cluster.Unknown[[]say.Text]("%s", s.Why)
+		case s.Value.Busy:
+		case s.Value.Off != "":
+			out[name] = cluster.Is([]say.Text{say.New("heal.is-off", name, s.Value.Off)})
+		case time.Since(s.Value.Last.At) > heal.Gap(fleet.Config.Heal):
+			out[name] = cluster.Is([]say.Text{say.New("audit.no-healer", name)})
+		}
+	}
+	return out
+}
+
+func (w *Workflow) auditStandby(ctx context.Context, cfg cluster.Config) ([]say.Text, error) {
+	s, err := w.OpenStandby(cfg)
+	if err != nil {
+		return nil, err
+	}
+	now, err := s.Standing(ctx)
+	if now.Stale && !now.Serves {
+		return append(now.Obstacles, now.Text()), err
+	}
+	return now.Obstacles, err
 }
 
 func (w *Workflow) auditVault(ctx context.Context, cfg cluster.Config) (b audit.Backups, err error) {
