@@ -22,6 +22,7 @@ func ready() Seen {
 	cfg.Vault, cfg.Backup, cfg.Watch.Every, cfg.Runbook.Contacts = &cluster.Vault{}, &cluster.Backup{Schedule: "@daily", Listen: ":1"}, 1, []cluster.Contact{{}}
 	cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: "https://lb", Nodes: []cluster.Node{{API: "https://a:6443", APIServer: cluster.Component{Systemd: "a"}}}}
 	for i, h := range cfg.Hosts {
+		cfg.Hosts[i].Via = cluster.ViaSSH
 		cfg.Hosts[i].Zone, s.Facts.Hosts[i].Node.Clock.Value.Synchronized = h.Name, cluster.Is(true)
 		s.Machines[h.Name] = cluster.Is(Machine{Boot: h.Name, Backends: map[string]bool{"api": true}})
 	}
@@ -61,6 +62,9 @@ func TestGrades(t *testing.T) {
 		}},
 		{"warn alarm", func(s *Seen) { s.Facts.Config.Backup = nil }},
 		{"warn clocks", func(s *Seen) { s.Facts.Hosts[0].Node.Clock.Value.Synchronized.Value = false }},
+		{"pass", func(s *Seen) {
+			s.Facts.Config.Hosts[0].Via, s.Facts.Hosts[0].Node = cluster.ViaChild, cluster.NodeFacts{}
+		}},
 		{"warn failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "hm2" }},
 		{"unknown failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "" }},
 		{"fail failure-domains", first(Machine{Boot: "hm2"})},
@@ -123,5 +127,15 @@ func TestUnflushed(t *testing.T) {
 		if got := unflushed("/dev/vdb /etcd ext4 rw,nobarrier 0 0\n/dev/vda1 / ext4 rw 0 0\n/dev/vdc1 /hidden xfs rw 0 0\n", dir, sys); fmt.Sprint(got) != want {
 			t.Errorf("%s: %v", dir, got)
 		}
+	}
+}
+
+func TestHAProxyInTheFileThatIsConfigured(t *testing.T) {
+	cfg := ready().Facts.Config
+	cfg.Balancer.File = t.TempDir() + "/api.cfg"
+	err := os.WriteFile(cfg.Balancer.File, []byte("backend api\n  server a 10.0.0.1:6443\n"), 0o600)
+	m, failed := Look(t.Context(), cfg, "lb")
+	if err = errors.Join(err, failed); err != nil || fmt.Sprint(m.Backends) != "map[api:false]" {
+		t.Errorf("%v, %v; want the backend api", m.Backends, err)
 	}
 }

@@ -45,8 +45,11 @@ func (s Seen) health(i *Item) {
 func (s Seen) clocks(i *Item) {
 	s.findings(i, func(f diagnose.Finding) bool { return ofClock(f.Code) })
 	for _, h := range s.Facts.Hosts {
+		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // it has no clock of its own
+			continue
+		}
 		if is := h.Node.Clock.Value.Synchronized; !is.OK {
-			i.unknown(h.Name + ": " + cmp.Or(h.Reached.Why, is.Why))
+			i.unknown(h.Name + ": " + cmp.Or(h.Reached.Why, h.Node.Clock.Why, is.Why))
 		} else if !is.Value && i.Grade != Warn {
 			i.note(Warn, say.New("audit.clock", h.Name))
 		}
@@ -100,11 +103,12 @@ func (s Seen) certificates(i *Item) {
 			i.unknown(m.Host + ": " + u.Path + ": " + u.Why)
 		}
 		for _, c := range m.Certificates {
-			soon, mend := 30*day, "salvor certs renew"
+			end := c.NotAfter.Format(time.DateOnly)
+			soon, t := 30*day, say.New("audit.ends", m.Host, c.Source, end, "salvor certs renew")
 			if c.CA() {
-				soon, mend = 365*day, "salvor certs rotate-ca prepare"
+				soon, t = 365*day, say.New("audit.ca-ends", m.Host, c.Source, end)
 			}
-			if left, t := c.NotAfter.Sub(m.At), say.New("audit.ends", m.Host, c.Source, c.NotAfter.Format(time.DateOnly), mend); left < soon/4 {
+			if left := c.NotAfter.Sub(m.At); left < soon/4 {
 				i.note(Fail, t)
 			} else if left < soon {
 				i.note(Warn, t)

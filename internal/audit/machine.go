@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ func Look(ctx context.Context, cfg cluster.Config, name string) (m Machine, err 
 	if err != nil {
 		return m, err
 	}
-	m.Boot, m.Backends = text("/proc/sys/kernel/random/boot_id"), backends(text("/etc/haproxy/haproxy.cfg"), cfg)
+	m.Boot, m.Backends = text("/proc/sys/kernel/random/boot_id"), backends(text(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
 	for _, member := range cfg.Members {
 		if member.Host != name {
 			continue
