@@ -50,9 +50,15 @@ The drill of a backup that you name is not kept (docs/DRILL.md).
 		Args: args(cobra.MaximumNArgs(1)),
 	}
 	c.Flags().StringVar(&programs, "programs", "", "a `FOLDER` with kube-apiserver and kube-scheduler (default: those that run here, or PATH)")
-	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also play these wrecks of the demo, on made-up data of the backup's size")
+	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also play these wrecks of the demo, or all, on made-up data of the backup's size")
 	c.Flags().BoolVar(&history, "history", false, "show the last hundred drills, and make none")
 	c.RunE = func(c *cobra.Command, list []string) error {
+		if slices.Equal(scenarios, []string{"all"}) {
+			scenarios = nil
+			for _, w := range demo.Wrecks() {
+				scenarios = append(scenarios, w.Name)
+			}
+		}
 		for _, name := range scenarios {
 			if _, err := demo.FindWreck(name); err != nil {
 				return advise.With(usageError{err}, "`salvor demo --help` lists the scenarios")

@@ -79,7 +79,7 @@ func TestDrill(t *testing.T) {
 	calls := s.outside()
 	s.says(codeOK, "drill --history", "no drill yet")
 	s.says(codeUsage, "drill --scenario flood")
-	s.says(codeError, "drill --programs /none", "find kube-apiserver")
+	s.says(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
 	s.says(codeError, "drill-inside", "has a network")
 	s.says(codeFindings, "backup")
 	s.says(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
