@@ -72,7 +72,7 @@ image() {
   pack -C "$layout" oci-layout index.json blobs >"dist/salvor_${version}_$arch.oci.tar"
 }
 
-# The unit is installed but not enabled: it needs a salvor.yaml with a vault first.
+# The units are installed but not enabled: they need a salvor.yaml first.
 package() {
   local arch=$1 root=$work/deb-$1
   install -D "$work/$arch/salvor" "$root/usr/bin/salvor"

@@ -2,6 +2,7 @@
 # install.sh DIST installs each file of a release into an empty root and runs the demo there.
 # That of another architecture is run only where the kernel has an emulator for it.
 set -euo pipefail
+packaging=$(cd "$(dirname "$0")/../../packaging" && pwd)
 cd "$1"
 sha256sum --check SHA256SUMS
 work=$(mktemp -d)
@@ -21,17 +22,35 @@ demo() {
   echo "ok $1"
 }
 
+# units FOLDER PROGRAM MANUALS demands each unit of packaging/ there, starting the program with a
+# command and flags that its man pages know. None is run: one would switch machines off.
+units() {
+  local unit program line page word
+  for unit in "$packaging"/*.service; do
+    unit=$1/${unit##*/}
+    read -r program line < <(sed -n 's/^ExecStart=//p' "$unit") || { echo "$unit is missing, or starts nothing" && exit 1; }
+    [ "$program" = "$2" ] || { echo "$unit starts $program, not $2" && exit 1; }
+    page=${line%% --*}
+    page=$(man -M "$3" "salvor-${page// /-}") || { echo "$unit starts no command: $line" && exit 1; }
+    for word in $line; do
+      [[ $word != --* || $page == *" $word "* ]] || { echo "$unit: there is no flag $word" && exit 1; }
+    done
+  done
+}
+
 for file in salvor_*; do
   root=$work/$file
   case $file in
   *.tar.gz)
     mkdir "$root" && tar -C "$root" -xzf "$file"
+    units "$root" /usr/local/bin/salvor "$root/share/man"
     demo "$file" "$root" /salvor
     ;;
   *.deb)
     mkdir -p "$root/var/lib/dpkg"
     dpkg --root="$root" --log=/dev/null --force-architecture --install "$file" >/dev/null
-    grep -q '^ExecStart=/usr/bin/salvor ' "$root/usr/lib/systemd/system/salvor-agent.service"
+    units "$root/usr/lib/systemd/system" /usr/bin/salvor "$root/usr/share/man"
+    for shipped in "$packaging"/*.{conf,yaml,json}; do cmp "$shipped" "$root/usr/share/salvor/${shipped##*/}"; done
     bash -n "$root/usr/share/bash-completion/completions/salvor"
     man -M "$root/usr/share/man" salvor-recover | grep -e --accept-loss >/dev/null
     demo "$file" "$root" /usr/bin/salvor
