@@ -36,6 +36,7 @@ func (a *app) drillCommand() *cobra.Command {
 	var programs string
 	var scenarios []string
 	var history bool
+	var keys vaultFlags
 	c := &cobra.Command{
 		Use:   "drill [BACKUP]",
 		Short: "Restore the newest backup into a throwaway control plane, and time it",
@@ -52,6 +53,7 @@ The drill of a backup that you name is not kept (docs/DRILL.md).
 	c.Flags().StringVar(&programs, "programs", "", "a `FOLDER` with kube-apiserver and kube-scheduler (default: those that run here, or PATH)")
 	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also play these wrecks of the demo, or all, on made-up data of the backup's size")
 	c.Flags().BoolVar(&history, "history", false, "show the last hundred drills, and make none")
+	keys.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if slices.Equal(scenarios, []string{"all"}) {
 			scenarios = nil
@@ -65,6 +67,9 @@ The drill of a backup that you name is not kept (docs/DRILL.md).
 			}
 		}
 		cfg, err := a.load()
+		if err == nil && (cfg.Vault != nil || len(keys.targets) > 0) {
+			cfg, err = keys.over(cfg)
+		}
 		if err = cmp.Or(a.formats("text", "json"), err); err != nil {
 			return err
 		}

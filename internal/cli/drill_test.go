@@ -82,6 +82,8 @@ func TestDrill(t *testing.T) {
 	s.says(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
 	s.says(codeError, "drill-inside", "has a network")
 	s.says(codeFindings, "backup")
+	s.says(codeError, "drill --identity /none/KEY.txt", "read identity")
+	s.says(codeError, "drill --target "+t.TempDir(), "!Restoring")
 	s.says(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
 
 	s.manifest("kubernetes.default.svc", "other.example")
