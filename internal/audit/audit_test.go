@@ -44,6 +44,9 @@ func TestGrades(t *testing.T) {
 		{"pass", ends("server", 31)},
 		{"warn certificates", ends("server", 29)},
 		{"fail certificates", ends("ca", 80)},
+		{"unknown certificates", func(s *Seen) {
+			s.Facts.Config.Kubernetes.Nodes[0].Host, s.Certificates = "hm1", []certs.Machine{{Host: "hm1", List: &certs.List{}}}
+		}},
 		{"warn health", func(s *Seen) {
 			s.Diagnosis.Findings = []diagnose.Finding{{Code: "a", Severity: diagnose.Info}, {Severity: diagnose.Warning, CausedBy: []diagnose.Code{"a"}}}
 		}},

@@ -99,6 +99,9 @@ func (s Seen) certificates(i *Item) {
 			i.unknown(m.Host + ": " + m.Why)
 			continue
 		}
+		if n, _ := s.Facts.Config.Node(m.Host); n.API != "" && len(m.Certificates) == 0 {
+			i.note(Unknown, say.New("audit.no-certificate", m.Host))
+		}
 		for _, u := range m.Unread {
 			i.unknown(m.Host + ": " + u.Path + ": " + u.Why)
 		}

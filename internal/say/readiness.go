@@ -40,6 +40,7 @@ var readiness = map[string]entry{
 	"audit.unset":           {"salvor.yaml lacks %[1]s.", "salvor.yaml 缺少 %[1]s。"},
 	"audit.ends":            {"%[1]s: %[2]s ends on %[3]s: `%[4]s`.", "%[1]s：%[2]s 于 %[3]s 到期：`%[4]s`。"},
 	"audit.ca-ends":         {"%[1]s: the CA %[2]s ends on %[3]s. `salvor certs rotate-ca prepare` replaces the cluster's, but not those of etcd and the front proxy (docs/CA.md).", "%[1]s：CA %[2]s 于 %[3]s 到期。`salvor certs rotate-ca prepare` 可更换集群 CA，但不更换 etcd 和 front proxy 的 CA（docs/CA.md）。"},
+	"audit.no-certificate":  {"No certificate was found on %[1]s, though it has an API server: `salvor certs`.", "%[1]s 上有 API server，但未找到任何证书：`salvor certs`。"},
 	"audit.clock":           {"Nothing sets the clock of %[1]s: `timedatectl set-ntp true`.", "%[1]s 的时钟未同步：`timedatectl set-ntp true`。"},
 	"audit.no-zone":         {"Not all members have a zone: set hosts[].zone to the rack, room or hypervisor of each.", "部分成员未标明故障域：请把 hosts[].zone 设为所在的机架、机房或宿主机。"},
 	"audit.one-zone":        {"The quorum goes with zone %[2]s (%[1]s): spread the members over three.", "故障域 %[2]s（%[1]s）失效即失去 quorum：请把成员分散到三个故障域。"},
