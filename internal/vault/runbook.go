@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 const runbooksKey = "runbooks/"
 
 // KeepRunbook writes the files of a handbook, by their endings, as runbooks/TIME-DIGEST.ENDING,
-// unless the target has them with that digest from the same month.
+// unless the target's newest have that digest and are of the same month.
 func KeepRunbook(ctx context.Context, t target.Target, at time.Time, digest string, files map[string][]byte) error {
 	if _, err := t.Stat(ctx, readmeKey); err != nil { // an empty mount point
 		return err
@@ -25,9 +24,13 @@ func KeepRunbook(ctx context.Context, t target.Target, at time.Time, digest stri
 	}
 	for ending, data := range files {
 		name := "-" + digest + "." + ending
-		if !slices.ContainsFunc(all, func(o target.Object) bool {
-			return !o.Partial && strings.HasPrefix(o.Key, runbooksKey+at.UTC().Format("200601")) && strings.HasSuffix(o.Key, name)
-		}) {
+		newest := ""
+		for _, o := range all {
+			if !o.Partial && strings.HasSuffix(o.Key, "."+ending) {
+				newest = max(newest, o.Key)
+			}
+		}
+		if !strings.HasPrefix(newest, runbooksKey+at.UTC().Format("200601")) || !strings.HasSuffix(newest, name) {
 			err = errors.Join(err, t.Put(ctx, runbooksKey+at.UTC().Format("20060102T150405Z")+name, bytes.NewReader(data), target.PutOptions{}))
 		}
 	}
