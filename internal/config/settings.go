@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/staticpod"
 )
 
 // settings are the values of etcd's flags, by name without dashes, as etcd
@@ -68,8 +67,8 @@ func combine(flags settings, env []string, dir string, read func(string) ([]byte
 // fromFile reads etcd's configuration file (embed.ConfigFromFile): the flags'
 // names, but for the two nested blocks of certificates.
 func fromFile(b []byte) (settings, error) {
-	var fields map[string]any
-	if err := yaml.Unmarshal(b, &fields); err != nil {
+	fields, err := staticpod.Fields(b)
+	if err != nil {
 		return nil, err
 	}
 	s := settings{}

@@ -23,15 +23,20 @@ func (s Start) forcedBy() []string {
 // WithoutForce takes --force-new-cluster out of the text of a unit, an environment
 // file or etcd's configuration file, in every form that counts there.
 func WithoutForce(text string) string {
-	whole := regexp.MustCompile(`^\s*(export\s+)?["']?(ETCD_FORCE_NEW_CLUSTER\s*=|force-new-cluster["']?\s*:)`)
-	part := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=[0-9A-Za-z]*)?`)
+	const value = `(?:"[^"\s]*"|'[^'\s]*'|\$\{[^}]*\}|\$?\w*)`
+	whole := regexp.MustCompile(`^\s*(?:(?:export\s+)?["']?ETCD_FORCE_NEW_CLUSTER\s*=\s*` + value + `["']?|(?i:force-new-cluster)\s*:\s*\w+)\s*(?:#.*)?\s*$`)
+	field := regexp.MustCompile(`((?i:force-new-cluster)["']?\s*:\s*)\w+`) // of JSON, whose commas have to stay right
+	part := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=` + value + `)?`)
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		trimmed := strings.TrimSpace(line)
 		switch {
-		case strings.HasPrefix(trimmed, "#"), strings.HasPrefix(trimmed, ";"), !part.MatchString(line) && !whole.MatchString(line):
+		case strings.HasPrefix(trimmed, "#"), strings.HasPrefix(trimmed, ";"):
 			out.WriteString(line)
 		case whole.MatchString(line):
+			out.WriteString(ending(out.String()))
+		case !part.MatchString(line):
+			out.WriteString(field.ReplaceAllString(line, "${1}false"))
 		default:
 			next := line
 			for from := 0; ; {
@@ -48,10 +53,21 @@ func WithoutForce(text string) string {
 			}
 			if key := strings.TrimSpace(next); key != "Environment=" && key != "" {
 				out.WriteString(next)
+			} else {
+				out.WriteString(ending(out.String()))
 			}
 		}
 	}
 	return out.String()
+}
+
+// ending is what stands for a line that is taken out: nothing, or an empty one where the
+// line before would go on into the next.
+func ending(before string) string {
+	if strings.HasSuffix(strings.TrimRight(before, "\r\n"), `\`) {
+		return "\n"
+	}
+	return ""
 }
 
 func wordByte(c byte) bool {

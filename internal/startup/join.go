@@ -156,8 +156,8 @@ func joinConfig(from, initialCluster string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read etcd's configuration file: %w", err)
 	}
-	conf := map[string]any{}
-	if err := yaml.Unmarshal(b, &conf); err != nil {
+	conf, err := staticpod.Fields(b)
+	if err != nil {
 		return nil, fmt.Errorf("read etcd's configuration file %s: %w", from, err)
 	}
 	maps.DeleteFunc(conf, func(name string, _ any) bool { return cmdline.Joins(name) })

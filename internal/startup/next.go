@@ -125,16 +125,11 @@ func forceWord(word string) bool {
 // scriptForces tells whether a script between systemd and etcd says
 // --force-new-cluster.
 func (s Start) scriptForces() bool {
-	text := ""
-	if at := cmdline.Script(s.argv); at >= 0 {
-		text = s.argv[at]
-	}
-	if s.wrapper != "" {
-		b, err := os.ReadFile(s.wrapper)
-		if err != nil {
-			return false // the program itself cannot be read either
+	text := s.scripts()
+	for _, f := range s.sourced() {
+		if b, err := os.ReadFile(f); err == nil {
+			text += "\n" + string(b)
 		}
-		text += "\n" + string(b)
 	}
 	says := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
 	for line := range strings.Lines(text) {

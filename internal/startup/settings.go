@@ -5,12 +5,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/staticpod"
 )
 
 // Files are those in which a setting of the member may stand.
@@ -21,7 +21,35 @@ func (s Start) Files() []string {
 			all = append(all, f)
 		}
 	}
+	for _, f := range s.sourced() {
+		if !slices.Contains(all, f) {
+			all = append(all, f)
+		}
+	}
 	return all
+}
+
+// scripts is the text of what a shell runs between systemd and etcd.
+func (s Start) scripts() string {
+	text := ""
+	if at := cmdline.Script(s.argv); at >= 0 {
+		text = s.argv[at]
+	}
+	if b, err := os.ReadFile(s.wrapper); err == nil { // else the program itself cannot be read either
+		text += "\n" + string(b)
+	}
+	return text
+}
+
+// sourced are the files that those scripts read as a part of themselves.
+func (s Start) sourced() []string {
+	var out []string
+	for _, m := range regexp.MustCompile(`(?m)^(?:[^#\n]*[\s;&])?(?:\.|source)[ \t]+["']?(/[^\s"';&]+)`).FindAllStringSubmatch(s.scripts(), -1) {
+		if f, ok := s.onHost(m[1]); ok && exists(f) {
+			out = append(out, f)
+		}
+	}
+	return out
 }
 
 // configFile is the host's path of etcd's configuration file; empty without one.
@@ -66,8 +94,8 @@ func (s Start) settings() (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read etcd's configuration file: %w", err)
 	}
-	var fields map[string]any
-	if err := yaml.Unmarshal(b, &fields); err != nil {
+	fields, err := staticpod.Fields(b)
+	if err != nil {
 		return nil, fmt.Errorf("read etcd's configuration file %s: %w", file, err)
 	}
 	for name, value := range fields {

@@ -26,7 +26,7 @@ func RemoveForce(ctx context.Context, m cluster.Member, of string) ([]string, er
 		return nil, err
 	}
 	changed, err := removeForce(s, m, of)
-	if err != nil || len(changed) == 0 {
+	if err != nil {
 		return changed, err
 	}
 	if m.Run.Systemd != "" {

@@ -187,3 +187,12 @@ func TestConfigurationBesideManifests(t *testing.T) {
 		t.Errorf("%q, %v", b, err)
 	}
 }
+
+// TestForceThatStaysIsAnError: the member must not be started next.
+func TestForceThatStaysIsAnError(t *testing.T) {
+	conf := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.yaml"), "force-new-cluster:\n  true\n")
+	m := cluster.Member{Name: "a", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", "--config-file", conf}}}}
+	if _, err := RemoveForce(t.Context(), m, "/cases/case-1"); err == nil || !strings.Contains(err.Error(), "by hand") {
+		t.Errorf("got %v, want that it is to be taken out by hand", err)
+	}
+}
