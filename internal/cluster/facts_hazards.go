@@ -1,5 +1,7 @@
 package cluster
 
+import "time"
+
 // Hazards is what in a candidate's data would hurt after it was put back: read
 // from the stored objects before anything is restored. Lists hold the first
 // MaxHazardNames names that were found; the counts are complete.
@@ -125,6 +127,8 @@ type Webhook struct {
 	// Backend is false when the data holds no such service or no ready
 	// endpoint of it.
 	Backend bool `json:"backend"`
+	// Changed is when the endpoints of its service last changed, where a living API says so.
+	Changed time.Time `json:"changed,omitzero"`
 	// Namespaces are those of the data that its selector takes in, Pods the
 	// number of stored pods that both its selectors match.
 	Namespaces Names `json:"namespaces,omitzero"`

@@ -94,14 +94,21 @@ type LogFacts struct {
 	Signs Known[[]Sign] `json:"signs"`
 	// Fatal is the last line of level fatal or panic, shortened.
 	Fatal string `json:"fatal,omitempty"`
+	// Oldest is the time of the first line that was read and carries one.
+	Oldest time.Time `json:"oldest,omitzero"`
 	// Newest is the time of the last line that carries one.
 	Newest time.Time `json:"newest,omitzero"`
 }
+
+// Lately is the time before a sign's last line within which lines count as one complaint.
+const Lately = 2 * time.Minute
 
 // Sign is one cause that log lines name, counted.
 type Sign struct {
 	Cause Cause `json:"cause"`
 	Count int   `json:"count"`
+	// Earlier is how many of them were said over two minutes before the last.
+	Earlier int `json:"earlier,omitempty"`
 	// Sample is the last such line, shortened and without secrets.
 	Sample string `json:"sample"`
 	// Names is what that line names beside the cause: the webhook, the pods.

@@ -71,7 +71,7 @@ func serviceRows() []alike {
 				w.Said("m2", "kube-apiserver", cluster.SaidNoEncryptionKey, 9)
 			}, diagnose.APICannotDecrypt, []diagnose.Code{diagnose.APIEtcdUnreachable, diagnose.APIDown}},
 			{unready("informer-sync"), diagnose.APINotReady, []diagnose.Code{diagnose.APICannotDecrypt, diagnose.APIEtcdUnreachable}}}},
-		{"tokens are refused", func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 9) }, []decided{
+		{"tokens are refused", func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 19) }, []decided{
 			{nothing, diagnose.TokenRejected, []diagnose.Code{diagnose.SAKeyDiffers, diagnose.KubeconfigExpired}},
 			{func(w *stories.World) {
 				w.Finger("m2", "service-account-public").Digest = cluster.Is("another-digest-there")

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -50,6 +51,16 @@ func (v view) apiLacksEtcd(host string) bool {
 		failed := a.api.Ready.Value.Failed
 		return a.host == host && a.api.Ready.OK && len(failed) > 0 &&
 			!slices.ContainsFunc(failed, func(check string) bool { return !ofEtcd(check) })
+	})
+}
+
+// apiHasEtcd tells whether a host's own API server passes the checks of etcd, whatever
+// else it fails.
+func (v view) apiHasEtcd(host string) bool {
+	return slices.ContainsFunc(v.apis(true), func(a apiView) bool {
+		r := a.api.Ready
+		return a.host == host && (ready(a.api) || r.OK && r.Value.Passed > 0 &&
+			!slices.ContainsFunc(r.Value.Failed, func(check string) bool { return strings.HasPrefix(check, "etcd") }))
 	})
 }
 

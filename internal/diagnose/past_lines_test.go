@@ -60,12 +60,12 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 		}, diagnose.APICannotDecrypt, true},
-		{"tokens that are refused", func(w *stories.World) { says(w, cluster.SaidTokenSignature, false, "x") }, diagnose.TokenRejected, true},
+		{"tokens that are refused", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 10) }, diagnose.TokenRejected, true},
 		{"tokens that were refused four minutes ago", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 2, w.Facts.At.Add(-4*time.Minute))
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
 		}, diagnose.TokenRejected, false},
 		{"tokens that were refused, and nobody answers now", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 2, w.Facts.At.Add(-4*time.Minute))
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 		}, diagnose.TokenRejected, true},
@@ -142,5 +142,84 @@ func TestARealStartAccusesNobody(t *testing.T) {
 	}
 	if f, told := find(diagnose.Diagnose(w.Facts), diagnose.RBACMissing); told {
 		t.Errorf("told: %v", f.Evidence)
+	}
+}
+
+// TestLinesOfAHealthyCluster: lines that add up over days, that every start leaves, or
+// that a fact of now contradicts accuse nobody.
+func TestLinesOfAHealthyCluster(t *testing.T) {
+	const api, controllers = "kube-apiserver", "kube-controller-manager"
+	type world = *stories.World
+	say := func(w world, component string, cause cluster.Cause, count int, ago time.Duration) *cluster.Sign {
+		at := w.Facts.At.Add(-ago)
+		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: component, Member: map[string]string{"etcd": "m1"}[component], Source: "0.log",
+			Newest: at, Signs: cluster.Is([]cluster.Sign{{Cause: cause, Count: count, Sample: "x", Last: at, Names: []string{"mpod.kb.io"}}})})
+		return &w.Node("m1").Logs[len(w.Node("m1").Logs)-1].Signs.Value[0]
+	}
+	hook := func(w world, ago, changed time.Duration, backend bool) {
+		say(w, api, cluster.SaidWebhook, 12, ago)
+		w.EachObjects(func(o *cluster.APIObjects) {
+			o.Closed.Value[0].Backend, o.Closed.Value[0].Changed = backend, w.Facts.At.Add(-changed)
+		})
+	}
+	portOnce := func(w world, then time.Duration) {
+		say(w, "etcd", cluster.SaidPortInUse, 1, 10*time.Minute)
+		from := w.Facts.At.Add(-9 * time.Minute)
+		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: "etcd", Member: "m1", Source: "1.log", Oldest: from, Newest: from.Add(then), Signs: cluster.Is([]cluster.Sign{})})
+		w.Dead("m1")
+	}
+	unready := func(w world, check string) {
+		w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{check}, Passed: 30})
+	}
+	for _, c := range []struct {
+		name  string
+		world func(world)
+		code  diagnose.Code
+		told  bool
+	}{
+		{"one old token", func(w world) { say(w, api, cluster.SaidTokenSignature, 1, time.Second) }, diagnose.TokenRejected, false},
+		{"an old token every day", func(w world) { say(w, api, cluster.SaidTokenSignature, 30, time.Second).Earlier = 29 }, diagnose.TokenRejected, false},
+		{"tokens that a balancer spreads", func(w world) {
+			w.Said("m1", api, cluster.SaidTokenSignature, 4).Said("m2", api, cluster.SaidTokenSignature, 3).Said("m3", api, cluster.SaidTokenSignature, 3)
+		}, diagnose.TokenRejected, true},
+		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, time.Second).Earlier = 398 }, diagnose.ControllersFight, false},
+		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
+		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.SaidRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
+		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that failed some minutes ago", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
+		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
+		{"an aggregated API that is available", func(w world) { say(w, api, cluster.SaidAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
+		{"a front proxy that was mended", func(w world) { say(w, api, cluster.SaidFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
+		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.SaidSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
+		{"a controller's flag that was mended", func(w world) {
+			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			started(w, "m1", controllers, 30*time.Second)
+		}, diagnose.APIBadFlag, false},
+		{"a controller's flag that is wrong", func(w world) {
+			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			delete(w.Kube("m1").Running.Value, controllers)
+		}, diagnose.APIBadFlag, true},
+		{"a flag that was mended, and etcd is gone", func(w world) { say(w, api, cluster.SaidBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
+		{"an etcd that has come", func(w world) { say(w, api, cluster.SaidEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
+		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, diagnose.PortInUse, false},
+		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, diagnose.PortInUse, true},
+	} {
+		w := stories.Control()
+		c.world(w)
+		if _, told := find(diagnose.Diagnose(w.Facts), c.code); told != c.told {
+			t.Errorf("%s: %s told: %v, want %v", c.name, c.code, told, c.told)
+		}
+	}
+}
+
+// TestAStoppedMemberWithPasswords locks nobody out who has one.
+func TestAStoppedMemberWithPasswords(t *testing.T) {
+	for user, want := range map[string]bool{"": true, "root": false} {
+		w := stories.Serving().Dead("m3")
+		w.M("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
+		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
+			t.Errorf("as %q: told %v, want %v", user, told, want)
+		}
 	}
 }

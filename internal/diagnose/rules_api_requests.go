@@ -119,7 +119,17 @@ func rateOverloaded(v view, s sighting) (Confidence, []string) {
 
 // findTokensRefused finds API servers that refuse the tokens of service accounts.
 // Who is refused asks again at once: what one that answers has not said lately is
-// past, such as the last tokens that another key has signed.
+// past, such as the last tokens that another key has signed. With a wrong key
+// every list of CoreDNS and kube-proxy is refused each minute, by whichever API server;
+// a few lines are somebody with an old token.
 func findTokensRefused(v view) []sighting {
-	return gatherSigns(slices.DeleteFunc(v.said(cluster.SaidTokenSignature), func(s said) bool { return s.past() && v.apiAnswers(s.host) }))
+	refused := slices.DeleteFunc(v.said(cluster.SaidTokenSignature), func(s said) bool { return s.past() && v.apiAnswers(s.host) })
+	n := 0
+	for _, s := range refused {
+		n += s.lately()
+	}
+	if n < manyTokens {
+		return nil
+	}
+	return gatherSigns(refused)
 }

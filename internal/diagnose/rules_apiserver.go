@@ -87,11 +87,11 @@ func etcdCauses() []Code {
 }
 
 // findAPIBadFlag finds API servers, controller managers and schedulers that
-// end at once for a flag they do not know.
+// end at once for a flag they do not know. One that runs has got past its flags.
 func findAPIBadFlag(v view) []sighting {
 	var out []said
 	for _, s := range components(v.said(cluster.SaidBadFlag, cluster.SaidFeatureGate, cluster.SaidFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
-		if s.component != "kube-apiserver" || !v.apiReady(s.host) {
+		if (s.component != "kube-apiserver" || !v.apiAnswers(s.host)) && !v.startedSince(s) && !v.outlived(s) {
 			out = append(out, s)
 		}
 	}
@@ -117,7 +117,7 @@ func findCannotDecrypt(v view) []sighting {
 func findAPIEtcd(v view) []sighting {
 	var out []said
 	for _, s := range components(v.said(cluster.SaidEtcdUnreachable), "kube-apiserver") {
-		if !v.apiReady(s.host) {
+		if !v.apiHasEtcd(s.host) && !v.outlived(s) {
 			out = append(out, s)
 		}
 	}

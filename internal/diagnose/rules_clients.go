@@ -105,7 +105,7 @@ func findRegressed(v view) []sighting {
 }
 
 func findFights(v view) []sighting {
-	return gatherSigns(often(v.said(cluster.SaidObjectModified), fights))
+	return gatherSigns(v.goingOn(cluster.SaidObjectModified, fights))
 }
 
 // findRefused finds controllers and schedulers that are refused again and again.

@@ -88,7 +88,7 @@ func findAuth(v view) []sighting {
 			out = append(out, sighting{m.cfg.Name, []any{l.Value.Linearizable.Why}, []string{m.cfg.Name + ": " + l.Value.Linearizable.Why}})
 		} else if lockedOut(m) {
 			out = append(out, sighting{m.cfg.Name, []any{l.Why}, []string{m.cfg.Name + ": " + l.Why}})
-		} else if d := m.facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled {
+		} else if d := m.facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && v.facts.Config.On(m.cfg.Host).Client.User == "" {
 			out = append(out, sighting{m.cfg.Name, []any{"auth is enabled in the db"}, []string{m.cfg.DB() + ": auth is enabled"}})
 		}
 	}

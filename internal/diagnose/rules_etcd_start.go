@@ -105,7 +105,7 @@ func findSilent(causes ...cluster.Cause) func(view) []sighting {
 	return func(v view) []sighting {
 		var out []said
 		for _, s := range v.said(causes...) {
-			if s.component != "etcd" {
+			if s.component != "etcd" || v.outlived(s) {
 				continue
 			}
 			for _, m := range v.members {

@@ -39,7 +39,7 @@ func imageRules() []rule {
 		},
 		{
 			code: SandboxReserved, severity: Warning, needs: []Need{NeedLogs},
-			find: findSigns(cluster.SaidSandboxReserved), gives: []string{"component", "line"},
+			find: findRepeated(cluster.SaidSandboxReserved), gives: []string{"component", "line"},
 			rate: rateSign, passing: true,
 			title: text{"Pods do not start: sandbox name is reserved", "Pod 无法启动：sandbox 名称被占用"},
 			finding: text{

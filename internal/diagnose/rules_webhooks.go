@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -83,7 +84,7 @@ func webhookRules() []rule {
 		{
 			code: FrontProxyRejected, severity: Warning, needs: []Need{NeedLogs},
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
-			find:   findSigns(cluster.SaidFrontProxy), gives: []string{"component", "line"},
+			find:   findRepeated(cluster.SaidFrontProxy), gives: []string{"component", "line"},
 			rate: rateSign, passing: true,
 			title: text{"Aggregated API refuses the front-proxy certificate", "聚合 API 拒绝 front-proxy 证书"},
 			finding: text{
@@ -173,11 +174,29 @@ func findHookBackends(v view) []sighting {
 func findDeadlock(v view) []sighting {
 	var out []said
 	for _, s := range v.said(cluster.SaidWebhook) {
-		if !v.hookGone(s.sign.Names) {
+		if !v.hookGone(s.sign.Names) && !v.hookBack(s) {
 			out = append(out, s)
 		}
 	}
 	return gatherSigns(out)
+}
+
+// routed is how long an endpoint that is ready may take to be reached through its service.
+const routed = 15 * time.Second
+
+// hookBack tells that a webhook which could not be asked is there again, as after every
+// start of a cluster: its backend became ready since, or nobody has complained lately.
+// Without a backend the line holds: controllers wait up to a quarter of an hour to try again.
+func (v view) hookBack(s said) bool {
+	told := false
+	for _, o := range v.objects() {
+		told = told || o.Closed.OK
+		if i := slices.IndexFunc(o.Closed.Value, func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }); o.Closed.OK && i >= 0 {
+			w := o.Closed.Value[i]
+			return w.Backend && (s.old() || !s.sign.Last.IsZero() && s.sign.Last.Before(w.Changed.Add(routed)))
+		}
+	}
+	return told && len(s.sign.Names) > 0 && s.old()
 }
 
 // hookGone tells that the webhook which a line names is in no list of an API
@@ -193,9 +212,12 @@ func (v view) hookGone(named []string) bool {
 }
 
 // findAggregated finds aggregated APIs that do not answer: as the API says it,
-// and as logs do.
+// and as logs do unless it says that all are available.
 func findAggregated(v view) []sighting {
 	told := objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Unavailable }, "not available:")(v)
+	if len(told) == 0 && slices.ContainsFunc(v.objects(), func(o objectsView) bool { return o.Unavailable.OK }) {
+		return nil
+	}
 	for i := range told {
 		told[i].args = []any{"kube-apiserver", told[i].args[1]}
 	}

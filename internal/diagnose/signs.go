@@ -153,6 +153,9 @@ const again = 2 * time.Minute
 // old tells that a line would have been said again if it still held.
 func (s said) old() bool { return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > again }
 
+// lately is how often it was said in the two minutes up to its last line.
+func (s said) lately() int { return s.sign.Count - s.sign.Earlier }
+
 // past tells that a line is of an earlier run, or old.
 func (s said) past() bool { return s.previous || s.old() }
 
@@ -176,10 +179,27 @@ func (v view) startedSince(s said) bool {
 	return !s.sign.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.sign.Last)
 }
 
+// lived is longer than a program runs that cannot start.
+const lived = time.Minute
+
+// outlived tells that a later run of the same program got past its start: what ended
+// an earlier one is not why it is down now.
+func (v view) outlived(s said) bool {
+	h, _ := v.facts.Host(s.host)
+	return !s.sign.Last.IsZero() && slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
+		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.sign.Last) && l.Newest.Sub(l.Oldest) > lived
+	})
+}
+
+// findRepeated finds the hosts whose logs name a cause that is said again as long as it lasts.
+func findRepeated(cause cluster.Cause) func(view) []sighting {
+	return func(v view) []sighting { return gatherSigns(slices.DeleteFunc(v.said(cause), said.old)) }
+}
+
 // goingOn gives the complaints of an API server's clients that were made so often and
 // are not over. A client that is still refused says so again, and is heard then.
 func (v view) goingOn(cause cluster.Cause, least int) []said {
-	return slices.DeleteFunc(often(v.said(cause), least), func(s said) bool { return s.old() || v.ofAStart(s) || v.startedSince(s) })
+	return slices.DeleteFunc(v.said(cause), func(s said) bool { return s.lately() < least || s.old() || v.ofAStart(s) || v.startedSince(s) })
 }
 
 // merged makes one sighting of all that have the same subject.
@@ -199,12 +219,13 @@ func merged(all []sighting) []sighting {
 
 // How often something has to be said that is ordinary when it is said once:
 // conflicts that make a quarrel, a cache that is behind, a client that is refused, a
-// heartbeat that is late.
+// heartbeat that is late, tokens that are more than one person's old one.
 const (
 	fights      = 50
 	regressions = 5
 	refusals    = 3
 	lateBeats   = 5
+	manyTokens  = 10
 )
 
 // often keeps the signs that were counted so often.

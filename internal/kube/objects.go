@@ -190,6 +190,8 @@ type ClosedHook struct {
 	Object string
 	// Ready tells whether its service has an endpoint that is ready.
 	Ready bool
+	// Changed is when its endpoints last changed; zero when they do not say.
+	Changed time.Time
 }
 
 // HookNames lists the names of all admission webhooks, in order.
@@ -242,31 +244,39 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 			}
 		}
 	}
-	ready := map[string]bool{}
+	ready, changed := map[string]bool{}, map[string]time.Time{}
 	for i, h := range out {
 		key := h.Namespace + "/" + h.Service
 		if _, asked := ready[key]; !asked {
-			is, err := c.serviceReady(ctx, h.Namespace, h.Service)
+			is, at, err := c.serviceReady(ctx, h.Namespace, h.Service)
 			if err != nil {
 				return nil, err
 			}
-			ready[key] = is
+			ready[key], changed[key] = is, at
 		}
-		out[i].Ready = ready[key]
+		out[i].Ready, out[i].Changed = ready[key], changed[key]
 	}
 	return out, nil
 }
 
-// serviceReady tells whether a service has an endpoint that is ready.
-func (c *Client) serviceReady(ctx context.Context, namespace, name string) (bool, error) {
+// serviceReady tells whether a service has an endpoint that is ready, and when its
+// endpoints last changed (k8s.io/api/core/v1, EndpointsLastChangeTriggerTime).
+func (c *Client) serviceReady(ctx context.Context, namespace, name string) (ready bool, changed time.Time, err error) {
 	items, err := c.list(ctx, "/apis/discovery.k8s.io/v1/namespaces/"+url.PathEscape(namespace)+"/endpointslices?labelSelector="+url.QueryEscape("kubernetes.io/service-name="+name))
-	ready := false
 	for _, raw := range items {
+		var o struct {
+			Metadata struct {
+				Annotations map[string]string `json:"annotations"`
+			} `json:"metadata"`
+		}
 		_, is, err := ReadySlice(raw)
-		if err != nil {
-			return false, err
+		if err = errors.Join(err, json.Unmarshal(raw, &o)); err != nil {
+			return false, changed, err
 		}
 		ready = ready || is
+		if at, err := time.Parse(time.RFC3339, o.Metadata.Annotations["endpoints.kubernetes.io/last-change-trigger-time"]); err == nil && at.After(changed) {
+			changed = at.UTC()
+		}
 	}
-	return ready, err
+	return ready, changed, err
 }

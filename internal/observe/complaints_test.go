@@ -23,10 +23,12 @@ const schedulerToken = "scheduler-token"
 // wrong between them and their clients.
 func (c *control) complaints() {
 	c.t.Helper()
-	// A token that another key signed.
+	// A token that another key signed, shown again and again.
 	token := c.tokenOf("default", "default")
 	head, _, _ := strings.Cut(token, ".")
-	_ = c.asked("/api/v1/pods", head+"."+strings.Split(token, ".")[1]+"."+strings.Repeat("A", 342))
+	for range 12 {
+		_ = c.asked("/api/v1/pods", head+"."+strings.Split(token, ".")[1]+"."+strings.Repeat("A", 342))
+	}
 	// A pod that a webhook stands in the way of, and an object that etcd refuses.
 	if err := c.post("/api/v1/namespaces/default/pods", `{"kind":"Pod","apiVersion":"v1","metadata":{"name":"barred"},"spec":{"containers":[{"name":"c","image":"i"}]}}`); err == nil {
 		c.t.Error("a webhook without a backend lets a pod pass")

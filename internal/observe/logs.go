@@ -236,6 +236,7 @@ func scan(f *cluster.LogFacts, b []byte) {
 		}
 	}
 	counts := map[cluster.Cause]*cluster.Sign{}
+	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
 	table, last := patterns(), ""
 	for _, l := range lines[from:] {
@@ -243,6 +244,9 @@ func scan(f *cluster.LogFacts, b []byte) {
 			continue
 		}
 		at := timeOf(l)
+		if f.Oldest.IsZero() {
+			f.Oldest = at
+		}
 		if at.After(f.Newest) {
 			f.Newest = at
 		}
@@ -260,6 +264,7 @@ func scan(f *cluster.LogFacts, b []byte) {
 				order = append(order, p)
 			}
 			s.Count++
+			times[p] = append(times[p], at)
 			s.Sample, s.Names, s.Last = l, cluster.Named(p, l), at
 		}
 	}
@@ -267,6 +272,11 @@ func scan(f *cluster.LogFacts, b []byte) {
 	for _, c := range order {
 		s := counts[c]
 		s.Sample = sample(s.Sample)
+		for _, at := range times[c] {
+			if s.Last.Sub(at) > cluster.Lately {
+				s.Earlier++
+			}
+		}
 		signs = append(signs, *s)
 	}
 	f.Signs = cluster.Is(signs)

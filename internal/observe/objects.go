@@ -235,7 +235,8 @@ func closedHooks(ctx context.Context, c *kube.Client) ([]cluster.Webhook, error)
 	all, err := c.ClosedHooks(ctx)
 	out := []cluster.Webhook{}
 	for _, h := range all {
-		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Hits: h.Hits, Backend: h.Ready, Conditions: h.Conditions})
+		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Hits: h.Hits, Backend: h.Ready,
+			Changed: h.Changed, Conditions: h.Conditions})
 	}
 	slices.SortFunc(out, func(a, b cluster.Webhook) int { return strings.Compare(a.Object+a.Name, b.Object+b.Name) })
 	return out, err

@@ -63,7 +63,8 @@ func etcdPatterns() []pattern {
 		{cluster.SaidDowngrade, []string{"invalid downgrade; server version is lower"}, nil, e},
 		{cluster.SaidDowngrade, []string{"cluster cannot be downgraded"}, nil, e},
 		{cluster.SaidOldStore, []string{"detected disallowed", "v2store"}, nil, e},
-		{cluster.SaidTooManyLearners, []string{"too many learner members in cluster"}, nil, nil},
+		// One that serves answers so to who adds a learner.
+		{cluster.SaidTooManyLearners, []string{"too many learner members in cluster"}, []string{`"level":"warn"`, `"level":"info"`}, nil},
 		{cluster.SaidLearnerBehind, []string{"can only promote a learner member which is in sync"}, nil, nil},
 		{cluster.SaidClockDrift, []string{"prober found high clock drift"}, nil, e},
 		{cluster.SaidClockDrift, []string{"the clock difference against peer"}, nil, e},
@@ -147,6 +148,8 @@ func apiPatterns() []pattern {
 
 func nodePatterns() []pattern {
 	k := on("kubelet")
+	// Virtual machines have floppy and CD drives without a medium, which fail at every boot.
+	drives := []string{"dev fd0", "dev fd1", "dev sr0", "dev sr1", "device fd0", "device sr0"}
 	return []pattern{
 		{cluster.SaidKubeletCert, []string{"part of the existing bootstrap client certificate", "is expired"}, nil, k},
 		{cluster.SaidKubeletCert, []string{"unable to load bootstrap kubeconfig"}, nil, k},
@@ -171,13 +174,14 @@ func nodePatterns() []pattern {
 		{cluster.SaidReadOnly, []string{"Remounting filesystem read-only"}, nil, on("kernel")},
 		{cluster.SaidIOError, []string{"input/output error"}, nil, nil},
 		{cluster.SaidIOError, []string{"structure needs cleaning"}, nil, nil},
-		{cluster.SaidIOError, []string{"I/O error, dev "}, nil, on("kernel")},
-		{cluster.SaidIOError, []string{"Buffer I/O error on dev"}, nil, on("kernel")},
+		{cluster.SaidIOError, []string{"I/O error, dev "}, drives, on("kernel")},
+		{cluster.SaidIOError, []string{"Buffer I/O error on dev"}, drives, on("kernel")},
 		{cluster.SaidIOError, []string{"EXT4-fs error"}, nil, on("kernel")},
 		{cluster.SaidIOError, []string{"metadata I/O error"}, nil, on("kernel")},
 		{cluster.SaidOOM, []string{"Out of memory: Killed process"}, nil, on("kernel")},
 		{cluster.SaidOOM, []string{"Memory cgroup out of memory: Killed process"}, nil, on("kernel")},
-		{cluster.SaidPermission, []string{"permission denied"}, nil, on("etcd", "kube-apiserver")},
+		// etcd's own users are refused with the same words.
+		{cluster.SaidPermission, []string{"permission denied"}, []string{"auth: permission denied", "etcdserver: permission denied"}, on("etcd", "kube-apiserver")},
 		{cluster.SaidTooManyFiles, []string{"too many open files"}, nil, nil},
 		{cluster.SaidTooManyFiles, []string{"file descriptor limit of etcd process is too low"}, nil, on("etcd")},
 	}
@@ -225,12 +229,18 @@ var controlPod = regexp.MustCompile(`kube-system/(?:etcd|kube-apiserver|kube-con
 // systemRole is a role without which the control plane itself does not work.
 var systemRole = regexp.MustCompile(`RBAC: .*role\.rbac\.authorization\.k8s\.io \\?"(?:system|kubeadm):`)
 
+// bareHookError is the line with which an API server follows each "failing open": the
+// request has passed (k8s.io/apiserver pkg/admission/plugin/webhook, dispatcher.go).
+var bareHookError = regexp.MustCompile(`dispatcher\.go:\d+\] (?:"Unhandled Error" err=")?failed calling webhook`)
+
 // exact tells of a line with a pattern's texts whether it is about the control
 // plane, where others say the same of their own.
 func (p pattern) exact(line string) bool {
 	switch p.cause {
 	case cluster.SaidImage:
 		return controlPod.MatchString(line)
+	case cluster.SaidWebhook:
+		return !bareHookError.MatchString(line)
 	case cluster.SaidForbiddenRBAC:
 		return systemRole.MatchString(line)
 	}

@@ -85,6 +85,14 @@ func TestSigns(t *testing.T) {
 		{"kubelet", `failed to pull image "x": 429 Too Many Requests - Server message: toomanyrequests: You have reached your pull rate limit`, ""},
 		{"kube-controller-manager", `Cannot evict pod as it would violate the pod's disruption budget.`, ""},
 		{"kube-scheduler", `the server is currently unable to handle the request`, ""},
+		// What a healthy machine says.
+		{"kernel", `I/O error, dev fd0, sector 0 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 0`, ""},
+		{"kernel", `Buffer I/O error on dev sr0, logical block 0, async page read`, ""},
+		{"etcd", `{"level":"warn","msg":"failed to apply request","error":"auth: permission denied"}`, ""},
+		{"etcd", `{"level":"warn","msg":"failed to apply conf change","error":"membership: too many learner members in cluster"}`, ""},
+		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:214] "Unhandled Error" err="failed calling webhook \"a.kb.io\": failed to call webhook"`, ""},
+		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:184] failed calling webhook "a.kb.io": failed to call webhook`, ""},
+		{"kube-apiserver", `W0102 03:04:05.0 1 dispatcher.go:225] Failed calling webhook, failing closed a.kb.io: failed calling webhook "a.kb.io"`, cluster.SaidWebhook},
 		// Texts that mislead name nothing.
 		{"etcd", `{"level":"fatal","msg":"discovery failed"}`, ""},
 		{"kube-apiserver", `discovery failed`, ""},
@@ -150,5 +158,17 @@ func TestPodLogs(t *testing.T) {
 	r, err := m.restarts()
 	if err != nil || r["kube-apiserver"] != "3" {
 		t.Errorf("restarts %v, %v", r, err)
+	}
+}
+
+// TestScanTellsEarlierLines: what adds up over days is no complaint of now.
+func TestScanTellsEarlierLines(t *testing.T) {
+	f, log := cluster.LogFacts{Component: "kube-controller-manager"}, ""
+	for _, at := range []string{"01T04:00:00", "02T03:57:59", "02T03:58:00", "02T04:00:00"} {
+		log += "2026-01-" + at + "Z the object has been modified\n"
+	}
+	scan(&f, []byte("no time\n"+log))
+	if s := f.Signs.Value[0]; s.Count != 4 || s.Earlier != 2 || f.Oldest.Day() != 1 {
+		t.Errorf("%+v from %s on, want 4 lines, 2 earlier, from the first day on", s, f.Oldest)
 	}
 }

@@ -47,7 +47,9 @@ func apiFixtures() []Fixture {
 		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.SaidNoEncryptionKey),
 		says(diagnose.TokenRejected, "kube-apiserver", cluster.SaidTokenSignature),
 		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.SaidWebhook),
-		says(diagnose.AggregatedAPIDown, "kube-apiserver", cluster.SaidAPIService),
+		{Code: diagnose.AggregatedAPIDown, Break: func(w *World) {
+			w.Said("m2", "kube-apiserver", cluster.SaidAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
+		}},
 		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.SaidFrontProxy),
 		says(diagnose.RVRegressed, "kubelet", cluster.SaidRVTooLarge).uncaptured("needs a kubelet or a controller of an older Kubernetes: those of 1.36 begin anew without a word"),
 		says(diagnose.ControllersFight, "kube-controller-manager", cluster.SaidObjectModified).uncaptured("needs a controller with a cache that stays behind for long"),
