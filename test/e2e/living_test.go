@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -109,20 +110,24 @@ func TestEtcdWithPasswords(t *testing.T) {
 // busyLooks names how often TestNobodyIsAccused looks; a few times without it.
 const busyLooks = "SALVOR_BUSY_LOOKS"
 
+// busyWrites is how many writes a second have to be acknowledged meanwhile, if busyLooks
+// is set: other tests beside it take the time that is needed for that.
+const busyWrites = 500
+
 // TestNobodyIsAccused looks again and again at three healthy members that take 500
 // writes a second while every processor is busy with something else. That the machine
 // is starved may be said; nothing else is wrong, and nothing is to be done.
 func TestNobodyIsAccused(t *testing.T) {
-	looks := 3
+	looks, full := 3, false
 	if n, err := strconv.Atoi(os.Getenv(busyLooks)); err == nil {
-		looks = n
+		looks, full = n, true
 	}
 	l := labOf(t, 3)
 	l.usual = true
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
-	written := l.load(500)
+	written := l.load(busyWrites * 102 / 100) // some are in flight when they are counted
 	for range runtime.NumCPU() {
 		burn := exec.Command("sh", "-c", "while :; do :; done")
 		burn.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -155,35 +160,42 @@ func TestNobodyIsAccused(t *testing.T) {
 		t.Errorf("a plan for members that serve:\n%s\n%s", r.out, r.err)
 	}
 	took := time.Since(began)
+	rate := float64(written.Load()-before) / took.Seconds()
+	if full && rate < busyWrites {
+		t.Errorf("%.1f writes a second were acknowledged, want %d", rate, busyWrites)
+	}
 	t.Logf("%d looks in %s, %d accusations, %d that did not see all, %.0f writes a second, %d elections; starvation measured: %v",
-		looks, took.Round(time.Second), accused, unsure, float64(written.Load()-before)/took.Seconds(), l.status("m1").Term-term, measured)
+		looks, took.Round(time.Second), accused, unsure, rate, l.status("m1").Term-term, measured)
 }
 
-// load writes some keys a second, until the test ends, and counts them.
+// load writes some keys a second, until the test ends, and counts those that were
+// acknowledged. Each write is due at a time of its own: a ticker drops its ticks while its
+// process waits for a processor. With many in flight etcd syncs many at once.
 func (l *lab) load(perSecond int) *atomic.Int64 {
 	l.t.Helper()
+	const writers = 1000
 	c := l.raw("m1")
 	ctx, stop := context.WithCancel(context.Background())
-	room, done := make(chan struct{}, 256), &atomic.Int64{}
-	go func() {
-		value := strings.Repeat("x", 200)
-		for tick := time.NewTicker(time.Second / time.Duration(perSecond)); ; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-			room <- struct{}{}
-			go func() {
-				defer func() { <-room }()
-				if _, err := c.Put(ctx, fmt.Sprintf("/registry/events/load/%d", done.Load()%5000), value); err == nil {
+	began, value := time.Now(), strings.Repeat("x", 200)
+	var next, done atomic.Int64
+	var wg sync.WaitGroup
+	for range writers {
+		wg.Go(func() {
+			for {
+				n := next.Add(1)
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(time.Until(began.Add(time.Duration(n) * time.Second / time.Duration(perSecond)))):
+				}
+				if _, err := c.Put(ctx, fmt.Sprintf("/registry/events/load/%d", n%5000), value); err == nil {
 					done.Add(1)
 				}
-			}()
-		}
-	}()
-	l.t.Cleanup(stop)
-	return done
+			}
+		})
+	}
+	l.t.Cleanup(func() { stop(); wg.Wait() })
+	return &done
 }
 
 // finds tells whether a diagnosis has a class of findings.
