@@ -25,6 +25,7 @@ import (
 type Client struct {
 	c           *clientv3.Client
 	maintenance pb.MaintenanceClient
+	user        *session
 }
 
 // Dial makes a client of one member; endpoints are all client URLs of that
@@ -59,7 +60,7 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 	if err != nil {
 		return nil, fmt.Errorf("dial etcd %s: %w", strings.Join(endpoints, ","), err)
 	}
-	return &Client{c: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection())}, nil
+	return &Client{c: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection()), user: user}, nil
 }
 
 // Close ends the connection.

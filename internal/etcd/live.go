@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -27,13 +28,18 @@ const readLimit = 2 * time.Second
 // what it costs. Each part that cannot be had is
 // unknown with its reason; ctx bounds the whole. A member that does not answer
 // at all is one unknown.
-func Live(ctx context.Context, m cluster.Member, files cluster.TLS) cluster.Known[cluster.LiveMember] {
+//
+// One of all members takes the login for a learner, where etcd has passwords.
+func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
 	c, err := Dial(ctx, m.ClientURLs, files)
 	if err != nil {
 		return cluster.Unknown[cluster.LiveMember]("%v", err)
 	}
 	defer c.Close()
 	live, err := c.Status(ctx)
+	if said := (plain{}); errors.As(err, &said) && is(said.err, rpctypes.ErrGRPCNotSupportedForLearner) && c.loginElsewhere(ctx, files, all) {
+		live, err = c.Status(ctx)
+	}
 	if err != nil {
 		return cluster.Unknown[cluster.LiveMember]("%v", err)
 	}

@@ -124,6 +124,28 @@ func (s *session) login(ctx context.Context, cc *grpc.ClientConn) (string, error
 	return s.token, s.refused
 }
 
+// loginElsewhere gets the token from the first member that gives one:
+// a learner takes no login, and knows those of all others through raft's log.
+func (c *Client) loginElsewhere(ctx context.Context, files cluster.TLS, all []cluster.Member) bool {
+	for _, m := range all {
+		other, err := Dial(ctx, m.ClientURLs, files)
+		if err != nil {
+			continue
+		}
+		soon, cancel := context.WithTimeout(ctx, readLimit)
+		token, _ := other.user.login(soon, other.c.ActiveConnection())
+		cancel()
+		_ = other.Close()
+		if token != "" {
+			c.user.mu.Lock()
+			defer c.user.mu.Unlock()
+			c.user.token, c.user.since, c.user.refused = token, time.Now(), nil
+			return true
+		}
+	}
+	return false
+}
+
 func (s *session) forget(token string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -72,3 +72,39 @@ func TestPasswords(t *testing.T) {
 		t.Errorf("without a quorum: %+v", l)
 	}
 }
+
+// TestALearnerWithPasswords takes no login, and says how it is to who has logged in elsewhere.
+func TestALearnerWithPasswords(t *testing.T) {
+	t.Parallel()
+	all, start := nodes(t, 2)
+	members := []cluster.Member{all[0].Member, all[1].Member}
+	if err := start(0, cluster.InitialCluster(members[:1]), "new"); err != nil {
+		t.Fatal(err)
+	}
+	<-all[0].server.Server.ReadyNotify()
+	ctx, raw := within(t, time.Minute), plainClient(t, members[0])
+	files := cluster.TLS{User: "root", PasswordFile: filepath.Join(t.TempDir(), "password")}
+	for _, do := range []func() error{
+		func() error { _, err := dial(t, members[0]).AddLearner(ctx, members[1].PeerURLs); return err },
+		func() error { return start(1, cluster.InitialCluster(members), "existing") },
+		func() error { _, err := raw.RoleAdd(ctx, "root"); return err },
+		func() error { _, err := raw.UserAdd(ctx, "root", "secret"); return err },
+		func() error { _, err := raw.UserGrantRole(ctx, "root", "root"); return err },
+		func() error { _, err := raw.AuthEnable(ctx); return err },
+		func() error { return os.WriteFile(files.PasswordFile, []byte("secret"), 0o600) },
+	} {
+		if err := do(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for ctx.Err() == nil && !all[1].server.Server.AuthStore().IsAuthEnabled() {
+		time.Sleep(20 * time.Millisecond)
+	}
+	l := etcd.Live(ctx, members[1], files, members...)
+	for try := 0; try < 5 && !l.OK; try++ { // the tests' machine may have no CPU to spare
+		l = etcd.Live(ctx, members[1], files, members...)
+	}
+	if !l.Value.Learner {
+		t.Errorf("got %+v, want a learner", l)
+	}
+}

@@ -110,7 +110,7 @@ func probe(ctx context.Context, p probeParams, _ func(host.Progress)) (any, erro
 		return ProbeAnswer{Files: cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir))}, nil
 	}
 	if p.Live {
-		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.On(m.Host).Client)}, nil
+		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.On(m.Host).Client, p.Config.Members...)}, nil
 	}
 	c, err := etcd.Dial(ctx, m.ClientURLs, p.Config.On(m.Host).Client)
 	if err != nil {
