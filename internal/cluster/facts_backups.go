@@ -54,10 +54,23 @@ type CopyFacts struct {
 	Disk Known[DataDir] `json:"disk"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`
+	// Bare tells that it is only the folder member of a data dir, under whatever name.
+	Bare bool `json:"bare,omitempty"`
+}
+
+// Young is the revision below which a cluster may have been born only because somebody
+// moved its data away.
+const Young = 20_000
+
+func (c CopyFacts) member() string {
+	if c.Bare {
+		return c.Path
+	}
+	return filepath.Join(c.Path, "member")
 }
 
 // DB is the path of its db.
-func (c CopyFacts) DB() string { return filepath.Join(c.Path, "member", "snap", "db") }
+func (c CopyFacts) DB() string { return filepath.Join(c.member(), "snap", "db") }
 
 // WAL is the folder of its log, empty where that does not go on from the db, or is
 // that of another life.
@@ -71,7 +84,7 @@ func (c CopyFacts) WAL() string {
 			return ""
 		}
 	}
-	return filepath.Join(c.Path, "member", "wal")
+	return filepath.Join(c.member(), "wal")
 }
 
 // Copy finds a data dir that is no member's by its host and path.

@@ -36,6 +36,8 @@ func (c checked) everything() []*defect { return append(slices.Clone(c.defects),
 
 // checking says what a check does besides.
 type checking struct {
+	// bare tells that a folder holds snap and wal itself.
+	bare bool
 	// extra judges each record too; nil judges nothing.
 	extra func(key, value []byte) error
 	// also sees every record of the key bucket; nil for none. objects asks

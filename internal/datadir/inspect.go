@@ -33,18 +33,31 @@ func Glance(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error
 	return d, err
 }
 
+// InspectBare is Inspect, or Glance, of a folder that etcd called member and that lies
+// somewhere under another name.
+func InspectBare(ctx context.Context, dir string, glance bool) (cluster.DataDir, error) {
+	d, _, err := inspectDir(ctx, dir, "", checking{glance: glance, bare: true})
+	return d, err
+}
+
 // inspectDir also gives the objects of the db, where how asks for them: then
 // they have to be closed.
 func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (cluster.DataDir, *Objects, error) {
+	member := filepath.Join(dataDir, "member")
+	if how.bare {
+		member = dataDir
+	}
 	if walDir == "" {
-		walDir = filepath.Join(dataDir, "member", "wal")
+		walDir = filepath.Join(member, "wal")
 	}
 	d := cluster.DataDir{Path: dataDir, WALDir: walDir}
 	state, err := dirState(ctx, dataDir, walDir)
 	if err != nil {
 		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
 	}
-	d.State = state
+	if d.State = state; how.bare && state == cluster.DirForeign {
+		d.State = cluster.DirData
+	}
 	d.MountPoint = MountPoint(dataDir)
 	if d.Bytes, err = bytesBelow(ctx, dataDir, walDir); err != nil {
 		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
@@ -55,7 +68,7 @@ func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (clus
 		d.Log, d.DB = cluster.Unknown[cluster.Log]("%s", why), cluster.Unknown[cluster.DB]("%s", why)
 		return d, unread(errors.New(why)), nil
 	}
-	own := filepath.Join(dataDir, "member", "snap", "db")
+	own := filepath.Join(member, "snap", "db")
 	db := effectiveDB(ctx, own, walDir)
 	if db != own {
 		d.Received = db

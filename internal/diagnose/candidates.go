@@ -30,6 +30,7 @@ func (v view) candidates() []Candidate {
 		}
 	}
 	out = slices.Concat(out, v.kept(highest), behindLog, v.remains())
+	v.doubtBehind(out)
 	if c, ok := firstUsable(out); ok && c.stored() {
 		if newest, unread := v.unreadBefore(c); unread {
 			wait(out, newest)
@@ -107,7 +108,7 @@ func choose(cs []Candidate) {
 			c.Why = say.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
 		case chosen >= 0 && c.stored() && cs[chosen].stored():
 			c.Why = say.New("candidate.older", cs[chosen].place())
-		case c.Kind == FromVault && c.Revision.Value > cs[chosen].Revision.Value:
+		case c.stored() && c.Revision.Value > cs[chosen].Revision.Value:
 			c.Why = say.New("candidate.has-more", cs[chosen].ID, c.ID)
 		default:
 			c.Why = say.New("candidate.loses-more", cs[chosen].ID)

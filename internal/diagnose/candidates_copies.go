@@ -56,3 +56,62 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	c.Loss.Doubt = &doubt
 	return c
 }
+
+// ahead is data that lies beside the members' and has revisions that theirs lacks.
+type ahead struct {
+	id       string
+	revision int64
+}
+
+// aheadOf finds the copied data dir or the stray snapshot that goes furthest beyond a
+// revision. The log of a copy counts where it knows of a commit beyond an index: its last
+// entries alone may never have been acknowledged.
+func (v view) aheadOf(revision int64, index uint64) (ahead, bool) {
+	best := ahead{revision: revision}
+	for _, h := range v.facts.Hosts {
+		for _, f := range h.Copies {
+			c, d := v.copied(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
+			if c.Integrity != Unusable && c.Revision.Value > best.revision && (d.DB.Value.Revision > revision || d.Log.Value.Commit > index) {
+				best = ahead{c.ID, c.Revision.Value}
+			}
+		}
+		for _, s := range h.Snapshots {
+			if s.Stray && s.DB.OK && s.Trailer == cluster.TrailerGood && s.DB.Value.Revision > best.revision && v.ofThisCluster(s.DB.Value.Members) {
+				best = ahead{snapshotID(h.Name, s.Path), s.DB.Value.Revision}
+			}
+		}
+	}
+	return best, best.id != ""
+}
+
+// doubtBehind takes the proof from the members' disks where what somebody has put aside
+// goes further. It may be of a life that was given up on purpose, so it is not chosen.
+func (v view) doubtBehind(cs []Candidate) {
+	for i, c := range cs {
+		if c.Kind != FromDisks && c.Kind != FromSurvivor || !c.Revision.OK {
+			continue
+		}
+		own := max(c.Revision.Value, v.ownRevision())
+		if more, ok := v.aheadOf(own, c.LastIndex); ok {
+			doubt, l := say.New("candidate.behind-aside", more.id, more.revision), &cs[i].Loss
+			l.Proven, l.Doubt = false, &doubt
+			l.Revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
+			l.Objects = cluster.Unknown[int64]("not compared")
+		}
+	}
+}
+
+// bornAnew finds the data of a cluster that began empty a moment ago: whoever moves a data
+// dir away gets one from the kubelet at once.
+func (v view) bornAnew(own int64) (ahead, bool) {
+	born, last := false, uint64(0)
+	for _, m := range v.members {
+		if log := m.facts.Disk.Value.Log; v.sameLineage(m) && log.OK {
+			born, last = born || log.Value.FromBirth, max(last, log.Value.LastIndex, m.facts.Live.Value.Index)
+		}
+	}
+	if !born || own >= cluster.Young || v.alive && !v.facts.AskedLast || !v.alive && len(v.sound()) < v.quorum {
+		return ahead{}, false
+	}
+	return v.aheadOf(own, last)
+}

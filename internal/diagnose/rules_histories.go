@@ -81,6 +81,9 @@ func findRewound(v view) []sighting {
 	if v.alive || len(v.sound()) >= v.quorum {
 		v.noteOutside(own, note)
 	}
+	if more, ok := v.bornAnew(own); ok {
+		note(more.revision, more.id)
+	}
 	if two, ok := v.twoHistories(); ok {
 		s.evidence = append(s.evidence, two.why)
 		less, more := two.a, two.b

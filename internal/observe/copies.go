@@ -18,12 +18,15 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
 		d, ok := patiently(ctx, func() (cluster.Known[cluster.DataDir], bool) {
+			if c.bare {
+				return cluster.From(datadir.InspectBare(ctx, c.path, true)), true
+			}
 			return cluster.From(datadir.Glance(ctx, c.path, "")), true
 		})
 		if !ok {
 			d = tooLate[cluster.DataDir]()
 		}
-		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.Inexact(c.path), Disk: d, Stray: c.stray}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.Inexact(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
@@ -40,6 +43,9 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 		}
 		c := &out[i]
 		whole := gently(ctx, tooLate[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
+			if c.Bare {
+				return plainly(ctx, cluster.From(datadir.InspectBare(ctx, c.Path, false)))
+			}
 			return plainly(ctx, cluster.From(datadir.Inspect(ctx, c.Path, "")))
 		})
 		if whole.OK {

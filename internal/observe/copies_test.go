@@ -1,8 +1,10 @@
 package observe
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -78,9 +80,34 @@ func TestMovedAsideIsFound(t *testing.T) {
 func TestNamedAfter(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{"etcd.old": true, "etcd.bak": true, "etcd-backup": true, "etcd_2026-12-17": true, "old-etcd": true, "ETCD.old": true, "etcd~": true,
+		"etcdbak": true, "oldetcd": true, "etcd20261217": true,
 		"etcd": false, "etcd2": false, "etcdkeeper": false, "kubelet": false, "etcd.salvor-20261218-1": false, "etcd.log": false} {
 		if got := namedAfter(name, "etcd"); got != want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+// TestTheFolderMemberIsFoundUnderAnyName: where the data dir is a mount, people move what
+// lies in it.
+func TestTheFolderMemberIsFoundUnderAnyName(t *testing.T) {
+	t.Parallel()
+	s := newSaver(t)
+	s.save("x.db", time.Hour)
+	s.stop()
+	data := s.cfg.Members[0].DataDir
+	at := filepath.Join(data, "member")
+	for _, to := range []string{at + ".bak", data + ".old", filepath.Join(filepath.Dir(data), "member"), filepath.Join(data, "before", "m")} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(at, to)); err != nil {
+			t.Fatal(err)
+		}
+		at = to
+		p, err := s.plan()
+		if err != nil || !slices.ContainsFunc(p.Steps, func(step plan.Step) bool {
+			a, is := step.Action.(action.Salvage)
+			return is && a.DB == filepath.Join(to, "snap", "db") && a.WALDir == filepath.Join(to, "wal")
+		}) {
+			t.Errorf("%s is not what the plan reads: %+v, %v", to, p.Source, err)
 		}
 	}
 }

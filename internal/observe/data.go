@@ -40,6 +40,12 @@ func (r *running) serves() bool {
 	return r.live.OK && r.live.Value.Linearizable.OK && r.live.Value.Linearizable.Value
 }
 
+// young waits for what is known, and tells whether the member has hardly any history.
+func (r *running) young() bool {
+	<-r.known
+	return r.live.OK && r.live.Value.Revision < cluster.Young
+}
+
 // allServe waits until it is known whether every member reaches a quorum; false when
 // there is none, or no time to find out.
 func allServe(ctx context.Context, all []*running) bool {

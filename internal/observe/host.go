@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sort"
 	"sync"
 	"time"
@@ -49,7 +50,7 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
 	}
 	wg.Go(func() {
-		k := here.kept(ctx, func() bool { return !allServe(ctx, states) })
+		k := here.kept(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, (*running).young) })
 		f.Snapshots, f.Copies = k.snapshots, k.copies
 	})
 	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
@@ -86,7 +87,7 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 	runs.Go(func() {
 		live, cancel := context.WithTimeout(ctx, liveBudget)
 		defer cancel()
-		f.Live = fact(live, func() cluster.Known[cluster.LiveMember] { return etcd.Live(live, m, tls) })
+		f.Live = fact(live, func() cluster.Known[cluster.LiveMember] { return etcd.Live(live, m, tls, h.cfg.Members...) })
 	})
 	wg.Go(func() {
 		f.Certificates = inTime(ctx, []cluster.Known[cluster.Certificate]{tooLate[cluster.Certificate]()},

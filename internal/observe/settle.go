@@ -120,6 +120,9 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 		for _, s := range h.Snapshots {
 			ahead = ahead || s.DB.Value.Revision > revision
 		}
+		for _, c := range h.Copies {
+			ahead = ahead || c.Disk.Value.DB.Value.Revision+c.Disk.Value.Log.Value.RevisionsBeyondDB > revision
+		}
 	}
 	return silent, ahead
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -69,7 +70,8 @@ type shelves struct {
 type copied struct {
 	path     string
 	modified time.Time
-	stray    bool
+	// bare tells the folder member itself, under whatever name.
+	stray, bare bool
 }
 
 // newShelves begins a search that goes round the members' own data.
@@ -158,6 +160,10 @@ func (s *shelves) search(ctx context.Context, place string, stray bool) {
 		s.add(shelved{path: place, modified: info.ModTime(), id: idOf(info), named: !stray, stray: stray})
 		return
 	}
+	if isBare(place) {
+		s.addCopy(copied{path: place, stray: stray, bare: true}, info)
+		return
+	}
 	if !s.enter(info, true) {
 		return
 	}
@@ -187,7 +193,9 @@ func (s *shelves) search(ctx context.Context, place string, stray bool) {
 			case info.Mode().IsRegular():
 				s.add(shelved{path: path, modified: info.ModTime(), id: idOf(info), named: f.deep == 0 && !stray, stray: stray})
 			case info.IsDir() && filepath.Base(path) == "member" && isMember(path):
-				s.addCopy(f.path, info, stray)
+				s.addCopy(copied{path: f.path, stray: stray}, info)
+			case info.IsDir() && isBare(path):
+				s.addCopy(copied{path: path, stray: stray, bare: true}, info)
 			case info.IsDir() && f.deep < shelfDeep && s.enter(info, false):
 				below = append(below, folder{path, info.ModTime(), f.deep + 1})
 			}
@@ -276,13 +284,19 @@ func isMember(dir string) bool {
 	return false
 }
 
+// isBare tells such a folder by what it holds, whatever it is called.
+func isBare(dir string) bool {
+	db, err := os.Stat(filepath.Join(dir, "snap", "db"))
+	return err == nil && db.Mode().IsRegular() && !isMember(filepath.Join(dir, "member"))
+}
+
 // addCopy notes a data dir that is no member's; info is of its member folder.
-func (s *shelves) addCopy(path string, info fs.FileInfo, stray bool) {
+func (s *shelves) addCopy(c copied, info fs.FileInfo) {
 	if !s.enter(info, false) {
 		return
 	}
-	c := copied{path: path, modified: info.ModTime(), stray: stray}
-	if db, err := os.Stat(filepath.Join(path, "member", "snap", "db")); err == nil {
+	c.modified = info.ModTime()
+	if db, err := os.Stat(cluster.CopyFacts{Path: c.path, Bare: c.bare}.DB()); err == nil {
 		c.modified = db.ModTime()
 	}
 	s.mu.Lock()
@@ -291,7 +305,7 @@ func (s *shelves) addCopy(path string, info fs.FileInfo, stray bool) {
 }
 
 // strayPlaces are where people put snapshots and data dirs without a word in
-// salvor.yaml: beside a member's data dir, under its name and more, and, on a
+// salvor.yaml: beside a member's data dir, under its name and more, in it, and, on a
 // machine of its own, where kubeadm and others keep them.
 func (m machine) strayPlaces() []string {
 	var out []string
@@ -304,8 +318,15 @@ func (m machine) strayPlaces() []string {
 			continue
 		}
 		for _, e := range beside {
-			if namedAfter(e.Name(), filepath.Base(c.DataDir)) {
+			if namedAfter(e.Name(), filepath.Base(c.DataDir)) || e.Name() == "member" || namedAfter(e.Name(), "member") {
 				out = append(out, filepath.Join(filepath.Dir(c.DataDir), e.Name()))
+			}
+		}
+		inside, _ := os.ReadDir(c.DataDir) // the facts of the member say why not
+		for _, e := range inside {
+			path := filepath.Join(c.DataDir, e.Name())
+			if e.Name() != "member" && e.Name() != "lost+found" && path != c.WAL() && !strings.Contains(e.Name(), ".salvor") {
+				out = append(out, path)
 			}
 		}
 	}
@@ -319,7 +340,7 @@ func (m machine) strayPlaces() []string {
 }
 
 // namedAfter tells a name that somebody made of a data dir's own: etcd.old,
-// etcd-backup, etcd_2026-12-17, old-etcd. What Salvor has set aside belongs to
+// etcd-backup, etcd_2026-12-17, etcdbak, old-etcd. What Salvor has set aside belongs to
 // its cases.
 func namedAfter(name, own string) bool {
 	name, own = strings.ToLower(name), strings.ToLower(own)
@@ -327,9 +348,10 @@ func namedAfter(name, own string) bool {
 		return false
 	}
 	const joints = "-_.~ +@("
-	if rest, ok := strings.CutPrefix(name, own); ok && strings.ContainsRune(joints, rune(rest[0])) {
+	glued := regexp.MustCompile(`^(old|bak|back|bk|orig|copy|save|\d{4})`)
+	if rest, ok := strings.CutPrefix(name, own); ok && (strings.ContainsRune(joints, rune(rest[0])) || glued.MatchString(rest)) {
 		return true
 	}
 	rest, ok := strings.CutSuffix(name, own)
-	return ok && strings.ContainsRune(joints, rune(rest[len(rest)-1]))
+	return ok && (strings.ContainsRune(joints, rune(rest[len(rest)-1])) || glued.MatchString(rest))
 }

@@ -300,7 +300,7 @@ func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
 	for _, e := range b.memberList() {
 		// Its own, from an attempt that did not come to its end, is replaced.
 		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) {
-			b.err = fmt.Errorf("%w: member %s is a learner already, and etcd takes one at a time: promote it or remove it first", ErrRefused, e.ID)
+			b.err = fmt.Errorf("%w: member %s is a learner already, and etcd takes one at a time: `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}
 	}

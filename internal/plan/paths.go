@@ -2,6 +2,8 @@ package plan
 
 import (
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -16,11 +18,12 @@ type move struct {
 
 // moves gives the folders that a member's swap has to rename. A data dir that
 // is a mount point cannot be renamed, and one that is a symbolic link would
-// move to another disk; then its member folder is. In such a WAL dir the files are.
+// move to another disk; then its member folder is, as in one in which somebody keeps
+// other data. In such a WAL dir the files are.
 func (b *builder) moves(m cluster.Member) (data move, wal *move) {
 	tag := ".salvor-" + b.choices.Case
 	data = move{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
-	if f, ok := b.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "") {
+	if f, ok := b.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || b.shelters(m)) {
 		data.live = filepath.Join(m.DataDir, "member")
 		data.aside = filepath.Join(m.DataDir, "member"+tag)
 		data.build = filepath.Join(m.DataDir, tag+".new")
@@ -34,6 +37,16 @@ func (b *builder) moves(m cluster.Member) (data move, wal *move) {
 		wal = &move{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
 	}
 	return data, wal
+}
+
+// shelters tells that a snapshot or a moved member folder lies in a member's data dir.
+func (b *builder) shelters(m cluster.Member) bool {
+	h, _ := b.facts.Host(m.Host)
+	inside := func(path string) bool {
+		return strings.HasPrefix(path, m.DataDir+"/") && !strings.HasPrefix(path, filepath.Join(m.DataDir, "member")+"/")
+	}
+	return slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return inside(c.Path) }) ||
+		slices.ContainsFunc(h.Snapshots, func(s cluster.SnapshotFacts) bool { return s.DB.OK && inside(s.Path) })
 }
 
 // caseFile is a file in the case's folder on a host.

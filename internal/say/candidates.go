@@ -23,9 +23,12 @@ var candidates = map[string]entry{
 	"candidate.copy-doubt": {
 		"It is a data dir that was copied or moved to %[1]s: what was written elsewhere since is not in it, and how much that is, is not known.",
 		"它是被拷贝或移动到 %[1]s 的数据目录：此后在别处的写入不在其中，数量未知。"},
+	"candidate.behind-aside": {
+		"%[1]s goes further, to revision %[2]s. If it is the history that counts, take it with --source %[1]s",
+		"%[1]s 更新，已到 revision %[2]s。若应以这段历史为准，请用 --source %[1]s"},
 	"candidate.copy-broken": {
-		"unusable: the db of this copied data dir cannot be read (%[1]s); `salvor snapshot scavenge` recovers its readable pages",
-		"不可用：这个拷贝的数据目录中的 db 无法读取（%[1]s）；可用 `salvor snapshot scavenge` 取出仍可读的页"},
+		"unusable: the db of this copied data dir cannot be read (%[1]s); `salvor snapshot salvage --last-resort` recovers its readable pages",
+		"不可用：这个拷贝的数据目录中的 db 无法读取（%[1]s）；可用 `salvor snapshot salvage --last-resort` 取出仍可读的页"},
 	"candidate.chosen.vault": {
 		"chosen: the newest backup in the vault that can be reached, and there is nothing newer; it is fetched and checked before anything changes",
 		"已选：备份库中能取到的最新备份，且没有更新的数据；改动任何东西之前，会先取回并检查"},

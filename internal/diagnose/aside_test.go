@@ -1,0 +1,71 @@
+package diagnose_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+)
+
+// aside puts a data dir beside that of m1, with so many more revisions in its db, and
+// entries in its log, of which some are known as committed.
+func aside(w *stories.World, applied, logged, committed int64) *stories.World {
+	d := stories.Serving().M("m1").Disk.Value
+	d.DB.Value.Revision += applied
+	log := &d.Log.Value
+	log.RevisionsBeyondDB, log.Commit = logged, log.LastIndex+uint64(committed)
+	log.LastIndex += uint64(logged)
+	log.ReachIndex = log.LastIndex
+	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/d/m1.old", Stray: true, Disk: cluster.Is(d)}}
+	return w
+}
+
+// TestWhatLiesAsideGoesFurther: then it is not true that nothing is lost.
+func TestWhatLiesAsideGoesFurther(t *testing.T) {
+	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
+	snapshot := stopped().Snapshot(120)
+	for i := range snapshot.Facts.Hosts {
+		for j := range snapshot.Facts.Hosts[i].Snapshots {
+			snapshot.Facts.Hosts[i].Snapshots[j].Stray = true
+		}
+	}
+	for name, x := range map[string]struct {
+		w    *stories.World
+		lost int64
+	}{
+		"a copy of the same":            {aside(stopped(), 0, 0, 0), 0},
+		"an entry that nobody else has": {aside(stopped(), 0, 1, 0), 0},
+		"more in its db":                {aside(stopped(), 40, 0, 0), 40},
+		"more in its log":               {aside(stopped(), 0, 3, 3), 3},
+		"more than the survivor":        {aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0), 40},
+		"a snapshot":                    {snapshot, 40},
+	} {
+		if _, c := chosen(x.w); c.Loss.Revisions.Value != x.lost || c.Loss.None() != (x.lost == 0) || (c.Loss.Doubt == nil) != (x.lost == 0) {
+			t.Errorf("%s: %s loses %+v, want %d revisions", name, c.ID, c.Loss, x.lost)
+		}
+	}
+}
+
+// TestAnEmptyClusterBesideItsData is not healthy; one that was restored, or has lived
+// for long, is what its people want.
+func TestAnEmptyClusterBesideItsData(t *testing.T) {
+	for name, x := range map[string]struct {
+		born           bool
+		revision, more int64
+		want           diagnose.Scenario
+	}{
+		"born a moment ago":  {true, 90, 5000, diagnose.Rewound},
+		"beside an old copy": {true, 90, 0, diagnose.Healthy},
+		"restored":           {false, 90, 5000, diagnose.Healthy},
+		"born long ago":      {true, cluster.Young, 50_000, diagnose.Healthy},
+	} {
+		w := aside(stories.Serving(), x.more, 0, 0)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Disk.Value.Log.Value.FromBirth, w.M(n).Live.Value.Revision = x.born, x.revision
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
+			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
+		}
+	}
+}
