@@ -51,8 +51,8 @@ Examples:
 	}
 	c.Flags().StringVar(&path, "to", "salvor.yaml", "the file to write; - prints it")
 	c.Flags().StringVar(&o.Name, "name", "", "the cluster's name, for reports (default: this machine's)")
-	c.Flags().StringSliceVar(&o.DataDirs, "data-dir", nil, "data dirs of members that do not run and have no unit")
-	c.Flags().StringSliceVar(&o.Snapshots, "snapshots", nil, "folders and files that may hold etcd snapshots")
+	c.Flags().Var((*paths)(&o.DataDirs), "data-dir", "data dirs of members that do not run and have no unit")
+	c.Flags().Var((*paths)(&o.Snapshots), "snapshots", "folders and files that may hold etcd snapshots")
 	c.Flags().StringVar(&o.StateDir, "state-dir", "", "where salvor keeps its lock, cases and images (default: /var/lib/salvor)")
 	c.Flags().StringArrayVar(&w.hosts, "host", nil, "a machine of the control plane, as [user@]host[:port]; may be given for each, workers too")
 	c.Flags().StringArrayVar(&w.identities, "identity", nil, "private key files for --host (default: the agent's keys and ssh's usual files)")
