@@ -39,7 +39,19 @@ func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out
 	if err := errors.Join(e.Encode(&doc), e.Close()); err != nil {
 		return nil, false, fmt.Errorf("write manifest: %w", err)
 	}
-	return b.Bytes(), false, nil
+	return append(b.Bytes(), behindFirst(manifest, doc.Content[0].Line)...), false, nil
+}
+
+// behindFirst is what follows the document that begins in a line; a kubelet does not read it.
+func behindFirst(manifest []byte, begins int) []byte {
+	n, at := 0, 0
+	for line := range bytes.Lines(manifest) {
+		if words := bytes.Fields(line); n >= begins && line[0] == '-' && string(words[0]) == "---" {
+			return manifest[at:]
+		}
+		n, at = n+1, at+len(line)
+	}
+	return nil
 }
 
 // changeCommand changes the flags in a container's command and arguments, or in the

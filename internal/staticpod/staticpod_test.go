@@ -146,3 +146,18 @@ func TestTheCommandThatCountsIsChanged(t *testing.T) {
 		t.Errorf("etcd would be started as %q:\n%s", got, next)
 	}
 }
+
+// TestASecondDocumentStays: a kubelet reads the first alone, and the rest is somebody's.
+func TestASecondDocumentStays(t *testing.T) {
+	const (
+		first  = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - command: [etcd, --force-new-cluster]\n"
+		second = "--- # as it was\nkind: ConfigMap\n"
+	)
+	for _, text := range []string{first + second, "# etcd\n---\n" + first + second} {
+		out, _, err := WithFlags([]byte(text), func(string) bool { return true }, nil)
+		p, rerr := Read(out)
+		if err != nil || rerr != nil || len(p.Main().Argv()) != 1 || !strings.HasSuffix(string(out), second) || strings.Count(string(out), "kind:") != 2 {
+			t.Errorf("%v, %v:\n%s", err, rerr, out)
+		}
+	}
+}
