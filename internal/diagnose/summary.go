@@ -56,7 +56,7 @@ func (v view) summary(d Diagnosis) say.Text {
 		}
 		return say.New("scenario.unreachable", strings.Join(slices.Concat(v.awayNames(), called(v.strangers...), v.opaqueNames()), ", "))
 	}
-	if f, ok := root(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == Critical || explains(d.Findings, f)) {
+	if f, ok := root(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == Critical || explains(d.Findings, f) || v.onlyLearners()) {
 		return f.Text
 	}
 	if unseen := slices.Concat(v.awayNames(), v.opaqueNames()); s == Degraded && v.alive && len(unseen) > 0 {
@@ -71,6 +71,12 @@ func (v view) broken() []memberView {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool {
 		return m.state != StateDamaged && m.state != StateRemoved && !crippled(m)
 	})
+}
+
+// onlyLearners tells that all members serve but some that wait for their vote.
+func (v view) onlyLearners() bool {
+	learners := len(v.with(StateLearner))
+	return learners > 0 && learners+len(v.with(StateServing)) == len(v.members)
 }
 
 // explains tells that a finding is behind a critical one.
@@ -92,7 +98,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if d.Scenario == Stopped && v.perhapsSlow() {
 		return "salvor diagnose" // again, before anything is restarted
 	}
-	if d.Scenario == Degraded && v.alive && forceIsAll(d.Findings) {
+	if d.Scenario == Degraded && v.alive && (forceIsAll(d.Findings) || v.onlyLearners() && !ailing(d.Findings)) {
 		return "salvor recover"
 	}
 	if d.Scenario == MemberLost && v.awaitsOthers() {
