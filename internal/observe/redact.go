@@ -2,7 +2,9 @@ package observe
 
 import (
 	"encoding/base64"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -71,11 +73,29 @@ var (
 	loginP     = regexp.MustCompile(`\blogin\s(?:[^\n]*?\s)?-p[\s=]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	mysqlP     = regexp.MustCompile(`\b(?:mysql|mariadb|xtrabackup|mariabackup)[a-z-]*\s(?:[^\n]*?\s)?-p("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	redisA     = regexp.MustCompile(`\bredis-cli\s(?:[^\n]*?\s)?-a\s*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
+	lowerP     = flagOf(`fence_\w+|mongo\w*|7z[ar]?|racadm`, `-p`)
+	upperP     = flagOf(`ipmitool|zip|unzip`, `-P`)
+	ldapW      = flagOf(`ldap[a-z]+`, `-w`)
+	opensslK   = flagOf(`openssl`, `-[kK]\s`)
+	gluedUser  = regexp.MustCompile(`\b(?:curl|lftp)\s(?:[^\n]*?\s)?-u\s*[^\s:,"']+[:,]([^\s"']+)`)
+	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*(?:passwd|--password-stdin|\buser add\b)`)
+	mcAlias    = regexp.MustCompile(`\bmc\s+(?:alias set|config host add)(?:[ \t]+\S+){3}[ \t]+(\S+)`)
+	sqlForm    = regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|(?:with|encrypted|login) password)\s+'([^'\n]+)'`)
+	tokenHead  = regexp.MustCompile(`(?i)\bauthorization["']?:\s*["']?(?:token|apikey|splunk)\s+([^\s"'\\]+)`)
+	chatHook   = regexp.MustCompile(`(?:/webhook/send\?key=|/bot/v2/hook/|/api/webhooks/\d+/|telegram\.org/bot\d+:)([\w-]+)`)
+	chinese    = regexp.MustCompile(`(?:密码|口令|密钥|令牌)[ \t]*[:：=][ \t]*([!#-&(-.0-\[\]-~][!#-&(-\[\]-~]*)`)
 	xmlForm    = regexp.MustCompile(`(?i)<[a-z0-9_.:-]*(?:password|passwd|token|secret)>([^<]+)</`)
 )
 
+// flagOf finds the value of a short flag by which some programs take a password.
+func flagOf(programs, flag string) *regexp.Regexp {
+	return regexp.MustCompile(`\b(?:` + programs + `)\s(?:[^\n|;]*?\s)?` + flag + `[ \t]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
+}
+
 func forms() []form {
 	return []form{
+		// before the names: these would take "token" for the value
+		{"authorization", tokenHead, nil},
 		{"private key", pemKey, nil}, {"private key", pemBegin, nil}, {"private key", pemEnd, nil},
 		{"ls0tls1crudjti", pem64, holdsKey},
 		{"eyj", jwtForm, nil}, {"eyj", json64, holdsLogin},
@@ -86,6 +106,9 @@ func forms() []form {
 		{"://", urlPair, isNoPort}, {"://", urlToken, nil}, {"@", dsnPair, isNoPort},
 		{"$", hashForm, nil}, {"{", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
+		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip", upperP, nil}, {"ldap", ldapW, nil}, {"openssl", opensslK, nil},
+		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
+		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
 		{"</", xmlForm, nil},
 	}
 }
@@ -168,6 +191,10 @@ func isNoPort(s string) bool {
 func RedactArgs(args []string) []string {
 	var out []string
 	for i, a := range args {
+		if i > 1 && len(args[i-1]) == 2 && args[i-1][0] == '-' && takesPassword(args[:i]) {
+			out = append(out, cut)
+			continue
+		}
 		if i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.ContainsAny(args[i-1], "= \n") && !strings.HasPrefix(a, "-") {
 			out = append(out, valueOf(args[i-1], a))
 			continue
@@ -175,6 +202,17 @@ func RedactArgs(args []string) []string {
 		out = append(out, redactWord(a))
 	}
 	return out
+}
+
+// takesPassword tells whether the short flag with which a command line ends takes a
+// password, as one of the programs in it would have it.
+func takesPassword(args []string) bool {
+	last := len(args) - 1
+	return slices.ContainsFunc(args[:last], func(program string) bool {
+		return isName(filepath.Base(program)) && slices.ContainsFunc([]*regexp.Regexp{sshpass, loginP, redisA, lowerP, upperP, ldapW, opensslK}, func(r *regexp.Regexp) bool {
+			return r.MatchString(program + " " + args[last] + " x")
+		})
+	})
 }
 
 // redactWord is Redact for a text that is one word, whatever blanks it holds: an

@@ -68,7 +68,7 @@ func isSecretWord(w string) bool {
 	switch w {
 	case "bypass", "compass", "encompass", "surpass", "trespass", "cwd":
 		return false
-	case "pw", "psk", "jwt", "cred", "creds", "cookie", "authorization", "dockerconfigjson", "dockercfg", "masterauth":
+	case "pw", "psk", "sk", "jwt", "cred", "creds", "cookie", "authorization", "dockerconfigjson", "dockercfg", "masterauth":
 		return true
 	}
 	for _, s := range []string{"password", "passwd", "passphrase", "passcode"} {
