@@ -123,7 +123,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, say.Tex
 	switch {
 	case !h.Reached.OK && len(h.Heard) == 0:
 		return Need{cluster.OrderMachine, m.Host, well}, say.Text{}
-	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster}, m.State):
+	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster, diagnose.StateReverted}, m.State):
 		return Need{}, say.New(notRepairable, m.Name, m.State) // somebody may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, say.New("heal.mount", m.Host, "?")
