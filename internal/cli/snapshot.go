@@ -58,12 +58,13 @@ func newSubject(path, walDir string) (subject, error) {
 		}
 		return subject{path: path, db: path}, nil
 	}
-	if m, err := os.Stat(filepath.Join(path, "member")); err != nil || !m.IsDir() {
+	member := datadir.MemberOf(path)
+	if m, err := os.Stat(member); err != nil || !m.IsDir() {
 		return subject{}, advise.With(fmt.Errorf("%s is a folder but no etcd data dir: it has no folder member", path), "a data dir is what etcd's --data-dir names, for example /var/lib/etcd")
 	}
-	s := subject{path: path, db: filepath.Join(path, "member", "snap", "db"), wal: walDir, dir: true}
+	s := subject{path: path, db: filepath.Join(member, "snap", "db"), wal: walDir, dir: true}
 	if walDir == "" {
-		s.wal = filepath.Join(path, "member", "wal")
+		s.wal = filepath.Join(member, "wal")
 	}
 	return s, nil
 }

@@ -115,11 +115,7 @@ func inspectSubject(ctx context.Context, s subject, full bool) (inspection, []cl
 	}
 	i := inspection{Path: s.path, PathBytes: cluster.Inexact(s.path), Verified: full}
 	if s.dir {
-		look := datadir.Glance
-		if full {
-			look = datadir.Inspect
-		}
-		d, err := look(ctx, s.path, s.wal)
+		d, err := datadir.InspectFolder(ctx, s.path, s.wal, !full)
 		i.DataDir, i.OpenedBy = &d, openedBy(d.DB)
 		return i, d.Damage, err
 	}

@@ -113,7 +113,7 @@ func (a *app) pairings(ctx context.Context, dirs []string, wal string) ([]pairin
 			subjects, facts = append(subjects, s), append(facts, cluster.DataDir{})
 			continue
 		}
-		d, err := datadir.Inspect(ctx, s.path, s.wal)
+		d, err := datadir.InspectFolder(ctx, s.path, s.wal, false)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -41,6 +41,12 @@ func TestKeysOfAnySource(t *testing.T) {
 			t.Errorf("%s: exit code %d: %q: %s", source, r.code, r.out, r.err)
 		}
 	}
+	aside := w.Aside()
+	for _, command := range [][]string{{"inspect"}, {"check"}, {"salvage", "--to", filepath.Join(t.TempDir(), "s.db")}} {
+		if r := ran(t, append(append([]string{"snapshot"}, command...), aside)...); r.code != codeOK {
+			t.Errorf("%s of a folder member under another name: exit code %d: %s%s", command[0], r.code, r.out, r.err)
+		}
+	}
 	if r := ran(t, "snapshot", "ls", filepath.Join(t.TempDir(), "none")); r.code != codeError {
 		t.Errorf("exit code %d: %s", r.code, r.err)
 	}

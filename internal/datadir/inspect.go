@@ -33,11 +33,23 @@ func Glance(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error
 	return d, err
 }
 
-// InspectBare is Inspect, or Glance, of a folder that etcd called member and that lies
-// somewhere under another name.
-func InspectBare(ctx context.Context, dir string, glance bool) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dir, "", checking{glance: glance, bare: true})
+// InspectFolder is Inspect, or Glance, of what somebody has put aside: a data dir, or the
+// folder that etcd called member, under whatever name.
+func InspectFolder(ctx context.Context, dir, walDir string, glance bool) (cluster.DataDir, error) {
+	d, _, err := inspectDir(ctx, dir, walDir, checking{glance: glance, bare: MemberOf(dir) == dir})
 	return d, err
+}
+
+// MemberOf gives the folder that holds snap and wal: member in a data dir, or a folder that
+// is one itself.
+func MemberOf(dir string) string {
+	member := filepath.Join(dir, "member")
+	if _, err := os.Stat(member); err != nil {
+		if info, err := os.Stat(filepath.Join(dir, "snap")); err == nil && info.IsDir() {
+			return dir
+		}
+	}
+	return member
 }
 
 // inspectDir also gives the objects of the db, where how asks for them: then

@@ -144,7 +144,7 @@ func (c *ladder) climb(ctx context.Context) error {
 	}
 	if info.IsDir() {
 		c.dir, c.bare = true, true
-		c.report.DB = filepath.Join(c.report.Path, "member", "snap", "db")
+		c.report.DB = filepath.Join(MemberOf(c.report.Path), "snap", "db")
 	}
 	abs, err := filepath.Abs(c.report.DB)
 	if err != nil {
@@ -201,7 +201,7 @@ func (c *ladder) shape(ctx context.Context, p *pageFile) error {
 	if c.dir {
 		dir := c.o.WALDir
 		if dir == "" {
-			dir = filepath.Join(c.report.Path, "member", "wal")
+			dir = filepath.Join(MemberOf(c.report.Path), "wal")
 		}
 		l, err := readWAL(ctx, dir, false)
 		switch {

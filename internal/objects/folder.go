@@ -17,10 +17,10 @@ import (
 // log's folder, where the data dir does not hold it.
 func Image(ctx context.Context, dataDir, walDir, scratchDir string) (db string, applied int, done func() error, err error) {
 	if walDir == "" {
-		walDir = filepath.Join(dataDir, "member", "wal")
+		walDir = filepath.Join(datadir.MemberOf(dataDir), "wal")
 	}
-	db = filepath.Join(dataDir, "member", "snap", "db")
-	d, err := datadir.Glance(ctx, dataDir, walDir)
+	db = filepath.Join(datadir.MemberOf(dataDir), "snap", "db")
+	d, err := datadir.InspectFolder(ctx, dataDir, walDir, true)
 	if err != nil || d.DB.OK && d.Log.OK && d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
 		return db, 0, nothing, err
 	}

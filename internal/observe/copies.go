@@ -18,10 +18,7 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
 		d, ok := patiently(ctx, func() (cluster.Known[cluster.DataDir], bool) {
-			if c.bare {
-				return cluster.From(datadir.InspectBare(ctx, c.path, true)), true
-			}
-			return cluster.From(datadir.Glance(ctx, c.path, "")), true
+			return cluster.From(datadir.InspectFolder(ctx, c.path, "", true)), true
 		})
 		if !ok {
 			d = tooLate[cluster.DataDir]()
@@ -43,10 +40,7 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 		}
 		c := &out[i]
 		whole := gently(ctx, tooLate[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
-			if c.Bare {
-				return plainly(ctx, cluster.From(datadir.InspectBare(ctx, c.Path, false)))
-			}
-			return plainly(ctx, cluster.From(datadir.Inspect(ctx, c.Path, "")))
+			return plainly(ctx, cluster.From(datadir.InspectFolder(ctx, c.Path, "", false)))
 		})
 		if whole.OK {
 			c.Disk = whole

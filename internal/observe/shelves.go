@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
 )
 
 // The bounds of the search for snapshots: how deep below a place, how many folders,
@@ -287,7 +288,7 @@ func isMember(dir string) bool {
 // isBare tells such a folder by what it holds, whatever it is called.
 func isBare(dir string) bool {
 	db, err := os.Stat(filepath.Join(dir, "snap", "db"))
-	return err == nil && db.Mode().IsRegular() && !isMember(filepath.Join(dir, "member"))
+	return err == nil && db.Mode().IsRegular() && datadir.MemberOf(dir) == dir
 }
 
 // addCopy notes a data dir that is no member's; info is of its member folder.
