@@ -7,7 +7,7 @@ package cluster
 func FindEntry(list []MemberEntry, m Member, id Known[ID], all []Member) (MemberEntry, bool) {
 	if id.OK {
 		for _, e := range list {
-			if e.ID == id.Value {
+			if e.ID == id.Value && Owner(e, m, all) == "" {
 				return e, true
 			}
 		}
@@ -45,4 +45,15 @@ func SharesURL(a, b []string) bool {
 		}
 	}
 	return false
+}
+
+// Owner names the other configured member whose entry it is, by name and address; nobody
+// where it may be the member's own. A data dir that was copied from there carries its ID.
+func Owner(e MemberEntry, m Member, all []Member) string {
+	for _, o := range all {
+		if o.Name != m.Name && o.Name == e.Name && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {
+			return o.Name
+		}
+	}
+	return ""
 }

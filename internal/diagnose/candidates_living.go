@@ -60,5 +60,5 @@ func (v view) sound() []memberView {
 }
 
 func (v view) isSound(m memberView) bool {
-	return v.sameLineage(m) && v.votes(m) && m.state != StateUnknown && m.state != StateReverted && !dirGone(m) && !crippled(m) && (m.facts.Disk.OK || m.facts.Live.OK)
+	return v.sameLineage(m) && v.votes(m) && m.state != StateUnknown && m.state != StateReverted && m.unfit.code == "" && !dirGone(m) && !crippled(m) && (m.facts.Disk.OK || m.facts.Live.OK)
 }

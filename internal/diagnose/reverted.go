@@ -140,17 +140,18 @@ func (v view) findLacking() (short []memberView, why []string) {
 
 // speaking counts the voters whose logs speak for what was acknowledged: they can
 // be read to their end, and lack nothing that is known as committed. A log that
-// lacks some of it may have had more once.
+// lacks some of it may have had more once. Copies of one log speak once.
 func (v view) speaking() int {
-	n := 0
+	n, heard := 0, map[cluster.ID]bool{}
 	for _, m := range v.members {
 		if !v.sameLineage(m) || !v.votes(m) || m.state == StateReverted {
 			continue
 		}
-		last := v.agreed(m)
+		last, id := v.agreed(m), memberID(m)
 		switch {
+		case id.OK && heard[id.Value]:
 		case wholeLog(m) && holds(m, last.position):
-			n++
+			n, heard[id.Value] = n+1, true
 		case !m.facts.Disk.OK && m.facts.Live.OK && m.facts.Live.Value.Index >= last.index:
 			n++ // it answers, and only its files could not be read
 		}

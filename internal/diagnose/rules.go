@@ -54,7 +54,7 @@ func rules() []rule {
 		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
 		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), caRules(), keyRules(),
 		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(),
-		dataDirRules(), walRules(), dbRules(), revertedRules(),
+		dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
 		clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
 		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
 		startIdentityRules(), startSetupRules(), memberRules(), quorumRules(),

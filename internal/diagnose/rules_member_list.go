@@ -19,7 +19,7 @@ func memberListRules() []rule {
 	return []rule{
 		{
 			code: PeerURLDrift, severity: Warning, needs: []Need{NeedMembers, NeedDB},
-			causes: []Code{SingleMemberBoot, RestoredAlone},
+			causes: []Code{SingleMemberBoot, RestoredAlone, DirOfOtherMember},
 			find:   findDrift, gives: []string{"listed", "configured"},
 			title: text{"Member's peer URL differs from salvor.yaml", "成员的 peer URL 与 salvor.yaml 不一致"},
 			finding: text{

@@ -80,7 +80,7 @@ func memberRules() []rule {
 func startCauses() []Code {
 	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, LogOfOtherLife, OldMembers, DiskReverted, AlreadyBootstrapped,
 		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere,
-		MemberRemoved}
+		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped}
 }
 
 // noAnswerCauses are what keeps an etcd from starting or from answering.

@@ -159,6 +159,9 @@ const slack = 1000
 func outgrown(early, late memberView) string {
 	i, r := applications(early)
 	j, s := applications(late)
+	if most := revisionOf(late); justRestored(early) && i > 0 && j >= i && most.OK && most.Value < r {
+		return fmt.Sprintf("%s was restored at revision %d, %s has no more than %d: both cannot be of one life", early.cfg.Name, r, late.cfg.Name, most.Value)
+	}
 	if i == 0 || j < i || s >= r-slack && s-r <= int64(j-i)+slack {
 		return ""
 	}

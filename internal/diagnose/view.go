@@ -55,6 +55,7 @@ type memberView struct {
 	// the member's host: silence then says nothing about the member.
 	blind bool
 	state State
+	unfit unfit
 }
 
 func newView(f cluster.Facts) view {
@@ -74,6 +75,7 @@ func newView(f cluster.Facts) view {
 		v.members[i].state = v.stateOf(v.members[i])
 	}
 	v.markReverted()
+	v.markUnfit()
 	v.newest, v.files = v.newestKept(), map[string]cluster.SnapshotFacts{}
 	for _, h := range f.Hosts {
 		for _, s := range h.Snapshots {

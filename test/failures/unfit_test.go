@@ -1,0 +1,90 @@
+package failures
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/etcds"
+)
+
+// TestADataDirCopiedToAnotherMember is no second vote and no second proof, and it is not
+// its owner who is removed for it.
+func TestADataDirCopiedToAnotherMember(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m1", 5)
+	l.kill("m1", "m2", "m3")
+	l.must(os.RemoveAll(l.member("m3").DataDir))
+	l.must(os.CopyFS(l.member("m3").DataDir, os.DirFS(l.member("m1").DataDir)))
+	l.start("m1")
+	l.start("m2")
+	l.await("m1")
+	if d := l.shows(diagnose.DirOfOtherMember); d.Scenario != diagnose.MemberLost {
+		t.Errorf("beside a living quorum: %s", d.Scenario)
+	}
+	f := l.facts()
+	p, err := plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "case", Token: "token"})
+	l.must(err)
+	m1, _ := f.Member("m1")
+	for _, s := range p.Steps {
+		if a, is := s.Action.(action.RemoveMember); is && a.ID == m1.Live.Value.MemberID {
+			t.Errorf("%s removes m1", s.ID)
+		}
+	}
+	l.kill("m1", "m2")
+	l.must(os.RemoveAll(l.member("m2").DataDir))
+	if c, _ := l.diagnose().Chosen(); c.Kind != diagnose.FromSurvivor || c.Loss.None() {
+		t.Errorf("one log and its copy: %s, which loses %+v", c.ID, c.Loss)
+	}
+}
+
+// TestRestoredWithTheOldToken: such a member is started only beside those that began with
+// the same snapshot.
+func TestRestoredWithTheOldToken(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	first, second := filepath.Join(l.dir, "first.db"), filepath.Join(l.dir, "second.db")
+	for _, to := range []string{first, second} {
+		l.put("m1", 3)
+		l.mustCtl("m1", "snapshot", "save", to)
+	}
+	l.kill("m1", "m2", "m3")
+	l.restore("m3", first, l.names("m3")...)
+	if d := l.shows(diagnose.RestoredBeside); d.Members[2].State != diagnose.StateDamaged || d.Level.Data != diagnose.D0 {
+		t.Errorf("one was restored: %s %+v", d.Level, d.Members)
+	}
+	l.restore("m1", first, l.names("m1")...)
+	for _, x := range []struct {
+		snapshot string
+		want     diagnose.Scenario
+	}{{second, diagnose.Rewound}, {first, diagnose.Stopped}} {
+		l.restore("m2", x.snapshot, l.names("m2")...)
+		if d := l.diagnose(); d.Scenario != x.want {
+			t.Errorf("all were restored, m2 from %s: %s, want %s", filepath.Base(x.snapshot), d.Scenario, x.want)
+		}
+	}
+}
+
+// TestAVersionIsSkipped: starting them again and again leads nowhere, a rebuild does.
+func TestAVersionIsSkipped(t *testing.T) {
+	l := newLab(t).of(etcds.V3_4, "m1", "m2", "m3").up()
+	l.put("m1", 5)
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+		if !slices.ContainsFunc(l.facts().Hosts, func(h cluster.HostFacts) bool { return h.Members[0].Disk.Value.DB.Value.ClusterVersion != "3.4.0" }) {
+			break // they have agreed on their version
+		}
+	}
+	l.kill("m1", "m2", "m3")
+	l.of(etcds.V3_7, "m1", "m2", "m3").start("m1")
+	l.ended("m1")
+	if c, _ := l.shows(diagnose.VersionSkipped).Chosen(); c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
+		t.Errorf("%s is chosen, which loses %+v", c.ID, c.Loss)
+	}
+}
