@@ -73,10 +73,10 @@ var (
 	loginP     = regexp.MustCompile(`\blogin\s(?:[^\n]*?\s)?-p[\s=]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	mysqlP     = regexp.MustCompile(`\b(?:mysql|mariadb|xtrabackup|mariabackup)[a-z-]*\s(?:[^\n]*?\s)?-p("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	redisA     = regexp.MustCompile(`\bredis-cli\s(?:[^\n]*?\s)?-a\s*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
-	lowerP     = flagOf(`fence_\w+|mongo\w*|7z[ar]?|racadm`, `-p`)
-	upperP     = flagOf(`ipmitool|zip|unzip`, `-P`)
-	ldapW      = flagOf(`ldap[a-z]+`, `-w`)
-	opensslK   = flagOf(`openssl`, `-[kK]\s`)
+	lowerP     = regexp.MustCompile(`\b(?:fence_\w+|mongo\w*|7z[ar]?|racadm)` + upToFlag + `-p` + flagValue)
+	upperP     = regexp.MustCompile(`\b(?:ipmitool|zip|unzip)` + upToFlag + `-P` + flagValue)
+	ldapW      = regexp.MustCompile(`\b(?:ldap[a-z]+)` + upToFlag + `-w` + flagValue)
+	opensslK   = regexp.MustCompile(`\b(?:openssl)` + upToFlag + `-[kK]\s` + flagValue)
 	gluedUser  = regexp.MustCompile(`\b(?:curl|lftp)\s(?:[^\n]*?\s)?-u\s*[^\s:,"']+[:,]([^\s"']+)`)
 	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*(?:passwd|--password-stdin|\buser add\b)`)
 	mcAlias    = regexp.MustCompile(`\bmc\s+(?:alias set|config host add)(?:[ \t]+\S+){3}[ \t]+(\S+)`)
@@ -87,10 +87,11 @@ var (
 	xmlForm    = regexp.MustCompile(`(?i)<[a-z0-9_.:-]*(?:password|passwd|token|secret)>([^<]+)</`)
 )
 
-// flagOf finds the value of a short flag by which some programs take a password.
-func flagOf(programs, flag string) *regexp.Regexp {
-	return regexp.MustCompile(`\b(?:` + programs + `)\s(?:[^\n|;]*?\s)?` + flag + `[ \t]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
-}
+// What stands between a program and the short flag by which it takes a password, and after it.
+const (
+	upToFlag  = `\s(?:[^\n|;]*?\s)?`
+	flagValue = `[ \t]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`
+)
 
 func forms() []form {
 	return []form{
