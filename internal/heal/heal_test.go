@@ -48,6 +48,7 @@ etcd-snap-db-missing: replace-member hm2 by hm2
 etcd-wal-behind-db: replace-member hm2 by hm2
 etcd-wal-damaged: replace-member hm2 by hm2
 etcd-wal-missing: replace-member hm2 by hm2
+etcd-wiped-member-rejoined: replace-member hm2 by hm2
 host-unreachable: order-machine hm2 by hm1
 no-space: clear-space hm1 by hm1
 node-reset: join-machine hm2 by hm2
