@@ -57,6 +57,12 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	if err != nil {
 		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
 	}
+	if set["data-dir"] == "" && s.plain() && m.Run.Systemd != "" { // the unit may have outlasted its settings
+		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
+		if left := bare(m); left.Reset && errors.Is(err, fs.ErrNotExist) {
+			return cluster.NextStart{Gone: left.Gone[1:], Reset: true}, nil
+		}
+	}
 	var out cluster.NextStart
 	if truthy(set[cmdline.ForceNewCluster]) || s.scriptForces() || slices.ContainsFunc(s.written, forceWord) {
 		out.Forced = s.forcedBy()

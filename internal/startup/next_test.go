@@ -64,6 +64,23 @@ func TestNothingIsLeftToStart(t *testing.T) {
 	}
 }
 
+// TestAUnitThatOutlastsItsMember: with settings, certificates and data gone, it starts nothing of the cluster.
+func TestAUnitThatOutlastsItsMember(t *testing.T) {
+	for left, reset := range map[string]bool{"other": true, "etcd.env": false, "server.crt": false, "data/member/x": false} {
+		dir := t.TempDir()
+		nodetest.Write(t, filepath.Join(dir, left), "ETCD_DATA_DIR="+dir+"/data\n")
+		g, err := OfUnit(node.Unit{Name: "etcd.service", File: nodetest.Write(t, dir+"/etcd.service", "[Service]\nEnvironmentFile=-"+dir+"/etcd.env\nExecStart=/usr/bin/etcd\n")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := cluster.Member{Name: "a", DataDir: dir + "/data"}
+		m.Run.Systemd, m.Certificates.Server = "etcd", dir+"/server.crt"
+		if s, err := g.Next(m); err != nil || s.Reset != reset {
+			t.Errorf("with %q left: %+v, %v", left, s, err)
+		}
+	}
+}
+
 // TestTheLogOfTheNextStart: a log dir that was dropped from what starts the member, or
 // a data dir, leads it to other files.
 func TestTheLogOfTheNextStart(t *testing.T) {
