@@ -84,6 +84,7 @@ var (
 	tokenHead  = regexp.MustCompile(`(?i)\bauthorization["']?:\s*["']?(?:token|apikey|splunk)\s+([^\s"'\\]+)`)
 	chatHook   = regexp.MustCompile(`(?:/webhook/send\?key=|/bot/v2/hook/|/api/webhooks/\d+/|telegram\.org/bot\d+:)([\w-]+)`)
 	chinese    = regexp.MustCompile(`(?:密码|口令|密钥|令牌)[ \t]*[:：=][ \t]*([!#-&(-.0-\[\]-~][!#-&(-\[\]-~]*)`)
+	pgpass     = regexp.MustCompile(`(?m)(?:^|["'])(?:[a-zA-Z][\w.-]*|\d+(?:\.\d+){3}|\*):(?:\d{4,5}|\*):(?:[\w-]+|\*):(?:[\w-]+|\*):([^\s"']+)`)
 	xmlForm    = regexp.MustCompile(`(?i)<[a-z0-9_.:-]*(?:password|passwd|token|secret)>([^<]+)</`)
 )
 
@@ -110,7 +111,7 @@ func forms() []form {
 		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip", upperP, nil}, {"ldap", ldapW, nil}, {"openssl", opensslK, nil},
 		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
 		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
-		{"</", xmlForm, nil},
+		{"</", xmlForm, nil}, {":", pgpass, isNoAddress},
 	}
 }
 
@@ -185,6 +186,11 @@ func notAWord(s string) bool {
 func isNoPort(s string) bool {
 	port, _, more := strings.Cut(s, "/")
 	return !more || strings.Trim(port, "0123456789") != ""
+}
+
+// isNoAddress tells a password from the last groups of an IPv6 address.
+func isNoAddress(s string) bool {
+	return !strings.Contains(s, ":") || strings.Trim(s, "0123456789abcdef:/") != ""
 }
 
 // RedactArgs is Redact for a command line: a flag and its value may be two

@@ -115,7 +115,7 @@ func TestRedact(t *testing.T) {
 		`curl -H 'Authorization: token SECRETqz8' x`,
 		`https://qyapi.weixin.qq.com/cgi-bin/webhook/send?key=SECRETqz8`, `https://open.feishu.cn/open-apis/bot/v2/hook/SECRETqz8`,
 		`https://discord.com/api/webhooks/1/SECRETqz8`, `https://api.telegram.org/bot1:SECRETqz8/sendMessage`,
-		`密码：SECRETqz8`,
+		`密码：SECRETqz8`, "db.example.com:5432:shop:admin:SECRETqz8\n", `echo '*:*:*:postgres:SECRETqz8' >~/.pgpass`,
 		`<property><password>SECRETqz8</password></property>`,
 	} {
 		got := string(Redact([]byte(text)))
@@ -152,7 +152,7 @@ func TestRedact(t *testing.T) {
 		"volumes:\n- name: token\n  secret:\n    secretName: a\n    defaultMode: 420\n",
 		"- name: DB_PASS\n  valueFrom:\n    secretKeyRef: {name: db, key: password}\n",
 		"- name: A\n  value: x\n- name: DB_PASS\n  valueFrom: {}\n",
-		`PWD=/root`,
+		`PWD=/root`, `"fd00:1234:0:1:2:3:4:5"`, `root:x:0:0:root:/root:/bin/bash`,
 		`["ipmitool","-p","623","-f","/etc/salvor/bmc"]`, `openssl req -key ca.key`, `密钥：/etc/salvor/key`,
 		`checks passed: 12, bypass=4`,
 		`docker run --user 1000:1000 -p 2379:2379 etcd`,

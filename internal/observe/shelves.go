@@ -21,7 +21,7 @@ import (
 // The bounds of the search for snapshots: how deep below a place, how many folders,
 // and how many files are kept in mind, the newest of them.
 const (
-	shelfDeep    = 5
+	shelfDeep    = 10
 	shelfFolders = 5000
 	shelfFiles   = 10_000
 )

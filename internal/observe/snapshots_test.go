@@ -117,7 +117,7 @@ func TestWhereSnapshotsLie(t *testing.T) {
 	s := newSaver(t)
 	s.save("volume/a.db", time.Hour)
 	s.save("b/2026-12-17/snapshot.db", time.Minute)
-	s.save("other/deep/c.db", time.Minute)
+	s.save("other/prod/cp-1/2026/12/17/03/c.db", time.Minute)
 	for link, to := range map[string]string{"b/latest.db": "volume/a.db", "b/elsewhere": "other", "b/2026-12-17/round": "b", "b/nowhere.db": "gone"} {
 		if err := os.Symlink(filepath.Join(s.dir, to), filepath.Join(s.dir, link)); err != nil {
 			t.Fatal(err)
@@ -130,7 +130,7 @@ func TestWhereSnapshotsLie(t *testing.T) {
 	}
 	s.place("b")
 	f, got := s.facts(20 * time.Second)
-	for _, name := range []string{"b/latest.db", "b/2026-12-17/snapshot.db", "b/elsewhere/deep/c.db"} {
+	for _, name := range []string{"b/latest.db", "b/2026-12-17/snapshot.db", "b/elsewhere/prod/cp-1/2026/12/17/03/c.db"} {
 		if x := got[name]; x.Trailer != cluster.TrailerGood || !x.DB.OK || x.DB.Value.Revision < 2 || x.Hazards.Value.Objects != 1 {
 			t.Errorf("%s: %+v", name, x)
 		}
