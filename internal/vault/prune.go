@@ -66,7 +66,9 @@ func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.De
 
 // heldBy tells whether a target holds the backup with its manifest.
 func heldBy(e catalog.Entry, targetName string) bool {
-	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == targetName && c.State != catalog.Away })
+	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool {
+		return c.Target == targetName && (c.State == catalog.Whole || c.State == catalog.Damaged)
+	})
 }
 
 // dropAll removes all copies that can be reached: first every copy is marked,

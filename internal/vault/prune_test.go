@@ -1,0 +1,145 @@
+package vault_test
+
+import (
+	"context"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// oldAndProven makes a backup that may go, and a newer one that is proven.
+func (w *world) oldAndProven() (old, proven string) {
+	old = w.backup(1).Manifest.ID
+	w.pass(time.Hour)
+	proven = w.backup(2).Manifest.ID
+	w.prove(proven)
+	return old, proven
+}
+
+func (w *world) prune() ([]vault.Dropped, error) {
+	_, dropped, err := w.vault().Prune(w.t.Context(), onlyNewest(), false)
+	return dropped, err
+}
+
+func TestNothingIsDroppedInDoubt(t *testing.T) {
+	for words, doubt := range map[string]func(w *world, old string){
+		"does not answer":   func(w *world, _ string) { w.down(1) },
+		"set vault.trusted": func(w *world, _ string) { w.cfg.Trusted = nil },
+		"may be a hold":     func(w *world, old string) { must(t, os.WriteFile(w.object("disk2", old, "hold.1.json"), nil, 0o600)) },
+	} {
+		w := newWorld(t, 2)
+		old, _ := w.oldAndProven()
+		doubt(w, old)
+		dropped, err := w.prune()
+		if says(t, err, words); dropped != nil || len(w.list().Entries) != 2 {
+			t.Errorf("%s: dropped %+v", words, dropped)
+		}
+	}
+}
+
+func TestAMediumThatIsAwayKeepsNothingFromBeingDropped(t *testing.T) {
+	w := newWorld(t, 2)
+	old, _ := w.oldAndProven()
+	w.down(1)
+	w.cfg.Targets[1] = described{w.cfg.Targets[1], target.Properties{Absent: true}}
+	if dropped, err := w.prune(); err != nil || !slices.Equal(dropped, []vault.Dropped{{Backup: old, Target: "disk1"}}) {
+		t.Errorf("dropped %+v, %v", dropped, err)
+	}
+}
+
+// TestTheMarkOfAPruneStaysWhereTheManifestIsGone, although the backup is kept now: without
+// it the parts there would be an orphan, which nobody may touch.
+func TestTheMarkOfAPruneStaysWhereTheManifestIsGone(t *testing.T) {
+	w := newWorld(t, 2)
+	id := w.backup(1).Manifest.ID
+	for _, disk := range []string{"disk1", "disk2"} {
+		must(t, os.WriteFile(w.object(disk, id, "drop.json"), nil, 0o600))
+	}
+	must(t, os.Remove(w.object("disk1", id, "manifest.json")))
+	if _, err := w.prune(); err != nil || codes(w.list()) != "leftover disk1 drop.json, leftover disk1" {
+		t.Errorf("afterwards: %s (%v)", codes(w.list()), err)
+	}
+	w.complete()
+	if _, err := w.prune(); err != nil || codes(w.list()) != "" || states(w.list().Entries[0]) != "disk1 whole, disk2 whole" {
+		t.Errorf("copied there again: %s; %s (%v)", states(w.list().Entries[0]), codes(w.list()), err)
+	}
+}
+
+func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
+	for name, x := range map[string]struct {
+		after    time.Duration // its receipt and its proof
+		again    bool
+		believed bool
+	}{
+		"at once":                  {0, false, true},
+		"in the last second":       {time.Hour - time.Second, false, true},
+		"too long ago":             {time.Hour, false, false},
+		"proven again":             {2 * time.Hour, true, true},
+		"by a clock that was fast": {-time.Second, false, false},
+	} {
+		w := newWorld(t, 1)
+		w.cfg.Believe = time.Hour
+		_, proven := w.oldAndProven()
+		change(t, w.object("disk1", proven, "bundle.tar.zst.age"), func(b []byte) []byte { b[100] ^= 1; return b })
+		if w.pass(x.after); x.again {
+			w.prove(proven)
+		}
+		if dropped, err := w.prune(); (len(dropped) == 1) != x.believed || (err == nil) != x.believed {
+			t.Errorf("%s: dropped %+v, %v", name, dropped, err)
+		}
+	}
+}
+
+func TestNothingIsReadWhileNothingWouldBeDropped(t *testing.T) {
+	w := newWorld(t, 1)
+	id := w.backup(1).Manifest.ID
+	w.prove(id)
+	change(t, w.object("disk1", id, "bundle.tar.zst.age"), func(b []byte) []byte { b[100] ^= 1; return b })
+	if _, err := w.prune(); err != nil {
+		t.Error(err)
+	}
+}
+
+// retaining is a folder that says that it locks, and notes what it is to lock.
+type retaining struct {
+	described
+	locked map[string]time.Time
+	err    error
+}
+
+func (r retaining) Retain(_ context.Context, key string, until time.Time) error {
+	r.locked[key] = until
+	return r.err
+}
+
+func TestALockIsLengthenedOnWholeCopiesThatCanBeLocked(t *testing.T) {
+	w := newWorld(t, 5)
+	locked := map[string]map[string]time.Time{}
+	for i, one := range w.cfg.Targets[:4] {
+		locked[one.Name()] = map[string]time.Time{}
+		w.cfg.Targets[i] = retaining{described{one, target.Properties{Immutable: i != 1}}, locked[one.Name()], map[int]error{3: target.ErrDenied}[i]}
+	}
+	w.cfg.Targets[4] = described{w.cfg.Targets[4], target.Properties{Immutable: true}}
+	day, week := w.now.Add(24*time.Hour), w.now.Add(7*24*time.Hour)
+	res, err := write(t.Context(), w.vault(), 1, day)
+	must(t, err)
+	must(t, os.Remove(w.object("disk3", res.Manifest.ID, "bundle.tar.zst.age")))
+	says(t, w.vault().Retain(t.Context(), w.list().Entries[0], week), "denied")
+	receipts := w.glob("disk1", "backups/*/receipts.*")
+	must(t, w.vault().Retain(t.Context(), w.list().Entries[0], day))
+	if now := w.glob("disk1", "backups/*/receipts.*"); !slices.Equal(now, receipts) {
+		t.Errorf("nothing was lengthened, and there is a new receipt: %v", now)
+	}
+	for i, want := range []time.Time{week, {}, day, day, day} {
+		if c := w.list().Entries[0].Copies[i]; !c.LockedUntil.Equal(want) {
+			t.Errorf("%s is locked until %s, want %s", c.Target, c.LockedUntil, want)
+		}
+	}
+	if len(locked["disk1"]) != 3 || len(locked["disk2"])+len(locked["disk3"]) > 0 {
+		t.Errorf("want the manifest and both parts of disk1, nothing of one that does not lock or is damaged: %v", locked)
+	}
+}
