@@ -2,12 +2,12 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,7 +18,8 @@ const realGo = "MUTANTS_GO"
 
 // asGo is what gremlins calls as "go". Gremlins leaves out what no test has run,
 // and to the coverage profile the conditions of a switch's cases belong to nothing.
-// So a function counts as run as a whole where any part of it was.
+// So a function counts as run as a whole where any part of it was. With a change
+// in place, the tests run in rounds.
 func asGo(args []string) error {
 	command := os.Getenv(realGo)
 	profile := ""
@@ -27,12 +28,17 @@ func asGo(args []string) error {
 			profile = args[i+1]
 		}
 	}
-	if profile == "" {
+	switch {
+	case len(args) == 0 || args[0] != "test":
 		return syscall.Exec(command, append([]string{"go"}, args...), os.Environ())
+	case profile == "":
+		return inRounds(command, os.Getenv(notes))
 	}
-	cmd := exec.Command(command, args...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
+	said, err := output(context.Background(), ".", append([]string{command, "test", "-v", "-count=1"}, args[1:]...)...)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(os.Getenv(notes), "times"), []byte(said), 0o600); err != nil {
 		return err
 	}
 	return widen(profile, ".")

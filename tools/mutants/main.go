@@ -9,6 +9,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -50,6 +51,9 @@ func main() {
 	if filepath.Base(os.Args[0]) == "go" {
 		if err := asGo(os.Args[1:]); err != nil {
 			fmt.Fprintln(os.Stderr, "go:", err)
+			if errors.Is(err, errLate) {
+				os.Exit(2) // gremlins calls that "not viable", and nothing else ends so
+			}
 			os.Exit(1)
 		}
 		return

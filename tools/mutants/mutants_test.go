@@ -143,8 +143,10 @@ func TestWhichPackages(t *testing.T) {
 
 // TestATimeoutIsNotNoticing: on a busy machine every mutation would count.
 func TestATimeoutIsNotNoticing(t *testing.T) {
-	var out strings.Builder
-	if (trial{tried: []mutation{{status: "TIMED OUT"}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "did not end in time") {
-		t.Errorf("printed\n%s", out.String())
+	for _, status := range []string{"TIMED OUT", "NOT VIABLE"} {
+		var out strings.Builder
+		if (trial{tried: []mutation{{status: status}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "did not end in time") {
+			t.Errorf("%s: printed\n%s", status, out.String())
+		}
 	}
 }

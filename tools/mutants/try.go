@@ -44,9 +44,9 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	defer os.RemoveAll(src)
 	report := filepath.Join(filepath.Dir(src), "report.json")
 	// The tests' own time is no measure for a change that makes them wait: the
-	// programs have to be built first, and the machine may be busy.
+	// programs have to be built first. Each round has a limit of its own.
 	cmd := exec.CommandContext(ctx, tester, "unleash", filepath.Join(src, s.dir), "--diff", "HEAD", "--output", report, "--invert-logical",
-		"--workers", strconv.Itoa(o.worker), "--timeout-coefficient", "20")
+		"--workers", strconv.Itoa(o.worker), "--timeout-coefficient", "1000")
 	cmd.Dir = filepath.Join(src, s.dir)
 	command, err := exec.LookPath("go")
 	if err != nil {
@@ -58,7 +58,7 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	if !s.long {
 		flags += " -short"
 	}
-	cmd.Env = append(os.Environ(), realGo+"="+command, "PATH="+filepath.Join(filepath.Dir(src), "bin")+string(os.PathListSeparator)+os.Getenv("PATH"),
+	cmd.Env = append(os.Environ(), realGo+"="+command, notes+"="+filepath.Dir(src), "PATH="+filepath.Join(filepath.Dir(src), "bin")+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+flags))
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	said := &progress{dir: s.dir}
@@ -81,7 +81,7 @@ type progress struct {
 }
 
 func (p *progress) Write(b []byte) (int, error) {
-	for _, result := range []string{"KILLED", "LIVED", "TIMED OUT"} {
+	for _, result := range []string{"KILLED", "LIVED", "TIMED OUT", "NOT VIABLE"} {
 		for range strings.Count(string(b), result+" ") {
 			if p.tried++; p.tried%10 == 0 {
 				fmt.Fprintf(os.Stderr, "%s: %d tried …\n", p.dir, p.tried)
@@ -195,11 +195,11 @@ func (t trial) report(out io.Writer, dir string, names map[string]bool, least in
 	good, named := 0, 0
 	for _, m := range t.tried {
 		switch {
-		case m.status == "KILLED", m.status == "NOT VIABLE":
+		case m.status == "KILLED":
 			good++
 		case names[m.file+": "+m.code]:
 			named++
-		case m.status == "TIMED OUT": // as well on a busy machine
+		case m.status == "TIMED OUT", m.status == "NOT VIABLE": // as well on a busy machine
 			fmt.Fprintf(out, "%s:%d: %s   (the tests did not end in time)\n", m.file, m.line, m.code)
 		case m.status == "NOT COVERED":
 			fmt.Fprintf(out, "%s:%d: %s   (no test of the package comes here)\n", m.file, m.line, m.code)

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// notes names the folder in which the runs of one package's tests leave word for
+// the next: what each test took, and which one noticed last.
+const notes = "MUTANTS_NOTES"
+
+// errLate says that no test failed, and some did not end.
+var errLate = errors.New("the tests did not end in time")
+
+// round is some tests that run together, and what they took with the code unchanged.
+type round struct {
+	tests []string
+	took  time.Duration
+}
+
+// timesOf reads from `go test -v` how long each test took. One whose parts run side by
+// side has ended before they begin, so their sum counts where that is more.
+func timesOf(said string) map[string]time.Duration {
+	own, parts := map[string]time.Duration{}, map[string]time.Duration{}
+	for _, m := range regexp.MustCompile(`(?m)^ *--- PASS: ([^/ ]+)(/\S*)? \((\S+)\)$`).FindAllStringSubmatch(said, -1) {
+		d, _ := time.ParseDuration(m[3])
+		if m[2] == "" {
+			own[m[1]] = d
+		} else {
+			parts[m[1]] += d
+		}
+	}
+	for name, d := range own {
+		own[name] = max(d, parts[name])
+	}
+	return own
+}
+
+// rounds orders tests so that a change is noticed soon: by the test that noticed its
+// neighbour, else by the quick ones. Tests that take about as long run together, since
+// many of them only wait.
+func rounds(times map[string]time.Duration, last string) []round {
+	var out []round
+	if d, ok := times[last]; ok {
+		out = append(out, round{[]string{last}, d})
+	}
+	limit := time.Duration(-1)
+	for _, name := range slices.SortedFunc(maps.Keys(times), func(a, b string) int { return cmp.Or(cmp.Compare(times[a], times[b]), cmp.Compare(a, b)) }) {
+		if name == last {
+			continue
+		}
+		if times[name] > limit {
+			limit = max(3*times[name], 100*time.Millisecond)
+			out = append(out, round{})
+		}
+		r := &out[len(out)-1]
+		r.tests, r.took = append(r.tests, name), r.took+times[name]
+	}
+	// Behind the quickest, which cost less than a wrong guess.
+	if len(out) > 1 && out[0].tests[0] == last && out[1].took < out[0].took {
+		out[0], out[1] = out[1], out[0]
+	}
+	return out
+}
+
+// inRounds builds the tests of the package in this folder once and runs them until one fails.
+func inRounds(goCommand, dir string) error {
+	said, err := os.ReadFile(filepath.Join(dir, "times"))
+	if err != nil {
+		return err
+	}
+	program := filepath.Join(dir, fmt.Sprint("test-", os.Getpid()))
+	defer os.Remove(program)
+	if err := command(context.Background(), ".", goCommand, "test", "-c", "-o", program, "."); err != nil {
+		return err
+	}
+	last, _ := os.ReadFile(filepath.Join(dir, "last")) // none has noticed anything yet
+	var late error
+	for _, r := range rounds(timesOf(string(said)), string(last)) {
+		out, err := r.run(program)
+		if m := regexp.MustCompile(`(?m)^--- FAIL: (\S+)`).FindSubmatch(out); m != nil {
+			return errors.Join(fmt.Errorf("%s fails", m[1]), os.WriteFile(filepath.Join(dir, "last"), m[1], 0o600))
+		}
+		if errors.Is(err, errLate) {
+			late = err
+		} else if err != nil {
+			return err
+		}
+	}
+	return late
+}
+
+// run gives a round far more time than it needs, for a busy machine, and leaves
+// nothing of it running.
+func (r round) run(program string) ([]byte, error) {
+	interrupted, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(interrupted, time.Minute+5*r.took)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, "-test.failfast", "-test.run=^("+strings.Join(r.tests, "|")+")$",
+		fmt.Sprint("-test.short=", slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-short")), fmt.Sprint("-test.timeout=", 2*time.Minute+5*r.took))
+	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
+	out, err := cmd.CombinedOutput()
+	if cmd.Process != nil {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // mostly nobody is left
+	}
+	switch {
+	case interrupted.Err() != nil:
+		return out, interrupted.Err()
+	case ctx.Err() != nil:
+		return out, errLate
+	case errors.Is(err, exec.ErrWaitDelay):
+		return out, nil
+	}
+	return out, err
+}
