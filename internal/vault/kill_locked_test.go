@@ -18,6 +18,7 @@ import (
 // the bucket does not. Whatever was whole stays whole there, and what was not
 // begins to exist never.
 func TestKillLocked(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
 	_, bucket := lockedBucket(t, s)

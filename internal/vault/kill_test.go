@@ -130,6 +130,7 @@ func care(ctx context.Context, v *vault.Vault) error {
 // TestKillCare takes copies away, damages others, and kills a process that
 // makes them good again, at random moments.
 func TestKillCare(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
@@ -213,6 +214,15 @@ func TestKillCare(t *testing.T) {
 	}
 }
 
+// skipIfShort is for the tests that kill at random moments, which take longer than all
+// others together.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("kills at random moments take minutes")
+	}
+}
+
 // keepFive keeps five hours: prunes begin early.
 func keepFive() policy.Policy {
 	return policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: 5 * time.Hour}}}
@@ -227,6 +237,7 @@ func bucketOptions(endpoint string) s3.Options {
 // at random moments. Whatever it had said is whole is whole, what is listed can
 // be read from each target alone, and the next runs clean up.
 func TestKill(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
 	c, err := minio.New(s.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})

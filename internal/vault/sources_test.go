@@ -1,0 +1,63 @@
+package vault
+
+import (
+	"errors"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+func TestWhichCopyIsAskedNext(t *testing.T) {
+	wrong := []error{ErrChunk}
+	for name, x := range map[string]struct{ better, worse source }{
+		"the faster":                                 {source{speed: 2}, source{speed: 1}},
+		"one that was never asked":                   {source{}, source{speed: 100}},
+		"not one whose first answer is due":          {source{speed: 1}, source{busy: 1}},
+		"not one that has only failed":               {source{speed: 1}, source{bad: wrong}},
+		"a fast disk with a bad sector":              {source{speed: 60, bad: wrong}, source{speed: 10}},
+		"a slow line rather than a disk that is bad": {source{speed: 10}, source{speed: 60, bad: append(wrong, ErrChunk)}},
+	} {
+		for _, all := range [][]*source{{&x.better, &x.worse}, {&x.worse, &x.better}} {
+			s := &sources{all: all}
+			first := s.pick(nil)
+			second := s.pick(map[*source]bool{first: true})
+			if first != &x.better || second != &x.worse || first.busy != 1 {
+				t.Errorf("%s: %+v comes before %+v", name, first, second)
+			}
+			s.record(first, 0, 0, nil)
+			s.record(second, 0, 0, nil)
+		}
+	}
+}
+
+func TestTheSpeedOfACopyFollowsItsAnswersSlowly(t *testing.T) {
+	s, one := &sources{}, &source{}
+	for _, x := range []struct {
+		bytes int64
+		err   error
+		speed float64
+	}{{200, nil, 100}, {400, nil, 130}, {0, nil, 130}, {900, errors.New("cut"), 130}} {
+		if s.record(one, x.bytes, 2*time.Second, x.err); math.Abs(one.speed-x.speed) > 0.01 {
+			t.Errorf("after %+v the speed is %v", x, one.speed)
+		}
+	}
+	if one.bytes != 600 || len(one.bad) != 1 {
+		t.Errorf("counted: %+v", one)
+	}
+}
+
+func TestWhatIsNotConfiguredHasItsDefault(t *testing.T) {
+	v, err := New(Config{Targets: []target.Target{named{}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := v.cfg; c.Chunk != 4<<20 || c.Patience != 30*time.Second || c.Quiet != time.Minute || c.LockFor != 24*time.Hour {
+		t.Errorf("got %+v", c)
+	}
+}
+
+type named struct{ target.Target }
+
+func (named) Name() string { return "disk" }
