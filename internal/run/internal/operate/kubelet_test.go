@@ -69,7 +69,7 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 		return
 	}
 	c := podMember(t, "test -e $manifest && $etcd")
-	p, err := Enable(t.Context(), c, Override{})
+	p, err := Enable(within(t, 45*time.Second), c, Override{})
 	if err != nil || !node.Alive(p) || time.Since(p.Since) < startSettle {
 		t.Fatalf("enabled %+v, %v", p, err)
 	}
@@ -87,7 +87,7 @@ func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
 	}
 	c := podMember(t, "mkdir /run/once || $etcd")
 	begin := time.Now()
-	p, err := Enable(t.Context(), c, Override{})
+	p, err := Enable(within(t, 45*time.Second), c, Override{})
 	if err != nil || !p.Running || time.Since(begin) < enableKick {
 		t.Errorf("enabled %+v after %s, %v", p, time.Since(begin), err)
 	}
@@ -99,7 +99,7 @@ func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
 	}
 	c := podMember(t, "while :; do $etcd & sleep 0.5; kill $!; wait; done")
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
-	_, err := Enable(t.Context(), c, Override{})
+	_, err := Enable(within(t, 45*time.Second), c, Override{})
 	says(t, err, "again and again")
 }
 
