@@ -34,6 +34,7 @@ func asGo(args []string) error {
 	case profile == "":
 		return inRounds(command, os.Getenv(notes))
 	}
+	args[len(args)-1] = strings.TrimSuffix(args[len(args)-1], "/...") // not the packages below it
 	said, err := output(context.Background(), ".", append([]string{command, "test", "-v", "-count=1"}, args[1:]...)...)
 	if err != nil {
 		return err

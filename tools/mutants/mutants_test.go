@@ -23,10 +23,10 @@ func files(t *testing.T, code string) string {
 	t.Helper()
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":              "module example.com/m\n\ngo 1.26\n",
-		"quorum/quorum.go":    code,
-		"quorum/q_test.go":    "package quorum\n\nimport \"testing\"\n\nfunc TestQuorum(t *testing.T) {\n\tif Quorum(4) != 3 {\n\t\tt.Fatal(Quorum(4))\n\t}\n\tLabel(4)\n}\n",
-		"other/other_test.go": "package other\n\nimport \"testing\"\n\nfunc TestOther(t *testing.T) { t.Fatal(\"tests of other packages are not asked\") }\n",
+		"go.mod":                     "module example.com/m\n\ngo 1.26\n",
+		"quorum/quorum.go":           code,
+		"quorum/q_test.go":           "package quorum\n\nimport \"testing\"\n\nfunc TestQuorum(t *testing.T) {\n\tif Quorum(4) != 3 {\n\t\tt.Fatal(Quorum(4))\n\t}\n\tLabel(4)\n}\n",
+		"quorum/other/other_test.go": "package other\n\nimport \"testing\"\n\nfunc TestOther(t *testing.T) { t.Fatal(\"tests of other packages are not asked\") }\n",
 	} {
 		path := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

@@ -38,7 +38,7 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	if err != nil || len(lines) == 0 {
 		return trial{}, err
 	}
-	if err := lay(ctx, o.root, src, s, lines); err != nil {
+	if err := lay(ctx, o.root, src, lines); err != nil {
 		return trial{}, err
 	}
 	defer os.RemoveAll(src)
@@ -91,9 +91,9 @@ func (p *progress) Write(b []byte) (int, error) {
 	return p.text.Write(b)
 }
 
-// lay copies the module without the tests of other packages. Gremlins tries what
-// differs from a commit, so the copy gets one in which just the chosen lines do.
-func lay(ctx context.Context, root, src string, s subject, lines map[string]map[int]bool) error {
+// lay copies the module, with the tests of other packages: some tests read them. Gremlins
+// tries what differs from a commit, so the copy gets one in which just the chosen lines do.
+func lay(ctx context.Context, root, src string, lines map[string]map[int]bool) error {
 	list, err := output(ctx, root, "git", "ls-files", "-co", "--exclude-standard", "-z")
 	if err != nil {
 		return err
@@ -101,8 +101,8 @@ func lay(ctx context.Context, root, src string, s subject, lines map[string]map[
 	whole := map[string][]byte{}
 	for _, f := range strings.Split(strings.TrimRight(list, "\x00"), "\x00") {
 		info, err := os.Stat(filepath.Join(root, f))
-		if err != nil || !info.Mode().IsRegular() || strings.HasSuffix(f, "_test.go") && filepath.Dir(f) != s.dir {
-			continue // deleted, or a test that would be run for nothing
+		if err != nil || !info.Mode().IsRegular() {
+			continue // deleted
 		}
 		b, err := os.ReadFile(filepath.Join(root, f))
 		if err != nil {
