@@ -23,6 +23,8 @@ type hazardous struct {
 	host    string
 	hazards cluster.Hazards
 	db      cluster.Known[cluster.DB]
+	// revision is where the candidate ends with its log; 0 when that is not known.
+	revision int64
 }
 
 // toRestore are the data that a recovery would put back: the chosen snapshot
@@ -38,7 +40,7 @@ func (v view) findRestore() []hazardous {
 			continue
 		}
 		if h := v.hazardsOf(c); h.OK {
-			return []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c)}}
+			return []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
 		}
 	}
 	return nil
@@ -79,7 +81,7 @@ func (v view) hazardTexts(c Candidate) (texts []say.Text, unknown *say.Text) {
 		}
 		return nil, &why
 	}
-	one := []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c)}}
+	one := []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
 	for _, r := range hazardRules() {
 		for _, s := range r.hazard(v, one) {
 			texts = append(texts, r.tell(s))

@@ -104,9 +104,9 @@ func hazardRevision(v view, in []hazardous) []sighting {
 	seen := v.seen()
 	var out []sighting
 	for _, h := range in {
-		if seen.OK && h.db.OK && h.db.Value.Revision < seen.Value {
-			out = append(out, sighting{h.subject, []any{h.db.Value.Revision, seen.Value, seen.Value - h.db.Value.Revision},
-				[]string{fmt.Sprintf("the data ends at revision %d; %d has been seen", h.db.Value.Revision, seen.Value)}})
+		if end := max(h.db.Value.Revision, h.revision); seen.OK && h.db.OK && end < seen.Value {
+			out = append(out, sighting{h.subject, []any{end, seen.Value, seen.Value - end},
+				[]string{fmt.Sprintf("the data ends at revision %d; %d has been seen", end, seen.Value)}})
 		}
 	}
 	return out
