@@ -74,7 +74,7 @@ func vary(known map[string]world, name string, changes []string) ([]string, erro
 		return nil, fmt.Errorf("no incident is called %q", name)
 	}
 	facts := copied(x.build().Facts) // the parts of a story share their lists
-	for _, h := range facts.Hosts { // which stories make in no order
+	for _, h := range facts.Hosts {  // which stories make in no order
 		slices.SortStableFunc(h.Node.FileSystems, func(a, b cluster.Known[cluster.FileSystem]) int { return strings.Compare(a.Value.Role, b.Value.Role) })
 	}
 	before := statements(diagnose.Diagnose(facts))
