@@ -109,10 +109,10 @@ func TestPowerCut(t *testing.T) {
 func TestAllLost(t *testing.T) {
 	b := newBench(t)
 	const folder = "/var/backups/etcd"
-	b.snapshot(b.planes()[0], folder)
 	b.ledger.mu.Lock()
 	kept := append([]string(nil), b.ledger.names...)
 	b.ledger.mu.Unlock()
+	b.snapshot(b.planes()[0], folder)
 	time.Sleep(2 * time.Second)
 	b.loses(b.planes()...)
 	b.ledger.close()
