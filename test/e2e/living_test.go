@@ -14,13 +14,13 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -130,8 +130,7 @@ func TestNobodyIsAccused(t *testing.T) {
 	written := l.load(busyWrites * 102 / 100) // some are in flight when they are counted
 	for range runtime.NumCPU() {
 		burn := exec.Command("sh", "-c", "while :; do :; done")
-		burn.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		must(t, burn.Start())
+		must(t, child.Start(t, burn))
 		t.Cleanup(func() { _ = burn.Process.Kill(); _ = burn.Wait() })
 	}
 	time.Sleep(3 * time.Second)

@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -93,10 +94,7 @@ func (s *Server) Run(t testing.TB) {
 	s.said = new(bytes.Buffer)
 	s.cmd = exec.Command(s.program, s.args...)
 	s.cmd.Stdout, s.cmd.Stderr = s.said, s.said
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	runtime.LockOSThread() // the server's life hangs on the thread that started it
-	defer runtime.UnlockOSThread()
-	if err := s.cmd.Start(); err != nil {
+	if err := child.Start(t, s.cmd); err != nil {
 		t.Fatalf("start S3 server: %v", err)
 	}
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {

@@ -12,9 +12,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/sftp"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
+	"github.com/salvor-project/salvor/test/child"
 )
 
 // server is a real sshd that serves SFTP and nothing else.
@@ -103,10 +102,7 @@ func (s *server) run(t *testing.T, program, conf string) {
 	var said bytes.Buffer
 	s.cmd = exec.Command(program, "-D", "-e", "-f", conf)
 	s.cmd.Stderr = &said
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	if err := s.cmd.Start(); err != nil {
+	if err := child.Start(t, s.cmd); err != nil {
 		t.Skipf("sshd does not start here: %v", err)
 	}
 	t.Cleanup(func() { _ = s.cmd.Process.Kill(); _ = s.cmd.Wait() })

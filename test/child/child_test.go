@@ -1,0 +1,39 @@
+package child
+
+import (
+	"os/exec"
+	"runtime"
+	"sync"
+	"testing"
+	"time"
+)
+
+func TestLivesAsLongAsTheTest(t *testing.T) {
+	ended := make(chan error, 20)
+	t.Run("while threads end", func(t *testing.T) {
+		for range cap(ended) {
+			cmd := exec.Command("sleep", "60")
+			if err := Start(t, cmd); err != nil {
+				t.Fatal(err)
+			}
+			go func() { ended <- cmd.Wait() }()
+			var threads sync.WaitGroup
+			for range 50 {
+				threads.Go(runtime.LockOSThread)
+			}
+			threads.Wait()
+		}
+		select {
+		case err := <-ended:
+			t.Fatalf("a program has ended before its test: %v", err)
+		case <-time.After(100 * time.Millisecond):
+		}
+	})
+	for i := 0; i < cap(ended) && !t.Failed(); i++ {
+		select {
+		case <-ended:
+		case <-time.After(10 * time.Second):
+			t.Fatal("a program outlives its test")
+		}
+	}
+}
