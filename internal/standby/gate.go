@@ -2,12 +2,14 @@ package standby
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/say"
@@ -27,8 +29,14 @@ type Gate struct {
 }
 
 // Wait returns when the control plane may start, and says why. Once the standby was seen to serve,
-// only its own word opens the gate.
+// only its own word opens the gate. A gate that cannot ask, or whose credentials are refused,
+// fails: systemd shows that, and starts the rest.
 func (g Gate) Wait(ctx context.Context, tell func(say.Text)) error {
+	c, err := kube.Open(g.Kubeconfig, "")
+	if err != nil {
+		return blind(err)
+	}
+	c.Close()
 	for shut, end := false, time.Now().Add(g.Patience); ; {
 		at, serves, err := g.ask(ctx)
 		switch {
@@ -40,7 +48,10 @@ func (g Gate) Wait(ctx context.Context, tell func(say.Text)) error {
 		case err == nil && !shut:
 			shut = true
 			tell(say.New("standby.gate-shut", at))
-		case !shut && time.Now().After(end):
+		case shut || time.Now().Before(end): // an API server that begins refuses everybody
+		case refuses(err):
+			return blind(err)
+		default:
 			tell(say.New("standby.gate-unsure", err))
 			return nil
 		}
@@ -49,6 +60,18 @@ func (g Gate) Wait(ctx context.Context, tell func(say.Text)) error {
 		case <-time.After(time.Second):
 		}
 	}
+}
+
+func blind(err error) error {
+	return advise.With(fmt.Errorf("the gate protects nothing, and this machine's control plane starts: %w", err),
+		"if the standby has taken over, switch this machine off now: `salvor standby` tells, at the standby's site\n"+
+			"else give --kubeconfig a file that the standby accepts, and `systemctl restart salvor-gate`")
+}
+
+// refuses tells that a server was reached, and that it and this machine do not trust each other.
+func refuses(err error) bool {
+	var untrusted *tls.CertificateVerificationError
+	return kube.Answered(err, http.StatusUnauthorized) || kube.Answered(err, http.StatusForbidden) || errors.As(err, &untrusted)
 }
 
 // ask gives the word of the first API server that has one.

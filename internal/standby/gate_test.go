@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,5 +44,31 @@ func TestGate(t *testing.T) {
 	begin := time.Now()
 	if said, err := waits(time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-unsure"}) || time.Since(begin) < g.Patience {
 		t.Errorf("a standby that never answers: %v, %v after %s", said, err, time.Since(begin))
+	}
+}
+
+// TestAGateThatCannotAskFails, and does not blame the standby.
+func TestAGateThatCannotAskFails(t *testing.T) {
+	server := apiserver.Start(t)
+	dir := filepath.Dir(server.Kubeconfig) // it names files beside it
+	good, err := os.ReadFile(server.Kubeconfig)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ old, new, cause string }{
+		"absent":    {cause: "no such file"},
+		"stranger":  {`(?m)(token|client-certificate[a-z-]*): [^,}\s]+`, "token: wrong", "status 401"},
+		"untrusted": {`certificate-authority[a-z-]*:`, "x:", "unknown authority"},
+	} {
+		g := Gate{APIs: []string{fmt.Sprint("https://127.0.0.1:", ports.Free(t)), server.URL}, Kubeconfig: filepath.Join(dir, name), KubeSystemUID: "x"}
+		if c.old != "" {
+			if err := os.WriteFile(g.Kubeconfig, regexp.MustCompile(c.old).ReplaceAll(good, []byte(c.new)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := g.Wait(t.Context(), func(s say.Text) { t.Errorf("%s: said %s", name, s) })
+		if said := fmt.Sprint(err); !strings.Contains(said, "protects nothing") || !strings.Contains(said, c.cause) {
+			t.Errorf("%s: %v, want %s", name, err, c.cause)
+		}
 	}
 }
