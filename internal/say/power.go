@@ -42,7 +42,7 @@ var powers = map[string]entry{
 	"ups.back":      {"Mains are back; whatever was stopped for them runs again.", "市电已恢复，因停电而停止的组件均已重新运行。"},
 	"ups.given-up":  {"The cluster has not come back whole, and is left to you: `salvor diagnose`, `salvor power on`.", "集群未能完全恢复，需要人工处理：`salvor diagnose`、`salvor power on`。"},
 	"ups.no-backup": {"No backup was made before the stop.", "关机前未能完成备份。"},
-	"ups.no-room":   {"The case is kept in %[1]s, which does not outlast a reboot: %[2]s", "案例暂存于 %[1]s，重启后不再保留：%[2]s"},
+	"ups.no-room":   {"%[2]s has no room. Cases are kept in %[1]s, which does not outlast a reboot.", "%[2]s 空间不足。案例暂存于 %[1]s，重启后不再保留。"},
 	"ups.unkept":    {"If this machine loses power too, run `salvor power on` yourself afterwards: %[1]s", "如果本机也断电，请在来电后手动运行 `salvor power on`：%[1]s"},
 	"ups.failed":    {"Trouble during the power failure: %[1]s", "停电处理出错：%[1]s"},
 	"ups.silent":    {"UPS %[1]s cannot be read, so a power failure would go unnoticed: %[2]s", "无法读取 UPS %[1]s，将无法发现停电：%[2]s"},

@@ -31,8 +31,10 @@ type onUPS struct {
 	news chan func(context.Context)
 	// failed is what was told last.
 	failed string
-	mu     sync.Mutex
-	mains  ups.Mains
+	// inMemory gives the one folder for cases that the disk has no room for.
+	inMemory func() (string, error)
+	mu       sync.Mutex
+	mains    ups.Mains
 	// kept outlives this machine's own power.
 	kept struct {
 		// Stopped tells that a stop was begun, and no start has followed.
@@ -47,6 +49,13 @@ const upsApproval = "approved beforehand by power.ups"
 // FollowUPS does so until ctx ends.
 func (w *Workflow) FollowUPS(ctx context.Context, cfg cluster.Config) error {
 	u := &onUPS{Workflow: w, cfg: cfg, news: make(chan func(context.Context), 64), mains: ups.Mains{Flicker: cfg.Power.Flicker.Or(10 * time.Second)}}
+	u.inMemory = sync.OnceValues(func() (string, error) {
+		dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
+		if err == nil {
+			u.say("power", say.New("ups.no-room", dir, u.Cases))
+		}
+		return dir, err
+	})
 	if err := os.MkdirAll(filepath.Dir(u.file()), 0o700); err != nil && !errors.Is(err, syscall.ENOSPC) {
 		return err
 	}
@@ -220,16 +229,14 @@ func (u *onUPS) unless(ctx context.Context, overtaken func() bool, do func(conte
 // wait until somebody has made some.
 func (u *onUPS) withRoom() *Workflow {
 	const room = 16 << 20
-	full := durable.Room(u.Cases, room)
-	if full == nil {
+	if durable.Room(u.Cases, room) == nil {
 		return u.Workflow
 	}
-	dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
+	dir, err := u.inMemory()
 	if err != nil {
 		u.log("%v", err)
 		return u.Workflow
 	}
-	u.say("power", say.New("ups.no-room", dir, full))
 	w := *u.Workflow
 	w.Cases = dir
 	return &w
