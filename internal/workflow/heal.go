@@ -29,8 +29,8 @@ type healer struct {
 	streak     heal.Streak
 	// looked is when it last made a whole diagnosis.
 	looked time.Time
-	// poolFailed is when a load balancer last refused a change; zero once one has worked.
-	poolFailed time.Time
+	// refused are the changes of the pool that are still owed, by machine.
+	refused map[string]refusal
 	// told are the reasons for which a person was called since all was well.
 	told map[string]bool
 }
@@ -38,7 +38,7 @@ type healer struct {
 // Heal does so until ctx ends.
 func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Host) error {
 	cfg := whole.ControlPlanes()
-	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, folder: heal.FolderOf(me), told: map[string]bool{}}
+	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, folder: heal.FolderOf(me), told: map[string]bool{}, refused: map[string]refusal{}}
 	only, err := agent.OpenFolder(filepath.Join(string(h.folder), "lock"))
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 	w.log("healer of %s; it may: %v", h.me, cfg.Heal.May)
 	for pause(ctx, h.untilTurn()) {
 		if h.stillWell(ctx, fleet) {
-			h.welcome(ctx)
+			h.followPool(ctx)
 			continue
 		}
 		switch _, d := h.look(ctx, fleet, observe.HashNone); {
@@ -69,7 +69,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), say.New("heal.over")):
 			clear(h.told)
 		}
-		h.welcome(ctx)
+		h.followPool(ctx)
 	}
 	return nil
 }

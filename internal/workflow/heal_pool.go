@@ -13,18 +13,36 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// welcome has the load balancer send to the ordered machines again whose members serve, however
-// they have come to. After a failure it tries once an hour.
-func (h *healer) welcome(ctx context.Context) {
+// refusal is a change of the pool that has failed.
+type refusal struct {
+	at time.Time
+	on bool
+	// untold is the call for a person, until the webhook has taken it.
+	untold say.Text
+}
+
+// followPool has the load balancer send to the ordered machines again whose members serve, however
+// they have come to. What has failed it tries again once an hour.
+func (h *healer) followPool(ctx context.Context) {
 	thrown := slices.ContainsFunc(slices.Collect(maps.Values(h.state.Switches)), func(off string) bool { return off != "" })
-	if len(h.state.Disabled) == 0 || thrown || time.Since(h.poolFailed) < time.Hour || !slices.Contains(h.cfg.Heal.May, cluster.FollowPool) {
-		return
-	}
+	may := !thrown && slices.Contains(h.cfg.Heal.May, cluster.FollowPool)
+	before := len(h.state.Disabled)
 	h.state.Disabled = slices.DeleteFunc(h.state.Disabled, func(host string) bool {
-		return !slices.Contains(h.state.Ordered, host) && h.switchServer(ctx, host, true)
+		on := !slices.Contains(h.state.Ordered, host)
+		due := on
+		if last, failed := h.refused[host]; failed && last.on == on {
+			due = time.Since(last.at) > time.Hour
+		}
+		if may && due {
+			return h.switchServer(ctx, host, on) && on
+		}
+		h.tellRefusal(ctx, host)
+		return false
 	})
-	if err := h.folder.Keep(h.state); err != nil {
-		h.log("%v", err)
+	if len(h.state.Disabled) < before {
+		if err := h.folder.Keep(h.state); err != nil {
+			h.log("%v", err)
+		}
 	}
 }
 
@@ -38,15 +56,27 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 			err = errors.Join(err, h.switchAt(ctx, name, n, on))
 		}
 	}
-	if err != nil && h.poolFailed.IsZero() {
-		h.notify(ctx, h.cfg, critical("heal", host), say.New("heal.pool", host, err))
-	} else if err == nil && on {
-		h.notify(ctx, h.cfg, critical("heal-recovery", host), say.New("heal.pooled", host))
+	if err == nil {
+		if delete(h.refused, host); on {
+			h.notify(ctx, h.cfg, critical("heal-recovery", host), say.New("heal.pooled", host))
+		}
+		return true
 	}
-	if h.poolFailed = (time.Time{}); err != nil && on {
-		h.poolFailed = time.Now()
+	r, failed := h.refused[host]
+	if !failed || r.on != on {
+		r = refusal{on: on, untold: say.New("heal.pool", host, err)}
 	}
-	return err == nil
+	r.at = time.Now()
+	h.refused[host] = r
+	h.tellRefusal(ctx, host)
+	return false
+}
+
+func (h *healer) tellRefusal(ctx context.Context, host string) {
+	if r := h.refused[host]; r.untold.Key != "" && h.notify(ctx, h.cfg, critical("heal", host), r.untold) {
+		r.untold = say.Text{}
+		h.refused[host] = r
+	}
 }
 
 func (h *healer) switchAt(ctx context.Context, balancer string, n cluster.Node, on bool) error {
