@@ -93,13 +93,6 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 	}
 }
 
-// started lets a component's process be of some age.
-func started(w *stories.World, n, component string, ago time.Duration) {
-	p := w.Kube(n).Running.Value[component]
-	p.Since = w.Facts.At.Add(-ago)
-	w.Kube(n).Running.Value[component] = p
-}
-
 // TestWhatClientsSayWhileAnAPIServerBegins: it refuses every list of a scheduler
 // until it knows its roles. Those lines are no finding; later ones are.
 func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
@@ -121,7 +114,7 @@ func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 		} {
 			w := stories.Control()
 			w.SaidAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
-			started(w, c.on, c.component, c.ago)
+			w.Started(c.on, c.component, c.ago)
 			if c.unready {
 				w.API(c.on).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"poststarthook/rbac/bootstrap-roles"}})
 			}
@@ -194,7 +187,7 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.SaidSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
 		{"a controller's flag that was mended", func(w world) {
 			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
-			started(w, "m1", controllers, 30*time.Second)
+			w.Started("m1", controllers, 30*time.Second)
 		}, diagnose.APIBadFlag, false},
 		{"a controller's flag that is wrong", func(w world) {
 			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
@@ -220,6 +213,20 @@ func TestAStoppedMemberWithPasswords(t *testing.T) {
 		w.M("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
 		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
 			t.Errorf("as %q: told %v, want %v", user, told, want)
+		}
+	}
+}
+
+// TestAnOldTokenIsNoOutage: kubelets renew the pods' tokens within the hour, so only
+// an API server that has read its keys lately can refuse them all.
+func TestAnOldTokenIsNoOutage(t *testing.T) {
+	for m2, want := range map[time.Duration]diagnose.Code{3 * time.Hour: diagnose.TokenOutdated, 90 * time.Minute: diagnose.TokenRejected} {
+		w := stories.Control().Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 60)
+		for n, ago := range map[string]time.Duration{"m1": 48 * time.Hour, "m2": m2, "m3": 48 * time.Hour} {
+			w.Started(n, "kube-apiserver", ago)
+		}
+		if got := diagnose.Diagnose(w.Facts).Alarms(); len(got) != 1 || got[0].Code != want {
+			t.Errorf("an API server of %s: %v, want %s", m2, got, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -11,6 +12,7 @@ import (
 const (
 	APIOverloaded Code = "apiserver-overloaded"
 	TokenRejected Code = "service-account-tokens-rejected"
+	TokenOutdated Code = "service-account-token-outdated"
 )
 
 // apiRequestRules are requests that API servers refuse.
@@ -40,7 +42,7 @@ func apiRequestRules() []rule {
 		{
 			code: TokenRejected, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{SAKeyDiffers, SAKeyPairBroken, ClockSkew},
-			find:   findTokensRefused, gives: []string{"component", "line"},
+			find:   findTokensRefused(false), gives: []string{"component", "line"},
 			rate: rateSign, passing: true,
 			title: text{"ServiceAccount tokens are refused", "ServiceAccount token 被拒绝"},
 			finding: text{
@@ -56,6 +58,26 @@ func apiRequestRules() []rule {
 				"删除所有 token Secret。",
 			},
 			messages: []string{"invalid bearer token, invalid signature, no keys found", "go-jose: error in cryptographic primitive"},
+		},
+		{
+			code: TokenOutdated, severity: Warning, needs: []Need{NeedLogs},
+			causes: []Code{SAKeyDiffers, SAKeyPairBroken},
+			find:   findTokensRefused(true), gives: []string{"component", "line"},
+			rate: rateSign, passing: true,
+			title: text{"Somebody keeps using a token of another key", "有客户端仍在使用其他密钥签发的 token"},
+			finding: text{
+				"{subject}: {component} refuses a ServiceAccount token again and again: {line}. The API servers have had their keys for hours, so it is no token that a kubelet renews.",
+				"{subject}：{component} 反复拒绝某个 ServiceAccount token：{line}。API server 的密钥已数小时未变，因此它不是由 kubelet 自动续期的 token。",
+			},
+			repair: text{
+				"Give a new token to whoever keeps one in a Secret or a kubeconfig: a CI runner, a dashboard, a pod of Kubernetes before 1.21. The API server's audit log has its address, with status 401.",
+				"为把 token 存在 Secret 或 kubeconfig 里的客户端换新 token：CI runner、dashboard、Kubernetes 1.21 之前的 Pod。API server 的审计日志中状态为 401 的记录有它的地址。",
+			},
+			wrong: text{
+				"Changing sa.key or sa.pub: then every pod's token is refused.",
+				"更换 sa.key 或 sa.pub：那样所有 Pod 的 token 都会被拒绝。",
+			},
+			messages: []string{"invalid bearer token, invalid signature, no keys found"},
 		},
 	}
 }
@@ -121,15 +143,33 @@ func rateOverloaded(v view, s sighting) (Confidence, []string) {
 // Who is refused asks again at once: what one that answers has not said lately is
 // past, such as the last tokens that another key has signed. With a wrong key
 // every list of CoreDNS and kube-proxy is refused each minute, by whichever API server;
-// a few lines are somebody with an old token.
-func findTokensRefused(v view) []sighting {
-	refused := slices.DeleteFunc(v.said(cluster.SaidTokenSignature), func(s said) bool { return s.past() && v.apiAnswers(s.host) })
-	n := 0
-	for _, s := range refused {
-		n += s.lately()
+// a few lines are somebody with an old token. So are many, once the keys have settled.
+func findTokensRefused(settled bool) func(view) []sighting {
+	return func(v view) []sighting {
+		refused := slices.DeleteFunc(v.said(cluster.SaidTokenSignature), func(s said) bool { return s.past() && v.apiAnswers(s.host) })
+		n := 0
+		for _, s := range refused {
+			n += s.lately()
+		}
+		if n < manyTokens || v.keysSettled() != settled {
+			return nil
+		}
+		return gatherSigns(refused)
 	}
-	if n < manyTokens {
-		return nil
+}
+
+// tokensRenewed is twice the time after which a kubelet has given every pod a new token.
+const tokensRenewed = 2 * time.Hour
+
+// keysSettled tells that the API servers that run have signed every token that kubelets renew.
+// They read their keys when they start.
+func (v view) keysSettled() (settled bool) {
+	for _, k := range v.kubes() {
+		if p, runs := k.facts.Running.Value["kube-apiserver"]; runs {
+			if settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokensRenewed; !settled {
+				return false
+			}
+		}
 	}
-	return gatherSigns(refused)
+	return settled
 }

@@ -299,3 +299,10 @@ func (w *World) Restore() *cluster.Hazards {
 	w.Gone("m1", "m2", "m3").Unvaulted()
 	return &w.Facts.Hosts[0].Snapshots[0].Hazards.Value
 }
+
+// Started lets a component's process be of some age.
+func (w *World) Started(n, component string, ago time.Duration) {
+	p := w.Kube(n).Running.Value[component]
+	p.Since = w.Facts.At.Add(-ago)
+	w.Kube(n).Running.Value[component] = p
+}

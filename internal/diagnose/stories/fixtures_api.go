@@ -1,6 +1,8 @@
 package stories
 
 import (
+	"time"
+
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
@@ -46,6 +48,12 @@ func apiFixtures() []Fixture {
 		}},
 		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.SaidNoEncryptionKey),
 		says(diagnose.TokenRejected, "kube-apiserver", cluster.SaidTokenSignature),
+		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; their lines are those of refused tokens", Break: func(w *World) {
+			for _, n := range []string{"m1", "m2", "m3"} {
+				w.Started(n, "kube-apiserver", 48*time.Hour)
+			}
+			w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 60)
+		}},
 		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.SaidWebhook),
 		{Code: diagnose.AggregatedAPIDown, Break: func(w *World) {
 			w.Said("m2", "kube-apiserver", cluster.SaidAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
