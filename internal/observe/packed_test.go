@@ -45,6 +45,7 @@ func TestPackedSnapshots(t *testing.T) {
 		{"xz", "xz -1 -k snap.db && mv snap.db.xz ../b", "xz"},
 		{"bzip2", "bzip2 -k snap.db && mv snap.db.bz2 ../b", "bzip2"},
 		{"lz4", "lz4 -q snap.db ../b/snap.db.lz4", "lz4"},
+		{"base64", "base64 snap.db | sed 's/$/\\r/' >../b/snap.b64 && touch -r snap.db ../b/snap.b64", "base64"},
 		{"zip", "zip -q ../b/snap.zip snap.db", "zip"},
 		{"tar", "tar -cf ../b/backup.tar ca.crt snap.db", "tar"},
 		{"tar", "tar -czf ../b/backup.tgz ca.crt snap.db", "gzip + tar"},

@@ -34,6 +34,7 @@ func kinds() []way {
 		{name: "lzop", magic: "\x89LZO\x00\r\n\x1a\n", out: []string{"lzop", "-dc"}, beside: "lzop -d", suffixes: []string{".lzo"}},
 		{name: "lzma", magic: "\x5d\x00\x00\x80\x00", out: []string{"xz", "--format=lzma", "-dc"}, beside: "unlzma -k", suffixes: []string{".lzma"}},
 		{name: "compress", magic: "\x1f\x9d", out: []string{"gzip", "-dc"}, beside: "gunzip -k", suffixes: []string{".Z"}},
+		{name: "base64", magic: "AAAAAAAAAAAEAAAAAAAAAO3aDO0C", out: []string{"base64", "-di"}}, // of a db's first page, as Ansible's slurp gives it
 		{name: "zip", magic: "PK\x03\x04"},
 		{name: "7z", magic: "7z\xbc\xaf\x27\x1c"},
 		{name: "rar", magic: "Rar!\x1a\x07"},
