@@ -27,12 +27,15 @@ func WithoutForce(text string) string {
 	whole := regexp.MustCompile(`^\s*(?:(?:export\s+)?["']?ETCD_FORCE_NEW_CLUSTER\s*=\s*` + value + `["']?|(?i:force-new-cluster)\s*:\s*\w+)\s*(?:#.*)?\s*$`)
 	field := regexp.MustCompile(`((?i:force-new-cluster)["']?\s*:\s*)\w+`) // of JSON, whose commas have to stay right
 	part := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=` + value + `)?`)
+	assigned := regexp.MustCompile(`ETCD_FORCE_NEW_CLUSTER=(?:"?\$\([^)]*\)"?|` + "`[^`]*`|" + value + `)`)
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		trimmed := strings.TrimSpace(line)
 		switch {
 		case strings.HasPrefix(trimmed, "#"), strings.HasPrefix(trimmed, ";"):
 			out.WriteString(line)
+		case assigned.MatchString(line) && inShellSyntax(out.String(), line):
+			out.WriteString(assigned.ReplaceAllString(line, "ETCD_FORCE_NEW_CLUSTER=false"))
 		case whole.MatchString(line):
 			out.WriteString(ending(out.String()))
 		case !part.MatchString(line):
@@ -45,8 +48,8 @@ func WithoutForce(text string) string {
 					break
 				}
 				a, b := from+at[0], from+at[1]
-				if a > 0 && wordByte(next[a-1]) || b < len(next) && wordByte(next[b]) {
-					from = b // another flag that is called alike
+				if a > 0 && (wordByte(next[a-1]) || next[a-1] == '$' || next[a-1] == '{') || b < len(next) && wordByte(next[b]) {
+					from = b // another flag that is called alike, or a look at the variable
 					continue
 				}
 				next, from = cutWord(next, a, b)
@@ -59,6 +62,13 @@ func WithoutForce(text string) string {
 		}
 	}
 	return out.String()
+}
+
+// inShellSyntax tells a line from which a shell would miss an assignment: it is one command of
+// several, or may be the only one of a block.
+func inShellSyntax(before, line string) bool {
+	opens := regexp.MustCompile(`(?:\b(?:then|else|do)|[{()|&])(?:\s+#.*)*\s*$`)
+	return strings.ContainsAny(line, ";|&(`") || opens.MatchString(before)
 }
 
 // ending is what stands for a line that is taken out: nothing, or an empty one where the

@@ -2,6 +2,7 @@ package startup
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -68,6 +69,28 @@ func TestNothingButForceIsTakenOut(t *testing.T) {
 	} {
 		if got := WithoutForce(text); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+}
+
+// TestAScriptStillRuns, and its etcd is not forced.
+func TestAScriptStillRuns(t *testing.T) {
+	t.Parallel()
+	for _, script := range []string{
+		"export ETCD_FORCE_NEW_CLUSTER=true;\n",
+		"ETCD_FORCE_NEW_CLUSTER=$(echo true)\n",
+		"ETCD_FORCE_NEW_CLUSTER=\"$(echo true)\"\n",
+		"ETCD_FORCE_NEW_CLUSTER=`echo true`\n",
+		"true && ETCD_FORCE_NEW_CLUSTER=true\n",
+		"if true; then\n  # once\n  export ETCD_FORCE_NEW_CLUSTER=true\nfi\n",
+		"f() { # once\nETCD_FORCE_NEW_CLUSTER=true\n}\nf\n",
+		"ETCD_FORCE_NEW_CLUSTER=true\n: \"${ETCD_FORCE_NEW_CLUSTER}\"\n",
+	} {
+		for forced, text := range map[bool]string{true: script, false: WithoutForce(script)} {
+			out, err := exec.Command("sh", "-ec", text+"printf %s \"$ETCD_FORCE_NEW_CLUSTER\"").CombinedOutput()
+			if err != nil || (string(out) == "true") != forced {
+				t.Errorf("%q: %q, %v; want forced %v", text, out, err, forced)
+			}
 		}
 	}
 }
