@@ -179,7 +179,12 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
 		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.SaidRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
 		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
-		{"a webhook that failed some minutes ago", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, true},
+		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that failed while the API server began", func(w world) {
+			hook(w, 5*time.Minute, time.Hour, true)
+			w.Started("m1", api, 330*time.Second)
+		}, diagnose.WebhookDeadlock, false},
 		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
 		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
 		{"an aggregated API that is available", func(w world) { say(w, api, cluster.SaidAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},

@@ -184,19 +184,23 @@ func findDeadlock(v view) []sighting {
 // routed is how long an endpoint that is ready may take to be reached through its service.
 const routed = 15 * time.Second
 
+// longestBackoff is a little over the 1,000 s that a controller waits at most before it tries again
+// (client-go: util/workqueue/default_rate_limiters.go).
+const longestBackoff = 17 * time.Minute
+
 // hookBack tells that a webhook which could not be asked is there again, as after every
-// start of a cluster: its backend became ready since, or nobody has complained lately.
-// Without a backend the line holds: controllers wait up to a quarter of an hour to try again.
+// start of a cluster: its backend became ready since, the line is of that start, or nobody has
+// complained for longer than controllers wait. Without a backend the line holds.
 func (v view) hookBack(s said) bool {
-	told := false
+	told, over := false, s.old() && v.ofAStart(s) || !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > longestBackoff
 	for _, o := range v.objects() {
 		told = told || o.Closed.OK
 		if i := slices.IndexFunc(o.Closed.Value, func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }); o.Closed.OK && i >= 0 {
 			w := o.Closed.Value[i]
-			return w.Backend && (s.old() || !s.sign.Last.IsZero() && s.sign.Last.Before(w.Changed.Add(routed)))
+			return w.Backend && (over || !s.sign.Last.IsZero() && s.sign.Last.Before(w.Changed.Add(routed)))
 		}
 	}
-	return told && len(s.sign.Names) > 0 && s.old()
+	return told && len(s.sign.Names) > 0 && over
 }
 
 // hookGone tells that the webhook which a line names is in no list of an API
