@@ -96,7 +96,7 @@ lint: linter ## Run the linters
 # The last line that each prints is how the time of the recovery was spent.
 LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod last-second
 LAB_TESTS += browse undelete-backup undelete-history undelete-system witnesses
-LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit drill power ups heal heal-machine standby
+LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit drill power ups heal heal-machine heal-refused standby
 # Every fault, diagnosed, and the rarer ones: an hour more, and therefore not in lab-test.
 LAB_MORE  := diagnosed diagnosed-more
 LAB_KUBEADM  := $(addprefix lab-kubeadm-,$(LAB_TESTS))

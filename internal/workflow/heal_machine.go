@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/heal"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/standby"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -92,11 +93,40 @@ func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 	return standby.Differing(mine, theirs)
 }
 
+// join goes on from the first plan, which has brought the files or failed at it. Unless it comes to
+// the start of the member, the machine is held back: its next boot would start an etcd without
+// data, and an API server on that.
+func (h *healer) join(ctx context.Context, fleet *remote.Fleet, need heal.Need, folder casefile.Folder, err error) (casefile.Folder, error) {
+	if err == nil {
+		var second casefile.Folder
+		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
+			folder = second
+		}
+	}
+	if err == nil || cameToAStart(folder) {
+		return folder, err
+	}
+	_, failed := h.unattended(context.WithoutCancel(ctx), fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+		return plan.HoldBack(h.cfg, h.me, name)
+	}, nil)
+	if failed != nil {
+		return folder, fmt.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
+	}
+	return folder, fmt.Errorf("%w; the control plane of %s is disabled until `salvor recover`", err, h.me)
+}
+
+// cameToAStart tells that a case has started a member, which may vote by now.
+func cameToAStart(folder casefile.Folder) bool {
+	entries, _ := casefile.ReadJournal(folder.Path(casefile.JournalFile)) // without one it has done nothing
+	return slices.ContainsFunc(entries, func(e casefile.Entry) bool {
+		return e.Event == casefile.EventDone && strings.HasPrefix(string(e.Step), string(action.KindStartMember)+"@")
+	})
+}
+
 // joinMember makes and carries out the second plan. Only now that the machine has its files can
-// they be held against the cluster's. Where it comes to no such plan, the machine is held back: its
-// next boot would start an etcd without data, and an API server on that.
+// they be held against the cluster's.
 func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.Need) (casefile.Folder, error) {
-	folder, err := h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+	return h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		seen := Observe(ctx, fleet, h.budget(), h.Hashes)
 		if _, err := h.writeSeen(name, seen); err != nil {
 			return plan.Plan{}, err
@@ -107,11 +137,4 @@ func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.
 		p, err := h.Plan(ctx, fleet, seen, name, "")
 		return p, cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me))
 	}, nil)
-	if err == nil || folder.Dir != "" {
-		return folder, err
-	}
-	folder, failed := h.unattended(context.WithoutCancel(ctx), fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
-		return plan.HoldBack(h.cfg, h.me, name)
-	}, nil)
-	return folder, errors.Join(err, failed)
 }

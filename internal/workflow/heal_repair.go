@@ -70,11 +70,8 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 		}
 		return p, err
 	}, nil)
-	if err == nil && need.Repair == cluster.JoinMachine {
-		var second casefile.Folder
-		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
-			folder = second
-		}
+	if folder.Dir != "" && need.Repair == cluster.JoinMachine {
+		folder, err = h.join(ctx, fleet, need, folder, err)
 	}
 	if err != nil {
 		return folder, err

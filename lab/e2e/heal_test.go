@@ -141,13 +141,10 @@ func (b *bench) haproxy(m machine.Machine) (pool func() string) {
 	}
 }
 
-// TestHealMachine: a master dies. Another is ordered, comes bare, and is joined; the pool follows.
-func TestHealMachine(t *testing.T) {
-	v := standing(t).vault()
-	v.run("salvor", "backup")
-	pool := v.haproxy(v.lab.Machines[3])
+// orders has the healers order a machine for cp-3, which dies.
+func (v *safe) orders(may string) {
 	v.append("hooks: {replace: [touch, \"/var/tmp/order-{node}\"]}\n")
-	v.healers("may: [order-machine, join-machine, follow-pool], goneAfter: 30s", v.lab.Machines...)
+	v.healers("may: ["+may+"], goneAfter: 30s", v.lab.Machines...)
 	_, err := v.on("worker-1", "systemctl stop salvor-heal") // it only answers
 	v.must(err)
 	_, err = v.on("cp-3", "systemctl enable salvor-heal")
@@ -156,20 +153,33 @@ func TestHealMachine(t *testing.T) {
 	v.run("lab", "power", "cut", "cp-3")
 	v.must(machine.Link(v.ctx, v.lab.Machines[2], false)) // or its kernel, which is this box's, would refuse connections
 	v.logs("cp-1", "salvor-heal", "has done order-machine")
+	_, err = v.on("cp-1", "rm /var/tmp/order-cp-3")
+	v.must(err)
+}
+
+// delivers cp-3 bare.
+func (v *safe) delivers() {
+	v.must(proc.Run(v.ctx, "sh", "-c", "cd $0 && rm -rf var/lib/etcd/* var/lib/salvor etc/kubernetes etc/etcd.env etc/ssl/etcd var/lib/kubelet/*", state.Site().Root(v.lab.Machines[2])))
+	v.must(machine.Link(v.ctx, v.lab.Machines[2], true))
+	v.run("lab", "power", "on", "cp-3")
+}
+
+// TestHealMachine: a master dies. Another is ordered, comes bare, and is joined; the pool follows.
+func TestHealMachine(t *testing.T) {
+	v := standing(t).vault()
+	v.run("salvor", "backup")
+	pool := v.haproxy(v.lab.Machines[3])
+	v.orders("order-machine, join-machine, follow-pool")
 	v.until(time.Minute, "cp-3 leaves the pool", func() error {
 		if got := pool(); !strings.Contains(got, "server cp-3") {
 			return errors.New(got)
 		}
 		return nil
 	})
-	_, err = v.on("cp-1", "rm /var/tmp/order-cp-3")
-	v.must(err)
 	_, _, _ = v.try("salvor", "backup") // the newest one lacks the machine's files
 
-	v.must(proc.Run(v.ctx, "sh", "-c", "cd $0 && rm -rf var/lib/etcd/* var/lib/salvor etc/kubernetes etc/etcd.env etc/ssl/etcd var/lib/kubelet/*", state.Site().Root(v.lab.Machines[2])))
-	v.must(machine.Link(v.ctx, v.lab.Machines[2], true))
 	begin := time.Now()
-	v.run("lab", "power", "on", "cp-3")
+	v.delivers()
 	v.logs("cp-3", "salvor-heal", "has done join-machine")
 	v.figure("joined %.0f s after it was switched on; the longest gap between writes was %.1f s", time.Since(begin).Seconds(), v.ledger.gap().Seconds())
 	v.until(2*time.Minute, "cp-3 is in the pool again", func() error {
@@ -182,4 +192,28 @@ func TestHealMachine(t *testing.T) {
 	v.ledger.check()
 	v.nodesReady(time.Minute)
 	v.repairs("302")
+}
+
+// TestHealRefused: the others have taken their approval back when the new machine wants to join. It
+// has its files by then, and must not boot into a control plane of its own.
+func TestHealRefused(t *testing.T) {
+	v := standing(t).vault()
+	v.run("salvor", "backup")
+	v.orders("order-machine, join-machine")
+	for _, m := range []string{"cp-1", "cp-2"} {
+		_, err := v.on(m, "sed -i 's/may: .*join-machine/may: [/' /etc/salvor/salvor.yaml")
+		v.must(err)
+	}
+	v.delivers()
+	v.logs("cp-3", "salvor-heal", "the control plane of cp-3 is disabled until")
+	v.run("lab", "power", "cut", "cp-3")
+	v.run("lab", "power", "on", "cp-3")
+	v.logs("cp-3", "salvor-heal", "switched off on cp-3")
+	if runs, _ := v.on("cp-3", "pgrep -lx 'etcd|kube-apiserver'; ls /var/lib/etcd/member 2>/dev/null"); runs != "" {
+		t.Fatalf("after a reboot: %s", runs)
+	}
+	v.bench.recover()
+	v.ledger.close()
+	v.ledger.check()
+	v.nodesReady(time.Minute)
 }
