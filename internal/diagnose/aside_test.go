@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -67,5 +68,57 @@ func TestAnEmptyClusterBesideItsData(t *testing.T) {
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
 			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
 		}
+	}
+}
+
+// TestWhatLiesAsideIsDamaged, which is why it was moved, or could not be read.
+func TestWhatLiesAsideIsDamaged(t *testing.T) {
+	damaged := func(d *cluster.Known[cluster.DataDir]) { d.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDB}} }
+	zeros := func(d *cluster.Known[cluster.DataDir]) { d.Value.DB = cluster.Unknown[cluster.DB]("zeros") }
+	unread := func(d *cluster.Known[cluster.DataDir]) { *d = cluster.Unknown[cluster.DataDir]("too late") }
+	for name, x := range map[string]struct {
+		born    bool
+		more    int64
+		spoil   func(*cluster.Known[cluster.DataDir])
+		serving diagnose.Scenario
+		doubted bool
+	}{
+		"damaged":                   {true, 30, damaged, diagnose.Rewound, true},
+		"damaged, and no further":   {true, 0, damaged, diagnose.Healthy, false},
+		"damaged, beside a restore": {false, 30, damaged, diagnose.Healthy, true},
+		"a log alone":               {true, 30, zeros, diagnose.Rewound, true},
+		"a log beside a restore":    {false, 30, zeros, diagnose.Healthy, false},
+		"unread":                    {true, 0, unread, diagnose.Unreachable, true},
+		"unread beside a restore":   {false, 0, unread, diagnose.Healthy, false},
+	} {
+		w := aside(stories.Serving(), x.more, x.more, x.more)
+		x.spoil(&w.Facts.Hosts[0].Copies[0].Disk)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Disk.Value.Log.Value.FromBirth = x.born
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.serving {
+			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
+		}
+		d := diagnose.Diagnose(w.Dead("m1", "m2", "m3").Facts)
+		disks := d.Candidates[slices.IndexFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromDisks })]
+		if disks.Loss.None() == x.doubted {
+			t.Errorf("%s, stopped: the disks lose %+v", name, disks.Loss)
+		}
+	}
+}
+
+// TestACopyOfALaggingMemberAccusesNobody: it and its copy are no quorum that lacks something.
+func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3")
+	for _, n := range []string{"m1", "m3"} {
+		d := &w.M(n).Disk.Value
+		log, db := &d.Log.Value, &d.DB.Value
+		d.MemberID = w.M("m1").Disk.Value.MemberID
+		log.LastIndex, log.ReachIndex, log.Commit = log.LastIndex-10, log.ReachIndex-10, log.Commit-10
+		db.ConsistentIndex, db.Revision = db.ConsistentIndex-10, db.Revision-10
+	}
+	got := codesOf(diagnose.Diagnose(w.Facts))
+	if slices.Contains(got, diagnose.DiskReverted) || !slices.Contains(got, diagnose.DirOfOtherMember) {
+		t.Errorf("found %v", got)
 	}
 }

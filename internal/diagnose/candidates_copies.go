@@ -2,6 +2,8 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/say"
@@ -57,10 +59,12 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	return c
 }
 
-// ahead is data that lies beside the members' and has revisions that theirs lacks.
+// ahead is data that lies beside the members' and has writes that theirs lacks.
 type ahead struct {
 	id       string
 	revision int64
+	// entry is the last that its log knows as committed, where its db is damaged.
+	entry uint64
 }
 
 // aheadOf finds the copied data dir or the stray snapshot that goes furthest beyond a
@@ -72,46 +76,93 @@ func (v view) aheadOf(revision int64, index uint64) (ahead, bool) {
 		for _, f := range h.Copies {
 			c, d := v.copied(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
 			if c.Integrity != Unusable && c.Revision.Value > best.revision && (d.DB.Value.Revision > revision || d.Log.Value.Commit > index) {
-				best = ahead{c.ID, c.Revision.Value}
+				best = ahead{id: c.ID, revision: c.Revision.Value}
 			}
 		}
 		for _, s := range h.Snapshots {
-			if s.Stray && s.DB.OK && s.Trailer == cluster.TrailerGood && s.DB.Value.Revision > best.revision && v.ofThisCluster(s.DB.Value.Members) {
-				best = ahead{snapshotID(h.Name, s.Path), s.DB.Value.Revision}
+			if s.Stray && s.DB.OK && s.DB.Value.Revision > best.revision && v.ofThisCluster(s.DB.Value.Members) {
+				best = ahead{id: snapshotID(h.Name, s.Path), revision: s.DB.Value.Revision}
 			}
 		}
+	}
+	if best.id == "" {
+		best = v.damagedAheadOf(revision, index)
 	}
 	return best, best.id != ""
 }
 
+// damagedAheadOf does so among the copies with a damaged db, which is why most are moved away.
+// Their logs are compared only with one that goes back to a birth: a restore counts anew.
+func (v view) damagedAheadOf(revision int64, index uint64) (best ahead) {
+	for _, h := range v.facts.Hosts {
+		for _, f := range h.Copies {
+			c, d := v.copied(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
+			further := d.DB.OK && d.DB.Value.Revision > revision || v.fromBirth() && d.Log.Value.Commit > index
+			entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
+			if c.Integrity == Unusable && further && entry > best.entry && v.ofThisCluster(d.DB.Value.Members) {
+				best = ahead{id: c.ID, entry: entry}
+			}
+		}
+	}
+	return best
+}
+
 // doubtBehind takes the proof from the members' disks where what somebody has put aside
-// goes further. It may be of a life that was given up on purpose, so it is not chosen.
+// goes further, or may. It may be of a life that was given up on purpose, so it is not chosen.
 func (v view) doubtBehind(cs []Candidate) {
 	for i, c := range cs {
 		if c.Kind != FromDisks && c.Kind != FromSurvivor || !c.Revision.OK {
 			continue
 		}
-		own := max(c.Revision.Value, v.ownRevision())
-		if more, ok := v.aheadOf(own, c.LastIndex); ok {
-			doubt, l := say.New("candidate.behind-aside", more.id, more.revision), &cs[i].Loss
-			l.Proven, l.Doubt = false, &doubt
-			l.Revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
-			l.Objects = cluster.Unknown[int64]("not compared")
+		var doubt say.Text
+		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
+		switch more, ok := v.aheadOf(max(c.Revision.Value, v.ownRevision()), c.LastIndex); {
+		case ok && more.entry == 0:
+			doubt = say.New("candidate.behind-aside", more.id, more.revision)
+			revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
+		case ok:
+			doubt = say.New("candidate.behind-damaged", more.id, more.entry)
+		case len(v.unreadAside()) > 0:
+			doubt = say.New("candidate.aside-unread", strings.Join(v.unreadAside(), ", "))
+		default:
+			continue
 		}
+		l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, revisions, cluster.Unknown[int64]("not compared")
 	}
 }
 
-// bornAnew finds the data of a cluster that began empty a moment ago: whoever moves a data
-// dir away gets one from the kubelet at once.
-func (v view) bornAnew(own int64) (ahead, bool) {
-	born, last := false, uint64(0)
-	for _, m := range v.members {
-		if log := m.facts.Disk.Value.Log; v.sameLineage(m) && log.OK {
-			born, last = born || log.Value.FromBirth, max(last, log.Value.LastIndex, m.facts.Live.Value.Index)
+// fromBirth tells that a member's log goes back to an empty cluster.
+func (v view) fromBirth() bool {
+	return slices.ContainsFunc(v.members, func(m memberView) bool {
+		log := m.facts.Disk.Value.Log
+		return v.sameLineage(m) && log.OK && log.Value.FromBirth
+	})
+}
+
+// newborn tells a cluster that began empty a moment ago: whoever moves a data dir away gets
+// one from the kubelet at once.
+func (v view) newborn() bool { return v.fromBirth() && v.ownRevision() < cluster.Young }
+
+// unreadAside are the hosts with a data dir that could not be read beside a newborn cluster.
+func (v view) unreadAside() (hosts []string) {
+	for _, h := range v.facts.Hosts {
+		if slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return !c.Disk.OK }) && v.newborn() {
+			hosts = append(hosts, h.Name)
 		}
 	}
-	if !born || own >= cluster.Young || v.alive && !v.facts.AskedLast || !v.alive && len(v.sound()) < v.quorum {
+	return hosts
+}
+
+// bornAnew finds the data of a newborn cluster's earlier life.
+func (v view) bornAnew(own int64) (ahead, bool) {
+	if !v.newborn() || v.alive && !v.facts.AskedLast || !v.alive && len(v.sound()) < v.quorum {
 		return ahead{}, false
+	}
+	last := uint64(0)
+	for _, m := range v.members {
+		if log := m.facts.Disk.Value.Log; v.sameLineage(m) && log.OK {
+			last = max(last, log.Value.LastIndex, m.facts.Live.Value.Index)
+		}
 	}
 	return v.aheadOf(own, last)
 }

@@ -116,7 +116,7 @@ func (v view) findLacking() (short []memberView, why []string) {
 	var lacking, forgetful []memberView
 	var less, older []string
 	for _, m := range v.members {
-		if !v.sameLineage(m) || !v.votes(m) || !settled(m) {
+		if !v.sameLineage(m) || !v.votes(m) || !settled(m) || v.isDouble(m) {
 			continue
 		}
 		log := m.facts.Disk.Value.Log.Value
@@ -136,6 +136,14 @@ func (v view) findLacking() (short []memberView, why []string) {
 		return forgetful, older
 	}
 	return nil, nil
+}
+
+// isDouble tells a copy of a data dir that its owner has too.
+func (v view) isDouble(m memberView) bool {
+	id := memberID(m)
+	return v.borrowed(m).code != "" && slices.ContainsFunc(v.members, func(o memberView) bool {
+		return o.cfg.Name != m.cfg.Name && memberID(o) == id && v.borrowed(o).code == ""
+	})
 }
 
 // speaking counts the voters whose logs speak for what was acknowledged: they can

@@ -81,8 +81,13 @@ func findRewound(v view) []sighting {
 	if v.alive || len(v.sound()) >= v.quorum {
 		v.noteOutside(own, note)
 	}
-	if more, ok := v.bornAnew(own); ok {
+	if more, ok := v.bornAnew(own); ok && more.entry == 0 {
 		note(more.revision, more.id)
+	} else if ok {
+		s.evidence = append(s.evidence, fmt.Sprintf("%s has a damaged db and %d committed entries; the cluster %s began empty beside it", more.id, more.entry, v.lineage.Value))
+		if len(s.args) == 0 {
+			s.args = []any{v.lineage.Value, own, more.id, fmt.Sprint("entry ", more.entry)}
+		}
 	}
 	if two, ok := v.twoHistories(); ok {
 		s.evidence = append(s.evidence, two.why)

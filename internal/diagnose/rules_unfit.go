@@ -36,11 +36,11 @@ func unfitRules() []rule {
 		},
 		{
 			code: RestoredBeside, severity: Critical, needs: []Need{NeedDisk, NeedLog},
-			find: findUnfit(RestoredBeside), gives: []string{"other"},
-			title: text{"One member was restored from a snapshot, the others were not", "只有个别成员从快照恢复，其他成员没有"},
+			find: findUnfit(RestoredBeside), gives: []string{"other"}, rate: rateRestoredBeside,
+			title: text{"A member was restored from a snapshot that the others may not have begun with", "某个成员从快照恢复，而其他成员未必始于同一快照"},
 			finding: text{
-				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has gone on without it. If it is started, the others' log is replayed onto the snapshot, and it holds different data from then on.",
-				"{subject} 是从快照恢复的，集群 ID 未变，而 {other} 一直在继续写入。如果启动它，其他成员的 WAL 会被重放到快照之上，此后它的数据将与其他成员不一致。",
+				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has gone on without it. If it is started, the others' log is replayed onto the snapshot. Unless they began with the very same one, it holds different data from then on.",
+				"{subject} 是从快照恢复的，集群 ID 未变，而 {other} 一直在继续写入。如果启动它，其他成员的 WAL 会被重放到快照之上。除非它们始于同一个快照，否则此后它的数据将与其他成员不一致。",
 			},
 			repair: text{
 				"Keep it stopped. `salvor recover` lets it join again with the others' data.",
@@ -148,6 +148,16 @@ func (v view) restoredBeside(m memberView) unfit {
 		}
 	}
 	return unfit{}
+}
+
+// rateRestoredBeside doubts where the other member was restored too.
+func rateRestoredBeside(v view, s sighting) (Confidence, []string) {
+	for _, o := range v.members {
+		if o.cfg.Name == s.args[0] && o.facts.Disk.Value.Log.Value.Restored > 0 {
+			return Possible, []string{o.cfg.Name + " began with a restore too, and nothing tells any more of which snapshot; to join anew is right either way"}
+		}
+	}
+	return Certain, nil
 }
 
 // tooNew finds a program that is too new for the data: one that has died of it, or 3.7 on

@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/cluster"
 )
 
@@ -96,7 +98,7 @@ func (v view) hidden() []string {
 		}
 	}
 	for _, h := range v.facts.Hosts {
-		blind := false
+		blind := slices.Contains(v.unreadAside(), h.Name)
 		for _, a := range h.Node.APIServers {
 			blind = blind || a.Layer == ""
 		}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -58,13 +59,22 @@ func (p Plan) foreign(f cluster.Facts) error {
 				return fmt.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, and etcd deletes that folder when it joins a cluster: mount it one level higher, so that the WAL dir is a folder in it",
 					ErrRefused, m.WALDir, m.Name)
 			}
-			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && a.From == m.DataDir {
+			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || namedTooHigh(f, m)) {
 				return fmt.Errorf("%w: %s, the data dir of %s, holds files that are not etcd's: correct dataDir in salvor.yaml, mount the volume that belongs there, or move the files away yourself",
 					ErrRefused, m.DataDir, m.Name)
 			}
 		}
 	}
 	return nil
+}
+
+// namedTooHigh tells that a whole data dir lies in a member's, and nothing says that etcd uses the outer one.
+func namedTooHigh(f cluster.Facts, m cluster.Member) bool {
+	h, _ := f.Host(m.Host)
+	mf, _ := f.Member(m.Name)
+	return mf.Start.Value.DataDir != m.DataDir && slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool {
+		return !c.Bare && strings.HasPrefix(c.Path, m.DataDir+"/")
+	})
 }
 
 // unwritable refuses a plan that would build a data dir or defragment on a file

@@ -26,6 +26,12 @@ var candidates = map[string]entry{
 	"candidate.behind-aside": {
 		"%[1]s goes further, to revision %[2]s. If it is the history that counts, take it with --source %[1]s",
 		"%[1]s 更新，已到 revision %[2]s。若应以这段历史为准，请用 --source %[1]s"},
+	"candidate.behind-damaged": {
+		"%[1]s has a damaged db and goes further, to entry %[2]s. If it is the history that counts, stop the members, move the old data dirs back, and run `salvor diagnose`",
+		"%[1]s 的 db 已损坏，但它更新，已到 entry %[2]s。若应以这段历史为准，请停止各成员，把旧数据目录移回原处，再运行 `salvor diagnose`"},
+	"candidate.aside-unread": {
+		"the cluster began empty, and another data dir on %[1]s could not be read: `salvor diagnose --budget 5m`",
+		"集群是从空数据启动的，而 %[1]s 上的另一个数据目录未能读取：`salvor diagnose --budget 5m`"},
 	"candidate.copy-broken": {
 		"unusable: the db of this copied data dir cannot be read (%[1]s); `salvor snapshot salvage --last-resort` recovers its readable pages",
 		"不可用：这个拷贝的数据目录中的 db 无法读取（%[1]s）；可用 `salvor snapshot salvage --last-resort` 取出仍可读的页"},

@@ -1,9 +1,11 @@
 package failures
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,6 +72,15 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 			t.Errorf("all were restored, m2 from %s: %s, want %s", filepath.Base(x.snapshot), d.Scenario, x.want)
 		}
 	}
+	l.start("m1")
+	l.start("m2")
+	l.await("m1")
+	l.put("m1", 3)
+	for _, f := range l.shows(diagnose.RestoredBeside).Findings {
+		if f.Code == diagnose.RestoredBeside && f.Confidence != diagnose.Possible {
+			t.Errorf("all were restored, and m3 is late: it is %s that it differs", f.Confidence)
+		}
+	}
 }
 
 // TestAVersionIsSkipped: starting them again and again leads nowhere, a rebuild does.
@@ -86,5 +97,48 @@ func TestAVersionIsSkipped(t *testing.T) {
 	l.ended("m1")
 	if c, _ := l.shows(diagnose.VersionSkipped).Chosen(); c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
 		t.Errorf("%s is chosen, which loses %+v", c.ID, c.Loss)
+	}
+}
+
+// TestDamagedDataWasMovedAway, and the members have begun empty.
+func TestDamagedDataWasMovedAway(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m1", 60)
+	l.kill("m1", "m2", "m3")
+	for _, m := range l.cfg.Members {
+		l.must(os.Truncate(m.DB(), 4096))
+		l.must(os.Rename(m.DataDir, m.DataDir+".bak"))
+	}
+	l.up()
+	if d := l.shows(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound {
+		t.Errorf("while they serve: %s", d.Scenario)
+	}
+	l.kill("m1", "m2", "m3")
+	for _, c := range l.shows(diagnose.HistoryRewound).Candidates {
+		if c.Integrity != diagnose.Unusable && c.Loss.None() {
+			t.Errorf("%s is said to lose nothing", c.ID)
+		}
+	}
+}
+
+// TestDataDirIsNamedTooHigh, and a script hides which one etcd uses: the real one is no copy
+// to rebuild from.
+func TestDataDirIsNamedTooHigh(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m1", 5)
+	l.kill("m1", "m2", "m3")
+	for i, m := range l.cfg.Members {
+		real, script := filepath.Join(m.DataDir, "default"), filepath.Join(l.dir, m.Name+".sh")
+		l.must(os.Mkdir(real, 0o700))
+		l.must(os.Rename(filepath.Join(m.DataDir, "member"), filepath.Join(real, "member")))
+		l.must(os.WriteFile(script, []byte("#!/bin/sh\nD="+real+"\nexec "+m.Run.Process.Command[0]+" --data-dir=$D\n"), 0o700))
+		l.cfg.Members[i].Run.Process.Command = []string{script}
+	}
+	f := l.facts()
+	p, err := plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "case", Token: "token"})
+	if !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "correct dataDir") {
+		t.Errorf("%d steps, %v", len(p.Steps), err)
 	}
 }
