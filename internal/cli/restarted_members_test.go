@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -116,4 +118,39 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 			s.serves("m1", "m2", "m3")
 		})
 	}
+}
+
+// TestAStartShowsThatADiskWentBack: only the leader knows what a stopped member once had, and
+// tells nobody but that member. The way on is then a new plan, not the old one once more.
+func TestAStartShowsThatADiskWentBack(t *testing.T) {
+	k := newKeeping(t)
+	first := ended{code: codeOK}
+	for try := 0; first.code == codeOK; try++ { // a new leader has forgotten it, and sends all again
+		if try == 5 {
+			t.Fatal("a member that was put back lives, five times")
+		}
+		k.putBackInTime("m3")
+		first = k.salvor(orders{}, "recover", "--yes")
+	}
+	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor resume") {
+		t.Errorf("the way on: %s", first.err)
+	}
+	k.must(codeOK, "recover", "--yes")
+	check(t, k.cluster.Ready(t.Context()))
+}
+
+// putBackInTime leaves a member stopped, on a disk that lacks its last writes.
+func (k *keeping) putBackInTime(name string) {
+	t, dir, old := k.t, k.cluster.DataDir(name), k.path("old")
+	check(t, errors.Join(k.cluster.MoveLeader(t.Context(), "m1"), k.cluster.Kill(name), os.CopyFS(old, os.DirFS(dir))))
+	k.revive(name)
+	k.eventually(func() error { return k.cluster.Ready(t.Context()) })
+	c, err := k.cluster.Client(name)
+	check(t, err)
+	defer c.Close()
+	for range 10 {
+		_, err := c.Put(t.Context(), "/later", "x")
+		check(t, err)
+	}
+	check(t, errors.Join(k.cluster.Kill(name), os.RemoveAll(dir), os.Rename(old, dir), os.Chmod(dir, 0o700)))
 }

@@ -121,6 +121,7 @@ var errorTexts = []entry{
 	{"that case is here already: `salvor resume %s` without --from", "该 case 已在本机：执行 `salvor resume %s`，不加 --from"},
 	{"this case has no plan: it holds only what was seen", "该 case 没有方案，只有诊断结果"},
 	{"see %s; once the cause is mended, `salvor resume %s` does what is missing", "见 %s；排除原因后，用 `salvor resume %s` 完成其余步骤"},
+	{"see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", "见 %s；有些问题启动后才会暴露：`salvor recover` 会重新诊断，并替换数据有问题的成员"},
 	{"see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", "见 %s；etcd 本身已通过验证。排除原因后，用 `salvor verify %s` 重新验证"},
 	{"see %s; some checks only need time: `salvor verify %s` looks again", "见 %s；有些检查项只是需要时间：用 `salvor verify %s` 重新验证"},
 	{"only if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back", "仍不通过时再考虑：旧数据仍保留着，`salvor rollback %s` 可恢复原位"},

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
@@ -80,6 +81,8 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 		return nil
 	case p.Task.WayBack() != "":
 		return advise.With(ErrVerdict, "%s", p.Task.WayBack())
+	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only its leader knows that a disk went back
+		return advise.With(ErrVerdict, "see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", report)
 	case lacksSteps(v), p.Task != "":
 		return advise.With(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
 	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
