@@ -40,7 +40,7 @@ type Client struct {
 
 // ErrNoCRI is a runtime that lives and answers, and serves no version of the
 // kubelets' protocol that is known here.
-var ErrNoCRI = errors.New("it answers, but serves no CRI: see disabled_plugins in its configuration")
+var ErrNoCRI = errors.New("it answers, but serves no CRI: its log says why, unless disabled_plugins in its configuration does")
 
 // Dial connects to a runtime's socket and makes sure that it answers: an
 // active service is not enough.

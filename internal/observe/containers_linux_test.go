@@ -6,10 +6,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -19,6 +21,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/child"
 )
 
 // TestContainersOfARuntime asks a real containerd how real containers ended: by an
@@ -266,6 +269,43 @@ func (c *containerd) removeAll() {
 		found, _ := filepath.Glob(pattern + c.group())
 		for _, dir := range found {
 			_ = os.Remove(dir)
+		}
+	}
+}
+
+// TestARuntimeWithoutCRI: containerd lives on with a damaged database, as it does with the
+// configuration that Docker's package brings.
+func TestARuntimeWithoutCRI(t *testing.T) {
+	bin, _ := programs(t)
+	for name, config := range map[string]string{"switched off": "disabled_plugins = ['io.containerd.grpc.v1.cri']\n", "damaged": ""} {
+		m := machine{root: t.TempDir(), host: "cp-1"}
+		write := func(path, text string) {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(m.at(path)), 0o700), os.WriteFile(m.at(path), []byte(text), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write("/config.toml", "version = 3\n"+config)
+		if config == "" {
+			write("/root/io.containerd.metadata.v1.bolt/meta.db", strings.Repeat("rubbish!", 4096))
+		}
+		cmd := exec.Command(filepath.Join(bin, "containerd"), "-c", m.at("/config.toml"), "--root", m.at("/root"), "--state", m.at("/state"), "-a", m.at("/s"))
+		if err := child.Start(t, cmd); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+		answers := func() cluster.Known[bool] { return m.speaksCRI(t.Context(), m.at("/s")) }
+		for end := time.Now().Add(30 * time.Second); !answers().Value; time.Sleep(100 * time.Millisecond) {
+			if time.Now().After(end) {
+				t.Fatalf("%s, and no kubelet needs it: %+v", name, answers())
+			}
+		}
+		write("/var/lib/kubelet/config.yaml", "kind: KubeletConfiguration\n")
+		if got := answers(); !got.OK || got.Value || !strings.Contains(got.Why, "no CRI") {
+			t.Errorf("%s, beside a kubelet: %+v", name, got)
+		}
+		write("/var/run/dockershim.sock", "")
+		if got := answers(); !got.Value {
+			t.Errorf("%s, and the kubelet asks Docker: %+v", name, got)
 		}
 	}
 }

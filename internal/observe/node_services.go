@@ -37,19 +37,19 @@ func (m machine) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts
 	s := m.service(ctx, unit, processOf(unit))
 	s.Endpoint = socket
 	if s.Answers = m.answers(ctx, "unix", m.at(socket)); s.Answers.OK && s.Answers.Value {
-		s.Answers = speaksCRI(ctx, m.at(socket))
+		s.Answers = m.speaksCRI(ctx, m.at(socket))
 	}
 	return cluster.Is(s)
 }
 
 // speaksCRI tells whether a runtime answers a kubelet's first question: one whose
-// database is damaged accepts connections, and its service is active.
-func speaksCRI(ctx context.Context, socket string) cluster.Known[bool] {
+// database is damaged, or whose CRI is switched off, accepts connections, and its service is active.
+func (m machine) speaksCRI(ctx context.Context, socket string) cluster.Known[bool] {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	c, err := cri.Dial(ctx, socket)
-	if errors.Is(err, cri.ErrNoCRI) {
-		return cluster.Known[bool]{OK: true, Value: true, Why: err.Error()} // it lives
+	if errors.Is(err, cri.ErrNoCRI) && !m.needsCRI() {
+		return cluster.Known[bool]{OK: true, Value: true, Why: err.Error()} // it is Docker's
 	}
 	if err != nil {
 		return cluster.Known[bool]{OK: true, Why: err.Error()}
@@ -240,4 +240,11 @@ func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertifica
 		}
 	}
 	return out
+}
+
+// needsCRI tells a machine with a kubelet, unless that is from before 1.24 and asks Docker itself.
+func (m machine) needsCRI() bool {
+	k := m.kubeletSettings()
+	_, err := os.Stat(m.at("/var/run/dockershim.sock"))
+	return k.Found && (err != nil || k.Runtime != "" && !strings.Contains(k.Runtime, "dockershim"))
 }
