@@ -34,6 +34,9 @@ func (r *Runner) blocked(s plan.Step) error {
 	if t.Asks != "" && !r.any(t.Asks) {
 		return fmt.Errorf("no %s is ready, so that there is nobody to ask", t.Asks)
 	}
+	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Spare {
+		return fmt.Errorf("member %s on its machine was not started", name)
+	}
 	for _, id := range s.Needs {
 		n, ok := r.plan.Step(id)
 		if why := r.gone[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
@@ -41,6 +44,17 @@ func (r *Runner) blocked(s plan.Step) error {
 		}
 	}
 	return nil
+}
+
+// unstarted names the static pod of a host whose start has failed: with kubeadm the API server
+// beside it knows no other member.
+func (r *Runner) unstarted(host string) string {
+	for _, s := range r.plan.Steps {
+		if m, ok := r.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && r.gone[s.ID] != nil {
+			return m.Name
+		}
+	}
+	return ""
 }
 
 // any tells whether one of a role is left that came up, or that is still to.

@@ -149,6 +149,17 @@ func TestNobodyIsWaitedForWithoutAnAPI(t *testing.T) {
 	}
 }
 
+func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
+	r := rebuild(t)
+	r.gone[r.get(t, "start-member@m1").ID] = errTest
+	if own, other := r.blocked(r.get(t, "await-api@hm1")), r.blocked(r.get(t, "await-api@hm2")); own == nil || other != nil {
+		t.Errorf("beside that member: %v; beside another: %v", own, other)
+	}
+	if first := r.left().First; first != "hm2" {
+		t.Errorf("the write is tried on %q", first)
+	}
+}
+
 // TestNobodyServesTheOldDataOn: members that were not seen to stop must not be
 // a quorum of the old cluster.
 func TestNobodyServesTheOldDataOn(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -173,6 +174,9 @@ func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.Proce
 		if p.Running && time.Since(p.Since) > startSettle && (c.Member == nil || node.Accepts(ctx, *c.Member)) {
 			return p, nil
 		}
+		if len(deaths) > 0 && !p.Running && refusesItsData(node.PodLastWords(pod)) {
+			return p, fmt.Errorf("it has ended: %s", node.PodLastWords(pod))
+		}
 		if len(deaths) > 3 {
 			return p, fmt.Errorf("it ends again and again: %s", node.PodLastWords(pod))
 		}
@@ -185,6 +189,11 @@ func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.Proce
 			return p, why(c.Node, pod, len(deaths))
 		}
 	}
+}
+
+// refusesItsData tells last words that every further start would repeat, after ever longer pauses.
+func refusesItsData(words string) bool {
+	return strings.Contains(words, "found data inconsistency with peers") || strings.Contains(words, "is out of range [lastIndex")
 }
 
 // kick starts a kubelet anew that has been there for a while.

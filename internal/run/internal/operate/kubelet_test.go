@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -101,6 +102,20 @@ func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
 	_, err := Enable(within(t, 45*time.Second), c, Override{})
 	says(t, err, "again and again")
+}
+
+func TestAStaticPodThatRefusesItsDataIsNotWaitedFor(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	c := podMember(t, "$etcd & sleep 1; kill $!; exec sleep 60")
+	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
+	must(t, syscall.Mount("none", "/var/log", "tmpfs", 0, ""))
+	nodetest.Write(t, "/var/log/pods/kube-system_etcd-cp-1_0/etcd/1.log",
+		`2026-01-01T00:00:00Z stderr F {"level":"fatal","msg":"discovery failed","error":"96bd2d8a2865fd42 found data inconsistency with peers"}`+"\n")
+	must(t, StartKubelet(within(t, 30*time.Second), c.Node))
+	_, err := awaitPod(within(t, 30*time.Second), c, cri.Pod{Namespace: "kube-system", Name: "etcd-cp-1"})
+	says(t, err, "it has ended: discovery failed")
 }
 
 // TestOnlyTheProcessOfTheManifestIsKilled where no container runtime tells whose it is.
