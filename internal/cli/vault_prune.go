@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -90,7 +91,12 @@ func (a *app) vaultPrune(ctx context.Context, v *backup.Vault, dry bool) error {
 	for _, x := range dropped {
 		l := removedLine{Backup: x.Backup, Target: x.Target}
 		if x.Err != nil {
-			l.Why, failed = x.Err.Error(), errors.Join(failed, x.Err)
+			l.Why = x.Err.Error()
+		}
+		if errors.Is(x.Err, target.ErrLocked) {
+			a.remark("%s is kept for now: %v", x.Backup, x.Err)
+		} else {
+			failed = errors.Join(failed, x.Err)
 		}
 		removed = append(removed, l)
 	}

@@ -120,6 +120,30 @@ func TestLockedBucket(t *testing.T) {
 	}
 }
 
+// TestALockOfTheBucketsOwn does not fill the disk beside it, and what prune takes from there is not lost.
+func TestALockOfTheBucketsOwn(t *testing.T) {
+	t.Parallel()
+	s := s3server.Start(t)
+	c, _ := lockedBucket(t, s)
+	mode, days, unit := minio.Compliance, uint(1), minio.Days
+	must(t, c.SetBucketObjectLockConfig(t.Context(), "vault", &mode, &days, &unit))
+	bucket, err := s3.New("bucket", bucketOptions(s.Endpoint), target.Properties{Media: "object"})
+	must(t, err)
+	w := newWorld(t, 1)
+	w.cfg.Targets = append(w.cfg.Targets, bucket)
+	w.backup(1)
+	w.pass(time.Hour)
+	w.backup(2)
+	w.prove(w.list().Entries[0].Manifest.ID)
+	_, dropped, err := w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
+	if err != nil || len(dropped) != 2 || dropped[0].Err != nil || !errors.Is(dropped[1].Err, target.ErrLocked) {
+		t.Fatalf("dropped %+v, %v", dropped, err)
+	}
+	if cat := w.list(); codes(cat) != "leftover bucket drop.json" || states(cat.Entries[1]) != "bucket whole" {
+		t.Errorf("problems: %s; copies: %s", codes(cat), states(cat.Entries[1]))
+	}
+}
+
 // TestBucketGoesAwayAndComesBack: a backup is made without it, and finished.
 func TestBucketGoesAwayAndComesBack(t *testing.T) {
 	t.Parallel()

@@ -262,7 +262,7 @@ func (b *builder) copy(t, id string, l *listing) {
 	if _, ok := l.objects[dropName]; ok {
 		b.cat.dropping[id] = append(b.cat.dropping[id], t)
 		if row != nil {
-			b.problem(Leftover, t, id, dropName, errors.New("a prune that was interrupted; the next one decides again"))
+			b.problem(Leftover, t, id, dropName, errors.New("a prune that was interrupted, or that a lock holds up; the next one decides again"))
 		}
 	}
 	if row == nil || !bytes.Equal(l.docs[manifestName], b.signed[id]) {

@@ -95,7 +95,7 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict
 		done = append(done, Dropped{why.Backup, t.Name(), v.dropFull(ctx, t, e, text)})
 	}
 	for _, t := range marked {
-		done = append(done, Dropped{why.Backup, t.Name(), v.drop(ctx, t, why.Backup)})
+		done = append(done, Dropped{why.Backup, t.Name(), v.drop(ctx, t, why.Backup, len(marked)+len(full) > 1)})
 	}
 	return done
 }
@@ -130,7 +130,7 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 	}
 	err := markDrop(ctx, t, id, text)
 	if err == nil {
-		return v.drop(ctx, t, id)
+		return v.drop(ctx, t, id, false)
 	}
 	if !errors.Is(err, target.ErrFull) {
 		return err
@@ -145,9 +145,12 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 }
 
 // drop removes a copy that is marked: the manifest (from then on it does not
-// exist), the rest, the mark.
-func (v *Vault) drop(ctx context.Context, t target.Target, id string) error {
-	if err := t.Delete(ctx, key(id, manifestName)); err != nil {
+// exist), the rest, the mark. A copy that is locked keeps its mark where there were
+// others: it tells that those were not lost.
+func (v *Vault) drop(ctx context.Context, t target.Target, id string, others bool) error {
+	if err := t.Delete(ctx, key(id, manifestName)); others && errors.Is(err, target.ErrLocked) {
+		return err
+	} else if err != nil {
 		return errors.Join(err, t.Delete(ctx, key(id, dropName)))
 	}
 	names, err := inFolder(ctx, t, id)

@@ -29,8 +29,18 @@ func (t *Target) locksByItself(ctx context.Context) bool {
 	locks := err == nil && mode != nil && mode.IsValid()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.locks = &locks
+	t.locks, t.locksDenied = &locks, minio.ToErrorResponse(err).Code == minio.AccessDenied
 	return locks
+}
+
+// unaskedLock adds to a refusal what the key lacks, if it was not told the bucket's rule.
+func (t *Target) unaskedLock() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.locksDenied {
+		return "; the key needs GetBucketObjectLockConfiguration, or the vault's small helper objects are locked too"
+	}
+	return ""
 }
 
 // lockBriefly names a time of an object's own, which counts instead of the

@@ -288,10 +288,10 @@ func (t *Target) deleteVersion(ctx context.Context, key, id string) error {
 			}
 		}
 		return &target.Error{Target: t.name, Op: "delete", Key: key,
-			Err: errors.Join(target.ErrLocked, err), Hint: "its lock ends at " + until.UTC().Format(time.RFC3339)}
+			Err: errors.Join(target.ErrLocked, err), Hint: "its lock ends at " + until.UTC().Format(time.RFC3339) + t.unaskedLock()}
 	}
 	if strings.Contains(err.Error(), "object lock") { // by the bucket's own rule, which not every server writes into the headers
-		return &target.Error{Target: t.name, Op: "delete", Key: key, Err: errors.Join(target.ErrLocked, err), Hint: "the bucket locks by itself: its rule says until when"}
+		return &target.Error{Target: t.name, Op: "delete", Key: key, Err: errors.Join(target.ErrLocked, err), Hint: "the bucket locks by itself: its rule says until when" + t.unaskedLock()}
 	}
 	return err
 }

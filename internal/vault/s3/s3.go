@@ -51,12 +51,13 @@ type Target struct {
 	part   int64
 	server *answers
 
-	mu        sync.Mutex
-	versioned *bool             // nil until the bucket was asked
-	locks     *bool             // by itself, whatever names no time; nil until it was asked
-	replaces  bool              // the server knows no conditional writes
-	oldest    map[string]string // version of an object, as far as known
-	fresh     map[string]bool   // objects that were put here in one request, under a new name
+	mu          sync.Mutex
+	versioned   *bool             // nil until the bucket was asked
+	locks       *bool             // by itself, whatever names no time; nil until it was asked
+	locksDenied bool              // the key may not ask that
+	replaces    bool              // the server knows no conditional writes
+	oldest      map[string]string // version of an object, as far as known
+	fresh       map[string]bool   // objects that were put here in one request, under a new name
 }
 
 var (
@@ -241,11 +242,8 @@ func (t *Target) wrap(op, key string, err error) error {
 
 // permissions lists all that is asked of a bucket.
 func (t *Target) permissions() string {
-	s := "the key needs, on bucket " + t.bucket + " and its objects, ListBucket, GetObject, PutObject, DeleteObject, " +
+	return "the key needs, on bucket " + t.bucket + " and its objects, ListBucket, GetObject, PutObject, DeleteObject, " +
 		"ListBucketMultipartUploads, ListMultipartUploadParts and AbortMultipartUpload; " +
-		"where the bucket keeps versions also GetBucketVersioning, ListBucketVersions, GetObjectVersion and DeleteObjectVersion"
-	if t.mode != "" {
-		s += "; for its locks GetBucketObjectLockConfiguration, GetObjectRetention and PutObjectRetention"
-	}
-	return s
+		"where the bucket keeps versions also GetBucketVersioning, ListBucketVersions, GetObjectVersion and DeleteObjectVersion; " +
+		"where it has object lock also GetBucketObjectLockConfiguration, GetObjectRetention and PutObjectRetention"
 }
