@@ -74,13 +74,15 @@ var (
 	mysqlP     = regexp.MustCompile(`\b(?:mysql|mariadb|xtrabackup|mariabackup)[a-z-]*\s(?:[^\n]*?\s)?-p("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	redisA     = regexp.MustCompile(`\bredis-cli\s(?:[^\n]*?\s)?-a\s*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	lowerP     = regexp.MustCompile(`\b(?:fence_\w+|mongo\w*|7z[ar]?|racadm)` + upToFlag + `-p` + flagValue)
-	upperP     = regexp.MustCompile(`\b(?:ipmitool|zip|unzip)` + upToFlag + `-P` + flagValue)
+	upperP     = regexp.MustCompile(`\b(?:ipmitool|zip|unzip|sqlcmd)` + upToFlag + `-P` + flagValue)
 	ldapW      = regexp.MustCompile(`\b(?:ldap[a-z]+)` + upToFlag + `-w` + flagValue)
-	opensslK   = regexp.MustCompile(`\b(?:openssl)` + upToFlag + `-[kK]\s` + flagValue)
+	opensslK   = regexp.MustCompile(`\b(?:openssl|ossutil\d*|obsutil)` + upToFlag + `-[kK]\s` + flagValue)
 	gluedUser  = regexp.MustCompile(`\b(?:curl|lftp)\s(?:[^\n]*?\s)?-u\s*[^\s:,"']+[:,]([^\s"']+)`)
-	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*(?:passwd|--password-stdin|\buser add\b)`)
+	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*(?:passwd|--password-stdin|\buser add\b|\bsudo -S)`)
 	mcAlias    = regexp.MustCompile(`\bmc\s+(?:alias set|config host add)(?:[ \t]+\S+){3}[ \t]+(\S+)`)
-	sqlForm    = regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|(?:with|encrypted|login) password)\s+'([^'\n]+)'`)
+	sqlForm    = regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|(?:with|encrypted|login|(?:user|role) \S+) password)\s+'([^'\n]+)'`)
+	afterWord  = regexp.MustCompile(`(?i)\b(?:mysqladmin` + upToFlag + `password|redis-cli` + upToFlag + `auth|configure set \S*(?:secret_access_key|session_token))\s` + flagValue)
+	redisEnv   = regexp.MustCompile(`\bREDISCLI_AUTH=` + flagValue)
 	tokenHead  = regexp.MustCompile(`(?i)\bauthorization["']?:\s*["']?(?:token|apikey|splunk)\s+([^\s"'\\]+)`)
 	chatHook   = regexp.MustCompile(`(?:/webhook/send\?key=|/bot/v2/hook/|/api/webhooks/\d+/|telegram\.org/bot\d+:)([\w-]+)`)
 	chinese    = regexp.MustCompile(`(?:密码|口令|密钥|令牌)[ \t]*[:：=][ \t]*([!#-&(-.0-\[\]-~][!#-&(-\[\]-~]*)`)
@@ -108,8 +110,9 @@ func forms() []form {
 		{"://", urlPair, isNoPort}, {"://", urlToken, nil}, {"@", dsnPair, isNoPort},
 		{"$", hashForm, nil}, {"{", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
-		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip", upperP, nil}, {"ldap", ldapW, nil}, {"openssl", opensslK, nil},
-		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
+		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip|sqlcmd", upperP, nil}, {"ldap", ldapW, nil}, {"openssl|ossutil|obsutil", opensslK, nil},
+		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add|sudo -s", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
+		{"mysqladmin|redis-cli|configure set", afterWord, nil}, {"rediscli_auth", redisEnv, nil},
 		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
 		{"</", xmlForm, nil}, {":", pgpass, isNoAddress},
 	}

@@ -91,10 +91,7 @@ func pairedValue(s string, w word) (from, to int) {
 	if !ok {
 		return 0, 0
 	}
-	next := first.to
-	for next < len(s) && strings.IndexByte("\"'\\, \t\r\n", s[next]) >= 0 {
-		next++
-	}
+	next := first.to + len(pairGap.FindString(s[first.to:]))
 	end := next
 	for end < len(s) && wordByte(s[end]) {
 		end++
@@ -167,6 +164,8 @@ var (
 	// flagGap stands between a flag and its value: blanks, or what separates two
 	// elements of a list.
 	flagGap = regexp.MustCompile(`^(?:["']?\s*,\s*|["']?[ \t]+|["']?\s*\n\s*-[ \t]+)`)
+	// pairGap stands between a name and its value, comments too.
+	pairGap = regexp.MustCompile(`^(?:["'\\,\s]|#.*)*`)
 	// afterLogin is how a .netrc and haproxy's users go on before a password.
 	afterLogin = regexp.MustCompile(`\b(?:login|user|account)\s+\S+\s+$`)
 	// lineHead is what may stand in a line before its first name: the stamp of a

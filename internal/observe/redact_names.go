@@ -14,10 +14,6 @@ func namesSecret(name string, environment bool) bool {
 	if len(words) == 0 || aboutSecret(words[len(words)-1]) {
 		return false
 	}
-	switch strings.Trim(strings.ToLower(name), "-_.") {
-	case "pwd", "oldpwd": // where a shell is
-		return false
-	}
 	if strings.Contains(strings.Join(words, " "), "initial cluster token") {
 		return false // etcd only mixes it into its cluster's ID
 	}
@@ -103,10 +99,11 @@ func aboutSecret(w string) bool {
 func harmless(name, value string) bool {
 	value = strings.TrimSpace(value)
 	switch strings.ToLower(value) {
-	case "", "true", "false", "null", "nil", "<nil>", "none", "yes", "no", "on", "off", "~", "simple", "{}", "[]", "{", "[", "|", ">", "-":
+	case "", "true", "false", "null", "nil", "<nil>", "none", "yes", "no", "on", "off", "~", "simple", "{}", "[]", "{", "[", "|", ">", "-", "#":
 		return true
 	}
-	if wasCut(value) || isReference(value) || isFile(value) {
+	whereAShellIs := (name == "PWD" || name == "OLDPWD") && strings.HasPrefix(value, "/")
+	if wasCut(value) || isReference(value) || isFile(value) || whereAShellIs {
 		return true
 	}
 	// how many there are

@@ -28,6 +28,11 @@ func TestRedact(t *testing.T) {
 		`core.Secret: SECRETqz8`,
 		`*Secret: SECRETqz8`,
 		`"secret": "*core.Secret", "token": "SECRETqz8"`,
+		`pwd: SECRETqz8`, `{"user":"root","pwd":"SECRETqz8"}`, `x --pwd=SECRETqz8`, `Server=db;User Id=sa;Pwd=SECRETqz8;`, `DSN=db;UID=sa;PWD=SECRETqz8`,
+		"- name: DB_PASSWORD # of the shop\n  # since May\n  value: SECRETqz8",
+		`aws configure set aws_secret_access_key SECRETqz8`, `REDISCLI_AUTH=SECRETqz8`, `redis-cli -h db AUTH SECRETqz8`,
+		`ALTER USER bob PASSWORD 'SECRETqz8';`, `echo SECRETqz8 | sudo -S reboot`, `mysqladmin -u root password SECRETqz8`,
+		`sqlcmd -U sa -P SECRETqz8`, `ossutil64 cp a oss://b -k SECRETqz8`,
 		// units and environments
 		`Environment=ETCD_BACKUP_PASS=SECRETqz8`,
 		`Environment="REPO_PASSWORD=correct horse SECRETqz8"`,
