@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -73,6 +74,13 @@ func letter(r rune, indent bool) string {
 	return ""
 }
 
+// visible refuses a folder of etcd whose name ends in what nobody sees: its data would seem lost.
+func (j *judge) visible(path []any, value string) {
+	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && letter(r, false) != "" {
+		j.add(path, "it ends in an invisible character (U+%04X): delete it", r)
+	}
+}
+
 // codePage names what a file is written in that is no UTF-8; empty when it is.
 func codePage(b []byte) string {
 	switch {
@@ -82,7 +90,7 @@ func codePage(b []byte) string {
 		return ""
 	}
 	// GBK writes a common Chinese character as two bytes from A1 on; in Western
-	// text such bytes mostly stand alone.
+	// text such bytes mostly stand alone, or between the letters of a word.
 	pairs := true
 	for i := 0; i < len(b); {
 		run := 0
@@ -90,7 +98,8 @@ func codePage(b []byte) string {
 			pairs = pairs && b[i+run] >= 0xa1
 			run++
 		}
-		pairs = pairs && run%2 == 0
+		inWord := run == 2 && i > 0 && i+run < len(b) && isSmall(b[i-1]) && isSmall(b[i+run]) && b[i] >= 0xdf && b[i+1] >= 0xdf
+		pairs = pairs && run%2 == 0 && !inWord
 		i += run + 1
 	}
 	if pairs {
@@ -98,3 +107,5 @@ func codePage(b []byte) string {
 	}
 	return "WINDOWS-1252"
 }
+
+func isSmall(c byte) bool { return 'a' <= c && c <= 'z' }

@@ -26,6 +26,9 @@ func TestStrangeLetters(t *testing.T) {
 		{"no-break space after a colon", strings.Replace(plainFile, "via: ", "via:\u00a0", 1), "f:4:9: a no-break space"},
 		{"full-width colon", strings.Replace(plainFile, "via: ", "via：", 1), "f:4:8: a full-width ："},
 		{"Windows-1252", strings.Replace(plainFile, "cluster: t", "cluster: M\xfcnchen", 1), "f:1:11: this file is written in WINDOWS-1252"},
+		{"two Western letters in a row", plainFile + "# Gr\xf6\xdfe\n", "f:12:5: this file is written in WINDOWS-1252"},
+		{"no-break space after a path", strings.Replace(plainFile, "/d\n", "/d\u00a0\n", 1), "f:8:16: a no-break space"},
+		{"zero width after a path", strings.Replace(plainFile, "/d\n", "/d\u200b\n", 1), "f:8:16: an invisible character"},
 		{"GBK", strings.Replace(plainFile, "cluster: t", "cluster: \xba\xbc\xd6\xdd", 1), "f:1:10: this file is written in GBK"},
 		{"UTF-16", wide(plainFile + "x: 1\n"), "f:1:1: this file is written in UTF-16"},
 	} {

@@ -48,6 +48,8 @@ func (j *judge) folders() {
 		path := []any{"members", i}
 		h, _ := j.cfg.Host(m.Host)
 		machine := machineOf(h)
+		j.visible(at(path, "dataDir"), m.DataDir)
+		j.visible(at(path, "walDir"), m.WALDir)
 		if j.absolute(at(path, "dataDir"), m.DataDir) {
 			if filepath.Clean(m.DataDir) == "/" {
 				j.add(at(path, "dataDir"), "cannot be the root folder")
