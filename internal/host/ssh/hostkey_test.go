@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -146,11 +147,28 @@ func TestRememberKeepsWhatIsThere(t *testing.T) {
 func TestBrokenKnownHostsFileIsNamed(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "known_hosts")
-	if err := os.WriteFile(file, []byte("\nx y z\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("\n@revoked x y z\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, err := newJudge("cp-1", "10.0.0.1:22", []string{file})
-	wants(t, "a file that cannot be read", err, nil, file+":2")
+	wants(t, "a revocation that cannot be read", err, nil, file+":2")
+}
+
+func TestOtherBrokenLinesArePassedOver(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file, own, other := filepath.Join(dir, "known_hosts"), sshtest.WriteKey(t, dir+"/own", ""), sshtest.WriteKey(t, dir+"/other", "")
+	if err := os.WriteFile(file, append([]byte("half a\nold 1024 35 1234567\n10.0.0.1 "), ssh.MarshalAuthorizedKey(own)...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	j, err := newJudge("cp-1", "10.0.0.1:22", []string{file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := j.callback("10.0.0.1:22", &net.TCPAddr{}, own); err != nil {
+		t.Error(err)
+	}
+	wants(t, "another key", j.callback("10.0.0.1:22", &net.TCPAddr{}, other), nil, file+":3")
 }
 
 func TestCancelledWhileConnecting(t *testing.T) {

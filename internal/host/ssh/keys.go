@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"bytes"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -131,7 +132,10 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 	}
 	s, err := ssh.ParsePrivateKey(b)
 	var locked *ssh.PassphraseMissingError
-	if !errors.As(err, &locked) {
+	onlyByAgent := bytes.Contains(b, []byte("BEGIN ENCRYPTED PRIVATE KEY")) // PKCS #8, which package ssh cannot open
+	if onlyByAgent {
+		locked = &ssh.PassphraseMissingError{}
+	} else if !errors.As(err, &locked) {
 		if err != nil {
 			return nil, fmt.Errorf("read the key %s: %w", path, err)
 		}
@@ -148,6 +152,9 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		if string(h.PublicKey().Marshal()) == string(pub.Marshal()) {
 			return h, nil
 		}
+	}
+	if onlyByAgent {
+		return nil, fmt.Errorf("the key %s needs a passphrase, in a form that only the agent opens: `ssh-add %s`", path, path)
 	}
 	if k.Ask == nil {
 		return nil, fmt.Errorf("the key %s needs a passphrase, and there is no terminal to ask on: add it to the agent with `ssh-add %s`", path, path)

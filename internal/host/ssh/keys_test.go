@@ -5,6 +5,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
+	"encoding/pem"
 	"errors"
 	"net"
 	"os"
@@ -175,7 +176,13 @@ func TestAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	socket := serveAgent(t, ring)
-	for name, files := range map[string][]string{"any key": nil, "this key": {path}} {
+	pkcs8 := filepath.Join(t.TempDir(), "pkcs8") // only the agent's key and the file beside it count
+	held, _ := ring.Signers()
+	if err := errors.Join(os.WriteFile(pkcs8, pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: b}), 0o600),
+		os.WriteFile(pkcs8+".pub", ssh.MarshalAuthorizedKey(held[0].PublicKey()), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for name, files := range map[string][]string{"any key": nil, "this key": {path}, "as PKCS #8": {pkcs8}} {
 		o.Identities, o.Keys = files, &Keys{Agent: socket}
 		if err := connects(t, o); err != nil {
 			t.Errorf("%s: %v", name, err)

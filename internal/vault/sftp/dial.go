@@ -25,6 +25,9 @@ func WithKey(addr, user, keyFile, knownHosts string) Dial {
 			return nil, fmt.Errorf("read SSH key: %w", err)
 		}
 		signer, err := ssh.ParsePrivateKey(pem)
+		if locked := new(ssh.PassphraseMissingError); errors.As(err, &locked) {
+			return nil, fmt.Errorf("the SSH key %s has a passphrase, and backups run without a person: give this target a key of its own (`ssh-keygen -t ed25519 -N ''`)", keyFile)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("read SSH key %s: %w", keyFile, err)
 		}

@@ -27,6 +27,11 @@ type Hosts struct {
 func Read(files ...string) (*Hosts, error) {
 	check, err := knownhosts.New(files...)
 	if err != nil {
+		if lenient, again := readLeniently(files); again == nil {
+			check, err = lenient, nil
+		}
+	}
+	if err != nil {
 		return nil, fmt.Errorf("read known host keys: %w", err)
 	}
 	h := &Hosts{check: check, cas: map[string]bool{}}

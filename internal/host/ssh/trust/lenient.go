@@ -1,0 +1,68 @@
+package trust
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+)
+
+// readLeniently passes over lines that cannot be read, as ssh does: old files have keys of SSH 1,
+// and halves of lines. Package knownhosts reads only files, so it gets copies.
+func readLeniently(files []string) (ssh.HostKeyCallback, error) {
+	dir, err := os.MkdirTemp("", "salvor-known-hosts-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // copies of public keys
+	var copies []string
+	original := map[string]string{}
+	for i, name := range files {
+		b, err := os.ReadFile(name)
+		to := filepath.Join(dir, strconv.Itoa(i))
+		if err := errors.Join(err, os.WriteFile(to, readable(b), 0o600)); err != nil {
+			return nil, err
+		}
+		copies, original[to] = append(copies, to), name
+	}
+	check, err := knownhosts.New(copies...)
+	return func(address string, remote net.Addr, key ssh.PublicKey) error {
+		return renamed(check(address, remote, key), original)
+	}, err
+}
+
+// readable empties the lines that cannot be read. One that revokes a key stays an error.
+func readable(b []byte) (out []byte) {
+	for line := range bytes.Lines(b) {
+		if _, _, _, _, _, err := ssh.ParseKnownHosts(line); err != nil && !bytes.Contains(line, []byte("@revoked")) {
+			line = []byte("\n")
+		}
+		out = append(out, line...)
+	}
+	return out
+}
+
+// renamed has an answer name the files that people know.
+func renamed(err error, original map[string]string) error {
+	var other *knownhosts.KeyError
+	var revoked *knownhosts.RevokedError
+	switch {
+	case errors.As(err, &other):
+		named := &knownhosts.KeyError{}
+		for _, k := range other.Want {
+			k.Filename = original[k.Filename]
+			named.Want = append(named.Want, k)
+		}
+		return named
+	case errors.As(err, &revoked):
+		k := revoked.Revoked
+		k.Filename = original[k.Filename]
+		return &knownhosts.RevokedError{Revoked: k}
+	}
+	return err
+}
