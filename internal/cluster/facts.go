@@ -42,6 +42,8 @@ type HostFacts struct {
 	Snapshots []SnapshotFacts `json:"snapshots,omitempty"`
 	// Copies are data dirs that somebody has copied, or moved out of the way.
 	Copies []CopyFacts `json:"copies,omitempty"`
+	// Built are the clusters that Salvor has built, as the journals on this machine tell.
+	Built []ID `json:"built,omitempty"`
 	// Witnesses are the revisions that others have noted.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
 	// ClientProblem says what is wrong with the certificate, key or authority

@@ -147,7 +147,7 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	switch {
 	case d.Scenario == CertsExpired:
 		forbid(ActRestore, "certs")
-	case split(d.Findings):
+	case split(d.Findings), d.Scenario == Rewound:
 		forbid(ActRestore, "split")
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")

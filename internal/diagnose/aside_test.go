@@ -1,8 +1,11 @@
 package diagnose_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -120,5 +123,19 @@ func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
 	got := codesOf(diagnose.Diagnose(w.Facts))
 	if slices.Contains(got, diagnose.DiskReverted) || !slices.Contains(got, diagnose.DirOfOtherMember) {
 		t.Errorf("found %v", got)
+	}
+}
+
+// TestALaterSnapshotWithLessIsNamed: the cluster may have been put back in between.
+func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
+	for later, named := range map[time.Duration]bool{time.Minute: false, 24 * time.Hour: true} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
+		h := &w.Facts.Hosts[slices.IndexFunc(w.Facts.Hosts, func(h cluster.HostFacts) bool { return len(h.Snapshots) > 0 })]
+		less := h.Snapshots[0]
+		less.Path, less.Modified, less.DB.Value.Revision = "/b/wednesday.db", less.Modified.Add(later), 60
+		h.Snapshots = append(h.Snapshots, less)
+		if _, c := chosen(w); c.Revision.Value != 70 || strings.Contains(fmt.Sprint(c.Loss.Doubt), less.Path) != named {
+			t.Errorf("%s later: %s, %v", later, c.ID, c.Loss.Doubt)
+		}
 	}
 }

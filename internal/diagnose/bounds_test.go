@@ -30,6 +30,24 @@ func onDisk(db cluster.DB, damage ...cluster.Damage) memberView {
 	return memberView{facts: cluster.MemberFacts{Disk: cluster.Is(cluster.DataDir{State: cluster.DirData, DB: cluster.Is(db), Damage: damage})}}
 }
 
+func TestRestoredDisksAreComparedExactly(t *testing.T) {
+	whole := func(index uint64, revision int64) memberView {
+		m := onDisk(cluster.DB{ConsistentIndex: index, Revision: revision})
+		m.facts.Disk.Value.Log = cluster.Is(cluster.Log{Restored: 3})
+		return m
+	}
+	for revision, two := range map[int64]bool{49: true, 50: false, 60: false, 61: true} {
+		if got := outgrown(whole(100, 50), whole(110, revision)); (got != "") != two {
+			t.Errorf("revision %d: %q", revision, got)
+		}
+	}
+	busy := whole(0, 0)
+	busy.facts.Live = cluster.Is(cluster.LiveMember{AppliedIndex: 110, Revision: 70})
+	if got := outgrown(whole(100, 50), busy); got != "" {
+		t.Errorf("a member that wrote between two questions: %s", got)
+	}
+}
+
 func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
 	early := onDisk(cluster.DB{ConsistentIndex: 100, Revision: 5000})
 	for _, x := range []struct {

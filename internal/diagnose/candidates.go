@@ -2,7 +2,9 @@ package diagnose
 
 import (
 	"slices"
+	"time"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -38,7 +40,25 @@ func (v view) candidates() []Candidate {
 		}
 	}
 	choose(out)
+	doubtByTime(out)
 	return out
+}
+
+// doubtByTime names a snapshot that is much younger than the chosen one and has less. It is a late
+// copy of an old one, or of a cluster that was put back since: the files do not tell.
+func doubtByTime(cs []Candidate) {
+	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && c.Kind == FromSnapshot })
+	if chosen < 0 {
+		return
+	}
+	for i, c := range cs {
+		if c.Kind == FromSnapshot && c.Integrity != Unusable && c.Revision.Value < cs[chosen].Revision.Value && c.At.After(cs[chosen].At.Add(time.Hour)) {
+			doubt := say.New("candidate.later-and-less", c.ID)
+			cs[i].Why, cs[chosen].Loss.Doubt = doubt, &doubt
+			cs[chosen].Loss.Revisions = cluster.Unknown[int64]("there may be two histories")
+			return
+		}
+	}
 }
 
 func firstUsable(cs []Candidate) (Candidate, bool) {

@@ -116,12 +116,16 @@ func (v view) doubtBehind(cs []Candidate) {
 		}
 		var doubt say.Text
 		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
-		switch more, ok := v.aheadOf(max(c.Revision.Value, v.ownRevision()), c.LastIndex); {
+		own := max(c.Revision.Value, v.ownRevision())
+		more, ok := v.aheadOf(own, c.LastIndex)
+		switch unraised, bumped := v.aheadOfBump(own); {
 		case ok && more.entry == 0:
 			doubt = say.New("candidate.behind-aside", more.id, more.revision)
 			revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
 		case ok:
 			doubt = say.New("candidate.behind-damaged", more.id, more.entry)
+		case bumped:
+			doubt = say.New("candidate.behind-aside", unraised.id, unraised.revision)
 		case len(v.unreadAside()) > 0:
 			doubt = say.New("candidate.aside-unread", strings.Join(v.unreadAside(), ", "))
 		default:

@@ -27,6 +27,9 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		doubtAll(d.Candidates)
 	}
 	v.loseOtherLives(d.Candidates, d.Findings)
+	if twoWays(d.Findings) {
+		d.Candidates = v.offerBothWays(d.Candidates)
+	}
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
 		if c.Kind == FromSnapshot { // a survivor's log has more than its db, which was read

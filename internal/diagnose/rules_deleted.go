@@ -18,7 +18,7 @@ func deletedRules() []rule {
 	return []rule{
 		{
 			code: DefinitionDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
-			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, Diverged},
+			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
 			find:   findDeleted(definitionList()), gives: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, passing: true,
 			title: text{"CustomResourceDefinition in the newest backup is missing in the cluster", "最新备份中的 CRD 在集群里已不存在"},
@@ -39,7 +39,7 @@ func deletedRules() []rule {
 		},
 		{
 			code: NamespaceDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
-			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, Diverged},
+			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
 			find:   findDeleted(namespaceList()), gives: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, passing: true,
 			title: text{"Namespace in the newest backup is missing in the cluster", "最新备份中的命名空间在集群里已不存在"},

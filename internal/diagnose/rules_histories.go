@@ -10,6 +10,7 @@ import (
 // The codes of data that has gone two ways.
 const (
 	HistoryRewound     Code = "etcd-history-rewound"
+	OtherLife          Code = "etcd-data-left-behind"
 	SameIDOtherHistory Code = "etcd-same-id-other-history"
 )
 
@@ -31,6 +32,23 @@ func historyRules() []rule {
 			wrong: text{
 				"Letting both run.",
 				"让两边同时运行。",
+			},
+		},
+		{
+			code: OtherLife, severity: Critical, needs: []Need{NeedDB, NeedLog},
+			find: findOtherLife, gives: []string{"revision"},
+			title: text{"The cluster was begun anew, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
+			finding: text{
+				"{subject} holds data of another history of this cluster, up to revision {revision}. The cluster was begun empty or restored by hand, and may lack those writes whatever its own revision is.",
+				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
+			},
+			repair: text{
+				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor recover --source CANDIDATE`. A copy that you do not need counts no longer once it is moved elsewhere.",
+				"先对比两份数据（`salvor snapshot diff`），再用 `salvor recover --source 候选` 指定以哪一份为准。不需要的副本移到别处后即不再计入。",
+			},
+			wrong: text{
+				"Taking the higher revision for the newer data.",
+				"把 revision 更高的一份当作更新的数据。",
 			},
 		},
 		{

@@ -59,7 +59,7 @@ func leaseRules() []rule {
 		},
 		{
 			code: LeadersDisagree, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{Diverged, SingleMemberBoot, RestoredAlone, ClusterIDMismatch, SameIDOtherHistory, HistoryRewound, RVRegressed, ClockSkew},
+			causes: []Code{Diverged, SingleMemberBoot, RestoredAlone, ClusterIDMismatch, SameIDOtherHistory, HistoryRewound, OtherLife, RVRegressed, ClockSkew},
 			find:   findLeadersDisagree, gives: []string{"url", "holder", "other", "rival"},
 			rate: rateLeaders, passing: true,
 			title: text{"API servers name different leaders", "各 API server 给出的 leader 不同"},

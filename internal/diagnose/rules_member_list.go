@@ -38,7 +38,7 @@ func memberListRules() []rule {
 		},
 		{
 			code: MembersDisagree, severity: Critical, needs: []Need{NeedMembers, NeedLive},
-			causes: []Code{HistoryRewound, SingleMemberBoot, RestoredAlone, MemberRemoved},
+			causes: []Code{HistoryRewound, OtherLife, SingleMemberBoot, RestoredAlone, MemberRemoved},
 			find:   findDisagreement, gives: []string{"what"},
 			title: text{"Answering members are not one cluster", "有应答的成员不属于同一个集群"},
 			finding: text{

@@ -162,7 +162,15 @@ func outgrown(early, late memberView) string {
 	if most := revisionOf(late); justRestored(early) && i > 0 && j >= i && most.OK && most.Value < r {
 		return fmt.Sprintf("%s was restored at revision %d, %s has no more than %d: both cannot be of one life", early.cfg.Name, r, late.cfg.Name, most.Value)
 	}
-	if i == 0 || j < i || s >= r-slack && s-r <= int64(j-i)+slack {
+	fewer, more := int64(slack), int64(slack)
+	// Those that were restored from different snapshots have the same logs: only this tells them
+	// apart. A db has its entry and its revision of one transaction.
+	if !early.facts.Live.OK && early.facts.Disk.Value.Log.Value.Restored > 0 && late.facts.Disk.Value.Log.Value.Restored > 0 {
+		if fewer = 0; !late.facts.Live.OK {
+			more = 0
+		}
+	}
+	if i == 0 || j < i || s >= r-fewer && s-r <= int64(j-i)+more {
 		return ""
 	}
 	return fmt.Sprintf("%s had revision %d at entry %d, %s has revision %d at entry %d: both cannot be of one life", early.cfg.Name, r, i, late.cfg.Name, s, j)

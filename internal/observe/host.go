@@ -53,6 +53,7 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 		k := here.kept(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, (*running).young) })
 		f.Snapshots, f.Copies = k.snapshots, k.copies
 	})
+	wg.Go(func() { f.Built = inTime(ctx, nil, here.built) })
 	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := inTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {

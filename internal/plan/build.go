@@ -96,10 +96,11 @@ func refusal(d diagnose.Diagnosis, c Choices) error {
 		}
 		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Rewound:
-		if alive(d) || c.Source == "" {
+		whole := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
+		if c.Source == "" || alive(d) && (c.Source != "quorum" || whole) {
 			return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 		}
-		return nil // nothing serves, and the operator has said which history counts
+		return nil // the operator has said which history counts
 	case diagnose.CertsExpired, diagnose.Blocked:
 		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Unreachable:

@@ -32,6 +32,18 @@ var candidates = map[string]entry{
 	"candidate.aside-unread": {
 		"the cluster began empty, and another data dir on %[1]s could not be read: `salvor diagnose --budget 5m`",
 		"集群是从空数据启动的，而 %[1]s 上的另一个数据目录未能读取：`salvor diagnose --budget 5m`"},
+	"candidate.other-life": {
+		"the other history has writes that this one lacks; they are set aside, and nobody can count them",
+		"另一段历史中有这份数据所没有的写入；它们会被保留在一旁，数量无法统计"},
+	"candidate.one-history": {
+		"one of two histories. If it is the one that counts, take it with --source %[1]s",
+		"两段历史之一。若应以它为准，请用 --source %[1]s"},
+	"candidate.other-history": {
+		"not chosen: it has another cluster ID. If it is the history that counts, take it with --source %[1]s",
+		"未选：它的集群 ID 不同。若应以这段历史为准，请用 --source %[1]s"},
+	"candidate.later-and-less": {
+		"%[1]s was written later and has a lower revision. If the cluster was restored in between, that is the newer data: --source %[1]s",
+		"%[1]s 写入时间更晚，但 revision 更低。如果其间恢复过集群，它才是更新的数据：--source %[1]s"},
 	"candidate.copy-broken": {
 		"unusable: the db of this copied data dir cannot be read (%[1]s); `salvor snapshot salvage --last-resort` recovers its readable pages",
 		"不可用：这个拷贝的数据目录中的 db 无法读取（%[1]s）；可用 `salvor snapshot salvage --last-resort` 取出仍可读的页"},

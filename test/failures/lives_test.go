@@ -2,72 +2,136 @@ package failures
 
 import (
 	"os"
-	"os/exec"
-	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/internal/plan"
 )
 
-// TestLogLeftBehind restores a member whose log has a folder of its own, and forgets
-// to say so: the new db lies beside the old log.
-func TestLogLeftBehind(t *testing.T) {
-	t.Parallel()
-	l := newLab(t)
-	wal := filepath.Join(l.dir, "m3-wal")
-	m3 := &l.cfg.Members[2]
-	m3.WALDir, m3.Run.Process.Command = wal, append(m3.Run.Process.Command, "--wal-dir="+wal)
-	l.start("m1")
-	l.start("m2")
-	l.start("m3", "--wal-dir="+wal)
-	l.await("m3")
-	l.put("m3", 10)
-	snapshot := filepath.Join(l.dir, "s.db")
-	if out, err := l.ctl("m3", "snapshot", "save", snapshot); err != nil {
-		t.Fatal(out)
-	}
-	l.restore("m3", snapshot, l.names("m3")...)
-	d := l.shows(diagnose.LogOfOtherLife)
-	if d.Scenario != diagnose.MemberLost || d.Level.Data != diagnose.D0 {
-		t.Errorf("beside a living quorum: %s %s", d.Scenario, d.Level)
-	}
+// planFrom plans from a source; "" is the one that Salvor would take.
+func (l *lab) planFrom(source string) (plan.Plan, error) {
+	f := l.facts()
+	return plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "case", Token: "token", Source: source})
+}
 
-	l.kill("m1", "m2")
-	l.must(os.RemoveAll(l.member("m1").DataDir))
-	l.must(os.RemoveAll(l.member("m2").DataDir))
-	d = l.diagnose()
-	if c, ok := d.Chosen(); ok {
-		t.Errorf("%s %s: %s is chosen, though the db and the log are two lives", d.Scenario, d.Level, c.ID)
+// onlyByName wants no plan but from a source that is named, and no promise with that.
+func (l *lab) onlyByName(source string) {
+	l.t.Helper()
+	if p, err := l.planFrom(""); err == nil {
+		l.t.Errorf("it chooses %s by itself", p.Source.ID)
 	}
-	if c, ok := d.PageRecovery(); !ok || c.DB != "m3" || c.Log != "" || c.Scattered {
-		t.Errorf("the db that was restored is not offered as it is: %+v", d.Candidates)
+	if p, err := l.planFrom(source); err != nil || p.Loss.NoneKnown() {
+		l.t.Errorf("from %s: %v, it loses %+v", source, err, p.Loss)
 	}
 }
 
-// TestRestoredByAnOldTool: an etcdctl 3.4 leaves the members of the life before in
-// the db, and an etcd of today never finds itself there.
-func TestRestoredByAnOldTool(t *testing.T) {
+// saved takes a snapshot, and writes on.
+func (l *lab) saved(name string, more int) string {
+	l.mustCtl("m1", "snapshot", "save", l.file(name))
+	l.put("m1", more)
+	return l.file(name)
+}
+
+// TestTwoBeganEmptyAndOvertookTheThird, which has the only real data.
+func TestTwoBeganEmptyAndOvertookTheThird(t *testing.T) {
+	t.Parallel()
 	l := newLab(t).up()
-	l.put("m1", 10)
-	snapshot := filepath.Join(l.dir, "s.db")
-	if out, err := l.ctl("m1", "snapshot", "save", snapshot); err != nil {
-		t.Fatal(out)
+	l.put("m3", 4)
+	l.kill("m3")
+	for _, n := range []string{"m1", "m2"} {
+		l.anew(n)
+	}
+	l.start("m1", "--initial-cluster-token=new")
+	l.start("m2", "--initial-cluster-token=new")
+	l.await("m1")
+	l.put("m1", 9)
+	l.under(diagnose.ClusterIDMismatch).shows(diagnose.OtherLife)
+	l.onlyByName("quorum")
+	l.kill("m1", "m2")
+	l.onlyByName("survivor:m3")
+}
+
+// TestRestoredByHandWithABump: the higher revision is the older data.
+func TestRestoredByHandWithABump(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	snapshot := l.saved("s.db", 8)
+	l.put("m3", 1)
+	l.kill("m1", "m2", "m3")
+	restore := func(n string) {
+		l.restore(n, snapshot, append(l.names(n), "--initial-cluster-token=new", "--bump-revision=1000000000", "--mark-compacted")...)
+	}
+	restore("m1")
+	restore("m2")
+	l.onlyByName("disks")
+
+	f := l.facts()
+	f.Hosts[0].Built = append(f.Hosts[0].Built, diagnose.Diagnose(f).ClusterID.Value)
+	if d := diagnose.Diagnose(f); d.Scenario == diagnose.Rewound {
+		t.Errorf("after a rebuild by Salvor a late member is asked about again: %v", d.Findings)
+	}
+
+	l.must(os.Rename(l.member("m3").DataDir, l.member("m3").DataDir+".bak"))
+	restore("m3")
+	if c, _ := l.diagnose().Chosen(); c.Loss.NoneKnown() {
+		t.Errorf("beside the old data dir %s loses nothing", c.ID)
+	}
+}
+
+// TestAllBeganEmptyAndOvertookTheirCopies is not healthy; a copy of the present life changes nothing.
+func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m1", 4)
+	l.kill("m1", "m2", "m3")
+	copyOf(t, l.member("m1").DataDir, l.member("m1").DataDir+".bak")
+	l.up().put("m1", 4)
+	if d := l.diagnose(); d.Scenario == diagnose.Rewound {
+		t.Errorf("beside a copy of its own: %v", d.Findings)
+	}
+	for _, n := range []string{"m1", "m2", "m3"} {
+		l.anew(n)
+	}
+	l.up().put("m1", 12)
+	if d := l.diagnose(); d.Scenario != diagnose.Rewound {
+		t.Errorf("%s: %v", d.Scenario, d.Findings)
+	}
+}
+
+// TestRestoredFromTwoSnapshots, and gone on together: the logs are the same, the data is not.
+func TestRestoredFromTwoSnapshots(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	first, second := l.saved("1.db", 3), l.saved("2.db", 0)
+	l.kill("m1", "m2", "m3")
+	for n, from := range map[string]string{"m1": first, "m2": first, "m3": second} {
+		l.restore(n, from, l.names(n)...)
+	}
+	l.up().put("m1", 5)
+	for _, n := range []string{"m1", "m2", "m3"} {
+		l.mustCtl(n, "defrag") // commits the db
 	}
 	l.kill("m1", "m2", "m3")
-	for _, m := range l.cfg.Members {
-		l.must(os.RemoveAll(m.DataDir))
-		cmd := exec.Command(etcds.Program(t, etcds.V3_4, "etcdctl"), "snapshot", "restore", snapshot, "--data-dir="+m.DataDir, "--name="+m.Name,
-			"--initial-cluster="+cluster.InitialCluster(l.cfg.Members), "--initial-cluster-token=again", "--initial-advertise-peer-urls="+m.PeerURLs[0])
-		cmd.Env = append(os.Environ(), "ETCDCTL_API=3")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
+	if p, err := l.planFrom(""); err == nil {
+		t.Errorf("they are started from %s, which loses %+v", p.Source.ID, p.Loss)
 	}
-	d := l.shows(diagnose.OldMembers)
-	c, _ := d.Chosen()
-	if d.Scenario != diagnose.DataDamaged || c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
-		t.Errorf("%s %s from %s, loss %+v", d.Scenario, d.Level, c.ID, c.Loss)
+}
+
+// TestASnapshotGoesFurtherThanTheSurvivor, which had been down.
+func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m3", 3)
+	l.kill("m3")
+	l.await("m1")
+	l.put("m1", 8)
+	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m1").Host, Path: l.saved("s.db", 0)})
+	l.anew("m1")
+	l.anew("m2")
+	d := l.diagnose()
+	if c, _ := d.Chosen(); c.Kind != diagnose.FromSnapshot || slices.ContainsFunc(d.Forbidden, func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }) {
+		t.Errorf("chosen %s, forbidden %v", c.ID, d.Forbidden)
 	}
 }

@@ -28,6 +28,10 @@ func memberFixtures() []Fixture {
 		{Code: diagnose.SingleMemberBoot, Break: func(w *World) { Alone(w, "m3") }},
 		{Code: diagnose.ClusterIDMismatch, Break: func(w *World) { Alone(w, "m3") }},
 		{Code: diagnose.RestoredAlone, Break: func(w *World) { alone(w, "m1", 1); alone(w, "m2", 2); alone(w, "m3", 3) }},
+		{Code: diagnose.OtherLife, Break: func(w *World) {
+			w.M("m1").Disk.Value.Log.Value.FromBirth = true
+			w.Dead("m3").M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
+		}},
 		{Code: diagnose.HistoryRewound, Break: func(w *World) { w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000 }},
 		{Code: diagnose.VoterNotConfigured, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {

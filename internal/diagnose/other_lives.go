@@ -1,0 +1,118 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// A cluster that was begun anew, empty or from a snapshot, counts its revisions by itself. That
+// it has more of them than what was left behind says nothing about what it lacks.
+
+// findOtherLife finds the members that had a quorum under another cluster ID, and the data dirs
+// of another life beside a newborn cluster. After a rebuild by Salvor the loss has been agreed to.
+func findOtherLife(v view) []sighting {
+	var out []sighting
+	note := func(m memberView, why string) {
+		r := revisionOf(m).Value
+		if r > 1 && r <= v.ownRevision() { // one that has more is HistoryRewound's
+			out = append(out, sighting{m.cfg.Name, []any{r}, []string{why}})
+		}
+	}
+	for _, m := range v.members {
+		if id, _ := identity(m); v.foreign(m) && v.hadQuorum(m) && (v.fromBirth() || v.restoredByHand()) {
+			note(m, fmt.Sprintf("%s has the data of cluster %s, which was of the same members; cluster %s was begun without it", m.cfg.Name, id, v.lineage.Value))
+		}
+	}
+	if !v.newborn() {
+		return out
+	}
+	for _, c := range v.copiesAsMembers() {
+		if why := v.ofOtherLife(c); why != "" {
+			note(c, why)
+		}
+	}
+	return out
+}
+
+// hadQuorum tells data that several of the configured members have written together.
+func (v view) hadQuorum(m memberView) bool {
+	here := 0
+	for _, e := range memberList(m) {
+		if slices.ContainsFunc(v.members, func(c memberView) bool { return cluster.SharesURL(e.PeerURLs, c.cfg.PeerURLs) }) {
+			here++
+		}
+	}
+	return here > 1 && !justRestored(m)
+}
+
+// restoredByHand tells that the members' logs begin with a restore which no case of Salvor knows.
+func (v view) restoredByHand() bool {
+	return slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && m.facts.Disk.Value.Log.Value.Restored > 0 }) &&
+		!slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, v.lineage.Value) })
+}
+
+// copiesAsMembers are the usable copies of data dirs, named as candidates.
+func (v view) copiesAsMembers() (out []memberView) {
+	for _, h := range v.facts.Hosts {
+		for _, f := range h.Copies {
+			if c := v.copied(h.Name, f, cluster.Known[int64]{}); c.Integrity != Unusable {
+				out = append(out, memberView{cfg: cluster.Member{Name: c.ID}, facts: cluster.MemberFacts{Disk: f.Disk}})
+			}
+		}
+	}
+	return out
+}
+
+// ofOtherLife says why a copy is none of the members' data; nothing where it may be.
+func (v view) ofOtherLife(c memberView) (why string) {
+	if v.foreign(c) {
+		return c.cfg.Name + " has another cluster ID than the members, which began empty"
+	}
+	for _, m := range v.members {
+		if v.sameLineage(m) {
+			why = cmp.Or(why, contradiction(c, m))
+		}
+	}
+	return why
+}
+
+// aheadOfBump finds a copy that goes further than a restore by hand did before its revision was
+// raised, by the billion that the manuals of etcd and Kubernetes name.
+func (v view) aheadOfBump(own int64) (ahead, bool) {
+	for _, c := range v.copiesAsMembers() {
+		if r := revisionOf(c).Value; r/raised < own/raised && r > own-raised && v.restoredByHand() {
+			return ahead{id: c.cfg.Name, revision: r}, true
+		}
+	}
+	return ahead{}, false
+}
+
+// twoWays tells that only the operator can say which data counts.
+func twoWays(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
+
+// offerBothWays then takes the promise from the members' data, and adds that of members with
+// another cluster ID as what may be named.
+func (v view) offerBothWays(cs []Candidate) []Candidate {
+	doubt := say.New("candidate.other-life")
+	uncounted := Loss{Doubt: &doubt, Revisions: cluster.Unknown[int64]("there are two histories"), Objects: cluster.Unknown[int64]("there are two histories")}
+	for i, c := range cs {
+		if !c.stored() && c.Loss.NoneKnown() {
+			cs[i].Loss = uncounted
+		}
+		if c.Chosen && !c.stored() {
+			cs[i].Why = say.New("candidate.one-history", c.ID)
+		}
+	}
+	for _, m := range v.members {
+		if v.foreign(m) && !v.alive && m.facts.Disk.Value.State == cluster.DirData && usableDB(m) && !behindItsLog(m) && !twoLives(m) {
+			c := v.survivor(m, uncounted)
+			c.Why = say.New("candidate.other-history", c.ID)
+			cs = append(cs, c)
+		}
+	}
+	return cs
+}
