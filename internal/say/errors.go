@@ -1,13 +1,17 @@
 package say
 
 // errorTexts are the sentences of errors and of what to do about them. They are
-// written in English where they arise, and looked up here by their words.
+// written in English where they arise, and looked up here by their words. Those of one
+// subject stand in errors_*.go.
+//
+// An argument is always %s. One at the beginning of a sentence takes all that stands before
+// it, one at the end the rest of the line, so each has to keep its place in Chinese.
 var errorTexts = []entry{
 	// what happened
 	{"nothing to recover: the cluster serves with all its members", "无需恢复：集群的所有成员都在正常服务"},
 	{"nobody has agreed to this plan", "尚无人同意该方案"},
 	{"`salvor rollback %s` makes a new plan", "`salvor rollback %s` 会制定新方案"},
-	{"the plan ends pods that run (%d); to accept that, leave --keep-pods out", "该方案会终止 %d 个运行中的 Pod；如接受，请去掉 --keep-pods"},
+	{"the plan ends pods that run (%s); to accept that, leave --keep-pods out", "该方案会终止 %s 个运行中的 Pod；如接受，请去掉 --keep-pods"},
 	{"every machine needs the new files; mark one that will not come back with gone: true in salvor.yaml", "每台机器都需要新文件；不会再恢复的机器请在 salvor.yaml 中标记 gone: true"},
 	{"--force stops it all the same", "加上 --force 可强制关机"},
 	{"--force sends there all the same", "加上 --force 可强制切换"},
@@ -75,7 +79,6 @@ var errorTexts = []entry{
 	{"context deadline exceeded", "超时"},
 	{"permission denied", "权限不足"},
 	{"no such file or directory", "文件或目录不存在"},
-	{"unknown command %s for %s", "%[2]s 没有子命令 %[1]s"},
 	{"unknown flag: %s", "未知参数：%s"},
 	{"language %s is not known: use en or zh", "不支持的语言 %s：请用 en 或 zh"},
 	{"read configuration: ", "读取配置："},
@@ -88,7 +91,6 @@ var errorTexts = []entry{
 	{"an invisible character (%s) stands here: delete it", "此处有不可见字符（%s）：请删除"},
 	{"a full-width %s stands here: write %s", "此处是全角的 %s：请改为 %s"},
 	{"a typographic quote %s stands here: write \" or '", "此处是排版引号 %s：请改为 \" 或 '"},
-	{"this file is written in %s, and has to be UTF-8: ", "文件编码是 %s，必须是 UTF-8，转换方法："},
 
 	// what to do
 	{"what was found is kept in %s", "诊断结果保存在 %s"},

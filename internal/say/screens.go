@@ -92,6 +92,15 @@ var screens = map[string]entry{
 	"ask.type-unproven": {
 		"No loss is known, but that is not proven. To accept that, type unknown: ",
 		"未发现丢失，但无法证明。若接受，请输入 unknown："},
+	"ask.type-files": {"Write these files? Type yes: ", "写入这些文件？请输入 yes："},
+	"ask.type-host-key": {
+		"Is it the one that the machine itself shows? Type yes to accept it: ",
+		"与该机器上显示的指纹一致吗？若接受，请输入 yes："},
+	"host-key.shown":      {"%s shows the host key", "%s 出示的主机密钥"},
+	"host-key.accepted":   {"%s: accepted %s %s", "%s：已接受 %s %s"},
+	"host-key.known":      {"%s: nothing to accept, its host key is known", "%s：主机密钥已知，无需再接受"},
+	"host-key.known-but":  {"%s: its host key is known; but %s", "%s：主机密钥已知；但%s"},
+	"host-key.same-flags": {"where a host key is not known: give `salvor known-hosts accept` the same%s", "若主机密钥未知：请执行 `salvor known-hosts accept`，并带上相同的参数%s"},
 	"ask.again": {
 		"Not done yet. Type %[1]s in full to agree, or no to stop: ",
 		"尚未执行。若同意，请完整输入 %[1]s；输入 no 则停止："},
@@ -112,4 +121,17 @@ var screens = map[string]entry{
 	"span.minute":  {"%[1]s min %[2]s s", "%[1]s 分 %[2]s 秒"},
 	"span.hour":    {"%[1]s h %[2]s min", "%[1]s 小时 %[2]s 分"},
 	"span.day":     {"%[1]s d %[2]s h", "%[1]s 天 %[2]s 小时"},
+
+	// snapshot check; a rung brings its English name along
+	"rung.L0":        {"%s", "大小与格式"},
+	"rung.L1":        {"%s", "校验和"},
+	"rung.L2":        {"%s", "各页结构"},
+	"rung.L3":        {"%s", "记录与对象"},
+	"rung.L4":        {"%s", "用副本启动真实的 etcd"},
+	"rung.passed":    {"passed", "通过"},
+	"rung.failed":    {"failed", "失败"},
+	"rung.skipped":   {"skipped", "跳过"},
+	"rung.at":        {" at byte %s", " 第 %s 字节"},
+	"rung.whole":     {"%s: whole, as far as %s proves", "%s：完整（已验证到 %s）"},
+	"rung.not-whole": {"%s: NOT whole", "%s：不完整"},
 }

@@ -15,6 +15,9 @@ func Translate(text string, l Language) string {
 		return text
 	}
 	for _, e := range translated() {
+		if !mayHold(text, e.en) {
+			continue
+		}
 		form, ok := pattern(e.en)
 		if !ok {
 			continue
@@ -35,13 +38,45 @@ func Translate(text string, l Language) string {
 			from += at[0] + len(said)
 		}
 	}
+	return translateClauses(text)
+}
+
+// mayHold tells whether a text has the first words of a form. It spares making an
+// expression of each of several hundred.
+func mayHold(text, form string) bool {
+	_, length := verb(form)
+	first := form[length:]
+	if end := strings.IndexAny(first, "%{"); end >= 0 {
+		first = first[:end]
+	}
+	return strings.Contains(text, first)
+}
+
+// translateClauses translates what stands alone between the colons of an error.
+func translateClauses(text string) string {
+	for _, e := range clauses() {
+		if !mayHold(text, e.en) {
+			continue
+		}
+		form := regexp.MustCompile(`(?m)(^|: |：)` + strings.ReplaceAll(regexp.QuoteMeta(e.en), "%s", `(\S+)`) + `(: |$)`)
+		text = form.ReplaceAllStringFunc(text, func(clause string) string {
+			parts := form.FindStringSubmatch(clause)
+			last := len(parts) - 1
+			return parts[1] + fill(e.zh, parts[2:last]) + parts[last]
+		})
+	}
 	return text
+}
+
+// errorSentences are the texts of errors of all subjects.
+func errorSentences() []entry {
+	return slices.Concat(errorTexts, usageTexts(), configTexts(), sshTexts(), snapshotTexts(), vaultTexts(), caseTexts(), taskTexts())
 }
 
 // translated are the sentences that stand in errors, the longest first: one may be
 // part of another. A sentence within a sentence is translated after it.
 func translated() []entry {
-	out := slices.Clone(errorTexts)
+	out := errorSentences()
 	for _, table := range []map[string]entry{scenarios, added} {
 		for key, e := range table {
 			if strings.HasPrefix(key, "finding.") || strings.HasPrefix(key, "scenario.") {
@@ -61,9 +96,12 @@ func pattern(form string) (*regexp.Regexp, bool) {
 	for len(form) > 0 {
 		if _, length := verb(form); length > 0 {
 			form = form[length:]
-			if form == "" || form == "." {
+			switch form {
+			case "":
+				out.WriteString(`([^\n]+)`) // the next line may be the same sentence again
+			case ".":
 				out.WriteString(`(.+)`)
-			} else {
+			default:
 				out.WriteString(`(.+?)`)
 			}
 			continue

@@ -47,6 +47,7 @@ var vaults = map[string]entry{
 	"vault.newest-too-old":    {"The newest backup is %[2]s old, allowed are %[3]s.", "最新备份已有 %[2]s，上限为 %[3]s。"},
 	"vault.proven-too-old":    {"The newest proven backup is %[2]s old, allowed are %[3]s.", "最新的已证明备份已有 %[2]s，上限为 %[3]s。"},
 	"vault.offline-too-old":   {"The newest offline copy is of a backup that is %[2]s old, allowed are %[3]s.", "最新离线副本所属备份已有 %[2]s，上限为 %[3]s。"},
+	"vault.no-recipient":      {"NO RECIPIENT  nobody could open a backup yet, so none is made. Put this under vault:", "缺少公钥  备份将无人能解密，因此不会生成。请在 vault 下加入："},
 	"vault.target-down":       {"Target %s does not answer%s.", "目标 %s 无应答%s。"},
 	"vault.target-unprepared": {"Target %s is none of this vault%s.", "目标 %s 不属于本备份库%s。"},
 	"vault.last-proof-failed": {"The last proof of backup %s FAILED.", "备份 %s 最近一次证明未通过。"},
