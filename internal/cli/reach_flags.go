@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // reachFlags are how init is told to reach machines.
@@ -61,11 +62,11 @@ func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (confi
 	if err != nil {
 		for _, s := range all {
 			if s.Err != nil {
-				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, s.Err)
+				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, say.Translate(s.Err.Error(), a.language()))
 			}
 		}
 		if same := w.flags(); same != "" {
-			fmt.Fprintf(a.err, "where a host key is not known: give `salvor known-hosts accept` the same%s\n", same)
+			fmt.Fprintln(a.err, a.words("host-key.same-flags", same))
 		}
 	}
 	return found, err

@@ -77,10 +77,28 @@ func execute(ctx context.Context, a *app, args []string) int {
 		err = advise.With(usageError{err}, "try `salvor --help`")
 	}
 	code := exitCode(err)
+	if code == codeUsage {
+		a.readLanguage(args)
+	}
 	if err != nil {
 		a.complain(err, code)
 	}
 	return code
+}
+
+// readLanguage finds --lang in a wrong command line, which cobra has read only as far as
+// the mistake.
+func (a *app) readLanguage(args []string) {
+	for i, arg := range args {
+		switch value, joined := strings.CutPrefix(arg, "--lang="); {
+		case arg == "--":
+			return
+		case joined:
+			a.lang = value
+		case arg == "--lang" && i+1 < len(args):
+			a.lang = args[i+1]
+		}
+	}
 }
 
 func (a *app) root() *cobra.Command {

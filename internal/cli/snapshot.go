@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/objects"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 func (a *app) snapshotCommand() *cobra.Command {
@@ -99,9 +100,9 @@ func (a *app) line(format string, args ...any) error {
 	return err
 }
 
-// remark is a line on standard error.
+// remark is a line on standard error, translated as an error is.
 func (a *app) remark(format string, args ...any) {
-	_, _ = io.WriteString(a.err, cluster.PrintableLine(fmt.Sprintf(format, args...))+"\n")
+	_, _ = io.WriteString(a.err, cluster.PrintableLine(say.Translate(fmt.Sprintf(format, args...), a.language()))+"\n")
 }
 
 // logBeside warns of a db that is named by itself although it lies in a data dir

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 func (a *app) snapshotCheckCommand() *cobra.Command {
@@ -71,9 +72,9 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 		return report.JSON(a.out, "SnapshotCheck", r)
 	}
 	for _, x := range r.Rungs {
-		line := fmt.Sprintf("%s  %-8s %s", x.Name, x.State, x.What)
+		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.words("rung."+string(x.State)), a.words("rung."+x.Name, x.What))
 		if x.Note != "" {
-			line += ": " + x.Note
+			line += ": " + say.Translate(x.Note, a.language())
 		}
 		if err := a.line("%s", line); err != nil {
 			return err
@@ -81,12 +82,15 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 		for _, d := range x.Damage {
 			at := ""
 			if d.Offset >= 0 {
-				at = fmt.Sprintf(" at byte %d", d.Offset)
+				at = a.words("rung.at", d.Offset)
 			}
-			if err := a.line("    %s: %s%s: %s", d.Kind, d.File, at, d.What); err != nil {
+			if err := a.line("    %s: %s%s: %s", d.Kind, d.File, at, say.Translate(d.What, a.language())); err != nil {
 				return err
 			}
 		}
 	}
-	return a.line("%s: %s", r.Path, map[bool]string{true: "whole, as far as " + r.Rungs[len(r.Rungs)-1].Name + " proves", false: "NOT whole"}[r.Passed])
+	if !r.Passed {
+		return a.line("%s", a.words("rung.not-whole", r.Path))
+	}
+	return a.line("%s", a.words("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -136,6 +137,6 @@ func (a *app) warn(problems []vault.Problem) {
 		return
 	}
 	for _, p := range problems {
-		fmt.Fprintf(a.err, "%s\n", backup.ProblemText(p).In(a.language()))
+		fmt.Fprintf(a.err, "%s\n", say.Translate(backup.ProblemText(p).In(a.language()), a.language()))
 	}
 }

@@ -85,7 +85,7 @@ func (a *app) vaultInit(ctx context.Context, cfg cluster.Config, i vaultInitOpti
 	}
 	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
 		who := cmp.Or(result.Recipient, "age1…")
-		if err := a.tell("NO RECIPIENT  nobody could open a backup yet, so none is made. Put this under vault:\n  recipients: [%s]\n", who); err != nil {
+		if err := a.tell("%s\n  recipients: [%s]\n", a.words("vault.no-recipient"), who); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -67,7 +68,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		}
 	}
 	for _, p := range cat.Problems {
-		w.remark("%s", backup.ProblemText(p).In(w.Lang))
+		w.remark("%s", say.Translate(backup.ProblemText(p).In(w.Lang), w.Lang))
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Away) > 0 {

@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode"
+
+	"github.com/salvor-project/salvor/test/ports"
+)
+
+// wantChinese fails on a line that holds English, outside of commands, flags and paths.
+func wantChinese(t *testing.T, what, said string) {
+	t.Helper()
+	commands := regexp.MustCompile("`[^`]*`|--[a-z-]+|\"salvor [^\"]*\"|standby\\.of|\\S*/\\S*|SHA256:\\S+")
+	english := regexp.MustCompile(`(?i)\b(the|an?|is|are|was|not|no [a-z]+|it|its|of|to|in|on|at|as|and|or|with|has|does|give|use|read|write)\b|\b[a-z]+ [a-z]+ [a-z]+\b`)
+	for line := range strings.Lines(said) {
+		if word := english.FindString(commands.ReplaceAllString(line, "…")); word != "" {
+			t.Errorf("%s: %q is English in: %s", what, word, line)
+		}
+	}
+	if !strings.ContainsFunc(said, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
+		t.Errorf("%s: no Chinese in %q", what, said)
+	}
+}
+
+// mistaken makes a folder the current one in which there are snapshots, a salvor.yaml
+// without a vault whose member is down, and files that are not what they are taken for.
+func mistaken(t *testing.T) {
+	t.Helper()
+	r := newAtRest(t)
+	port := ports.Several(t, 2)
+	cfg := fmt.Sprintf(`cluster: t
+hosts:
+  - {name: box, via: local, stateDir: %s}
+members:
+  - {name: m1, host: box, dataDir: %s, clientURLs: ['http://127.0.0.1:%d'], peerURLs: ['http://127.0.0.1:%d'], run: {process: {command: [%s]}}}
+`, r.path("state"), r.path("etcd"), port[0], port[1], r.path("no-etcd"))
+	r.write("salvor.yaml", []byte(cfg))
+	r.write("typo.yaml", []byte(strings.Replace(cfg, "dataDir", "datadir", 1)))
+	r.write("wrong.yaml", []byte(strings.NewReplacer("host: box", "host: bux", "via: local", "via: lokal").Replace(cfg)))
+	r.write("gbk.yaml", []byte("cluster: t # \xd6\xd0\xce\xc4\n"))
+	r.write("used/file", nil)
+	t.Chdir(r.dir)
+	t.Setenv("SALVOR_CONFIG", "")
+	t.Setenv("SALVOR_CASES", r.path("cases"))
+}
+
+// TestMistakesInChinese: --lang comes last, behind the mistake. What libraries and
+// etcdutl say stays English.
+func TestMistakesInChinese(t *testing.T) {
+	mistaken(t)
+	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "", `time: invalid duration "x"`, "")
+	for _, line := range mistakes() {
+		var said bytes.Buffer
+		a := &app{in: strings.NewReader(""), out: &said, err: &said, version: version}
+		if code := execute(t.Context(), a, strings.Fields(line+" --lang zh")); code == codeOK {
+			t.Errorf("%s: it is no mistake: %s", line, said.String())
+		}
+		wantChinese(t, line, foreign.Replace(said.String()))
+	}
+	var said bytes.Buffer
+	execute(t.Context(), &app{out: &said, err: &said}, strings.Fields("snapshot restore bare.db --data-dir new --lang=zh"))
+	if want := "Error: snapshot missing hash but --skip-hash-check=false\n"; !strings.Contains(said.String(), want) {
+		t.Errorf("the words of etcdutl, %q, are not in: %s", want, said.String())
+	}
+}
+
+func mistakes() []string {
+	return []string{
+		"diagnos", "snapshot nope", "diagnose --nope", "diagnose -Z", "diagnose --budget x", "diagnose -o xml", "diagnose --fail-on x",
+		"diagnose -c gbk.yaml", "diagnose -c typo.yaml", "diagnose -c wrong.yaml", "diagnose -c nope", "diagnose -c used", "diagnose --from nope",
+		"snapshot inspect", "snapshot inspect nope", "snapshot inspect used", "snapshot get snap.db /nope", "snapshot diff snap.db nope",
+		"snapshot ls salvor.yaml", "snapshot ls snap.db --revision 999", "snapshot ls snap.db --wal-dir x", "snapshot status salvor.yaml",
+		"snapshot check salvor.yaml", "snapshot check bare.db", "snapshot check snap.db --sha256 00", "snapshot check snap.db --level L9",
+		"snapshot restore snap.db --data-dir used", "snapshot restore snap.db --data-dir new --name x", "snapshot restore snap.db --mark-compacted",
+		"snapshot salvage etcd", "snapshot salvage etcd --to snap.db",
+		"vault ls", "vault ls --target ftp://x", "vault init", "vault prune", "vault get --target used", "vault get x --target used --snapshot new.db",
+		"vault hold x --target used", "vault key check --target used", "vault prove --target used", "vault put-back --target used",
+		"backup", "drill", "agent", "timeline", "timeline --target used", "timeline --target used --since x", "guard",
+		"apply nope", "apply used", "report nope", "resume", "resume nope", "rollback nope", "cleanup nope", "verify nope",
+		"plan --at x", "plan --before x", "plan --gone x", "recover --accept-loss x", "recover --source vault:newest",
+		"browse nope", "export snap.db", "undelete x/y --from nope", "undelete --conflict x x/y", "explain nope",
+		"certs renew --within x", "certs rotate-ca x", "certs rotate-ca prepare", "certs new-ca",
+		"quarantine lift x", "volumes rebind x", "power reboot x", "power ups", "balancer", "apps", "audit --fail-on x",
+		"standby", "standby gate", "standby gate --api https://127.0.0.1:1 --kube-system-uid u --kubeconfig nope",
+		"demo --scenario x", "known-hosts accept box", "known-hosts accept nope", "init --host root@x:y", "init --sudo",
+	}
+}
