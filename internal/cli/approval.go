@@ -84,8 +84,7 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 	if k.covers(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}
-	terminal, ok := a.in.(*os.File)
-	if !ok || !term.IsTerminal(int(terminal.Fd())) || k.yes || k.acceptLoss != "" {
+	if !a.answers() || k.given() {
 		return "", advise.With(errDeclined, "%s", flagHint(p.Loss))
 	}
 	want, question := question(p.Loss)

@@ -1,18 +1,17 @@
 package cli
 
 import (
-	"bufio"
+	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 func (a *app) knownHostsCommand() *cobra.Command {
@@ -100,40 +99,35 @@ func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlag
 	if err != nil {
 		return err
 	}
-	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return a.acceptKey(k, fingerprint) })
+	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return a.acceptKey(c.Context(), k, fingerprint) })
 	for _, k := range accepted {
-		if err := a.say("%s: accepted %s %s\n", k.Address, k.Type, k.Fingerprint); err != nil {
+		if err := a.say("%s\n", say.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(a.language())); err != nil {
 			return err
 		}
 	}
 	switch {
 	case errors.Is(err, ssh.ErrAuth): // the host keys are in order
-		fmt.Fprintf(a.err, "%s: its host key is known; but %v\n", name, err)
+		fmt.Fprintln(a.err, say.New("host-key.known-but", name, say.Translate(err.Error(), a.language())).In(a.language()))
 	case err != nil:
 		return err
 	case len(accepted) == 0:
-		return a.say("%s: nothing to accept, its host key is known\n", name)
+		return a.say("%s\n", say.New("host-key.known", name).In(a.language()))
 	}
 	return nil
 }
 
 // acceptKey asks, unless the flag has answered.
-func (a *app) acceptKey(k *ssh.HostKeyError, fingerprint string) (bool, error) {
-	fmt.Fprintf(a.err, "%s shows the host key\n  %s %s\n", k.Address, k.Type, k.Fingerprint)
+func (a *app) acceptKey(ctx context.Context, k *ssh.HostKeyError, fingerprint string) (bool, error) {
+	fmt.Fprintf(a.err, "%s\n  %s %s\n", say.New("host-key.shown", k.Address).In(a.language()), k.Type, k.Fingerprint)
 	if fingerprint != "" {
 		if k.Fingerprint != fingerprint {
 			return false, fmt.Errorf("%w: %s shows %s, not %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
 		}
 		return true, nil
 	}
-	terminal, ok := a.in.(*os.File)
-	if !ok || !term.IsTerminal(int(terminal.Fd())) {
+	if !a.answers() {
 		return false, advise.With(errDeclined, "there is no terminal to ask on: add --fingerprint %s once you have compared it", k.Fingerprint)
 	}
-	fmt.Fprint(a.err, "Is it the one that the machine itself shows? Type yes to accept it: ")
-	line, err := bufio.NewReader(a.in).ReadString('\n')
-	if err != nil || strings.TrimSpace(line) != "yes" {
-		return false, errDeclined
-	}
-	return true, nil
+	err := a.askFor(ctx, "yes", say.New("ask.type-host-key"))
+	return err == nil, err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // reach is what the machines that are reached over SSH share.
@@ -85,7 +86,7 @@ func (a *app) asker() func(string) ([]byte, error) {
 		return nil
 	}
 	return func(prompt string) ([]byte, error) {
-		fmt.Fprint(a.err, prompt)
+		fmt.Fprint(a.err, say.Translate(prompt, a.language()))
 		defer fmt.Fprintln(a.err)
 		return term.ReadPassword(int(terminal.Fd()))
 	}

@@ -3,14 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
-	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
@@ -148,16 +144,10 @@ func (a *app) agreePutBack(ctx context.Context, yes bool) error {
 	if yes {
 		return nil
 	}
-	terminal, ok := a.in.(*os.File)
-	if !ok || !term.IsTerminal(int(terminal.Fd())) {
+	if !a.answers() {
 		return advise.With(errDeclined, "to write without being asked, add --yes")
 	}
-	fmt.Fprint(a.err, "Write these files? Type yes: ")
-	line, err := a.ask(ctx)
-	if err == nil && strings.TrimSpace(line) != "yes" {
-		err = errDeclined
-	}
-	return err
+	return a.askFor(ctx, "yes", say.New("ask.type-files"))
 }
 
 // putAll has a plan put the files in their place, and reads how it went on each machine.
