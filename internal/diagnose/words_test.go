@@ -13,6 +13,7 @@ func TestWords(t *testing.T) {
 		`{"level":"fatal","msg":"failed to \"open\" wal","error":"no space left on device"}`:                                                                                                        `failed to "open" wal: no space left on device`,
 		`2026-01-02T03:04:04.2Z stderr F E0102 03:04:05.678901       1 run.go:72] "command failed" err="unknown flag: --x"`:                                                                         `"command failed" err="unknown flag: --x"`,
 		`panic: freepages: failed to get all reachable pages`:                                                                                                                                       `panic: freepages: failed to get all reachable pages`,
+		`{"level":"fatal","msg":"too low","limit":100,"recommended-limit":150}`:                                                                                                                     "too low (limit 100, recommended-limit 150)",
 		`{"level":"warn"}`: `{"level":"warn"}`,
 		``:                 ``,
 	} {

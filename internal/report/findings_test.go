@@ -2,10 +2,12 @@ package report
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/test/captured"
 )
 
@@ -35,5 +37,21 @@ func TestWorstFirst(t *testing.T) {
 	}
 	if n := strings.Count(verbose.String(), "clock is not synchronized"); n != 4 {
 		t.Errorf("with --verbose the clock is told of %d of 4 machines", n)
+	}
+}
+
+// TestThousandsOfBackupsOnOneScreen, with the newest of them and the next command.
+func TestThousandsOfBackupsOnOneScreen(t *testing.T) {
+	w := stories.Serving().Gone("m1", "m2", "m3")
+	for i := range 5000 {
+		s := &w.Snapshot(int64(100 + i)).Facts.Hosts[0].Snapshots[i]
+		s.Path = fmt.Sprintf("/b/%04d.db", i)
+	}
+	var out bytes.Buffer
+	if err := Diagnosis(&out, diagnose.Diagnose(w.Facts), w.Facts, Options{Width: 120}); err != nil {
+		t.Fatal(err)
+	}
+	if got := out.String(); strings.Count(got, "\n") > 60 || !strings.Contains(got, "/b/4999.db") || !strings.Contains(got, "salvor plan") {
+		t.Errorf("%d lines:\n%.6000s", strings.Count(got, "\n"), got)
 	}
 }
