@@ -19,7 +19,7 @@ func readLeniently(files []string) (ssh.HostKeyCallback, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // copies of public keys
+	defer os.RemoveAll(dir)
 	var copies []string
 	original := map[string]string{}
 	for i, name := range files {
