@@ -86,7 +86,7 @@ func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (clus
 		d.Received = db
 	}
 	objects, log, made := inspectDB(ctx, &d, db, how)
-	inspectWAL(ctx, &d, objects.inUse, log, made)
+	inspectWAL(ctx, &d, db, objects.inUse, log, made)
 	return d, objects, ctx.Err()
 }
 
@@ -214,7 +214,7 @@ func asDamage(path string, err error) (cluster.Damage, bool) {
 }
 
 // inspectWAL fills the facts of the log, which is read unless it was before.
-func inspectWAL(ctx context.Context, d *cluster.DataDir, live bool, l *walLog, made *forecast) {
+func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *walLog, made *forecast) {
 	var err error
 	if l == nil {
 		l, err = readWAL(ctx, d.WALDir, live)
@@ -245,6 +245,9 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, live bool, l *walLog, m
 	var strange []cluster.Damage
 	if d.DB.OK && d.Received == "" {
 		strange = l.beside(&d.DB.Value, d.MemberID)
+		if len(strange) == 0 && !live {
+			strange = l.planted(ctx, dbPath, d.DB.Value)
+		}
 		if live && len(strange) > 0 && strange[0].Kind != cluster.DamageOldMembers {
 			strange = nil // what moves is judged when it stands
 		}

@@ -297,7 +297,11 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (tail, error) {
 		return t, gap(l, applied)
 	}
 	_, own, idErr := l.ids()
-	if strange := l.beside(&db, cluster.From(own, idErr)); len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog {
+	strange := l.beside(&db, cluster.From(own, idErr))
+	if len(strange) == 0 {
+		strange = l.planted(ctx, s.DB, db)
+	}
+	if len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog {
 		return t, fmt.Errorf("the log is of another history: %s", strange[0].What)
 	}
 	t.run, t.next, t.revoked = r, applied+1, map[int64]bool{}

@@ -23,6 +23,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Unknown = v.unknown()
 	d.Unjudged = v.unjudged()
 	d.Candidates = v.candidates()
+	v.doubtOtherLog(d.Candidates)
 	if _, two := v.twoHistories(); two || split(d.Findings) {
 		doubtAll(d.Candidates)
 	}

@@ -119,6 +119,9 @@ var candidates = map[string]entry{
 	"candidate.remains-whole-doubt": {
 		"The db of %[1]s is intact, but its log is gone: what was not in the db yet is lost, and how much that is, is not known.",
 		"%[1]s 的 db 完好，但 WAL 没有了：还没写入 db 的内容已丢失，数量未知。"},
+	"candidate.other-log": {
+		"The log of %[1]s does not belong to the db beside it, and may hold acknowledged writes that this source lacks. It is kept.",
+		"%[1]s 的 WAL 与旁边的 db 不匹配，其中可能有该数据源所没有的、已确认的写入。它会被保留。"},
 	"candidate.remains-alone": {
 		"never chosen automatically: the db is intact, but the log beside it belongs to another history. Look for a newer backup first; --source %[1]s takes the db as it is",
 		"不会自动采用：db 完好，但旁边的 WAL 属于另一段历史。请先找更新的备份；可用 --source %[1]s 原样采用该 db"},

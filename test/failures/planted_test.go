@@ -1,0 +1,98 @@
+package failures
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+// update writes keys as Kubernetes does, each after an attempt that its guard stops, and
+// compacts. It gives the revision.
+func (l *lab) update(value string, count int) int64 {
+	l.t.Helper()
+	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
+	l.must(err)
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
+	defer cancel()
+	write := func(key string, guard int64) {
+		_, err := c.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", guard)).Then(clientv3.OpPut(key, fmt.Sprint(value, guard))).Commit()
+		l.must(err)
+	}
+	for i := range count {
+		key, guard := fmt.Sprint("object-", i), int64(0)
+		now, err := c.Get(ctx, key)
+		l.must(err)
+		if len(now.Kvs) > 0 {
+			guard = now.Kvs[0].ModRevision
+		}
+		write(key, guard)
+		if i%2 == 0 {
+			write(key, guard) // in vain
+		}
+	}
+	_, err = c.Put(ctx, "gone/"+value, value)
+	l.must(err)
+	gone, err := c.Delete(ctx, "gone/", clientv3.WithPrefix())
+	l.must(err)
+	_, err = c.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
+	l.must(err)
+	return gone.Header.Revision
+}
+
+// TestSnapshotOverDB copies snapshots over the db of a cluster that was restored: the one
+// that it came from is of another life, whether the log has passed its index or not.
+func TestSnapshotOverDB(t *testing.T) {
+	t.Parallel()
+	for name, x := range map[string]struct{ before, after int }{"the log is further": {8, 20}, "the snapshot is further": {60, 4}} {
+		t.Run(name, func(t *testing.T) {
+			l := newLab(t).up()
+			l.update("a", x.before)
+			earlier, same := filepath.Join(l.dir, "earlier.db"), filepath.Join(l.dir, "same.db")
+			l.mustCtl("m1", "snapshot", "save", earlier)
+			for _, m := range l.cfg.Members {
+				l.restore(m.Name, earlier, l.names(m.Name)...)
+			}
+			l.up().update("b", x.after)
+			l.mustCtl("m1", "snapshot", "save", same)
+			revision := l.update("c", 3)
+			l.kill("m1", "m2", "m3")
+			plant := func(snapshot string, members ...cluster.Member) diagnose.Diagnosis {
+				b, err := os.ReadFile(snapshot)
+				l.must(err)
+				for _, m := range members {
+					l.must(os.WriteFile(m.DB(), b, 0o600))
+				}
+				return l.diagnose()
+			}
+			m1 := l.member("m1")
+			salvage := func() (datadir.Report, error) {
+				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
+			}
+
+			if d := plant(same, m1); found(d, diagnose.LogOfOtherLife) || d.Scenario != diagnose.Stopped {
+				t.Errorf("a snapshot of the same life: %s, %v", d.Scenario, codesOf(d))
+			}
+			if r, err := salvage(); err != nil || r.Revision != revision {
+				t.Errorf("a snapshot of the same life is replayed to revision %d, want %d: %v", r.Revision, revision, err)
+			}
+			l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: earlier}}
+			d := plant(earlier, l.cfg.Members...)
+			if c, ok := d.Chosen(); !found(d, diagnose.LogOfOtherLife) || ok && c.Loss.NoneKnown() {
+				t.Errorf("a snapshot of the life before: %s from %s, loss %+v, %v", d.Scenario, c.ID, c.Loss, codesOf(d))
+			}
+			if r, err := salvage(); err == nil && r.LastIndex > r.DBIndex {
+				t.Errorf("a part of the log was replayed on the life before: %+v", r)
+			}
+		})
+	}
+}
