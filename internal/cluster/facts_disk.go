@@ -118,6 +118,8 @@ type DB struct {
 	ClusterVersion string        `json:"clusterVersion,omitempty"`
 	StorageVersion string        `json:"storageVersion,omitempty"`
 	AuthEnabled    bool          `json:"authEnabled,omitempty"`
+	// RootUsers are the users with the role root, where authentication is enabled.
+	RootUsers []string `json:"rootUsers,omitempty"`
 }
 
 // MemberEntry is one line of a member list.

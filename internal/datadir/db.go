@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
@@ -25,7 +26,7 @@ func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 		return db, err
 	}
 	for _, read := range []func(context.Context, *pageFile, map[string]bucket, *cluster.DB) error{
-		readMetaBucket, readMembers, readAlarms, readRevision,
+		readMetaBucket, readMembers, readAlarms, readRevision, readRootUsers,
 	} {
 		if err := read(ctx, p, all, &db); err != nil {
 			return db, err
@@ -70,6 +71,23 @@ func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db 
 	}
 	enabled := auth[string(schema.AuthEnabledKeyName)]
 	db.AuthEnabled = len(enabled) == 1 && enabled[0] == 1
+	return nil
+}
+
+// readRootUsers reads server/storage/schema/auth_users.go's bucket. Nothing else rests on
+// it, so what cannot be read there is left to the check of the pages.
+func readRootUsers(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+	if !db.AuthEnabled {
+		return nil
+	}
+	users, _ := values(ctx, p, all, schema.AuthUsers.Name())
+	for name, value := range users {
+		var u authpb.User
+		if proto.Unmarshal(value, &u) == nil && slices.Contains(u.Roles, "root") {
+			db.RootUsers = append(db.RootUsers, name)
+		}
+	}
+	slices.Sort(db.RootUsers)
 	return nil
 }
 

@@ -74,6 +74,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := b.plan.unwritable(d); err != nil {
 		return Plan{}, err
 	}
+	if err := b.plan.lockedOut(f, d); err != nil {
+		return Plan{}, err
+	}
 	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.moreChecks()...)
 	p, err := b.plan.seal()
 	if err != nil {

@@ -35,6 +35,8 @@ var errorTexts = []entry{
 	{"`salvor diagnose` says what it needs now", "`salvor diagnose` 说明它现在需要什么"},
 	{"no certificate is due", "没有需要续签的证书"},
 	{"the backup is not proven", "备份未通过验证"},
+	{"etcd's authentication is enabled in %s, and would refuse Salvor: give salvor.yaml a user with the role root (`client.user`, `client.passwordFile`)",
+		"%s 中启用了 etcd 认证，会拒绝 Salvor：请在 salvor.yaml 中配置拥有 root 角色的用户（`client.user`、`client.passwordFile`）"},
 	{"salvor refuses to act", "salvor 拒绝操作"},
 	{"too little could be observed to decide", "可观察到的信息太少，无法决定"},
 	{"no usable candidate: neither a data dir nor a snapshot can be recovered from", "没有可用的数据源：没有能用于恢复的数据目录或快照"},
