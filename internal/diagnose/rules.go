@@ -165,6 +165,11 @@ func names(ms []memberView) string {
 // nothing else causes, the more severe before the less. What is only information
 // counts if it explains something graver.
 func root(fs []Finding) (Finding, bool) {
+	for _, f := range fs {
+		if f.Code == SameIDOtherHistory && len(f.CausedBy) == 0 {
+			return f, true // no other repair is planned before the operator has chosen a history
+		}
+	}
 	for _, s := range []Severity{Critical, Warning} {
 		for _, f := range fs {
 			if f.Severity == s && len(f.CausedBy) == 0 {

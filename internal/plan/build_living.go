@@ -332,21 +332,23 @@ func (b *builder) entryOf(m cluster.Member, f cluster.MemberFacts) (cluster.Memb
 	return cluster.FindEntry(b.memberList(), m, id, b.facts.Config.Members)
 }
 
-// memberList is the list of the lineage, from a live member if there is one.
+// memberList is the list of the lineage, from a live member if there is one, else from
+// the disk that has applied most: another may still list who was taken out since.
 func (b *builder) memberList() []cluster.MemberEntry {
-	var disk []cluster.MemberEntry
+	var disk cluster.DB
 	for _, h := range b.facts.Hosts {
 		for _, m := range h.Members {
 			if m.Live.OK && m.Live.Value.ClusterID == b.diag.ClusterID.Value && m.Live.Value.Members.OK {
 				return m.Live.Value.Members.Value
 			}
 			d := m.Disk
-			if disk == nil && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == b.diag.ClusterID.Value {
-				disk = d.Value.DB.Value.Members
+			further := disk.Members == nil || len(d.Value.DB.Value.Members) > 0 && d.Value.DB.Value.ConsistentIndex > disk.ConsistentIndex
+			if further && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == b.diag.ClusterID.Value {
+				disk = d.Value.DB.Value
 			}
 		}
 	}
-	return disk
+	return disk.Members
 }
 
 // makeRoom ends a quota alarm: snapshot, compact, defragment one by one with

@@ -1,10 +1,14 @@
 package failures
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/plan"
 )
 
 // TestForcedAlone starts one member with --force-new-cluster: it lacks the last write that
@@ -35,5 +39,53 @@ func TestForcedAlone(t *testing.T) {
 	d := l.diagnose()
 	if c, _ := d.Chosen(); d.Scenario != diagnose.Degraded || c.Loss.NoneKnown() {
 		t.Errorf("it serves: %s %s, loss %+v, %+v", d.Scenario, d.Level, c.Loss, d.Members)
+	}
+}
+
+// TestForcedAndStopped: the others still list three voters, and are replaced all the same.
+func TestForcedAndStopped(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.await("m2")
+	l.mustCtl("m1", "snapshot", "save", filepath.Join(l.dir, "s.db")) // commits the db
+	l.mustCtl("m3", "get", "k")
+	l.mustCtl("m3", "snapshot", "save", filepath.Join(l.dir, "s.db"))
+	l.kill("m1", "m2", "m3")
+	l.start("m3", "--force-new-cluster")
+	l.await("m3")
+	l.put("m3", 6)
+	l.mustCtl("m3", "snapshot", "save", filepath.Join(l.dir, "s.db")) // commits the db
+	l.kill("m3")
+	f := l.facts()
+	d := diagnose.Diagnose(f)
+	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); err != nil || d.Next != "salvor recover" {
+		t.Errorf("%s, next is %q: %v", d.Scenario, d.Next, err)
+	}
+}
+
+// TestForcedOnAStaleMember: a lost data dir is not what to mend first while another member
+// has writes that the forced one lacks, and what is advised gives a plan.
+func TestForcedOnAStaleMember(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.await("m3")
+	l.kill("m3")
+	l.await("m1")
+	l.put("m1", 8)
+	l.kill("m1", "m2")
+	l.start("m3", "--force-new-cluster")
+	l.await("m3")
+	l.put("m3", 12)
+	l.kill("m3")
+	l.start("m3")
+	l.await("m3")
+	l.must(os.RemoveAll(l.member("m2").DataDir))
+	f := l.facts()
+	d := diagnose.Diagnose(f)
+	if len(d.Allowed) == 0 || !strings.Contains(d.Allowed[0].Text.String(), "--source quorum") {
+		t.Errorf("%s, cause %+v, advice %v", d.Scenario, d.Cause, d.Allowed)
+	}
+	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token", Source: "quorum"}); err != nil {
+		t.Error(err)
 	}
 }
