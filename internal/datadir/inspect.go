@@ -226,7 +226,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		why := err.Error()
 		if errors.Is(err, fs.ErrNotExist) {
 			why = "the folder of the log does not exist"
-			d.Damage = append(d.Damage, cluster.Damage{Kind: cluster.DamageWALMissing, File: d.WALDir, Offset: -1, What: why})
+			d.Damage = append(d.Damage, cluster.Damage{Kind: cluster.DamageWALMissing, File: d.WALDir, Offset: -1, What: why + movedLog(d.WALDir)})
 		}
 		d.ClusterID, d.MemberID = cluster.Unknown[cluster.ID]("%s", why), cluster.Unknown[cluster.ID]("%s", why)
 		d.Log = cluster.Unknown[cluster.Log]("%s", why)

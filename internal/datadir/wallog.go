@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -65,7 +66,7 @@ func readWAL(ctx context.Context, dir string, live bool) (*walLog, error) {
 	}
 	l := &walLog{dir: dir, whole: true, runs: []run{{}}}
 	if len(names) == 0 {
-		l.hurt(cluster.DamageWALMissing, dir, -1, "the folder holds no WAL file")
+		l.hurt(cluster.DamageWALMissing, dir, -1, "the folder holds no WAL file"+movedLog(dir))
 		return l, nil
 	}
 	var c chain
@@ -111,6 +112,26 @@ func segmentNames(dir string) ([]segmentName, error) {
 		}
 	}
 	return names, nil
+}
+
+// movedLog names the folders that hold a log beside that of a missing one, under its name
+// and more, as the end of a sentence. What Salvor has set aside belongs to its cases.
+func movedLog(dir string) string {
+	entries, _ := os.ReadDir(filepath.Dir(dir)) // it is a hint and no more
+	var found []string
+	for _, e := range entries {
+		if !strings.Contains(e.Name(), filepath.Base(dir)) || strings.Contains(e.Name(), ".salvor") || e.Name() == filepath.Base(dir)+".tmp" {
+			continue
+		}
+		path := filepath.Join(filepath.Dir(dir), e.Name())
+		if names, err := segmentNames(path); err == nil && len(names) > 0 {
+			found = append(found, path)
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return "; a log lies in " + strings.Join(found, ", ")
 }
 
 func (l *walLog) hurt(kind cluster.DamageKind, file string, off int64, what string) {

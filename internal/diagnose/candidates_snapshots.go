@@ -61,7 +61,7 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	case !v.ofThisCluster(s.DB.Value.Members) && !v.standbyCopy(s):
 		return c.refuse(say.New("candidate.other-cluster"))
 	case s.Trailer == cluster.TrailerMissing:
-		return c.refuse(say.New("candidate.no-trailer"))
+		return c.refuse(v.noTrailer(c))
 	}
 	return c
 }

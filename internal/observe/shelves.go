@@ -330,6 +330,7 @@ func (m machine) strayPlaces() []string {
 				out = append(out, path)
 			}
 		}
+		out = append(out, besideDB(c)...)
 	}
 	if h, ok := m.cfg.Host(m.host); ok && h.Via != cluster.ViaChild {
 		for _, dir := range []string{"/etc/kubernetes/tmp", "/var/backups", "/var/lib/etcd-backup", "/opt/etcd-backup", "/backup"} {
@@ -338,6 +339,24 @@ func (m machine) strayPlaces() []string {
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
+}
+
+// besideDB are the files that somebody has put beside a member's db or its folder. What
+// etcd keeps there itself is left out: snapshots of raft, dbs that a leader has sent, and
+// those that it is receiving or defragmenting (server/etcdserver/api/snap).
+func besideDB(c cluster.Member) (out []string) {
+	own := regexp.MustCompile(`^(db|db\.tmp\..*|tmp\d+|.*\.snap(\.db|\.broken)?|.*\.salvor.*)$`)
+	snap := filepath.Dir(c.DB())
+	for _, dir := range []string{snap, filepath.Dir(snap)} {
+		entries, _ := os.ReadDir(dir) // the facts of the member say why not
+		for _, e := range entries {
+			path := filepath.Join(dir, e.Name())
+			if dir == snap && !own.MatchString(e.Name()) || dir != snap && (!e.IsDir() || namedAfter(e.Name(), "snap")) {
+				out = append(out, path)
+			}
+		}
+	}
+	return out
 }
 
 // namedAfter tells a name that somebody made of a data dir's own: etcd.old,

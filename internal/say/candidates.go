@@ -158,6 +158,9 @@ var candidates = map[string]entry{
 	"candidate.no-db": {
 		"unusable: the log of %[1]s cannot be replayed, neither on its own db nor on another member's",
 		"不可用：%[1]s 的 WAL 无法重放，无论是在它自己的 db 上，还是在其他成员的 db 上"},
+	"candidate.renamed-db": {
+		"it is a db that was put aside, and no snapshot. To go on from it, move %[1]s away, give this file that name while the member is stopped, and diagnose again",
+		"它是被移到一旁的 db，不是快照。如要采用它：在该成员停止时先移走 %[1]s，把此文件改成该名字，然后重新诊断"},
 	"candidate.no-trailer": {
 		"it has no sha256 at its end: it is a copied db file or was truncated, and nothing shows that it is complete",
 		"末尾没有 sha256：它是直接拷贝的 db 文件，或已被截断，无法确认完整"},
