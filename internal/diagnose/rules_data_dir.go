@@ -26,8 +26,8 @@ func dataDirRules() []rule {
 				"{subject}：{from} 要求挂载 {volume}，但它没有挂载。所以数据目录 {dir} 看起来是 {state}；没有迹象表明数据已丢失。",
 			},
 			repair: text{
-				"Stop etcd there if it runs, mount the volume, check the data dir, then run `salvor diagnose` again.",
-				"如果 etcd 在运行，先停掉；挂载该卷，确认数据目录，然后重新运行 `salvor diagnose`。",
+				"Stop etcd there if it runs, mount the volume, check the data dir, then run `salvor diagnose` again. Where a symbolic link leads to nothing and its data is gone for good, make an empty folder where it points.",
+				"如果 etcd 在运行，先停掉；挂载该卷，确认数据目录，然后重新运行 `salvor diagnose`。如果是符号链接指向的目录不存在，且其数据确已永久丢失，请在它指向的位置建一个空目录。",
 			},
 			wrong: text{
 				"Replacing or rebuilding the member, or starting it on the empty folder: it writes a second data dir below the mount point, and the real one turns up later with an identity that no longer fits.",

@@ -228,7 +228,11 @@ func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 	if err != nil {
 		return cluster.Unknown[cluster.FileSystem]("%v", err)
 	}
-	return cluster.From(here.fileSystem("etcd-data", m.DataDir, table))
+	f, err := here.fileSystem("etcd-data", m.DataDir, table)
+	if link, target, ok := danglingLink(m.DataDir); ok && f.Expected == "" {
+		f.Expected, f.ExpectedBy = target, link+" (symlink)"
+	}
+	return cluster.From(f, err)
 }
 
 // served asks each TLS port for the certificate it shows. A port that does not
