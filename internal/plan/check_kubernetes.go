@@ -70,7 +70,7 @@ func onEtcd(a action.Action) bool {
 // of a rebuilt etcd only after it was proven, and everything else after an API
 // server is ready.
 func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
-	if p.Task == TaskFence || p.Task == TaskUnfence {
+	if p.Task == TaskFence || p.Task == TaskUnfence || p.Task == TaskHoldBack {
 		return nil // each is one half
 	}
 	for _, s := range p.Steps {

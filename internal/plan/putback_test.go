@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/putback"
@@ -38,5 +39,20 @@ func TestManifestsArePutBackLast(t *testing.T) {
 	}
 	if puts != 2 || len(p.Steps) != 3 || !slices.Equal(files, given) {
 		t.Errorf("%d steps, %d of them write files; given %v", len(p.Steps), puts, files)
+	}
+}
+
+// TestAMachineIsHeldBackWhole, and nothing else is touched.
+func TestAMachineIsHeldBackWhole(t *testing.T) {
+	cfg := stories.Serving().Facts.Config
+	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/pod.yaml"}
+	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", APIServer: pod}, {Host: "hm3", APIServer: pod}}
+	p, err := plan.HoldBack(cfg, "hm3", "c")
+	var steps []plan.StepID
+	for _, s := range p.Steps {
+		steps = append(steps, s.ID)
+	}
+	if want := []plan.StepID{"fence-component@kube-apiserver.hm3", "stop-member@m3"}; err != nil || !slices.Equal(steps, want) {
+		t.Errorf("%v, %v; want %v", steps, err, want)
 	}
 }
