@@ -245,6 +245,7 @@ func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertifica
 // needsCRI tells a machine with a kubelet, unless that is from before 1.24 and asks Docker itself.
 func (m machine) needsCRI() bool {
 	k := m.kubeletSettings()
-	_, err := os.Stat(m.at("/var/run/dockershim.sock"))
-	return k.Found && (err != nil || k.Runtime != "" && !strings.Contains(k.Runtime, "dockershim"))
+	_, noSocket := os.Stat(m.at("/var/run/dockershim.sock"))
+	_, noState := os.Stat(m.at("/var/lib/dockershim")) // which outlasts a reboot
+	return k.Found && (noSocket != nil && noState != nil || k.Runtime != "" && !strings.Contains(k.Runtime, "dockershim"))
 }
