@@ -54,6 +54,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		if c, ok := d.Chosen(); ok {
 			allow(ActRebuild, c.Log, c.LastTerm, c.LastIndex)
 		}
+		if c, ok := d.further(); ok {
+			allowed = append(allowed, Advice{ActRestore, say.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
+		}
 	case AllLost:
 		if c, ok := d.Chosen(); ok {
 			allow(ActRestore, c.place())
@@ -99,6 +102,17 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		forbid(ActWipe, "evidence")
 	}
 	return allowed, forbidden
+}
+
+// further finds the stored candidate that has more revisions than the chosen survivor.
+func (d Diagnosis) further() (Candidate, bool) {
+	chosen, _ := d.Chosen()
+	for _, c := range d.Candidates {
+		if chosen.Kind == FromSurvivor && chosen.Revision.OK && c.stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value {
+			return c, true
+		}
+	}
+	return Candidate{}, false
 }
 
 // outOfAlarm is the way out of a quota alarm.
@@ -152,7 +166,9 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")
 	case d.Level.Data == D1:
-		forbid(ActRestore, "survivor")
+		if _, further := d.further(); !further {
+			forbid(ActRestore, "survivor")
+		}
 	case d.Level.Data == DUnknown:
 		forbid(ActRestore, "unseen")
 	}

@@ -28,9 +28,6 @@ func (v view) ownShipped() (cluster.BackupFacts, bool) {
 // committed, and what the survivor has in their place was not. One that went on after the
 // log's end may have been restored under its old cluster ID, which counts entries anew.
 func (v view) overtaken(c Candidate) bool {
-	if v.snapshotGoesOn(c) {
-		return true
-	}
 	b, ok := v.ownShipped()
 	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+observationLead {
 		return false

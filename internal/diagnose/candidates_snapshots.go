@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 	"sort"
 	"time"
 
@@ -178,17 +177,4 @@ func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]
 func (v view) standbyCopy(s cluster.SnapshotFacts) bool {
 	_, brought := cluster.ReplayedAt(s.Path)
 	return brought && v.facts.Config.Standby.Of != ""
-}
-
-// snapshotGoesOn tells that the others went on without a survivor, and that a sound snapshot was
-// taken of them: it is later, lists that member, and has more entries and the revisions that fit them.
-func (v view) snapshotGoesOn(c Candidate) bool {
-	s, db := v.newest, v.newest.DB.Value
-	m, _ := v.facts.Member(c.Member)
-	listed := slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == m.Disk.Value.MemberID.Value })
-	if !s.DB.OK || s.Stray || c.Integrity == Unusable || !c.Revision.OK || !listed || !s.Modified.After(c.At) || db.Term < c.LastTerm || db.ConsistentIndex <= c.LastIndex {
-		return false
-	}
-	more := db.Revision - c.Revision.Value
-	return more > 0 && more <= int64(db.ConsistentIndex-c.LastIndex)
 }

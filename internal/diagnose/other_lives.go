@@ -94,14 +94,14 @@ func (v view) aheadOfBump(own int64) (ahead, bool) {
 // twoWays tells that only the operator can say which data counts.
 func twoWays(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
 
-// offerBothWays then takes the promise from the members' data, and adds that of members with
+// offerBothWays then takes the promise from every candidate, and adds the data of members with
 // another cluster ID as what may be named.
 func (v view) offerBothWays(cs []Candidate) []Candidate {
 	doubt := say.New("candidate.other-life")
 	uncounted := Loss{Doubt: &doubt, Revisions: cluster.Unknown[int64]("there are two histories"), Objects: cluster.Unknown[int64]("there are two histories")}
 	for i, c := range cs {
-		if !c.stored() && c.Loss.NoneKnown() {
-			cs[i].Loss = uncounted
+		if l := &cs[i].Loss; l.NoneKnown() {
+			l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, uncounted.Revisions, uncounted.Objects
 		}
 		if c.Chosen && !c.stored() {
 			cs[i].Why = say.New("candidate.one-history", c.ID)

@@ -33,6 +33,9 @@ func (v view) summary(d Diagnosis) say.Text {
 	if back := v.with(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
 		return say.New("scenario.reverted", names(back))
 	}
+	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == OtherLife }); i >= 0 && !has(d.Findings, HistoryRewound) {
+		return say.New("scenario.left-behind", d.Findings[i].Subject)
+	}
 	switch s {
 	case AllLost, Healthy:
 		return say.New("scenario."+string(s), len(v.members))

@@ -100,7 +100,10 @@ func refusal(d diagnose.Diagnosis, c Choices) error {
 		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Rewound:
 		whole := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
-		if c.Source == "" || alive(d) && (c.Source != "quorum" || whole) {
+		if c.Source == "quorum" && whole {
+			return fmt.Errorf("%w: all members serve, so there is nothing to replace; if the other history does not count, move its files elsewhere", ErrRefused)
+		}
+		if c.Source == "" || alive(d) && c.Source != "quorum" {
 			return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 		}
 		return nil // the operator has said which history counts

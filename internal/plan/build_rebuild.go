@@ -157,6 +157,12 @@ func (b *builder) swapOne(m cluster.Member, subject string, mv move, builds []St
 	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.logFiles}, aside)
 }
 
+// KeepsOwnCount tells a plan that goes on with one of two histories as it is: its revision is
+// not raised above the other's.
+func (p Plan) KeepsOwnCount() bool {
+	return p.Scenario == diagnose.Rewound && (p.Source.Kind == diagnose.FromQuorum || p.Source.Kind == diagnose.FromDisks)
+}
+
 // prove ends a plan: quorum, then a canary through every member.
 func (b *builder) prove(members []cluster.Member, needs []StepID) StepID {
 	first := members[0]
@@ -167,6 +173,10 @@ func (b *builder) prove(members []cluster.Member, needs []StepID) StepID {
 	await := b.add(first.Host, first.Name, action.AwaitQuorum{Member: first.Name, Voters: len(members)}, needs...)
 	b.plan.Expect.Members = all
 	b.plan.Expect.MinRevision = b.diag.HighestRevision.Value
+	if b.plan.KeepsOwnCount() {
+		b.plan.Expect.MinRevision = 0
+		b.warn("other-history-seen")
+	}
 	if b.plan.Source.Kind != diagnose.FromDisks { // whose logs end with what may never have been acknowledged
 		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)
 	}

@@ -106,6 +106,9 @@ var actions = map[string]entry{
 	"warning.api-quiet": {
 		"The API server on %[1]s is disabled while the etcd member of that machine is started. The other API servers keep serving if they have a quorum.",
 		"启动 %[1]s 上的 etcd 成员期间，该机器的 API server 会停用。只要有 quorum，其他 API server 继续服务。"},
+	"warning.other-history-seen": {
+		"The revision is not raised. A controller or kubelet that has seen the other history can miss changes until it is restarted.",
+		"revision 不会被抬高。见过另一段历史的控制器或 kubelet 在重启之前可能会漏掉变更。"},
 	"warning.api-unreached": {
 		"The API server on %[1]s cannot be disabled because the machine cannot be reached. If it still runs, it serves only what its own etcd member has.",
 		"无法停用 %[1]s 上的 API server，因为访问不到该机器。如果它仍在运行，只能提供它自己的 etcd 成员中的数据。"},

@@ -33,8 +33,8 @@ var candidates = map[string]entry{
 		"the cluster began empty, and another data dir on %[1]s could not be read: `salvor diagnose --budget 5m`",
 		"集群是从空数据启动的，而 %[1]s 上的另一个数据目录未能读取：`salvor diagnose --budget 5m`"},
 	"candidate.other-life": {
-		"the other history has writes that this one lacks; they are set aside, and nobody can count them",
-		"另一段历史中有这份数据所没有的写入；它们会被保留在一旁，数量无法统计"},
+		"the other history may have writes that this one lacks; they are kept, and nobody can count them",
+		"另一段历史中可能有这份数据所没有的写入；它们会被保留在一旁，数量无法统计"},
 	"candidate.one-history": {
 		"one of two histories. If it is the one that counts, take it with --source %[1]s",
 		"两段历史之一。若应以它为准，请用 --source %[1]s"},

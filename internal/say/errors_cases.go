@@ -3,6 +3,7 @@ package say
 // caseTexts are what is said about cases: finding one, going on, going back and cleaning up.
 func caseTexts() []entry {
 	return []entry{
+		{"all members serve, so there is nothing to replace; if the other history does not count, move its files elsewhere", "所有成员都在提供服务，没有需要替换的成员；若不需要另一段历史，请把它的文件移到别处"},
 		{"case %s: file does not exist, neither as a path nor below %s", "找不到 case %s：没有该路径，也不在此目录下：%s"},
 		{"neither %s nor %s is there, so it is no case folder", "其中既没有 %s 也没有 %s，不是 case 目录"},
 		{"(choose another place with --cases)", "（可用 --cases 指定其他位置）"},

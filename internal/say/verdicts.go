@@ -18,8 +18,11 @@ var verdicts = map[string]entry{
 	"verify.content-differs":    {"The content differs from the source: expected %[1]s keys, found %[2]s.", "内容与数据源不符：应有 %[1]s 个键，实际 %[2]s。"},
 	"verify.content-living":     {"The data never left the running cluster; there is no other source to compare with.", "数据一直在运行中的集群里，没有其他数据源可比对。"},
 	"verify.revision":           {"Revision %[1]s is not below the highest ever seen, %[2]s: no client is ahead.", "revision %[1]s 不低于曾见过的最高值 %[2]s：没有客户端超前。"},
-	"verify.revision-low":       {"Revision %[1]s is below the highest ever seen, %[2]s: old watches would miss events silently.", "revision %[1]s 低于曾见过的最高值 %[2]s：之前的 watch 会悄悄漏掉事件。"},
-	"verify.canary":             {"A new key was written, read from every member and seen by a watch, at revision %[1]s.", "已写入新键，从每个成员读出，并在 watch 中收到，revision %[1]s。"},
+	"verify.revision-own": {
+		"Revision %[1]s goes on from the chosen history. Clients of the other one may be ahead.",
+		"revision %[1]s 延续所选的历史。另一段历史的客户端可能领先于它。"},
+	"verify.revision-low": {"Revision %[1]s is below the highest ever seen, %[2]s: old watches would miss events silently.", "revision %[1]s 低于曾见过的最高值 %[2]s：之前的 watch 会悄悄漏掉事件。"},
+	"verify.canary":       {"A new key was written, read from every member and seen by a watch, at revision %[1]s.", "已写入新键，从每个成员读出，并在 watch 中收到，revision %[1]s。"},
 	"verify.canary-none": {
 		"No test key was written: this check only reads.",
 		"没有写入测试键：本次检查只读。"},

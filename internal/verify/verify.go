@@ -222,6 +222,8 @@ func (v view) revision(context.Context) casefile.Check {
 		return unknown("revision", "no member answers")
 	case low < v.Plan.Expect.MinRevision:
 		return failed("revision", "revision-low", low, v.Plan.Expect.MinRevision)
+	case v.Plan.KeepsOwnCount():
+		return passed("revision", "revision-own", low)
 	}
 	return passed("revision", "revision", low, v.Plan.Expect.MinRevision)
 }

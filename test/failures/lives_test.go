@@ -3,6 +3,7 @@ package failures
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -119,7 +120,8 @@ func TestRestoredFromTwoSnapshots(t *testing.T) {
 	}
 }
 
-// TestASnapshotGoesFurtherThanTheSurvivor, which had been down.
+// TestASnapshotGoesFurtherThanTheSurvivor, which had been down. Nothing proves that it is of
+// the same life, so it is offered and not taken.
 func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -131,7 +133,30 @@ func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 	l.anew("m1")
 	l.anew("m2")
 	d := l.diagnose()
-	if c, _ := d.Chosen(); c.Kind != diagnose.FromSnapshot || slices.ContainsFunc(d.Forbidden, func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }) {
-		t.Errorf("chosen %s, forbidden %v", c.ID, d.Forbidden)
+	restore := func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }
+	if c, _ := d.Chosen(); c.Loss.Revisions.Value < 8 || slices.ContainsFunc(d.Forbidden, restore) || !slices.ContainsFunc(d.Allowed, restore) {
+		t.Errorf("%s loses %+v; allowed %v, forbidden %v", c.ID, c.Loss, d.Allowed, d.Forbidden)
+	}
+}
+
+// TestASnapshotOfAHistoryThatWasGivenUp keeps no member from being replaced, and is no bar for the verdict.
+func TestASnapshotOfAHistoryThatWasGivenUp(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	monday, tuesday := l.saved("monday.db", 20), l.saved("tuesday.db", 0)
+	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m1").Host, Path: tuesday})
+	l.kill("m1", "m2", "m3")
+	for _, n := range []string{"m1", "m2", "m3"} {
+		l.restore(n, monday, l.names(n)...)
+	}
+	l.up().put("m1", 2)
+	if _, err := l.planFrom("quorum"); err == nil || !strings.Contains(err.Error(), "all members serve") {
+		t.Errorf("with nobody to replace: %v", err)
+	}
+	l.anew("m3")
+	l.await("m1")
+	l.onlyByName("quorum")
+	if p, _ := l.planFrom("quorum"); p.Expect.MinRevision != p.Source.Revision.Value {
+		t.Errorf("a cluster at revision %d has to reach %d", p.Source.Revision.Value, p.Expect.MinRevision)
 	}
 }
