@@ -142,6 +142,13 @@ func TestALockOfTheBucketsOwn(t *testing.T) {
 	if cat := w.list(); codes(cat) != "leftover bucket drop.json" || states(cat.Entries[1]) != "bucket whole" {
 		t.Errorf("problems: %s; copies: %s", codes(cat), states(cat.Entries[1]))
 	}
+	_, _, err = w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
+	must(t, err)
+	_, err = w.vault().Collect(t.Context())
+	must(t, err)
+	if got := codes(w.list()); got != "leftover bucket drop.json" {
+		t.Errorf("after the next prune: %s", got)
+	}
 }
 
 // TestBucketGoesAwayAndComesBack: a backup is made without it, and finished.

@@ -95,7 +95,7 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict
 		done = append(done, Dropped{why.Backup, t.Name(), v.dropFull(ctx, t, e, text)})
 	}
 	for _, t := range marked {
-		done = append(done, Dropped{why.Backup, t.Name(), v.drop(ctx, t, why.Backup, len(marked)+len(full) > 1)})
+		done = append(done, Dropped{why.Backup, t.Name(), v.drop(ctx, t, e)})
 	}
 	return done
 }
@@ -130,7 +130,7 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 	}
 	err := markDrop(ctx, t, id, text)
 	if err == nil {
-		return v.drop(ctx, t, id, false)
+		return v.drop(ctx, t, e)
 	}
 	if !errors.Is(err, target.ErrFull) {
 		return err
@@ -147,7 +147,12 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 // drop removes a copy that is marked: the manifest (from then on it does not
 // exist), the rest, the mark. A copy that is locked keeps its mark where there were
 // others: it tells that those were not lost.
-func (v *Vault) drop(ctx context.Context, t target.Target, id string, others bool) error {
+func (v *Vault) drop(ctx context.Context, t target.Target, e catalog.Entry) error {
+	id := e.Manifest.ID
+	others := slices.ContainsFunc(e.Receipts, func(r catalog.Receipt) bool {
+		_, configured := v.target(r.Target)
+		return configured && r.Target != t.Name()
+	})
 	if err := t.Delete(ctx, key(id, manifestName)); others && errors.Is(err, target.ErrLocked) {
 		return err
 	} else if err != nil {
