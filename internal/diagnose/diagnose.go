@@ -29,7 +29,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	}
 	v.loseOtherLives(d.Candidates, d.Findings)
 	if twoWays(d.Findings) {
-		d.Candidates = v.offerBothWays(d.Candidates)
+		d.Candidates = v.offerBothWays(d.Candidates, d.Findings)
 	}
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)

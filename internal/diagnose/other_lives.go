@@ -95,12 +95,12 @@ func (v view) aheadOfBump(own int64) (ahead, bool) {
 func twoWays(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
 
 // offerBothWays then takes the promise from every candidate, and adds the data of members with
-// another cluster ID as what may be named.
-func (v view) offerBothWays(cs []Candidate) []Candidate {
+// another cluster ID as what may be named. Revisions of two lives cannot be subtracted.
+func (v view) offerBothWays(cs []Candidate, fs []Finding) []Candidate {
 	doubt := say.New("candidate.other-life")
 	uncounted := Loss{Doubt: &doubt, Revisions: cluster.Unknown[int64]("there are two histories"), Objects: cluster.Unknown[int64]("there are two histories")}
 	for i, c := range cs {
-		if l := &cs[i].Loss; l.NoneKnown() {
+		if l := &cs[i].Loss; l.NoneKnown() || l.Revisions.OK && has(fs, OtherLife) {
 			l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, uncounted.Revisions, uncounted.Objects
 		}
 		if c.Chosen && !c.stored() {

@@ -99,6 +99,11 @@ func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
 	if d := l.diagnose(); d.Scenario != diagnose.Rewound {
 		t.Errorf("%s: %v", d.Scenario, d.Findings)
 	}
+	l.kill("m1", "m2", "m3")
+	p, err := l.planFrom("copy:" + l.member("m1").Host + ":" + l.member("m1").DataDir + ".bak")
+	if lost := p.Loss.Revisions; err != nil || lost.OK && lost.Value < 12 {
+		t.Errorf("the copy lacks all 12 writes, and is said to lose %+v: %v", lost, err)
+	}
 }
 
 // TestRestoredFromTwoSnapshots, and gone on together: the logs are the same, the data is not.
