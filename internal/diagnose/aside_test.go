@@ -139,3 +139,15 @@ func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// TestNoSourceIsAdvisedThatWouldBeRefused: a bare db counts against the disks, and is no snapshot.
+func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
+	for trailer, advised := range map[cluster.Trailer]bool{cluster.TrailerGood: true, cluster.TrailerMissing: false} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(120)
+		s := &w.Facts.Hosts[0].Snapshots[0]
+		s.Stray, s.Trailer = true, trailer
+		if _, c := chosen(w); c.Loss.Revisions.Value != 40 || strings.Contains(fmt.Sprint(c.Loss.Doubt), "--source") != advised {
+			t.Errorf("trailer %s: loses %+v, %v", trailer, c.Loss.Revisions, c.Loss.Doubt)
+		}
+	}
+}

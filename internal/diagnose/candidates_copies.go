@@ -121,6 +121,9 @@ func (v view) doubtBehind(cs []Candidate) {
 		switch unraised, bumped := v.aheadOfBump(own); {
 		case ok && more.entry == 0:
 			doubt = say.New("candidate.behind-aside", more.id, more.revision)
+			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == more.id && o.Integrity == Unusable }) {
+				doubt = say.New("candidate.behind-unusable", more.id, more.revision)
+			}
 			revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
 		case ok:
 			doubt = say.New("candidate.behind-damaged", more.id, more.entry)

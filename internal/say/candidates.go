@@ -26,6 +26,9 @@ var candidates = map[string]entry{
 	"candidate.behind-aside": {
 		"%[1]s goes further, to revision %[2]s. If it is the history that counts, take it with --source %[1]s",
 		"%[1]s 更新，已到 revision %[2]s。若应以这段历史为准，请用 --source %[1]s"},
+	"candidate.behind-unusable": {
+		"%[1]s goes further, to revision %[2]s, and cannot be taken as it is: `salvor diagnose --verbose` says why",
+		"%[1]s 更新，已到 revision %[2]s，但不能直接使用：原因见 `salvor diagnose --verbose`"},
 	"candidate.behind-damaged": {
 		"%[1]s has a damaged db and goes further, to entry %[2]s. If it is the history that counts, stop the members, move the old data dirs back, and run `salvor diagnose`",
 		"%[1]s 的 db 已损坏，但它更新，已到 entry %[2]s。若应以这段历史为准，请停止各成员，把旧数据目录移回原处，再运行 `salvor diagnose`"},
