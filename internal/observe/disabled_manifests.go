@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -146,17 +145,8 @@ func (m machine) fenced(dropIns []string) []string {
 // mirrored plan and journal say that a step did so here, and that nothing since
 // let it go. Empty when no case says so; the newest of several.
 func (m machine) heldBy(kept []string) string {
-	h, ok := m.cfg.Host(m.host)
-	if !ok {
-		return ""
-	}
-	all, err := filepath.Glob(filepath.Join(m.at(h.State()), "cases", "*", "journal.jsonl"))
-	if err != nil {
-		return ""
-	}
-	sort.Sort(sort.Reverse(sort.StringSlice(all))) // a case's name begins with its time
-	released := map[string]bool{}                  // by a newer case: older ones do not count
-	for _, journal := range all {
+	released := map[string]bool{} // by a newer case: older ones do not count
+	for _, journal := range m.journals() {
 		held := m.heldIn(filepath.Dir(journal))
 		for _, pod := range kept {
 			if held[pod] && !released[pod] {

@@ -10,11 +10,20 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 )
 
+// journals are those of the cases that are mirrored on this machine, the newest first.
+func (m machine) journals() []string {
+	h, ok := m.cfg.Host(m.host)
+	if !ok {
+		return nil
+	}
+	all, _ := filepath.Glob(filepath.Join(m.at(h.State()), "cases", "*", "journal.jsonl"))
+	slices.Reverse(all) // they come sorted, and a case's name begins with its time
+	return all
+}
+
 // built gives the IDs of the clusters that the cases which are mirrored here have built.
 func (m machine) built() (ids []cluster.ID) {
-	h, _ := m.cfg.Host(m.host)
-	all, _ := filepath.Glob(filepath.Join(m.at(h.State()), "cases", "*", "journal.jsonl"))
-	for _, path := range all {
+	for _, path := range m.journals() {
 		journal, _ := os.ReadFile(path) // one that cannot be read vouches for nothing
 		for line := range bytes.Lines(journal) {
 			var e struct {
