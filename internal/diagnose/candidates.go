@@ -33,6 +33,7 @@ func (v view) candidates() []Candidate {
 	}
 	out = slices.Concat(out, v.kept(highest), behindLog, v.remains())
 	v.doubtBehind(out)
+	doubtBehindLogs(out)
 	if c, ok := firstUsable(out); ok && c.stored() {
 		if newest, unread := v.unreadBefore(c); unread {
 			wait(out, newest)

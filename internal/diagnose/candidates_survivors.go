@@ -45,6 +45,27 @@ func (v view) weigh(c *Candidate, lesser bool) {
 	}
 }
 
+// doubtBehindLogs takes the proof and the count from survivors that end before a log which
+// no db reaches up to: that log speaks for what was acknowledged, and cannot give it.
+func doubtBehindLogs(cs []Candidate) {
+	var last Candidate
+	for _, c := range cs {
+		if c.Kind == FromSurvivor && c.Integrity == Unusable && last.position().less(c.position()) {
+			last = c
+		}
+	}
+	for i, c := range cs {
+		if c.Kind != FromSurvivor || c.Integrity == Unusable || !c.position().less(last.position()) {
+			continue
+		}
+		doubt := say.New("candidate.behind-log", last.Member, last.LastIndex, c.Member, c.LastIndex)
+		l := &cs[i].Loss
+		if l.Proven, l.Doubt = false, &doubt; l.NoneKnown() {
+			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
+		}
+	}
+}
+
 // testimony is how much older than a survivor's last write a witness's note
 // may be and still speak for the moment of the failure.
 const testimony = time.Minute

@@ -32,6 +32,9 @@ var candidates = map[string]entry{
 	"candidate.behind-damaged": {
 		"%[1]s has a damaged db and goes further, to entry %[2]s. If it is the history that counts, stop the members, move the old data dirs back, and run `salvor diagnose`",
 		"%[1]s 的 db 已损坏，但它更新，已到 entry %[2]s。若应以这段历史为准，请停止各成员，把旧数据目录移回原处，再运行 `salvor diagnose`"},
+	"candidate.behind-log": {
+		"The log of %[1]s goes on to entry %[2]s, that of %[3]s only to %[4]s. No db reaches up to the longer log, so its writes are lost. A snapshot from its time would save them: put it on that machine, name it in salvor.yaml and look again.",
+		"%[1]s 的日志到第 %[2]s 条，%[3]s 的只到第 %[4]s 条。没有任何 db 能接上较长的日志，其中的写入会丢失。若有那段时间的快照即可挽回：放到该机器上，写入 salvor.yaml，再重新诊断。"},
 	"candidate.aside-unread": {
 		"the cluster began empty, and another data dir on %[1]s could not be read: `salvor diagnose --budget 5m`",
 		"集群是从空数据启动的，而 %[1]s 上的另一个数据目录未能读取：`salvor diagnose --budget 5m`"},
