@@ -66,7 +66,7 @@ func (v *safe) startAgents() {
 		}
 		return nil
 	}
-	v.Cleanup(func() { _ = remove() }) // the lab is used again
+	v.Cleanup(func() { v.until(time.Minute, "remove the agents", remove) }) // the lab is used again
 	v.until(time.Minute, "apply the manifest", func() error {
 		return errors.Join(remove(), v.api(http.MethodPost, daemonSets, body, nil))
 	})

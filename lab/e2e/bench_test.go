@@ -76,7 +76,10 @@ func standing(t *testing.T) *bench {
 	if os.Getenv("SALVOR_LAB") != "1" || build.Privileged() != nil {
 		t.Skip("set SALVOR_LAB=1 and be root on Linux: this puts real machines up")
 	}
-	b := &bench{T: t, ctx: t.Context(), dir: t.TempDir(), layout: "kubeadm"}
+	// The test's own context ends before its clean-up, which has to leave the lab as it was.
+	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
+	t.Cleanup(cancel)
+	b := &bench{T: t, ctx: ctx, dir: t.TempDir(), layout: "kubeadm"}
 	if l := os.Getenv("SALVOR_LAB_LAYOUT"); l != "" {
 		b.layout = l
 	}

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -59,7 +58,6 @@ func (b *bench) stopWriters() {
 		}
 	}
 	b.Cleanup(func() {
-		b.ctx = context.WithoutCancel(b.ctx)
 		signal("CONT")
 		b.nodesReady(2 * time.Minute)
 	})

@@ -28,7 +28,6 @@ resources: [{resources: [secrets],
 		if os.Getenv("SALVOR_LAB_KEEP") == "1" {
 			return
 		}
-		b.ctx = context.WithoutCancel(b.ctx)
 		b.editAPIServers(without, "! grep -q shop-keys")
 		b.onPlanes("rm " + file)
 	})

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"os"
 	"strings"
@@ -19,7 +18,6 @@ func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
 	_, err := v.on(m.Name, "rm -rf /opt/packaging")
 	v.must(errors.Join(err, os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging"))))
 	v.Cleanup(func() {
-		v.ctx = context.Background()
 		said, _ := v.on(m.Name, "journalctl -o cat -n 150 _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+"); tail -8 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/{,*.wants/}"+unit+"* /var/lib/salvor/heal")
 		v.Log(said)
 	})
