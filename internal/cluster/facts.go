@@ -236,6 +236,9 @@ type SnapshotFacts struct {
 	// Hazards is what in its objects would hurt after a restore; asked for
 	// sound snapshots.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
+	// OfLogs names the members of its machine whose log is proven to be of its life, by the
+	// writes that both have. It is asked only where it decides what is recovered from.
+	OfLogs []string `json:"ofLogs,omitempty"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`
 	// Packed says how the file is packed, such as "gzip" or "gzip + tar"; empty for a

@@ -11,6 +11,9 @@ type Hazards struct {
 	// System is the uid of namespace kube-system: the cluster's identity in
 	// Kubernetes. Empty when the data has no such namespace.
 	System string `json:"system,omitempty"`
+	// Renewed is when a Lease of kube-system was last renewed: the time of the data itself,
+	// which copying a file does not change.
+	Renewed time.Time `json:"renewed,omitzero"`
 	// Webhooks are admission webhooks that refuse when they cannot be asked,
 	// and whose backend is a service of the cluster itself.
 	Webhooks []Webhook `json:"webhooks,omitempty"`

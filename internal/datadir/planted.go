@@ -21,6 +21,49 @@ func (l *walLog) planted(ctx context.Context, path string, db cluster.DB) []clus
 	if _, trailer := bodyOf(db.Size); !trailer {
 		return nil
 	}
+	h := l.heldBy(ctx, path, db)
+	restored := l.restoredAt() > 0
+	var what string
+	switch {
+	case h.lacking > 0 && (!h.barred || restored && h.found == 0):
+		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it lacks the write of the log's entry %d", db.ConsistentIndex, h.lacking)
+	case !h.reaches && l.whole && restored && h.puts > 0 && h.found == 0:
+		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it holds none of the log's writes", db.ConsistentIndex)
+	default:
+		return nil
+	}
+	return []cluster.Damage{{Kind: cluster.DamageOtherLog, File: l.dir, Offset: -1, What: what}}
+}
+
+// OfOneLife tells for each snapshot whether it is of the life that a log tells of: it
+// has writes of that log, and lacks none that it would have to have. Member IDs, terms and
+// indexes cannot tell that, since a restore may give the same again. What cannot be read
+// or compared is not known to be.
+func OfOneLife(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []bool {
+	out := make([]bool, len(snapshots))
+	l, err := readWAL(ctx, walDir, false)
+	if err != nil || len(l.runs) == 0 {
+		return out
+	}
+	for i, s := range snapshots {
+		h := l.heldBy(ctx, s.Path, s.DB.Value)
+		out[i] = h.found > 0 && h.lacking == 0
+	}
+	return out
+}
+
+// held is how much of a log a db has; the zero value says nothing.
+type held struct {
+	// reaches tells that the log goes as far as the db, barred that requests may have failed.
+	reaches, barred bool
+	// lacking is the first entry that the db cannot have applied.
+	lacking uint64
+	// puts are the last writes of the log's keys, found those that the db has.
+	puts, found int
+}
+
+// heldBy looks into a db for what the log wrote up to the entry that the db says it has applied.
+func (l *walLog) heldBy(ctx context.Context, path string, db cluster.DB) held {
 	r, reaches := l.from(db.ConsistentIndex)
 	last := db.ConsistentIndex
 	if !reaches {
@@ -29,20 +72,10 @@ func (l *walLog) planted(ctx context.Context, path string, db cluster.DB) []clus
 	}
 	c := claims{keys: map[string]*claim{}, barred: db.AuthEnabled || len(db.Alarms) > 0}
 	if last <= r.base || c.collect(ctx, tail{log: l, run: r, next: r.base + 1}, last) != nil || len(c.keys) == 0 || c.look(ctx, path) != nil {
-		return nil
+		return held{}
 	}
 	lacking, puts, found := c.judge(reaches, db.CompactRevision > 0)
-	restored := l.restoredAt() > 0
-	var what string
-	switch {
-	case lacking > 0 && (!c.barred || restored && found == 0):
-		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it lacks the write of the log's entry %d", db.ConsistentIndex, lacking)
-	case !reaches && l.whole && restored && puts > 0 && found == 0:
-		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it holds none of the log's writes", db.ConsistentIndex)
-	default:
-		return nil
-	}
-	return []cluster.Damage{{Kind: cluster.DamageOtherLog, File: l.dir, Offset: -1, What: what}}
+	return held{reaches, c.barred, lacking, puts, found}
 }
 
 // claims is what applied entries say of a db, key by key.

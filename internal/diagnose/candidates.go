@@ -2,9 +2,7 @@ package diagnose
 
 import (
 	"slices"
-	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -20,18 +18,18 @@ func (v view) candidates() []Candidate {
 	if c, ok := v.disksCandidate(); ok {
 		out = append(out, c)
 	}
-	var behindLog []Candidate
+	var behind []Candidate
 	if !v.alive {
 		for _, c := range v.survivors() {
 			if v.overtaken(c) {
 				c.Loss.Proven = false
-				behindLog = append(behindLog, c)
+				behind = append(behind, c)
 			} else {
 				out = append(out, c)
 			}
 		}
 	}
-	out = slices.Concat(out, v.kept(highest), behindLog, v.remains())
+	out = slices.Concat(out, v.kept(highest), behind, v.remains())
 	v.doubtBehind(out)
 	doubtBehindLogs(out)
 	if c, ok := firstUsable(out); ok && c.stored() {
@@ -41,25 +39,9 @@ func (v view) candidates() []Candidate {
 		}
 	}
 	choose(out)
-	doubtByTime(out)
+	v.weighTimes(out)
+	v.explainPassed(out)
 	return out
-}
-
-// doubtByTime names a snapshot that is much younger than the chosen one and has less. It is a late
-// copy of an old one, or of a cluster that was put back since: the files do not tell.
-func doubtByTime(cs []Candidate) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && c.Kind == FromSnapshot })
-	if chosen < 0 {
-		return
-	}
-	for i, c := range cs {
-		if c.Kind == FromSnapshot && c.Integrity != Unusable && c.Revision.Value < cs[chosen].Revision.Value && c.At.After(cs[chosen].At.Add(time.Hour)) {
-			doubt := say.New("candidate.later-and-less", c.ID)
-			cs[i].Why, cs[chosen].Loss.Doubt = doubt, &doubt
-			cs[chosen].Loss.Revisions = cluster.Unknown[int64]("there may be two histories")
-			return
-		}
-	}
 }
 
 func firstUsable(cs []Candidate) (Candidate, bool) {

@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -24,34 +23,15 @@ func (v view) ownShipped() (cluster.BackupFacts, bool) {
 	return b, ok && !b.Superseded && v.lineage.OK && b.ClusterID == v.lineage.Value.String()
 }
 
-// overtaken tells a survivor that lacks entries which the shipped log has. Those were
+// behindShipped tells a survivor that lacks entries which the shipped log has. Those were
 // committed, and what the survivor has in their place was not. One that went on after the
 // log's end may have been restored under its old cluster ID, which counts entries anew.
-func (v view) overtaken(c Candidate) bool {
+func (v view) behindShipped(c Candidate) bool {
 	b, ok := v.ownShipped()
 	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+observationLead {
 		return false
 	}
 	return ok && !b.Untrusted && c.Integrity != Unusable && (b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm)
-}
-
-// replayedFor finds a snapshot that was replayed from the vault, and from which the log
-// of a member without a db goes on.
-func (v view) replayedFor(m memberView) (backup, bool) {
-	d := m.facts.Disk.Value
-	if _, ok := v.ownShipped(); !ok || !wholeLog(m) {
-		return backup{}, false
-	}
-	for _, b := range v.backups() {
-		db := b.DB.Value
-		_, replayed := cluster.ReplayedAt(b.Path)
-		listed := slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == d.MemberID.Value })
-		if replayed && v.soundBackup(b) && listed && d.Log.Value.FirstIndex <= db.ConsistentIndex &&
-			db.ConsistentIndex < d.Log.Value.LastIndex && d.Log.Value.TermAt(db.ConsistentIndex) == db.Term {
-			return b, true
-		}
-	}
-	return backup{}, false
 }
 
 // dateReplayed gives what comes from the shipped log the time and the doubts of that.
@@ -83,6 +63,3 @@ func (v view) superseded() map[string]bool {
 	}
 	return ids
 }
-
-// logAhead tells that there is a survivor, and that the shipped log has more.
-func (v view) logAhead() bool { return slices.ContainsFunc(v.survivors(), v.overtaken) }

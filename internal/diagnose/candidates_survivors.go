@@ -120,8 +120,8 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 		Path: m.cfg.DataDir, LastTerm: p.term, LastIndex: p.index, At: modified(m),
 		Revision: revisionOf(m), Log: m.cfg.Name, Integrity: Sound, Loss: loss}
 	db, ok := v.dbFor(m)
-	switch base, replayed := v.replayedFor(m); {
-	case !ok && replayed:
+	switch base, based := v.baseFor(m); {
+	case !ok && based:
 		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.host, Path: base.Path}
 		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
 		return c
@@ -180,6 +180,37 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 		return m, true
 	}
 	return best, found
+}
+
+// baseFor finds the newest snapshot from which the log of a member without a db goes on.
+func (v view) baseFor(m memberView) (best backup, found bool) {
+	if !wholeLog(m) {
+		return best, false
+	}
+	d := m.facts.Disk.Value
+	log := d.Log.Value
+	_, shipped := v.ownShipped()
+	for _, b := range v.backups() {
+		db := b.DB.Value
+		if !v.soundBackup(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
+			continue
+		}
+		_, replayed := cluster.ReplayedAt(b.Path)
+		listed := slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == d.MemberID.Value })
+		sameTerm := log.TermAt(db.ConsistentIndex) == db.Term
+		fits := shipped && replayed && sameTerm || v.ofItsLife(b, m) && (sameTerm || db.Term == 0) // etcd 3.4 notes no term
+		if listed && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
+			best, found = b, true
+		}
+	}
+	return best, found
+}
+
+// ofItsLife tells that a snapshot has the writes of a member's log, or of one that agrees with it.
+func (v view) ofItsLife(b backup, m memberView) bool {
+	return slices.ContainsFunc(v.members, func(o memberView) bool {
+		return slices.Contains(b.OfLogs, o.cfg.Name) && v.sameLineage(o) && contradiction(m, o) == ""
+	})
 }
 
 // allInLog tells that everything which a member had can be made from its log

@@ -2,6 +2,7 @@ package diagnose_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -20,5 +21,129 @@ func TestLogsWithoutADBPromiseNothingForWhoIsBehindThem(t *testing.T) {
 	c, _ := diagnose.Diagnose(w.Facts).Chosen()
 	if c.ID != "survivor:m1" || c.Loss.Proven || c.Loss.NoneKnown() || c.Loss.Doubt == nil || c.Loss.Doubt.Key != "candidate.behind-log" {
 		t.Errorf("from %s: %+v", c.ID, c.Loss)
+	}
+}
+
+// renewed is data of one cluster whose leases were renewed some time ago.
+func renewed(w *stories.World, ago time.Duration) cluster.Known[cluster.Hazards] {
+	return cluster.Is(cluster.Hazards{System: "uid", Renewed: w.Facts.At.Add(-ago)})
+}
+
+// lastSurvivor is a world in which m1 alone has data, of a day ago; it was started again since.
+func lastSurvivor() *stories.World {
+	w := stories.Serving().Gone("m2", "m3").Dead("m1")
+	w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = renewed(w, 24*time.Hour), w.Facts.At
+	return w
+}
+
+func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
+	type world = *stories.World
+	type file = *cluster.SnapshotFacts
+	own := candidate(lastSurvivor(), "survivor:m1")
+	byWrites := func(index uint64) func(world, file) {
+		return func(_ world, s file) {
+			s.Hazards, s.OfLogs, s.DB.Value.ConsistentIndex = cluster.Known[cluster.Hazards]{}, []string{"m1"}, index
+		}
+	}
+	for name, x := range map[string]struct {
+		change func(world, file)
+		first  bool
+	}{
+		"later by its leases":      {func(world, file) {}, true},
+		"of a life before":         {func(w world, s file) { s.Hazards = renewed(w, 48*time.Hour) }, false},
+		"within the clocks' error": {func(w world, s file) { s.Hazards = renewed(w, 24*time.Hour-time.Second) }, false},
+		"only its file is later":   {func(_ world, s file) { s.Hazards.Value.Renewed = time.Time{} }, false},
+		"the survivor has no time": {func(w world, _ file) { w.M("m1").Hazards.Value.Renewed = time.Time{} }, false},
+		"of another Kubernetes":    {func(_ world, s file) { s.Hazards.Value.System = "other" }, false},
+		"with no more revisions":   {func(_ world, s file) { s.DB.Value.Revision = own.Revision.Value }, false},
+		"damaged":                  {func(_ world, s file) { s.Trailer = cluster.TrailerWrong }, false},
+		"the survivor is restored": {func(w world, _ file) { w.M("m1").Disk.Value.Log.Value.Restored = 3 }, false},
+		"it has the log's writes":  {byWrites(own.LastIndex + 1), true},
+		"and ends with the log":    {byWrites(own.LastIndex), false},
+	} {
+		w := lastSurvivor()
+		d := diagnose.Diagnose(with(w, "/b/s.db", 5000, func(s file) { s.Hazards = renewed(w, time.Hour); x.change(w, s) }).Facts)
+		c, _ := d.Chosen()
+		if x.first != (c.Kind == diagnose.FromSnapshot) || x.first != (d.Summary.Key == "scenario.backup-ahead") {
+			t.Errorf("%s: from %s: %s", name, c.ID, d.Summary)
+		}
+		if x.first && (c.Loss.Revisions.OK || c.Why.Key != "candidate.chosen.further" || d.Level.Data != diagnose.D2) {
+			t.Errorf("%s: %s, %s, loses %+v", name, d.Level, c.Why, c.Loss)
+		}
+	}
+}
+
+func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
+	type world = *stories.World
+	type backup = *cluster.BackupFacts
+	for name, x := range map[string]struct {
+		change func(world, backup)
+		first  bool
+	}{
+		"later than its leases": {func(world, backup) {}, true},
+		"later than its files": {func(w world, _ backup) {
+			w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = cluster.Known[cluster.Hazards]{}, w.Facts.At.Add(-2*time.Hour)
+		}, true},
+		"of a life before":       {func(w world, b backup) { b.Created = w.Facts.At.Add(-48 * time.Hour) }, false},
+		"by a wrong clock":       {func(w world, b backup) { b.Created = w.Facts.At.Add(time.Hour) }, false},
+		"salvaged from old data": {func(_ world, b backup) { b.Salvaged = true }, false},
+		"its proof has failed":   {func(_ world, b backup) { b.Failed = true }, false},
+		"in the safe":            {func(_ world, b backup) { b.Here = nil }, false},
+		"with no more revisions": {func(w world, b backup) { b.Revision = candidate(w, "survivor:m1").Revision.Value }, false},
+	} {
+		w := lastSurvivor()
+		b := cluster.BackupFacts{ID: "b", Here: []string{"disk"}, ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
+		x.change(w, &b)
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{b})
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != map[bool]string{true: "vault:b", false: "survivor:m1"}[x.first] {
+			t.Errorf("%s: from %q", name, c.ID)
+		}
+	}
+}
+
+// TestTheYoungestDataIsChosen: on Tuesday the cluster was put back to Monday, so that what was
+// saved later has lower revisions.
+func TestTheYoungestDataIsChosen(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, x := range map[string]struct {
+		data          [3]time.Duration // how old tue, wed and thu are by their leases; 0: they have none
+		chosen, doubt string
+	}{
+		"by their leases":          {[3]time.Duration{3 * day, 2 * day, day}, "thu", "candidate.earlier-and-more"},
+		"put back twice":           {[3]time.Duration{3 * day, day, 2 * day}, "wed", "candidate.earlier-and-more"},
+		"old ones, copied lately":  {[3]time.Duration{day, 3 * day, 2 * day}, "tue", ""},
+		"only their files tell it": {[3]time.Duration{}, "tue", "candidate.later-and-less"},
+	} {
+		w := allGone()
+		for i, path := range []string{"tue", "wed", "thu"} {
+			with(w, path, []int64{900, 500, 600}[i], func(s *cluster.SnapshotFacts) {
+				if s.Modified = w.Facts.At.Add(time.Duration(i-3) * day); x.data[i] > 0 {
+					s.Hazards = renewed(w, x.data[i])
+				}
+			})
+		}
+		c, _ := diagnose.Diagnose(w.Facts).Chosen()
+		doubt := ""
+		if c.Loss.Doubt != nil {
+			doubt = c.Loss.Doubt.Key
+		}
+		if c.Path != x.chosen || doubt != x.doubt {
+			t.Errorf("%s: from %s with the doubt %q, want %s and %q", name, c.Path, doubt, x.chosen, x.doubt)
+		}
+	}
+}
+
+func TestTheYoungestBackupIsChosenAndStaysSoOnceFetched(t *testing.T) {
+	w := allGone()
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{
+		{ID: "wed", Here: []string{"disk"}, SHA256: "w", Created: w.Facts.At.Add(-time.Hour), Revision: 500},
+		{ID: "tue", Here: []string{"disk"}, SHA256: "t", Created: w.Facts.At.Add(-25 * time.Hour), Revision: 900},
+	})
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "vault:wed" || c.Loss.Revisions.OK {
+		t.Errorf("from %s, losing %+v", c.ID, c.Loss)
+	}
+	with(w, "/fetched/wed.db", 500, func(s *cluster.SnapshotFacts) { s.SHA256 = "w" })
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Path != "/fetched/wed.db" {
+		t.Errorf("once it is fetched, from %s", c.ID)
 	}
 }

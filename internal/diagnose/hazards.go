@@ -95,6 +95,9 @@ func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].DB
 	}
+	if c.Base != nil {
+		return v.files[snapshotID(c.Base.Host, c.Base.Path)].DB
+	}
 	for _, m := range v.members {
 		if c.Kind == FromSurvivor && m.cfg.Name == c.DB {
 			return m.facts.Disk.Value.DB

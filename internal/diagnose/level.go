@@ -30,7 +30,7 @@ func (v view) data(d Diagnosis) Data {
 		return DUnknown
 	case len(v.usable()) > 0:
 		return D1
-	case v.logAhead():
+	case v.anyOvertaken():
 		return D2
 	case v.unseen() > 0, v.unread():
 		return DUnknown // what was not read is not lost

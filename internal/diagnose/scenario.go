@@ -33,7 +33,7 @@ func (v view) scenario(fs []Finding) Scenario {
 		return MajorityLost
 	case len(v.usable()) > 0:
 		return DataDamaged
-	case v.logAhead():
+	case v.anyOvertaken():
 		return AllLost
 	case v.unseen() > 0, v.unread():
 		return Unreachable

@@ -84,8 +84,8 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 
 func replayed() string { return "/b/" + cluster.ReplayedName(allGone().Facts.At) }
 
-// TestALogGoesOnFromWhatTheVaultReplayed, where every db is lost: from entry 51 to 101 here.
-func TestALogGoesOnFromWhatTheVaultReplayed(t *testing.T) {
+// TestALogGoesOnFromASnapshotOfItsLife, where every db is lost: from entry 51 to 101 here.
+func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
 	type file = cluster.SnapshotFacts
 	for name, x := range map[string]struct {
 		change   func(*file, *cluster.BackupFacts)
@@ -99,6 +99,10 @@ func TestALogGoesOnFromWhatTheVaultReplayed(t *testing.T) {
 		"without the member":       {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
 		"damaged":                  {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
 		"any snapshot":             {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
+		"one with its writes":      {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m1"} }, 91},
+		"such a one of etcd 3.4":   {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
+		"such a one of term 2":     {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
+		"with a stranger's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m9"} }, 0},
 		"of a timeline that ended": {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
 	} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)

@@ -27,8 +27,11 @@ func (v view) summary(d Diagnosis) say.Text {
 		}
 		return say.New("scenario.vault-silent", len(v.members))
 	}
-	if s == AllLost && v.logAhead() {
+	if s == AllLost && slices.ContainsFunc(v.survivors(), v.behindShipped) {
 		return say.New("scenario.log-ahead")
+	}
+	if s == AllLost && v.anyOvertaken() {
+		return say.New("scenario.backup-ahead")
 	}
 	if back := v.with(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
 		return say.New("scenario.reverted", names(back))

@@ -271,7 +271,7 @@ type Candidate struct {
 	// Log and DB name the members whose files a survivor candidate combines.
 	Log string `json:"log,omitempty"`
 	DB  string `json:"db,omitempty"`
-	// Base is the snapshot, replayed from the vault, that stands in where no member has a db.
+	// Base is the snapshot on which the log is replayed where no member has a db.
 	Base *cluster.SnapshotPlace `json:"base,omitempty"`
 	// Scattered says that the db is broken: its records have to be collected
 	// page by page.

@@ -35,3 +35,14 @@ func (s *Scan) heldAway(holder string) bool {
 	}
 	return !s.inventory[host] && !s.nodes[host]
 }
+
+// lastRenewed is the time of the data by the clocks of its control plane, which renews the
+// leases of kube-system every few seconds. One from the future tells nothing.
+func (s *Scan) lastRenewed() (last time.Time) {
+	for name, l := range s.leases {
+		if path.Dir(name) == "kube-system" && l.Renewed.After(last) && (s.in.Now.IsZero() || !l.Renewed.After(s.in.Now.Add(skew))) {
+			last = l.Renewed
+		}
+	}
+	return last
+}

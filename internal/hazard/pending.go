@@ -104,6 +104,7 @@ func (s *Scan) settle() {
 	}
 	add(&s.out.Attachments, attachments)
 	add(&s.out.Leases, s.strayLeases())
+	s.out.Renewed = s.lastRenewed()
 	for name := range s.plane {
 		s.out.DataPlane = append(s.out.DataPlane, name)
 	}

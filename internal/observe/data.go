@@ -37,7 +37,11 @@ func (r *running) runs() bool {
 // serves waits for what is known, and tells whether the member reaches a quorum.
 func (r *running) serves() bool {
 	<-r.known
-	return r.live.OK && r.live.Value.Linearizable.OK && r.live.Value.Linearizable.Value
+	return serves(r.live)
+}
+
+func serves(live cluster.Known[cluster.LiveMember]) bool {
+	return live.OK && live.Value.Linearizable.OK && live.Value.Linearizable.Value
 }
 
 // young waits for what is known, and tells whether the member has hardly any history.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
 )
 
 // etcdQuota is the quota of a member that is told none (server/storage/quota.go,
@@ -26,21 +25,7 @@ func (b *builder) quotas(members []cluster.Member) {
 
 // sourceBytes is how much of the source is in use; 0 when it is not known.
 func (b *builder) sourceBytes() int64 {
-	src := b.plan.Source
-	var db cluster.DB
-	if src.Kind == diagnose.FromSnapshot {
-		for _, h := range b.facts.Hosts {
-			for _, s := range h.Snapshots {
-				if h.Name == src.Host && s.Path == src.Path {
-					db = s.DB.Value
-				}
-			}
-		}
-	} else if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == diagnose.FromCopy {
-		db = c.Disk.Value.DB.Value
-	} else {
-		db = b.memberFacts(src.DB).Disk.Value.DB.Value
-	}
+	db := sourceDB(b.facts, b.diag, b.plan.Source)
 	if db.InUse > 0 {
 		return db.InUse
 	}

@@ -27,17 +27,8 @@ func (b *builder) target() string {
 // says nothing, that of any member.
 func (b *builder) recordedBy() string {
 	src := b.plan.Source
-	for _, h := range b.facts.Hosts {
-		for _, s := range h.Snapshots {
-			if src.Path != "" && s.Path == src.Path && h.Name == src.Host {
-				return s.DB.Value.RecordedBy()
-			}
-		}
-	}
-	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == diagnose.FromCopy {
-		return c.Disk.Value.DB.Value.RecordedBy()
-	}
-	if v := b.memberFacts(src.DB).Disk.Value.DB.Value.RecordedBy(); v != "" {
+	v := sourceDB(b.facts, b.diag, src).RecordedBy()
+	if v != "" || src.Kind == diagnose.FromSnapshot || src.Kind == diagnose.FromCopy {
 		return v
 	}
 	oldest := ""

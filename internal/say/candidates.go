@@ -50,6 +50,15 @@ var candidates = map[string]entry{
 	"candidate.later-and-less": {
 		"%[1]s was written later and has a lower revision. If the cluster was restored in between, that is the newer data: --source %[1]s",
 		"%[1]s 写入时间更晚，但 revision 更低。如果其间恢复过集群，它才是更新的数据：--source %[1]s"},
+	"candidate.earlier-and-more": {
+		"%[1]s is older and has a higher revision: the cluster was restored in between, or a clock was wrong. If it is the history that counts: --source %[1]s",
+		"%[1]s 更旧，但 revision 更高：其间恢复过集群，或者时钟有误。若应以这段历史为准：--source %[1]s"},
+	"candidate.chosen.later": {
+		"chosen: it has the data that was written last, though not the highest revision",
+		"已选：它的数据写入时间最晚，尽管 revision 不是最高"},
+	"candidate.chosen.further": {
+		"chosen: it goes further than %[1]s, which was down since revision %[2]s",
+		"已选：它比 %[1]s 更新，该成员自 revision %[2]s 起就已停止"},
 	"candidate.copy-broken": {
 		"unusable: the db of this copied data dir cannot be read (%[1]s); `salvor snapshot salvage --last-resort` recovers its readable pages",
 		"不可用：这个拷贝的数据目录中的 db 无法读取（%[1]s）；可用 `salvor snapshot salvage --last-resort` 取出仍可读的页"},

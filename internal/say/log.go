@@ -23,6 +23,9 @@ var logs = map[string]entry{
 	"candidate.log-end": {
 		"The shipped log ends at %[1]s. What was acknowledged after that is lost.",
 		"归档日志止于 %[1]s，此后已确认的写入将丢失。"},
+	"scenario.backup-ahead": {
+		"The quorum is lost for good, and a backup goes further than every surviving disk.",
+		"仲裁已永久丢失，且有备份比所有幸存磁盘上的数据都新。"},
 	"scenario.log-ahead": {
 		"The quorum is lost for good, and the log in the vault goes further than every surviving disk.",
 		"仲裁已永久丢失，且备份库中的日志比所有幸存磁盘上的都新。"},

@@ -33,12 +33,48 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 		return s
 	}
 	if s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 {
-		return w.withLog(ctx, cfg, s, budget/2)
+		return w.withNewest(ctx, cfg, s, budget/2)
 	}
 	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
+}
+
+// withNewest holds the disks of a cluster that stands still against the newest that the vault
+// has of it, the end of its shipped log or its last backup: they may be behind that.
+func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
+	c, _ := s.Diagnosis.Chosen()
+	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
+		return s
+	}
+	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
+	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
+	if b := lastBackup(all, s); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
+		newest = append(newest, b)
+	}
+	if len(newest) == 0 && (cfg.Vault.Log.Every == 0 || err == nil && len(down) == 0) {
+		return s
+	}
+	if s.Facts.BackupsDown = down; len(newest) > 0 || err != nil {
+		s.Facts.Backups = cluster.From(newest, err)
+	}
+	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be newer still
+		s.Facts.Backups = cluster.Is(all)
+		s.Diagnosis = diagnose.Diagnose(s.Facts)
+	}
+	return s
+}
+
+// lastBackup is the last that was taken of the members' cluster. Earlier ones may have
+// higher revisions, of a life that a restore has ended.
+func lastBackup(all []cluster.BackupFacts, s Seen) (last cluster.BackupFacts) {
+	for _, b := range all {
+		if b.ClusterID == s.Diagnosis.ClusterID.Value.String() && !b.Failed && !b.Superseded && b.Created.After(last.Created) {
+			last = b
+		}
+	}
+	return last
 }
 
 // backups lists the vault's backups of this cluster's name, those of others left

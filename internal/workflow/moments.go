@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
@@ -22,29 +21,6 @@ import (
 	"github.com/salvor-project/salvor/internal/scratch"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
-
-// withLog holds the disks of a cluster that stands still against the end of its shipped
-// log: they may be behind it.
-func (w *Workflow) withLog(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
-	c, _ := s.Diagnosis.Chosen()
-	named := cfg.Vault.SigningKey == "" // by flags, which do not tell whether it holds a log
-	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound || cfg.Vault.Log.Every == 0 && !named {
-		return s
-	}
-	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
-	end := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
-	if len(end) == 0 && (cfg.Vault.Log.Every == 0 || err == nil && len(down) == 0) {
-		return s
-	}
-	if s.Facts.BackupsDown = down; len(end) > 0 || err != nil {
-		s.Facts.Backups = cluster.From(end, err)
-	}
-	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be newer still
-		s.Facts.Backups = cluster.Is(all)
-		s.Diagnosis = diagnose.Diagnose(s.Facts)
-	}
-	return s
-}
 
 // logEnd describes the newest moment of the shipped log like a backup, if there is one.
 // Of several clusters with one name, that of the members' remains counts.

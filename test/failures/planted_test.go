@@ -75,6 +75,15 @@ func TestSnapshotOverDB(t *testing.T) {
 				return l.diagnose()
 			}
 			m1 := l.member("m1")
+			var files []cluster.SnapshotFacts
+			for _, path := range []string{earlier, same} {
+				s, err := datadir.InspectSnapshot(t.Context(), path)
+				l.must(err)
+				files = append(files, s)
+			}
+			if got := datadir.OfOneLife(t.Context(), m1.WAL(), files); got[0] || !got[1] {
+				t.Errorf("of the log's life: the earlier snapshot %v, the later one %v", got[0], got[1])
+			}
 			salvage := func() (datadir.Report, error) {
 				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
 			}
