@@ -22,6 +22,8 @@ const (
 	WhyMade Why = "made"
 	// WhyFinished: a job or a pod that has ended would run once more.
 	WhyFinished Why = "finished"
+	// WhyCanary: Salvor made it to try the cluster after a recovery, and took it away again.
+	WhyCanary Why = "canary"
 	// WhyUnreadable: its value could not be opened.
 	WhyUnreadable Why = "unreadable"
 	// WhyVolumeGone: the claim's volume is gone, and a new one would be empty.
@@ -55,6 +57,8 @@ func Left(o Object, withChildren bool) Why {
 	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), givenAccount(o) && plain(o.Body),
 		field(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
 		return WhyMade
+	case o.Namespace == "kube-system" && (field(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
+		return WhyCanary
 	case !withChildren && !o.Named && controlled(o):
 		return WhyChild
 	case !o.Named && ended(o):

@@ -70,6 +70,9 @@ func TestLeft(t *testing.T) {
 		want        Why
 	}{
 		{"apps", `{"kind":"Deployment","metadata":{"name":"web"}}`, false, ""},
+		{"apps", `{"kind":"DaemonSet","metadata":{"name":"salvor-1","namespace":"kube-system","labels":{"salvor-canary":"salvor-1"}}}`, false, WhyCanary},
+		{"", `{"kind":"ConfigMap","metadata":{"name":"salvor-canary-case","namespace":"kube-system"}}`, false, WhyCanary},
+		{"", `{"kind":"ConfigMap","metadata":{"name":"salvor-canary-mine","namespace":"shop"}}`, false, ""},
 		{"apps", `{"kind":"ReplicaSet","metadata":{"name":"web-1",` + owned + `}}`, false, WhyChild},
 		{"apps", `{"kind":"ReplicaSet","metadata":{"name":"web-1",` + owned + `}}`, true, ""},
 		{"", `{"kind":"Secret","metadata":{"name":"password",` + byOperator + `}}`, false, ""},

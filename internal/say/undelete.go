@@ -35,6 +35,7 @@ var undeletes = map[string]entry{
 	"undelete.why.child":       {"their controllers make them again", "由各自的控制器自动重建"},
 	"undelete.why.made":        {"the control plane makes them by itself", "由控制面自动生成"},
 	"undelete.why.finished":    {"they had ended, and would run once more; name one to bring it back", "已运行结束，恢复后会再次运行；如确需恢复，请指定其名称"},
+	"undelete.why.canary":      {"Salvor made them to test the cluster, and removed them again", "由 Salvor 为检验集群而创建，之后已自行删除"},
 	"undelete.why.unreadable":  {"their content cannot be read{: %[1]s}", "无法读取内容{：%[1]s}"},
 	"undelete.why.volume-gone": {"the volume is gone{ (%[1]s)}; name the claim to give it a new, empty one", "卷已不存在{（%[1]s）}；如接受新的空卷，请指定该 PVC 的名称"},
 	"undelete.why.claim":       {"the claim %[1]s has to come back first, or an empty one would take its place", "须先恢复 PVC %[1]s，否则会被空的 PVC 取代"},
