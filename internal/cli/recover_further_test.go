@@ -122,3 +122,18 @@ func TestLogsGoOnFromASnapshot(t *testing.T) {
 	s.has("logged19", "logged")
 	s.has("earlier19", "earlier")
 }
+
+// TestADBOutrunsTheBackup: somebody has deleted every log. The dbs have more than the vault.
+func TestADBOutrunsTheBackup(t *testing.T) {
+	s := backedUp(t)
+	s.backUp(codeOK)
+	s.putSome("later")
+	check(t, s.cluster.Stop(t.Context()))
+	for _, m := range allMembers {
+		check(t, os.RemoveAll(filepath.Join(s.cluster.DataDir(m), "member", "wal")))
+	}
+	s.must(codeStopped, "recover", "--yes")
+	s.must(codeOK, "recover", "--accept-loss", "unknown").prints(t, "newer than every backup")
+	s.connect()
+	s.has("later19", "later")
+}

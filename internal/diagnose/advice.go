@@ -51,16 +51,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		v.allowReplace(allow)
 		forbid(ActRestartOthers, "quorum")
 	case MajorityLost, DataDamaged:
-		if c, ok := d.Chosen(); ok {
-			allow(ActRebuild, c.Log, c.LastTerm, c.LastIndex)
-		}
-		if c, ok := d.further(); ok {
-			allowed = append(allowed, Advice{ActRestore, say.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
-		}
+		allowed = d.waysBack()
 	case AllLost:
-		if c, ok := d.Chosen(); ok {
-			allow(ActRestore, c.place())
-		}
+		allowed = d.waysBack()
 		v.allowSearch(d, allow)
 	case NoSpace:
 		allow(outOfAlarm(d))
@@ -102,6 +95,23 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		forbid(ActWipe, "evidence")
 	}
 	return allowed, forbidden
+}
+
+// waysBack says what a cluster without a quorum of sound disks is rebuilt from.
+func (d Diagnosis) waysBack() (out []Advice) {
+	switch c, ok := d.Chosen(); {
+	case !ok:
+	case c.Kind == FromPages:
+		out = append(out, Advice{ActRebuild, say.New("allow."+ActRebuild+".db", c.Member, c.Revision.Value)})
+	case c.stored():
+		out = append(out, Advice{ActRestore, say.New("allow."+ActRestore, c.place())})
+	default:
+		out = append(out, Advice{ActRebuild, say.New("allow."+ActRebuild, c.Log, c.LastTerm, c.LastIndex)})
+	}
+	if c, ok := d.further(); ok {
+		out = append(out, Advice{ActRestore, say.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
+	}
+	return out
 }
 
 // further finds the stored candidate that has more revisions than the chosen survivor.

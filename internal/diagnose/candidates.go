@@ -41,6 +41,7 @@ func (v view) candidates() []Candidate {
 	choose(out)
 	v.weighTimes(out)
 	v.explainPassed(out)
+	v.preferDB(out)
 	return out
 }
 

@@ -25,11 +25,10 @@ func (v view) anyOvertaken() bool { return slices.ContainsFunc(v.survivors(), v.
 
 // passedBy tells a survivor that was down while the others went on and were backed up.
 func (v view) passedBy(c Candidate) bool {
-	i := slices.IndexFunc(v.members, func(m memberView) bool { return m.cfg.Name == c.Member })
-	if i < 0 || c.Integrity == Unusable || !c.Revision.OK {
+	if c.Integrity == Unusable || !c.Revision.OK {
 		return false
 	}
-	m, own := v.members[i], cluster.Hazards{}
+	m, own := v.named(c.Member), cluster.Hazards{}
 	// A db that came by a restore has the time of its backup, until Kubernetes runs again.
 	if c.DB == c.Member && m.facts.Disk.Value.Log.Value.Restored == 0 {
 		own = m.facts.Hazards.Value

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -8,15 +9,20 @@ import (
 )
 
 // remains gives what nothing but a search through pages, or a db without its
-// log, can still yield: where no survivor is usable. Such a candidate proves
-// nothing of what is missing; it is never chosen, only named by the operator.
+// log, can still yield: where no survivor is usable, or where it goes further. Such a
+// candidate proves nothing of what is missing: the operator names it, but see preferDB.
 func (v view) remains() []Candidate {
-	if v.alive || len(v.sound()) >= v.quorum || len(v.usable()) > 0 {
+	if v.alive {
 		return nil
 	}
+	usable := v.usable()
 	var out []Candidate
 	for _, m := range v.members {
-		if v.mayBeOurs(m) && hasDB(m) {
+		wanted := len(usable) == 0 && len(v.sound()) < v.quorum
+		if len(usable) > 0 && v.logless(m) {
+			wanted = m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
+		}
+		if wanted && v.mayBeOurs(m) && hasDB(m) {
 			out = append(out, pageRecoveryOf(m))
 		}
 	}
@@ -45,6 +51,53 @@ func (v view) mayBeOurs(m memberView) bool {
 		return true
 	}
 	return !d.Value.DB.OK || v.ofThisCluster(d.Value.DB.Value.Members)
+}
+
+// logless tells a member of which a db is left, and not the log that would name its cluster.
+func (v view) logless(m memberView) bool {
+	_, shown := identity(m)
+	return !shown && m.facts.Disk.Value.DB.OK && v.mayBeOurs(m)
+}
+
+// agrees tells a db that is of the life of a member's log, as far as both can tell. A restore
+// gives the same IDs and terms again, so nothing agrees with a log that began with one.
+func agrees(db cluster.DB, m memberView) bool {
+	d := m.facts.Disk.Value
+	log := d.Log.Value
+	if log.Restored > 0 || !slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == d.MemberID.Value }) {
+		return false
+	}
+	switch {
+	case db.Term == 0: // etcd 3.4 notes none
+		return true
+	case db.ConsistentIndex > log.LastIndex:
+		return db.Term >= log.TermAt(min(log.Commit, log.LastIndex))
+	case db.ConsistentIndex < log.FirstIndex:
+		return db.Term <= log.TermAt(log.FirstIndex)
+	}
+	return db.Term == log.TermAt(db.ConsistentIndex)
+}
+
+// preferDB chooses an intact db whose log is gone, where the choice would else be something
+// older. Where there is nothing else, the operator has to look for a backup first.
+func (v view) preferDB(cs []Candidate) {
+	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen })
+	best := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromPages && !c.Scattered && v.logless(v.named(c.Member)) })
+	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
+		return
+	}
+	was, c := &cs[chosen], &cs[best]
+	t, kin := v.timesOf(cs)[chosen], was.Kind == FromSurvivor && agrees(v.named(c.Member).facts.Disk.Value.DB.Value, v.named(was.Member))
+	if kin && c.LastIndex <= was.LastIndex {
+		return // the survivor's revision is that of its own, broken db
+	}
+	if later(t.renewed, c.At) || later(t.backedUp, c.At) || was.Kind == FromSurvivor && !kin {
+		doubt := say.New("candidate.behind-aside", c.ID, c.Revision.Value)
+		was.Loss.Proven, was.Loss.Doubt = false, &doubt
+		return
+	}
+	c.Chosen, c.Why = true, say.New("candidate.chosen.db", was.ID)
+	was.Chosen, was.Why = false, say.New("candidate.loses-more", c.ID)
 }
 
 // hasDB tells whether there is a db file, in whatever state.
@@ -83,6 +136,12 @@ func pageRecoveryOf(m memberView) Candidate {
 	c.Loss.Doubt = &doubt
 	c.Why = say.New(why, c.ID)
 	return c
+}
+
+// fromDB tells that a db without its log was chosen.
+func (d Diagnosis) fromDB() bool {
+	c, _ := d.Chosen()
+	return c.Kind == FromPages
 }
 
 // PageRecovery gives the first candidate that is only there for whoever names it.

@@ -135,7 +135,7 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 	c.DB = db.cfg.Name
 	if !c.Revision.OK && db.cfg.Name == m.cfg.Name {
 		c.Revision = cluster.Is(1 + m.facts.Disk.Value.Log.Value.RevisionsBeyondDB)
-	} else if !c.Revision.OK && db.facts.Disk.Value.Log.OK {
+	} else if !c.Revision.OK && (db.facts.Disk.Value.Log.OK || v.logless(db)) {
 		c.Revision = cluster.Is(revisionAt(db, c.LastIndex))
 	}
 	return c
@@ -145,7 +145,7 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 // an index beyond its own.
 func revisionAt(db memberView, index uint64) int64 {
 	r := revisionOf(db).Value
-	if last := db.facts.Disk.Value.Log.Value.LastIndex; index > last {
+	if last := positionOf(db).index; index > last {
 		r += int64(index - last)
 	}
 	return r
@@ -165,7 +165,8 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 	var best memberView
 	found := false
 	for _, o := range v.members {
-		if !v.sameLineage(o) || !usableDB(o) || !o.facts.Disk.Value.DB.OK || o.facts.Disk.Value.Received != "" || twoLives(o) || contradiction(m, o) != "" {
+		kin := v.sameLineage(o) || v.logless(o) && agrees(o.facts.Disk.Value.DB.Value, m)
+		if !kin || !usableDB(o) || !o.facts.Disk.Value.DB.OK || o.facts.Disk.Value.Received != "" || twoLives(o) || contradiction(m, o) != "" {
 			continue // a db that was sent counts beside its own log alone, one of another life beside none
 		}
 		ci := o.facts.Disk.Value.DB.Value.ConsistentIndex

@@ -147,3 +147,62 @@ func TestTheYoungestBackupIsChosenAndStaysSoOnceFetched(t *testing.T) {
 		t.Errorf("once it is fetched, from %s", c.ID)
 	}
 }
+
+// logGone takes the log from a member, and puts its db at an entry, which is its revision too.
+func logGone(w *stories.World, name string, entry uint64) *stories.World {
+	d := &w.Damaged(name, cluster.DamageWALMissing).M(name).Disk.Value
+	d.Log, d.ClusterID, d.MemberID = cluster.Unknown[cluster.Log]("no log"), cluster.Unknown[cluster.ID]("no log"), cluster.Unknown[cluster.ID]("no log")
+	d.DB.Value.ConsistentIndex, d.DB.Value.Revision = entry, int64(entry)
+	return w
+}
+
+func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
+	type world = *stories.World
+	snapshot := func(revision int64, ago time.Duration) func(world) {
+		return func(w world) {
+			with(w.Gone("m3"), "/b/s.db", revision, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, ago) })
+		}
+	}
+	for name, x := range map[string]struct {
+		change        func(world)
+		chosen, doubt string
+	}{
+		"a survivor that was down":  {func(world) {}, "remains:m1", "candidate.remains-whole-doubt"},
+		"one that was restored":     {func(w world) { w.M("m3").Disk.Value.Log.Value.Restored = 3 }, "survivor:m3", "candidate.behind-aside"},
+		"one that it does not list": {func(w world) { w.M("m3").Disk.Value.MemberID.Value = 9 }, "survivor:m3", "candidate.behind-aside"},
+		"one of a later term":       {func(w world) { w.M("m3").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 4, From: 1}} }, "survivor:m3", "candidate.behind-aside"},
+		"an older snapshot":         {snapshot(499, time.Hour), "remains:m1", "candidate.remains-whole-doubt"},
+		"a snapshot of as much":     {snapshot(500, time.Hour), "snapshot:hm1:/b/s.db", ""},
+		"a later one with less":     {snapshot(499, -time.Hour), "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
+	} {
+		w := logGone(stories.Serving().Gone("m2").Dead("m1", "m3"), "m1", 500)
+		x.change(w)
+		d := diagnose.Diagnose(w.Facts)
+		c, _ := d.Chosen()
+		doubt := ""
+		if c.Loss.Doubt != nil {
+			doubt = c.Loss.Doubt.Key
+		}
+		if c.ID != x.chosen || doubt != x.doubt || c.Loss.NoneKnown() {
+			t.Errorf("beside %s: from %s with the doubt %q, losing %v", name, c.ID, doubt, c.Loss.Revisions)
+		}
+		if c.Kind == diagnose.FromPages && (d.Level.Data != diagnose.D1 || !allows(d, diagnose.ActRebuild) || !forbids(d, diagnose.ActRestore)) {
+			t.Errorf("beside %s: %s, allowed %v", name, d.Level, d.Allowed)
+		}
+	}
+}
+
+// TestADBWithoutItsLogTellsOfDisksPutBack: two sound disks are a quorum, but not one that has it all.
+func TestADBWithoutItsLogTellsOfDisksPutBack(t *testing.T) {
+	for entry, want := range map[uint64]diagnose.Scenario{80: diagnose.Stopped, 500: diagnose.Rewound} {
+		w := logGone(stories.Serving().Dead("m1", "m2", "m3"), "m1", entry)
+		if d := diagnose.Diagnose(w.Facts); d.Scenario != want || (candidate(w, "remains:m1").ID != "") != (want == diagnose.Rewound) {
+			t.Errorf("with a db at %d: %s, %+v", entry, d.Scenario, d.Candidates)
+		}
+	}
+	for entry, want := range map[uint64]diagnose.Scenario{90: diagnose.MemberLost, 91: diagnose.Rewound} {
+		if d := diagnose.Diagnose(logGone(stories.Serving().Dead("m1"), "m1", entry).Facts); d.Scenario != want {
+			t.Errorf("with a db at %d beside a quorum at 90: %s", entry, d.Scenario)
+		}
+	}
+}

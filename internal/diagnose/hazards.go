@@ -54,14 +54,10 @@ func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].Hazards
 	}
-	if c.Kind == FromSurvivor {
-		for _, m := range v.members {
-			if m.cfg.Name == c.DB {
-				return m.facts.Hazards
-			}
-		}
+	if c.Scattered {
+		return cluster.Known[cluster.Hazards]{}
 	}
-	return cluster.Known[cluster.Hazards]{}
+	return v.named(c.DB).facts.Hazards
 }
 
 // hazardTexts are the hazards of any candidate, in words; unknown says why its
@@ -98,12 +94,7 @@ func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].DB
 	}
-	for _, m := range v.members {
-		if c.Kind == FromSurvivor && m.cfg.Name == c.DB {
-			return m.facts.Disk.Value.DB
-		}
-	}
-	return cluster.Known[cluster.DB]{}
+	return v.named(c.DB).facts.Disk.Value.DB
 }
 
 // hazardNames tells a list of objects.

@@ -28,7 +28,7 @@ func (v view) data(d Diagnosis) Data {
 		return DUnknown
 	case d.Scenario == Unreachable, v.perhapsAlive():
 		return DUnknown
-	case len(v.usable()) > 0:
+	case len(v.usable()) > 0, d.fromDB():
 		return D1
 	case v.anyOvertaken():
 		return D2

@@ -66,6 +66,9 @@ func (v view) testimonies() (witnesses, snapshots []int64) {
 	}
 	for _, m := range v.members {
 		base = max(base, revisionOf(m).Value)
+		if v.logless(m) {
+			snapshots = append(snapshots, revisionOf(m).Value)
+		}
 	}
 	for _, h := range v.facts.Hosts {
 		for _, w := range h.Witnesses {

@@ -162,6 +162,11 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 			}
 		}
 	}
+	for _, m := range v.members {
+		if r := revisionOf(m).Value; v.logless(m) && (r > own+lead || r > own && !moving(m) && v.facts.AskedLast) {
+			note(r, m.cfg.Name)
+		}
+	}
 	for _, b := range v.ownBackups() {
 		if b.Revision > own+lead {
 			note(b.Revision, "vault:"+b.ID)

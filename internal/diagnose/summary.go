@@ -27,6 +27,9 @@ func (v view) summary(d Diagnosis) say.Text {
 		}
 		return say.New("scenario.vault-silent", len(v.members))
 	}
+	if c, _ := d.Chosen(); s == AllLost && d.fromDB() {
+		return say.New("scenario.logs-gone", c.Member)
+	}
 	if s == AllLost && slices.ContainsFunc(v.survivors(), v.behindShipped) {
 		return say.New("scenario.log-ahead")
 	}

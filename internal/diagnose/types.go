@@ -226,7 +226,8 @@ const (
 	// FromCopy is a data dir that somebody has copied or moved out of the way.
 	FromCopy CandidateKind = "copy"
 	// FromPages is a db without its log, or the pages of a broken one. It is
-	// never chosen: whoever wants it names it.
+	// chosen only where it is intact and goes further than a backup or a survivor;
+	// else whoever wants it names it.
 	FromPages CandidateKind = "remains"
 )
 

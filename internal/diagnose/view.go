@@ -375,3 +375,13 @@ func hangs(m cluster.MemberFacts) bool {
 func Unasked(m cluster.MemberFacts) bool {
 	return m.Process.OK && m.Process.Value.Running && !m.Live.OK && !hangs(m) && m.Live.Reason != cluster.ReasonCutOff
 }
+
+// named gives a member by its name; nothing is known of one that there is not.
+func (v view) named(name string) memberView {
+	for _, m := range v.members {
+		if m.cfg.Name == name {
+			return m
+		}
+	}
+	return memberView{}
+}

@@ -14,6 +14,9 @@ var advice = map[string]entry{
 	"allow.rebuild-from-survivor": {
 		"Rebuild the cluster from the log of %[1]s, the most advanced one: it ends at term %[2]s, index %[3]s.",
 		"用 %[1]s 的 WAL 重建集群：它最新，止于 term %[2]s、index %[3]s。"},
+	"allow.rebuild-from-survivor.db": {
+		"Rebuild the cluster from the db of %[1]s, which goes furthest: to revision %[2]s.",
+		"用 %[1]s 的 db 重建集群：它最新，已到 revision %[2]s。"},
 	"allow.restore-snapshot.further": {
 		"Or take %[1]s, which goes further, to revision %[2]s: `salvor recover --source %[1]s`. It is the better one unless the cluster was restored or made anew after it.",
 		"或者使用 %[1]s，它更新，已到 revision %[2]s：`salvor recover --source %[1]s`。除非此后恢复或重建过集群，否则它是更好的选择。"},

@@ -53,6 +53,9 @@ var candidates = map[string]entry{
 	"candidate.earlier-and-more": {
 		"%[1]s is older and has a higher revision: the cluster was restored in between, or a clock was wrong. If it is the history that counts: --source %[1]s",
 		"%[1]s 更旧，但 revision 更高：其间恢复过集群，或者时钟有误。若应以这段历史为准：--source %[1]s"},
+	"candidate.chosen.db": {
+		"chosen: its log is gone, but the db is intact and goes further than %[1]s",
+		"已选：日志已丢失，但 db 完好，且比 %[1]s 更新"},
 	"candidate.chosen.later": {
 		"chosen: it has the data that was written last, though not the highest revision",
 		"已选：它的数据写入时间最晚，尽管 revision 不是最高"},

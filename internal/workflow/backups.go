@@ -32,7 +32,8 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 	if cfg.Vault == nil {
 		return s
 	}
-	if s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 {
+	c, _ := s.Diagnosis.Chosen()
+	if s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 && c.Kind != diagnose.FromPages {
 		return w.withNewest(ctx, cfg, s, budget/2)
 	}
 	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
