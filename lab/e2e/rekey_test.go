@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -23,14 +24,24 @@ func (b *bench) keepsAsking(token string) func() (int, []error) {
 	var n int
 	var failed []error
 	ctx, stop := context.WithCancel(b.ctx)
+	ask := func() error {
+		one := c.WithToken(strings.TrimSpace(token))
+		defer one.Close()
+		_, err := one.Do(ctx, http.MethodGet, "/api", nil, nil)
+		return err
+	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
-			one := c.WithToken(strings.TrimSpace(token))
-			if _, err := one.Do(ctx, http.MethodGet, "/api", nil, nil); err != nil && ctx.Err() == nil {
+			err := ask()
+			if errors.Is(err, io.EOF) || kube.Answered(err, http.StatusServiceUnavailable) {
+				b.Logf("asked again, as client-go does when an API server shuts down: %v", err)
+				time.Sleep(time.Second) // its Retry-After
+				err = ask()
+			}
+			if err != nil && ctx.Err() == nil {
 				failed = append(failed, fmt.Errorf("%s: %w", time.Now().Format(time.TimeOnly), err))
 			}
-			one.Close()
 			n++
 		}
 	})
