@@ -106,7 +106,7 @@ LAB_TIMEOUT ?= 20m
 
 .PHONY: exhaustive
 exhaustive: ## Run in full the tests of which make test runs a sample
-	SALVOR_EXHAUSTIVE=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli ./internal/diagnose -run '^Test(Killed|TakenFacts|NoPromise)'
+	SALVOR_EXHAUSTIVE=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli ./internal/diagnose ./test/failures -run '^Test(Killed|TakenFacts|NoPromise|RandomWrecks)'
 
 .PHONY: lab-test
 lab-test: exhaustive release-test ## Wreck and recover real machines in every way, on both layouts (root, Linux)

@@ -46,7 +46,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	revision := d.DB.Value.Revision
 	c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
 	if f.WAL() != "" {
-		revision += d.Log.Value.RevisionsBeyondDB
+		revision += min(d.Log.Value.RevisionsBeyondDB, int64(d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex))
 		c.LastTerm, c.LastIndex = d.Log.Value.ReachTerm, d.Log.Value.ReachIndex
 	}
 	c.Revision = cluster.Is(revision)

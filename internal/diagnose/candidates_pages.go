@@ -18,7 +18,7 @@ func (v view) remains() []Candidate {
 	usable := v.usable()
 	var out []Candidate
 	for _, m := range v.members {
-		wanted := len(usable) == 0 && len(v.sound()) < v.quorum
+		wanted := len(usable) == 0 && len(v.sound()) < v.quorum && !(v.sameLineage(m) && v.overtaken(v.survivor(m, Loss{})))
 		if len(usable) > 0 && v.logless(m) {
 			wanted = m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
 		}
@@ -129,7 +129,7 @@ func pageRecoveryOf(m memberView) Candidate {
 	if d.DB.OK {
 		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
 		if !c.Scattered {
-			c.Revision = cluster.Is(d.DB.Value.Revision)
+			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("no log tells")
 		}
 	}
 	doubt := say.New(why+"-doubt", m.cfg.Name)

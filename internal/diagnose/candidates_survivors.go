@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -138,7 +139,24 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 	} else if !c.Revision.OK && (db.facts.Disk.Value.Log.OK || v.logless(db)) {
 		c.Revision = cluster.Is(revisionAt(db, c.LastIndex))
 	}
+	if most := revisionAtMost(db, c.LastIndex); m.facts.Disk.Value.Log.OK && !wholeLog(m) && most < c.Revision.Value {
+		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-most), cluster.Unknown[int64]("not compared")
+		c.Revision.Value, c.Loss.Proven = most, false
+	}
 	return c
+}
+
+// revisionAtMost is the revision that a replay on a member's db cannot pass: the entries that
+// can be read behind the damage of a log tell of revisions, and do not give them.
+func revisionAtMost(m memberView, index uint64) int64 {
+	db := m.facts.Disk.Value.DB
+	switch {
+	case !usableDB(m):
+		return 1 + int64(index) // from the log alone
+	case !db.OK:
+		return math.MaxInt64 // it runs, and has told its revision itself
+	}
+	return db.Value.Revision + int64(index-min(index, db.Value.ConsistentIndex))
 }
 
 // revisionAt estimates the revision of a db once the log has been replayed to

@@ -67,7 +67,7 @@ func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 		if x.first != (c.Kind == diagnose.FromSnapshot) || x.first != (d.Summary.Key == "scenario.backup-ahead") {
 			t.Errorf("%s: from %s: %s", name, c.ID, d.Summary)
 		}
-		if x.first && (c.Loss.Revisions.OK || c.Why.Key != "candidate.chosen.further" || d.Level.Data != diagnose.D2) {
+		if x.first && (c.Loss.Revisions.OK || c.Why.Key != "candidate.chosen.further" || d.Level.Data != diagnose.D2 || len(d.Candidates) != 2) {
 			t.Errorf("%s: %s, %s, loses %+v", name, d.Level, c.Why, c.Loss)
 		}
 	}
@@ -203,6 +203,18 @@ func TestADBWithoutItsLogTellsOfDisksPutBack(t *testing.T) {
 	for entry, want := range map[uint64]diagnose.Scenario{90: diagnose.MemberLost, 91: diagnose.Rewound} {
 		if d := diagnose.Diagnose(logGone(stories.Serving().Dead("m1"), "m1", entry).Facts); d.Scenario != want {
 			t.Errorf("with a db at %d beside a quorum at 90: %s", entry, d.Scenario)
+		}
+	}
+}
+
+// TestEntriesBehindDamageAreLost: 30 entries of the only log can be read, 11 of them before the damage.
+func TestEntriesBehindDamageAreLost(t *testing.T) {
+	for db, want := range map[cluster.DamageKind]int64{cluster.DamageTornTail: 91, cluster.DamageDB: 102} {
+		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageWAL).Damaged("m1", db)
+		log := &w.M("m1").Disk.Value.Log.Value
+		log.RevisionsBeyondDB, log.FromBirth = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
+		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Value != 19 {
+			t.Errorf("%s: to revision %d, want %d; it loses %+v, want 19", db, c.Revision.Value, want, c.Loss.Revisions)
 		}
 	}
 }

@@ -203,6 +203,8 @@ func (v view) lossOfDisks() Loss {
 		doubt = say.New("candidate.reverted", names(back))
 	} else if v.voters == 1 {
 		doubt = say.New("candidate.unproven-single")
+	} else if n == 0 {
+		doubt = say.New("candidate.unproven-none")
 	} else if slices.ContainsFunc(v.members, func(m memberView) bool {
 		return v.sameLineage(m) && v.votes(m) && wholeLog(m) && !holds(m, v.agreed(m).position)
 	}) {

@@ -161,6 +161,9 @@ var candidates = map[string]entry{
 	"candidate.unproven": {
 		"Only %[1]s of %[2]s logs could be read completely, so a write that was acknowledged elsewhere cannot be ruled out.",
 		"%[2]s 份 WAL 中只有 %[1]s 份能完整读取，因此不能排除有写入只在别处得到确认。"},
+	"candidate.unproven-none": {
+		"No log is whole and has all that was committed, so a later acknowledged write cannot be ruled out.",
+		"没有任何一份日志既完整又包含全部已提交的条目，因此不能排除还有更晚的已确认写入。"},
 	"candidate.unproven-short": {
 		"Only %[1]s of %[2]s logs have all that was committed. Another one ends earlier: its member was down, or its disk went back to an earlier state. A write that only it and a lost member had acknowledged cannot be ruled out.",
 		"%[2]s 份 WAL 中只有 %[1]s 份包含已提交的全部内容。另有 WAL 提前结束：该成员曾离线，或磁盘回退到了旧状态。不能排除有写入只由它和已丢失的成员确认过。"},

@@ -1,0 +1,258 @@
+package failures
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/run/action"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+// life is a cluster whose files were kept at two moments, "early" and "last", with a snapshot
+// between them. All that it has ever acknowledged is in whole.db.
+type life struct {
+	*lab
+	early, saved, last int64
+	// abandoned is a snapshot with a higher revision, of the life before a restore; empty where there was none.
+	abandoned string
+}
+
+func (l *lab) path(parts ...string) string {
+	return filepath.Join(append([]string{l.dir}, parts...)...)
+}
+
+// sparseCopy leaves the holes of a log holes.
+func (l *lab) sparseCopy(from, to string) {
+	l.t.Helper()
+	l.must(errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700)))
+	if out, err := exec.Command("cp", "-a", "--sparse=always", from, to).CombinedOutput(); err != nil {
+		l.t.Fatalf("%v: %s", err, out)
+	}
+}
+
+// writeAll writes new keys, waits until every member has them, and gives the revision.
+func (l *lab) writeAll(prefix string, count int) (revision int64) {
+	l.t.Helper()
+	for i, m := range l.cfg.Members {
+		c, err := clientv3.New(clientv3.Config{Endpoints: m.ClientURLs, Logger: zap.NewNop()})
+		l.must(err)
+		for k := 0; i == 0 && k < count; k++ {
+			_, err := c.Put(l.t.Context(), fmt.Sprint(prefix, k), strings.Repeat(prefix, 40))
+			l.must(err)
+		}
+		r, err := c.Get(l.t.Context(), prefix)
+		l.must(errors.Join(err, c.Close()))
+		revision = r.Header.Revision
+	}
+	return revision
+}
+
+func (l *lab) keepFiles(moment string) {
+	l.kill("m1", "m2", "m3")
+	for _, m := range l.cfg.Members {
+		l.sparseCopy(m.DataDir, l.path(moment, m.Name))
+	}
+}
+
+func live(t *testing.T, restored bool) life {
+	t.Helper()
+	l := life{lab: newLab(t).up()}
+	if restored {
+		l.writeAll("born", 10)
+		l.mustCtl("m1", "snapshot", "save", l.path("base.db"))
+		l.writeAll("abandoned", 150)
+		l.abandoned = l.path("abandoned.db")
+		l.mustCtl("m1", "snapshot", "save", l.abandoned)
+		for _, m := range l.cfg.Members {
+			l.restore(m.Name, l.path("base.db"), l.names(m.Name)...)
+		}
+		l.up()
+	}
+	l.early = l.writeAll("early", 30)
+	l.keepFiles("early")
+	l.saved = l.up().writeAll("saved", 30)
+	l.mustCtl("m1", "snapshot", "save", l.path("saved.db"))
+	l.writeAll("flushed", 30)
+	l.mustCtl("m1", "snapshot", "save", l.path("flushed.db")) // which flushes the db
+	l.last = l.writeAll("last", 5)
+	l.keepFiles("last")
+	l.up().mustCtl("m1", "snapshot", "save", l.path("whole.db"))
+	l.kill("m1", "m2", "m3")
+	return l
+}
+
+// edit rewrites what is written of a file, without the zeros that follow.
+func (l life) edit(path string, change func(b []byte) []byte) {
+	b, err := os.ReadFile(path)
+	l.must(err)
+	l.must(os.WriteFile(path, change(bytes.TrimRight(b, "\x00")), 0o600))
+}
+
+// mishap is what happens to a part of a data dir. back tells that it looks like an earlier state.
+type mishap struct {
+	name string
+	back bool
+	do   func(m cluster.Member)
+}
+
+func (l life) mishaps() (ofDB, ofLog []mishap) {
+	segment := func(m cluster.Member) string {
+		all, err := filepath.Glob(filepath.Join(m.WAL(), "*.wal"))
+		l.must(err)
+		return all[len(all)-1]
+	}
+	none := mishap{"", false, func(cluster.Member) {}}
+	ofDB = []mishap{none, none, none,
+		{"db deleted", false, func(m cluster.Member) { l.must(os.Remove(m.DB())) }},
+		{"db zeros", false, func(m cluster.Member) { l.edit(m.DB(), func(b []byte) []byte { return make([]byte, len(b)) }) }},
+		{"db cut", false, func(m cluster.Member) { l.must(os.Truncate(m.DB(), 3*4096)) }},
+		{"early db", false, func(m cluster.Member) { l.sparseCopy(l.path("early", m.Name, "member", "snap", "db"), m.DB()) }},
+		{"snapshot as db", false, func(m cluster.Member) { l.sparseCopy(l.path("saved.db"), m.DB()) }},
+	}
+	ofLog = []mishap{none, none, none,
+		{"log deleted", false, func(m cluster.Member) { l.must(os.RemoveAll(m.WAL())) }},
+		{"log empty", false, func(m cluster.Member) { l.must(os.Truncate(segment(m), 0)) }},
+		{"log flipped", false, func(m cluster.Member) {
+			l.edit(segment(m), func(b []byte) []byte { b[bytes.LastIndex(b, []byte("savedsaved"))] ^= 1; return b })
+		}},
+		{"log cut", true, func(m cluster.Member) { l.edit(segment(m), func(b []byte) []byte { return b[:len(b)*3/4] }) }},
+		{"early log", true, func(m cluster.Member) { l.sparseCopy(l.path("early", m.Name, "member", "wal"), m.WAL()) }},
+	}
+	return ofDB, ofLog
+}
+
+// wreck lays out the last files with mishaps. It gives the revision that "nothing is lost" would
+// promise, and one that can surely be had. Where two members look like an earlier state, only
+// what is left can be asked for.
+func (l life) wreck(r *rand.Rand) (told string, owed, atHand int64) {
+	ofDB, ofLog := l.mishaps()
+	back := 0
+	for _, m := range l.cfg.Members {
+		db, log := ofDB[r.IntN(len(ofDB))], ofLog[r.IntN(len(ofLog))]
+		switch r.IntN(6) {
+		case 0:
+			l.must(os.RemoveAll(m.DataDir))
+			told += "; " + m.Name + " gone"
+		case 1:
+			l.sparseCopy(l.path("early", m.Name), m.DataDir)
+			told, back, atHand = told+"; "+m.Name+" early", back+1, max(atHand, l.early)
+		default:
+			l.sparseCopy(l.path("last", m.Name), m.DataDir)
+			db.do(m)
+			log.do(m)
+			if told += fmt.Sprintf("; %s %s %s", m.Name, db.name, log.name); log.back {
+				back++
+			}
+			if db.name == "" && log.name == "" {
+				atHand = l.last
+			} else if db.name == "" {
+				atHand = max(atHand, l.saved)
+			}
+		}
+	}
+	l.cfg.Snapshots = nil
+	if host := fmt.Sprint("m", 1+r.IntN(6)); host <= "m3" {
+		l.cfg.Snapshots, told = []cluster.SnapshotPlace{{Host: host, Path: l.path("saved.db")}}, told+"; a snapshot on "+host
+	}
+	if l.abandoned != "" && r.IntN(3) == 0 {
+		l.cfg.Snapshots, told = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: "m1", Path: l.abandoned}), told+"; the abandoned one"
+	}
+	if back >= 2 {
+		return told, atHand, atHand
+	}
+	return told, l.last, atHand
+}
+
+// image is the file that a plan would rebuild from.
+func (l life) image(p plan.Plan) (string, error) {
+	copied := map[string]string{}
+	for _, s := range p.Steps {
+		switch a := s.Action.(type) {
+		case action.CheckImage:
+			return a.Path, nil
+		case action.CopyFiles:
+			copied[a.To] = a.From
+		case action.Salvage:
+			if from, ok := copied[a.DB]; ok {
+				a.DB = from
+			}
+			r, err := datadir.Salvage(l.t.Context(), datadir.Source{DB: a.DB, WALDir: a.WALDir}, filepath.Join(l.t.TempDir(), "image"), nil)
+			return r.Image, err
+		}
+	}
+	return "", nil
+}
+
+// judge holds what Salvor would recover against the truth; planned tells whether it would.
+func (l life) judge(owed, atHand int64) (planned bool, err error) {
+	f := l.facts()
+	p, err := plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "c", Token: "t"})
+	if errors.Is(err, plan.ErrRefused) || errors.Is(err, plan.ErrNoCandidate) || err == nil && p.Source.Path == l.abandoned && l.abandoned != "" && !p.Loss.None() {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	revision := p.Source.Revision.Value
+	image, err := l.image(p)
+	if image != "" && err == nil {
+		var got, want datadir.KVHash
+		if got, err = datadir.HashKVOf(l.t.Context(), image, 0); err == nil {
+			revision = got.Revision
+			want, err = datadir.HashKVOf(l.t.Context(), l.path("whole.db"), revision)
+		}
+		if got.Hash != want.Hash {
+			err = errors.Join(err, fmt.Errorf("the cluster has never had this content at revision %d", revision))
+		}
+	}
+	named := p.Loss.Doubt != nil && p.Loss.Doubt.Key == "candidate.behind-aside" // it may be of the life before
+	if revision < atHand && !(named && l.abandoned != "") || p.Loss.None() && revision < owed {
+		err = errors.Join(err, fmt.Errorf("revision %d, while %d is at hand and %d is owed; nothing is lost: %v", revision, atHand, owed, p.Loss.None()))
+	}
+	if err != nil {
+		return true, fmt.Errorf("from %s on the db of %q: %w", p.Source.ID, p.Source.DB, err)
+	}
+	return true, nil
+}
+
+// TestRandomWrecks mixes what people and disks do to real files. What Salvor would rebuild from
+// must be a state that the cluster has had, not older than a sound db, and as promised.
+func TestRandomWrecks(t *testing.T) {
+	t.Parallel()
+	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
+	for seed := uint64(1000); os.Getenv("SALVOR_EXHAUSTIVE") != "" && seed < 1200; seed++ {
+		seeds = append(seeds, seed)
+	}
+	for name, restored := range map[string]bool{"born empty": false, "restored": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, plans, begin := live(t, restored), 0, time.Now()
+			for _, seed := range seeds {
+				told, owed, atHand := l.wreck(rand.New(rand.NewPCG(seed, 1))) //nolint:gosec // the same wrecks every time
+				planned, err := l.judge(owed, atHand)
+				if err != nil {
+					t.Errorf("wreck %d%s: %v", seed, told, err)
+				}
+				if planned {
+					plans++
+				}
+			}
+			if t.Logf("%d plans for %d wrecks in %s", plans, len(seeds), time.Since(begin)); plans < len(seeds)/2 {
+				t.Error("too few of them have a plan")
+			}
+		})
+	}
+}
