@@ -18,7 +18,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		if state == StateStopped && !v.startable(m, d.Findings) {
 			state = StateHeld
 		}
-		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state})
+		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings)})
 	}
 	d.Unknown = v.unknown()
 	d.Unjudged = v.unjudged()

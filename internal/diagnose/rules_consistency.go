@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -44,8 +45,8 @@ func consistencyRules() []rule {
 				"各成员在同一 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data counts, usually the majority's. Keep a copy of the other, and replace that member. Upgrade if this version of etcd is known for it.",
-				"确定以哪一份数据为准，通常是多数一致的那份；保留另一份的副本，并替换该成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data counts, usually the majority's. Where one member alone differs, `salvor recover --source quorum` keeps its data aside and replaces it. Upgrade if this version of etcd is known for it.",
+				"确定以哪一份数据为准，通常是多数一致的那份。若只有一个成员不一致，`salvor recover --source quorum` 会另存它的数据并替换该成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",
@@ -61,6 +62,37 @@ func consistencyRules() []rule {
 // hashes of each member count: at its newest revision, and at the lowest of
 // all, which can be compared although writes go on.
 func findDiverged(v view) []sighting {
+	revision, camps := v.camps()
+	if len(camps) == 0 {
+		return nil
+	}
+	var groups []string
+	for h, ms := range camps {
+		groups = append(groups, fmt.Sprintf("%s: hash %d at revision %d", strings.Join(ms, ", "), h, revision))
+	}
+	sort.Strings(groups)
+	return []sighting{{"etcd", []any{revision, strings.Join(groups, "; ")}, groups}}
+}
+
+// outvoted tells a member whose data alone differs from that of a quorum, while all serve.
+func (v view) outvoted(m memberView, fs []Finding) bool {
+	if len(v.with(StateServing)) < len(v.members) || has(fs, CorruptAlarm) {
+		return false
+	}
+	_, camps := v.camps()
+	alone, others := false, 0
+	for _, names := range camps {
+		if slices.Equal(names, []string{m.cfg.Name}) {
+			alone = true
+		} else {
+			others = len(names)
+		}
+	}
+	return alone && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
+}
+
+// camps gives the members by their hash at a revision where they differ; none where they agree.
+func (v view) camps() (revision int64, byHash map[uint32][]string) {
 	type at struct{ rev, compact int64 }
 	seen := map[at]map[uint32][]string{}
 	var order []at
@@ -86,18 +118,10 @@ func findDiverged(v view) []sighting {
 			hashed(m.cfg.Name, m.facts.Live.Value.CommonHash)
 		}
 	}
-	var out []sighting
 	for _, k := range order {
-		if len(seen[k]) < 2 {
-			continue
+		if len(seen[k]) > 1 {
+			return k.rev, seen[k] // the other revision says the same
 		}
-		var groups []string
-		for h, ms := range seen[k] {
-			groups = append(groups, fmt.Sprintf("%s: hash %d at revision %d", strings.Join(ms, ", "), h, k.rev))
-		}
-		sort.Strings(groups)
-		out = append(out, sighting{"etcd", []any{k.rev, strings.Join(groups, "; ")}, groups})
-		break // the other revision says the same
 	}
-	return out
+	return 0, nil
 }

@@ -324,6 +324,8 @@ type MemberState struct {
 	Name  string `json:"name"`
 	Host  string `json:"host"`
 	State State  `json:"state"`
+	// Outvoted tells that it serves other data than all the others, which are a quorum.
+	Outvoted bool `json:"outvoted,omitempty"`
 }
 
 // State is the state of a member.
@@ -376,6 +378,9 @@ func (d Diagnosis) Fingerprint() string {
 	parts := []string{string(d.Scenario), d.Level.String(), "cluster:" + d.ClusterID.Value.String()}
 	for _, m := range d.Members {
 		parts = append(parts, "member:"+m.Name+"="+string(m.State))
+		if m.Outvoted {
+			parts = append(parts, "outvoted:"+m.Name)
+		}
 	}
 	passing := passingCodes()
 	for _, f := range d.Findings {

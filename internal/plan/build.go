@@ -94,7 +94,7 @@ func refusal(d diagnose.Diagnosis, c Choices) error {
 	case diagnose.Healthy:
 		return ErrHealthy
 	case diagnose.Degraded:
-		if waiting(d) || forceLeft(d) || c.Source == "quorum" && len(strays(d)) > 0 {
+		if waiting(d) || forceLeft(d) || c.Source == "quorum" && (len(strays(d)) > 0 || outvoted(d) != "") {
 			return nil
 		}
 		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
@@ -142,6 +142,16 @@ func strays(d diagnose.Diagnosis) []string {
 		}
 	}
 	return out
+}
+
+// outvoted is the member that alone serves other data than the quorum, if there is one.
+func outvoted(d diagnose.Diagnosis) string {
+	for _, m := range d.Members {
+		if m.Outvoted {
+			return m.Name
+		}
+	}
+	return ""
 }
 
 // waiting tells whether a configured member is a learner, and that is all that

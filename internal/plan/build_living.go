@@ -93,6 +93,9 @@ func (b *builder) condemned() []cluster.Member {
 			out = append(out, m)
 		}
 	}
+	if m, ok := b.facts.Config.Member(outvoted(b.diag)); ok && b.choices.Source == "quorum" {
+		out = append(out, m)
+	}
 	return out
 }
 
@@ -274,7 +277,7 @@ func (b *builder) forget(needs []StepID) []StepID {
 // stays.
 func (b *builder) voice() cluster.Member {
 	for _, s := range []diagnose.State{diagnose.StateServing, diagnose.StateStopped, diagnose.StateStuck, diagnose.StateNoQuorum} {
-		if ms := b.within(s); len(ms) > 0 {
+		if ms := slices.DeleteFunc(b.within(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
 			return ms[0]
 		}
 	}

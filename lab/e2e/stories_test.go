@@ -97,9 +97,14 @@ func TestPowerCut(t *testing.T) {
 		b.split(begin)
 	} else {
 		// A flipped value shows only when etcd compares it with its peers': then
-		// the member does not start, and the next look knows.
+		// the member does not start, and the next look knows. Where etcd does not
+		// compare, Salvor does, and asks whose data counts.
 		t.Logf("the first attempt: %v: %s", err, last(said, 3))
-		b.recover()
+		var source []string
+		if strings.Contains(said, "--source quorum") {
+			source = []string{"--source", "quorum"}
+		}
+		b.recover(source...)
 	}
 	b.whole()
 }
