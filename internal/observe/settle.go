@@ -115,7 +115,7 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 	}
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {
-			ahead = ahead || !m.Live.OK && m.Disk.OK && m.Disk.Value.Log.Value.Commit > index
+			ahead = ahead || !m.Live.OK && m.Disk.OK && (m.Disk.Value.Log.Value.Commit > index || m.Disk.Value.DB.Value.Revision > revision)
 		}
 		for _, s := range h.Snapshots {
 			ahead = ahead || s.DB.Value.Revision > revision
