@@ -75,7 +75,7 @@ func TestRefusals(t *testing.T) {
 
 	name := s.planned()
 	check(t, os.Rename(s.after.Snapshot, s.path("elsewhere")))
-	s.must(codeStale, "apply", name, "--accept-loss", "unknown").says(t, "the plan is stale", "no longer found")
+	s.must(codeStale, "apply", name, "--accept-loss", "unknown").says(t, "the plan is stale", "the data can no longer come from snapshot:")
 	if c := s.load(); casefile.Begun(c.Journal) {
 		t.Errorf("a stale plan was begun: %+v", c.Journal)
 	}

@@ -382,13 +382,7 @@ func (d Diagnosis) Fingerprint() string {
 			parts = append(parts, "outvoted:"+m.Name)
 		}
 	}
-	passing := passingCodes()
-	for _, f := range d.Findings {
-		// What comes and goes, and consequences: an API server without etcd is
-		// not ready, then hangs, then is down, then is not ready again.
-		if passing[f.Code] || len(f.CausedBy) > 0 {
-			continue
-		}
+	for _, f := range d.Decisive() {
 		parts = append(parts, "finding:"+string(f.Code)+"@"+f.Subject)
 	}
 	if c, ok := d.Chosen(); ok {
@@ -397,6 +391,19 @@ func (d Diagnosis) Fingerprint() string {
 	sort.Strings(parts)
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
 	return hex.EncodeToString(sum[:8])
+}
+
+// Decisive are the findings that a plan rests on. Left out is what comes and goes, and
+// consequences: an API server without etcd is not ready, then hangs, then is down, then is
+// not ready again.
+func (d Diagnosis) Decisive() (out []Finding) {
+	passing := passingCodes()
+	for _, f := range d.Findings {
+		if !passing[f.Code] && len(f.CausedBy) == 0 {
+			out = append(out, f)
+		}
+	}
+	return out
 }
 
 // passingCodes are the classes that a plan does not rest on.

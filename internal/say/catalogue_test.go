@@ -189,6 +189,9 @@ func TestConstants(t *testing.T) {
 			check(t, prefix+v, 0, typ+" "+v)
 		}
 	}
+	for _, v := range sorted(src.typed["State"]) {
+		check(t, "became."+v, 1, "State "+v)
+	}
 }
 
 func sorted(m map[string]string) []string {

@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 )
@@ -21,11 +19,14 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 	if s.Diagnosis.Fingerprint() == p.Basis {
 		return nil
 	}
-	var was diagnose.Diagnosis
-	if err := folder.Read(casefile.DiagnosisFile, &was); err != nil {
-		was = s.Diagnosis // a case without one: what is there now has to do
+	var was Seen
+	if folder.Read(casefile.DiagnosisFile, &was.Diagnosis) != nil {
+		was.Diagnosis = s.Diagnosis // a case without one: what is there now has to do
 	}
-	return advise.With(fmt.Errorf("%w: %s", ErrStale, w.changed(was, s.Diagnosis)), "`salvor recover` looks again and makes a new plan")
+	if folder.Read(casefile.FactsFile, &was.Facts) != nil {
+		was.Facts = s.Facts
+	}
+	return stale(was, s, w.Lang)
 }
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,

@@ -1,22 +1,101 @@
 package workflow
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// TestWhatChanged: a stale plan names what is different, not two digests.
+func seenIn(w *stories.World) Seen {
+	return Seen{Facts: w.Facts, Diagnosis: diagnose.Diagnose(w.Facts)}
+}
+
+// refusalOf is all that is said of a stale plan.
+func refusalOf(t *testing.T, was, is *stories.World, l say.Language) string {
+	t.Helper()
+	err := stale(seenIn(was), seenIn(is), l)
+	var advice interface{ Hint() string }
+	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
+		t.Fatalf("no stale plan with advice: %v", err)
+	}
+	return say.Translate(err.Error()+"\n"+advice.Hint(), l)
+}
+
+// TestWhatChanged: a stale plan names what is different, each thing once.
 func TestWhatChanged(t *testing.T) {
-	w := Workflow{Lang: say.English}
-	was := diagnose.Diagnose(stories.All()["member-lost"].World.Facts)
-	for name, want := range map[string]string{"majority-lost": "m2", "stopped": "m1 is not running", "healthy": "m3 was"} {
-		is := diagnose.Diagnose(stories.All()[name].World.Facts)
-		if got := w.changed(was, is); !strings.Contains(got, want) {
-			t.Errorf("from one member lost to %s: %s", name, got)
+	all := stories.All()
+	for _, c := range []struct{ was, is, want, not string }{
+		{"member-lost", "majority-lost", "\n- m1: etcd runs without a quorum now\n- the data would come from survivor:m1 now\n", "m2: etcd"},
+		{"member-lost", "stopped", "- new: m1 is not running; its files in /d/m1 are intact. (also: m2, m3)\n", "m2 is not running"},
+		{"majority-lost", "healthy", "\n- m1, m2, m3: etcd serves now\n", "no longer found"},
+		{"majority-lost", "two-unreached", "- m2, m3: the state of etcd cannot be seen now", "no longer found"},
+		{"no-space", "healthy", "- no longer found: ", "- now: "},
+	} {
+		if got := refusalOf(t, all[c.was].World, all[c.is].World, say.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+			t.Errorf("from %s to %s: want %q and no %q in\n%s", c.was, c.is, c.want, c.not, got)
 		}
+	}
+}
+
+// TestEveryChangeHasWords: between any two stories the summary is not all that is said.
+func TestEveryChangeHasWords(t *testing.T) {
+	seen := map[string]Seen{}
+	for name, s := range stories.All() {
+		seen[name] = seenIn(s.World)
+	}
+	for _, from := range []string{"member-lost", "majority-lost", "all-lost", "stopped", "no-space"} {
+		for to, is := range seen {
+			if seen[from].Diagnosis.Fingerprint() == is.Diagnosis.Fingerprint() {
+				continue
+			}
+			if got := stale(seen[from], is, say.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
+				t.Errorf("from %s to %s: %s", from, to, got)
+			}
+		}
+	}
+}
+
+func TestAMemberThatKeepsRestarting(t *testing.T) {
+	run := func(state string, restarts, exit int, seconds float64) cluster.Run {
+		r := cluster.Run{Component: "etcd", State: state, Restarts: restarts}
+		if seconds > 0 {
+			r.Last = cluster.Is(cluster.RunEnd{Exit: exit, Seconds: seconds})
+		}
+		return r
+	}
+	with := func(w *stories.World, r cluster.Run) *stories.World {
+		w.Facts.Hosts[1].Node.Containers = cluster.Is([]cluster.Run{r})
+		return w
+	}
+	for name, c := range map[string]struct {
+		before, now cluster.Run
+		loops       bool
+	}{
+		"a pod in back-off":        {run("running", 4, 2, 1), run("exited", 4, 2, 1), true},
+		"a unit between two runs":  {run("active/running", 0, 0, 0), run("activating/auto-restart", 7, 1, 0.2), true},
+		"a unit that starts again": {run("activating/auto-restart", 7, 1, 0.2), run("activating/start", 8, 0, 0), true},
+		"long runs, many ends":     {run("running", 0, 0, 0), run("exited", 3, 137, 200), true},
+		"its first end":            {run("running", 0, 0, 0), run("exited", 0, 2, 1), false},
+		"restarts of long ago":     {run("running", 9, 255, 9000), run("exited", 9, 137, 9000), false},
+		"systemd has given up":     {run("active/running", 0, 0, 0), run("failed/failed", 5, 1, 0.2), false},
+	} {
+		was, is := with(stories.Serving(), c.before), with(stories.Serving().Dead("m2"), c.now)
+		got := refusalOf(t, was, is, say.English)
+		if strings.Contains(got, "- m2's etcd keeps restarting") != c.loops || strings.Contains(got, "m2 is not running") == c.loops || strings.Contains(got, "`salvor diagnose`") != c.loops {
+			t.Errorf("%s: want a loop: %v; got\n%s", name, c.loops, got)
+		}
+		if got = refusalOf(t, was, is, say.Chinese); c.loops && (!strings.Contains(got, "m2 的 etcd 在反复重启") || !strings.Contains(got, "说明它为何退出")) {
+			t.Errorf("%s in Chinese: %s", name, got)
+		}
+	}
+	// One that serves has got over it.
+	was, is := with(stories.Serving().Dead("m2"), run("exited", 4, 2, 1)), with(stories.Serving(), run("running", 9, 2, 1))
+	if got := refusalOf(t, was, is, say.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
+		t.Errorf("a member that serves again: %s", got)
 	}
 }
