@@ -65,7 +65,12 @@ type Foreign struct {
 // identity is not known (zero), all are given. Those of another cluster are
 // given apart.
 func (v *Vault) Candidates(ctx context.Context, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
-	cat, err := v.List(ctx)
+	return v.Named(ctx, "", of, now)
+}
+
+// Named is Candidates for the one backup with an ID, and for all where that is empty.
+func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+	cat, err := v.ListOne(ctx, id)
 	if err != nil {
 		return nil, nil, cat, err
 	}

@@ -172,6 +172,8 @@ type ended struct {
 	code     int
 	killed   bool
 	out, err string
+	// spent is how long it and the children that it has waited for had a processor.
+	spent time.Duration
 }
 
 // start starts salvor with orders; the function that it gives waits for it.
@@ -198,6 +200,7 @@ func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 		}
 		status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus)
 		return ended{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String(),
+			spent:  cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(),
 			killed: status.Signaled() && status.Signal() == syscall.SIGKILL}
 	}
 }

@@ -13,7 +13,8 @@ func redactJSON(b []byte) ([]byte, bool) {
 	if start := bytes.TrimLeft(b, " \t\r\n"); len(start) == 0 || start[0] != '{' && start[0] != '[' || !json.Valid(b) {
 		return nil, false
 	}
-	r := jsonReader{text: b, in: json.NewDecoder(bytes.NewReader(b))}
+	r := jsonReader{text: b, in: json.NewDecoder(bytes.NewReader(b)),
+		judge: &judge{word: remembered(redactWord), secret: remembered(func(name string) bool { return namesSecret(name, false) }), user: remembered(namesUser)}}
 	r.in.UseNumber()
 	var out []byte
 	done := 0
@@ -23,6 +24,26 @@ func redactJSON(b []byte) ([]byte, bool) {
 		done = n.to
 	})
 	return append(out, b[done:]...), true
+}
+
+// judge has the verdicts on the names and texts of one document, in which most of them
+// stand many times.
+type judge struct {
+	word         func(string) string
+	secret, user func(string) bool
+}
+
+// remembered asks f once for each text.
+func remembered[T any](f func(string) T) func(string) T {
+	known := map[string]T{}
+	return func(s string) T {
+		v, ok := known[s]
+		if !ok {
+			v = f(s)
+			known[s] = v
+		}
+		return v
+	}
 }
 
 // quoteJSON writes a text as JSON, with < and > as they are.
@@ -40,16 +61,18 @@ type jsonNode struct {
 	value    json.Token // of what is no object and no array
 	names    []string   // of an object's members
 	kids     []jsonNode
+	judge    *judge
 }
 
 type jsonReader struct {
-	text []byte
-	in   *json.Decoder
+	text  []byte
+	in    *json.Decoder
+	judge *judge
 }
 
 // next reads one value of a document that is known to be valid.
 func (r jsonReader) next() jsonNode {
-	n := jsonNode{from: int(r.in.InputOffset())}
+	n := jsonNode{from: int(r.in.InputOffset()), judge: r.judge}
 	token, err := r.in.Token()
 	if err != nil {
 		return n
@@ -89,7 +112,7 @@ func (n jsonNode) text(name string) string {
 func (n jsonNode) clean(secret bool, put func(jsonNode, string)) {
 	switch v := n.value.(type) {
 	case string:
-		if clean := redactWord(v); secret && !harmless("", v) {
+		if clean := n.judge.word(v); secret && !harmless("", v) {
 			put(n, cut)
 		} else if clean != v {
 			put(n, clean)
@@ -123,14 +146,14 @@ func (n jsonNode) clean(secret bool, put func(jsonNode, string)) {
 			} else if clean != text {
 				put(k, clean)
 			}
-		case isText && (namesSecret(name, false) || namesUser(name)):
+		case isText && (n.judge.secret(name) || n.judge.user(name)):
 			if clean := valueOf(name, text); clean != text {
 				put(k, clean)
 			}
 		case isNumber:
-			k.clean(namesSecret(name, false) && strings.Contains(strings.ToLower(name), "pass"), put)
+			k.clean(n.judge.secret(name) && strings.Contains(strings.ToLower(name), "pass"), put)
 		default:
-			k.clean(k.names == nil && namesSecret(name, false), put)
+			k.clean(k.names == nil && n.judge.secret(name), put)
 		}
 	}
 }

@@ -14,10 +14,12 @@ import (
 
 // How much of the snapshots is read from end to end, the newest first: as many as
 // could be restored, and beyond them a little more, so that a look costs a machine
-// that serves no more than that.
+// that serves no more than that. A small file costs more than its bytes: it counts
+// as bytesLeast.
 const (
 	soundEnough = 4
 	bytesBeside = 512 << 20
+	bytesLeast  = 4 << 20
 )
 
 // kept is what lies on a machine beside its members: snapshots, the newest first,
@@ -231,7 +233,7 @@ func (r *reading) whole(ctx context.Context) {
 			*s = renamed(r.facts[o], s.Path)
 		} else if !s.ReadWhole() || !s.Hazards.OK && sound < soundEnough {
 			if sound >= soundEnough {
-				if beside += s.Size; beside > bytesBeside || extra.Err() != nil {
+				if beside += max(s.Size, bytesLeast); beside > bytesBeside || extra.Err() != nil {
 					return
 				}
 			}

@@ -31,7 +31,7 @@ func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 		if !ok || state.Err != nil {
 			continue
 		}
-		all, err := v.listTarget(ctx, t)
+		all, err := v.listTarget(ctx, t, backupsKey)
 		if err != nil {
 			done = append(done, Collected{Target: t.Name(), Err: err})
 			continue

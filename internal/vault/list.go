@@ -81,12 +81,23 @@ type listing struct {
 
 // List asks all targets and rebuilds the catalogue. A target that is down is a
 // problem in it, not an error; an error is only the end of ctx.
-func (v *Vault) List(ctx context.Context) (Catalogue, error) {
+func (v *Vault) List(ctx context.Context) (Catalogue, error) { return v.list(ctx, backupsKey) }
+
+// ListOne is List for one backup: nothing of the others is read, so it is no ground on
+// which to delete anything. With what is no ID it is List.
+func (v *Vault) ListOne(ctx context.Context, id string) (Catalogue, error) {
+	if catalog.CheckName(id) != nil {
+		return v.List(ctx)
+	}
+	return v.list(ctx, key(id, ""))
+}
+
+func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	keys, trust := v.trusted(ctx)
 	var mu sync.Mutex
 	found := map[string]map[string]*listing{} // target → backup
 	said := v.eachWithin(ctx, 5*v.cfg.Quiet, func(ctx context.Context, t target.Target) error {
-		all, err := v.listTarget(ctx, t)
+		all, err := v.listTarget(ctx, t, prefix)
 		if err == nil && len(all) == 0 {
 			err = v.prepared(ctx, t) // it is empty, or not what is meant
 		}
@@ -115,8 +126,8 @@ func (v *Vault) List(ctx context.Context) (Catalogue, error) {
 }
 
 // listTarget lists a target and reads its small documents, several at a time.
-func (v *Vault) listTarget(ctx context.Context, t target.Target) (map[string]*listing, error) {
-	objects, err := t.List(ctx, backupsKey)
+func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) (map[string]*listing, error) {
+	objects, err := t.List(ctx, prefix)
 	if err != nil {
 		return nil, err
 	}
@@ -230,6 +241,10 @@ func (b *builder) manifest(t, id string, l *listing) {
 		b.problem(ManifestDamaged, t, id, manifestName, err)
 		return
 	}
+	before, known := b.signed[id]
+	if known && bytes.Equal(before, l.docs[manifestName]) {
+		return // another target has the same, and it was verified there
+	}
 	var m catalog.Manifest
 	err := catalog.Verify(catalog.KindManifest, l.docs[manifestName], b.keys, &m)
 	if err == nil {
@@ -248,10 +263,10 @@ func (b *builder) manifest(t, id string, l *listing) {
 		b.problem(ManifestMisplaced, t, id, manifestName, fmt.Errorf("it is the manifest of backup %s", m.ID))
 		return
 	}
-	if before, ok := b.signed[id]; !ok {
+	if !known {
 		b.signed[id] = l.docs[manifestName]
 		b.rows[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
-	} else if !bytes.Equal(before, l.docs[manifestName]) {
+	} else {
 		b.problem(ManifestDiffers, t, id, manifestName, errors.New("two manifests of one backup are signed well and differ"))
 	}
 }

@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,12 @@ func (c *Catalogue) note(id, name, targetName string, b []byte, err error) {
 	if d.has[targetName] = err == nil; err == nil {
 		d.bytes = b
 	}
+}
+
+// believes tells a document that was verified before, byte for byte.
+func (c *Catalogue) believes(id, name string, b []byte) bool {
+	d := c.docs[id][name]
+	return d != nil && d.bytes != nil && bytes.Equal(d.bytes, b)
 }
 
 // mend gives a target the proofs and receipts that others have of the backups

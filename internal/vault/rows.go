@@ -28,6 +28,7 @@ func (b *builder) documents(t, id string, l *listing) {
 		switch doc := l.docs[name]; {
 		case l.errs[name] != nil:
 			err = l.errs[name]
+		case b.cat.believes(id, name, doc): // it came from another target, and is in the row
 		case strings.HasPrefix(name, proofPrefix):
 			row.Proofs, err = merge(row.Proofs, catalog.KindProof, doc, b.keys, func(p catalog.Proof) string { return p.Backup }, id)
 		case strings.HasPrefix(name, holdPrefix):

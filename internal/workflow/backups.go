@@ -200,7 +200,7 @@ func (w *Workflow) FetchBackup(ctx context.Context, fleet *remote.Fleet, caseNam
 	if source != "" {
 		source = fmt.Sprintf("snapshot:%s:%s", h.Name, path)
 	}
-	s = w.Look(ctx, fleet)
+	s = w.lookAfter(ctx, fleet, s)
 	s.Brought, s.Rewind = h.Name+":"+path, !moment.IsEnd()
 	return s, source, nil
 }

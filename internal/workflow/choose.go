@@ -43,7 +43,7 @@ type Choice struct {
 
 // ChooseBackup finds the backup that is meant, of one cluster only.
 func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choice) (backup.Candidate, error) {
-	all, foreign, cat, err := v.Candidates(ctx, want.Of, time.Now())
+	all, foreign, cat, err := v.Named(ctx, want.Name, want.Of, time.Now())
 	if err != nil {
 		return backup.Candidate{}, err
 	}

@@ -43,6 +43,12 @@ func Observe(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes 
 // machines more than what salvor.yaml assumes of them, and asks the vault for its backups
 // where the data is neither alive nor on disk.
 func (w *Workflow) Look(ctx context.Context, f *remote.Fleet) Seen {
+	return w.lookAfter(ctx, f, Seen{})
+}
+
+// lookAfter is Look a moment after another: a vault that was listed then, and whose
+// cluster is as dead as it was, is not listed again.
+func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) Seen {
 	budget := w.budget()
 	notice := time.AfterFunc(silence, func() {
 		w.tell("looking at %s, for %s at most …", say.Count(len(f.Hosts()), "machine"), budget)
@@ -53,7 +59,17 @@ func (w *Workflow) Look(ctx context.Context, f *remote.Fleet) Seen {
 		f.Config = cfg
 		s = Observe(ctx, f, budget, w.Hashes)
 	}
+	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
+		s.Facts.Backups, s.Facts.BackupsDown = before.Facts.Backups, before.Facts.BackupsDown
+		s.Diagnosis = diagnose.Diagnose(s.Facts)
+		return s
+	}
 	return w.withBackups(ctx, f.Config, s, budget)
+}
+
+// onlyBackups tells that the data is neither alive nor on the members' disks.
+func onlyBackups(s Seen) bool {
+	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3
 }
 
 // budget is how long a look may take.
