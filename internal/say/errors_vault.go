@@ -58,5 +58,7 @@ func vaultTexts() []entry {
 		{"a drill needs a network namespace of its own: run it on Linux as root (for the agent: docs/DRILL.md)", "演练需要独立的网络命名空间：请在 Linux 上以 root 运行（agent 见 docs/DRILL.md）"},
 		{"; drill on a control plane, or name a folder with your version of it (--programs)", "；请在控制平面上演练，或用 --programs 指定存放相应版本程序的目录"},
 		{"the drill needs about %s of memory, and %s are available: use another machine", "演练约需 %s 内存，可用的只有 %s：请换一台机器"},
+		{" has the profiles %s: name one that holds a key with `profile`, or AWS_PROFILE", " 中的 profile 有 %s：请用 `profile` 或 AWS_PROFILE 指定一个含密钥的"},
+		{" has to be readable, and to hold aws_access_key_id and aws_secret_access_key below [default]", " 须可读，且在 [default] 下包含 aws_access_key_id 和 aws_secret_access_key"},
 	}
 }

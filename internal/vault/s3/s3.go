@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -50,6 +49,8 @@ type Target struct {
 	mode   minio.RetentionMode
 	part   int64
 	server *answers
+	// keyFile is the file of credentials, if the keys come from one.
+	keyFile string
 
 	mu          sync.Mutex
 	versioned   *bool             // nil until the bucket was asked
@@ -95,6 +96,9 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	if err != nil {
 		return nil, fmt.Errorf("target %s: %w", name, err)
 	}
+	if o.AccessKey == "" {
+		t.keyFile = o.CredentialsFile
+	}
 	t.server = &answers{RoundTripper: transport}
 	lookup := minio.BucketLookupAuto
 	if o.PathStyle {
@@ -109,20 +113,6 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	}
 	t.core = minio.Core{Client: client}
 	return t, nil
-}
-
-func keys(o Options) *credentials.Credentials {
-	if o.AccessKey != "" {
-		return credentials.NewStaticV4(o.AccessKey, o.SecretKey, o.SessionToken)
-	}
-	if o.CredentialsFile != "" {
-		return credentials.New(&credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile})
-	}
-	chain := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	if o.InstanceRole {
-		chain = append(chain, &credentials.IAM{})
-	}
-	return credentials.NewChainCredentials(chain)
 }
 
 func transport(o Options) (*http.Transport, error) {
@@ -208,6 +198,10 @@ func (t *Target) wrap(op, key string, err error) error {
 	}
 	var res minio.ErrorResponse
 	errors.As(err, &res) // joined, where parts of an upload have failed
+	if hint := t.keyFileHint(); hint != "" {
+		e.Hint = hint
+		return e
+	}
 	switch res.Code {
 	case minio.NoSuchKey, "NoSuchVersion":
 		return say(target.ErrNotFound, "")

@@ -1,0 +1,44 @@
+package s3_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/salvor-project/salvor/test/s3server"
+)
+
+// TestProfiles: the only key of a file is taken, and of several none is guessed.
+func TestProfiles(t *testing.T) {
+	s := s3server.Start(t)
+	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	key := fmt.Sprintf("aws_access_key_id = %s\naws_secret_access_key = %s\n", s3server.AccessKey, s3server.SecretKey)
+	two := "[other]\naws_access_key_id = a\naws_secret_access_key = b\n[backup]\n" + key
+	for name, c := range map[string]struct{ file, profile, env, says string }{
+		"the only one":         {file: "# ours\n[backup]\n" + key},
+		"as in ~/.aws/config":  {file: "[profile backup]\n" + key},
+		"no section":           {file: key},
+		"saved by Notepad":     {file: "\ufeff" + strings.ReplaceAll("[backup]\n"+key, "\n", "\r\n")},
+		"named":                {file: two, profile: "backup", env: "other"},
+		"by the environment":   {file: two, env: "backup"},
+		"two":                  {file: two, says: "has the profiles other, backup"},
+		"another one is named": {file: "[backup]\n" + key, profile: "bakup", says: "has the profiles backup"},
+		"empty":                {says: "to hold aws_access_key_id"},
+	} {
+		t.Setenv("AWS_PROFILE", c.env)
+		o := options(s, "vault")
+		o.AccessKey, o.SecretKey, o.Profile, o.CredentialsFile = "", "", c.profile, filepath.Join(t.TempDir(), "credentials")
+		if err := os.WriteFile(o.CredentialsFile, []byte(c.file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := open(t, o).List(t.Context(), ""); (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
+			t.Errorf("%s: want %q, got %v", name, c.says, err)
+		}
+	}
+}
