@@ -303,6 +303,7 @@ func TestARuntimeWithoutCRI(t *testing.T) {
 		if got := answers(); !got.OK || got.Value || !strings.Contains(got.Why, "no CRI") {
 			t.Errorf("%s, beside a kubelet: %+v", name, got)
 		}
+		write("/var/lib/kubelet/kubeadm-flags.env", "KUBELET_KUBEADM_ARGS=--network-plugin=cni\n")
 		write(map[bool]string{true: "/var/run/dockershim.sock", false: "/var/lib/dockershim/sandbox"}[config == ""], "")
 		if got := answers(); !got.Value {
 			t.Errorf("%s, and the kubelet asks Docker: %+v", name, got)

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -33,6 +34,30 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 	} {
 		if unit := unitOf(socket); unit != want[0] || processOf(unit) != want[1] {
 			t.Errorf("%s: %s, %s", socket, unit, processOf(unit))
+		}
+	}
+}
+
+// TestWhoNeedsCRI: what the shim of a former kubelet has left says nothing of today's.
+func TestWhoNeedsCRI(t *testing.T) {
+	for _, c := range []struct {
+		left, flags string
+		needs       bool
+	}{
+		{"/var/lib/dockershim/sandbox", "--pod-infra-container-image=pause", true},
+		{"/var/lib/dockershim/sandbox", "--network-plugin=cni --container-runtime=remote", true},
+		{"/var/lib/dockershim/sandbox", "--network-plugin=cni", false},
+		{"/var/run/dockershim.sock", "--v=2", false},
+		{"/var/run/dockershim.sock", "--container-runtime-endpoint=unix:///run/containerd/containerd.sock", true},
+	} {
+		m := machine{root: t.TempDir(), host: "cp-1"}
+		for path, text := range map[string]string{c.left: "", "/var/lib/kubelet/kubeadm-flags.env": `KUBELET_KUBEADM_ARGS="` + c.flags + `"`} {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(m.at(path)), 0o700), os.WriteFile(m.at(path), []byte(text), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := m.needsCRI(); got != c.needs {
+			t.Errorf("%s beside a kubelet with %s: needs CRI %v, want %v", c.left, c.flags, got, c.needs)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -243,9 +244,16 @@ func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertifica
 }
 
 // needsCRI tells a machine with a kubelet, unless that is from before 1.24 and asks Docker itself.
+// The shim's socket is gone after a reboot, and its folder stays even after an upgrade: that
+// counts only with one of the flags that went with the shim.
 func (m machine) needsCRI() bool {
 	k := m.kubeletSettings()
+	if k.Runtime != "" || k.Flags["container-runtime"] == "remote" {
+		return !strings.Contains(k.Runtime, "dockershim")
+	}
 	_, noSocket := os.Stat(m.at("/var/run/dockershim.sock"))
-	_, noState := os.Stat(m.at("/var/lib/dockershim")) // which outlasts a reboot
-	return k.Found && (noSocket != nil && noState != nil || k.Runtime != "" && !strings.Contains(k.Runtime, "dockershim"))
+	_, noState := os.Stat(m.at("/var/lib/dockershim"))
+	old := slices.ContainsFunc([]string{"container-runtime", "network-plugin", "docker-endpoint", "cni-conf-dir", "cni-bin-dir"},
+		func(flag string) bool { return k.Flags[flag] != "" })
+	return k.Found && noSocket != nil && (noState != nil || !old)
 }
