@@ -1,13 +1,16 @@
 package etcd
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf16"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -53,11 +56,25 @@ func Password(files cluster.TLS) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the password of etcd's user %s: %w", files.User, err)
 	}
-	password := strings.TrimRight(string(b), "\r\n")
+	password := strings.TrimRight(withoutMark(b), "\r\n")
 	if password == "" {
 		return "", fmt.Errorf("read the password of etcd's user %s: %s is empty", files.User, files.PasswordFile)
 	}
 	return password, nil
+}
+
+// withoutMark reads a text that may begin with a byte order mark: Notepad writes one before
+// UTF-8, and PowerShell's > writes UTF-16.
+func withoutMark(b []byte) string {
+	rest, wide := bytes.CutPrefix(b, []byte{0xff, 0xfe})
+	if !wide || len(rest)%2 != 0 {
+		return strings.TrimPrefix(string(b), "\ufeff")
+	}
+	units := make([]uint16, len(rest)/2)
+	for i := range units {
+		units[i] = binary.LittleEndian.Uint16(rest[2*i:])
+	}
+	return string(utf16.Decode(units))
 }
 
 // options give every call the user's token; none where no user is configured.

@@ -108,3 +108,16 @@ func TestALearnerWithPasswords(t *testing.T) {
 		t.Errorf("got %+v, want a learner", l)
 	}
 }
+
+// TestPasswordFiles as editors save them. Blanks belong to a password.
+func TestPasswordFiles(t *testing.T) {
+	for _, saved := range []string{"pä ", "pä \n", "pä \r\n", "\ufeffpä \r\n", "\xff\xfep\x00\xe4\x00 \x00\r\x00\n\x00"} {
+		files := cluster.TLS{User: "root", PasswordFile: filepath.Join(t.TempDir(), "password")}
+		if err := os.WriteFile(files.PasswordFile, []byte(saved), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := etcd.Password(files); got != "pä " || err != nil {
+			t.Errorf("%q is read as %q: %v", saved, got, err)
+		}
+	}
+}
