@@ -241,12 +241,18 @@ type SnapshotFacts struct {
 	OfLogs []string `json:"ofLogs,omitempty"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`
-	// Packed says how the file is packed, such as "gzip" or "gzip + tar"; empty for a
-	// plain one. There is, or may be, a snapshot in it while Trailer is empty.
+	// Packed says how the file is packed, such as "gzip" or "gzip + tar", or "split" for
+	// the first of several pieces; empty for a plain one. There is, or may be, a snapshot in it while Trailer is empty.
 	Packed string `json:"packed,omitempty"`
 	// Unpack is the command that unpacks it, where a single one does.
 	Unpack string `json:"unpack,omitempty"`
+	// Unfinished tells a file named .part that lacks its end: it is being saved, or that
+	// was interrupted.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
+
+// PackedSplit is how a snapshot is packed that lies in several files, of which Path is the first.
+const PackedSplit = "split"
 
 // ReadWhole tells whether all of the file was read, and not only its beginning,
 // or nothing.

@@ -77,6 +77,8 @@ type FileSystem struct {
 	// configuration names and that is not mounted; ExpectedBy names the file.
 	Expected   string `json:"expected,omitempty"`
 	ExpectedBy string `json:"expectedBy,omitempty"`
+	// ExpectedFor is a member's WAL dir, where it is that which lacks Expected, and not For.
+	ExpectedFor string `json:"expectedFor,omitempty"`
 }
 
 // LogFacts is what the end of one component's log says.

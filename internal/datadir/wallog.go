@@ -115,8 +115,14 @@ func segmentNames(dir string) ([]segmentName, error) {
 }
 
 // movedLog names the folders that hold a log beside that of a missing one, under its name
-// and more, as the end of a sentence. What Salvor has set aside belongs to its cases.
+// and more, or the link that leads to nothing, as the end of a sentence. What Salvor has set
+// aside belongs to its cases.
 func movedLog(dir string) string {
+	if to, err := os.Readlink(dir); err == nil {
+		if _, err := os.Stat(dir); err != nil {
+			return "; " + dir + " is a symbolic link to " + to + ", whose disk is probably not mounted"
+		}
+	}
 	entries, _ := os.ReadDir(filepath.Dir(dir)) // it is a hint and no more
 	var found []string
 	for _, e := range entries {

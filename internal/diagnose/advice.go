@@ -23,6 +23,7 @@ const (
 	ActReachHosts    = "reach-missing-hosts"
 	ActReachVault    = "reach-vault"
 	ActReadRest      = "read-the-rest"
+	ActJoinPieces    = "join-pieces"
 	ActUnpack        = "unpack-snapshot" // or "unpack-snapshot-somehow", where no single command does it
 	ActRestartOthers = "restart-healthy-members"
 	ActSetClock      = "set-clock"
@@ -142,9 +143,12 @@ func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
 		allow(ActReachVault)
 	}
 	if b, packed := v.packed(); packed {
-		if b.Unpack != "" {
+		switch {
+		case b.inPieces():
+			allow(ActJoinPieces, b.host, b.Path, b.Unpack)
+		case b.Unpack != "":
 			allow(ActUnpack, b.host, b.Path, b.Unpack)
-		} else {
+		default:
 			allow(ActUnpack+"-somehow", b.host, b.Path, b.Packed)
 		}
 	}

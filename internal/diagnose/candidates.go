@@ -60,6 +60,8 @@ func wait(cs []Candidate, unread backup) {
 		switch c := &cs[i]; {
 		case c.Integrity == Unusable, c.Kind == FromPages:
 			// its own reason stands
+		case unread.inPieces():
+			c.Why = say.New("candidate.newer-in-pieces", snapshotID(unread.host, unread.Path), c.ID)
 		case unread.Packed != "":
 			c.Why = say.New("candidate.newer-packed", snapshotID(unread.host, unread.Path), c.ID, unread.Packed)
 		case c.ID == snapshotID(unread.host, unread.Path):

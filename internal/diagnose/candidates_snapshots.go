@@ -38,6 +38,10 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	c := Candidate{ID: snapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Sound}
 	switch {
+	case s.Unfinished:
+		return c.refuse(say.New("candidate.unfinished", s.Path))
+	case s.Packed == cluster.PackedSplit:
+		return c.refuse(say.New("candidate.in-pieces", h.Name, s.Unpack))
 	case s.Unpack != "" && unreadSnapshot(s):
 		return c.refuse(say.New("candidate.packed", s.Packed, h.Name, s.Unpack))
 	case s.Packed != "" && unreadSnapshot(s):

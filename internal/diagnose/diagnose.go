@@ -80,9 +80,13 @@ func (v view) unknown() []say.Text {
 	if v.alive {
 		strange := v.strangeTo()
 		for _, h := range v.hidden() {
-			if why := strange[h]; why != "" {
+			m, _ := v.facts.Config.Member(h)
+			switch why, as := strange[h], v.facts.Config.On(m.Host).Client; {
+			case why != "" && as.User != "":
+				out = append(out, say.New("unknown.login", h, why, as.User, as.PasswordFile))
+			case why != "":
 				out = append(out, say.New("unknown.user", h, why))
-			} else {
+			default:
 				out = append(out, say.New("unknown.hidden", h))
 			}
 		}

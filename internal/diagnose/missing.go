@@ -182,7 +182,7 @@ func (v view) hostFact(h cluster.HostFacts, n Need) []string {
 		}
 	case NeedSnapshots:
 		for _, s := range h.Snapshots {
-			note(s.DB.OK || s.Stray || s.Packed != "" || unreadSnapshot(s) && v.olderThanRead(s), s.Path+": "+s.DB.Why)
+			note(s.DB.OK || s.Stray || s.Unfinished || s.Packed != "" || unreadSnapshot(s) && v.olderThanRead(s), s.Path+": "+s.DB.Why)
 		}
 	case NeedPlaces:
 		for _, p := range node.Places {

@@ -136,13 +136,15 @@ func (v view) backups() []backup {
 	var out []backup
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			if !s.Stray { // nobody has promised that one
+			if !s.Stray && !s.Unfinished { // nobody has promised those
 				out = append(out, backup{h.Name, s})
 			}
 		}
 	}
 	return out
 }
+
+func (b backup) inPieces() bool { return b.Packed == cluster.PackedSplit }
 
 // sound tells whether a snapshot could be restored.
 func (v view) soundBackup(b backup) bool {

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -19,11 +20,11 @@ func dataDirRules() []rule {
 	return []rule{
 		{
 			code: DataDirUnmounted, severity: Critical, needs: []Need{NeedDisk, NeedMount},
-			find: findUnmounted, gives: []string{"volume", "from", "dir", "state"},
+			find: findUnmounted, gives: []string{"volume", "from", "dir", "state", "wal"},
 			title: text{"Volume of the data dir is not mounted", "数据目录所在的卷未挂载"},
 			finding: text{
-				"{subject}: {from} says that {volume} is to be mounted, and it is not. That is why the data dir {dir} looks {state}; nothing shows that data is lost.",
-				"{subject}：{from} 要求挂载 {volume}，但它没有挂载。所以数据目录 {dir} 看起来是 {state}；没有迹象表明数据已丢失。",
+				"{subject}: {from} says that {volume} is to be mounted, and it is not. That is why {the data dir {dir} looks {state}}{the WAL dir {wal} shows no log}; nothing shows that data is lost.",
+				"{subject}：{from} 要求挂载 {volume}，但它没有挂载。所以{数据目录 {dir} 看起来是 {state}}{在 WAL 目录 {wal} 中看不到 WAL}；没有迹象表明数据已丢失。",
 			},
 			repair: text{
 				"Stop etcd there if it runs, mount the volume, check the data dir, then run `salvor diagnose` again. Where a symbolic link leads to nothing and its data is gone for good, make an empty folder where it points.",
@@ -93,10 +94,13 @@ func dataDirRules() []rule {
 }
 
 // unmounted tells that the machine's configuration wants a file system at the
-// data dir that is not mounted, and that what is seen instead is no proof of a
-// loss.
+// data dir or the WAL dir that is not mounted, and that what is seen instead is no
+// proof of a loss.
 func unmounted(m memberView) bool {
 	f := m.facts.Mount
+	if f.OK && f.Value.ExpectedFor != "" {
+		return slices.ContainsFunc(m.facts.Disk.Value.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageWALMissing })
+	}
 	return f.OK && f.Value.Expected != "" && (dirGone(m) || newborn(m))
 }
 
@@ -116,9 +120,13 @@ func perhapsUnmounted(m memberView) bool {
 func findUnmounted(v view) []sighting {
 	var out []sighting
 	for _, m := range v.members {
-		if unmounted(m) {
-			f := m.facts.Mount.Value
-			out = append(out, sighting{m.cfg.Name, []any{f.Expected, f.ExpectedBy, m.facts.Disk.Value.Path, m.facts.Disk.Value.State},
+		switch f := m.facts.Mount.Value; {
+		case !unmounted(m):
+		case f.ExpectedFor != "":
+			out = append(out, sighting{m.cfg.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
+				[]string{fmt.Sprintf("%s wants %s to be mounted; the log belongs in %s", f.ExpectedBy, f.Expected, f.ExpectedFor)}})
+		default:
+			out = append(out, sighting{m.cfg.Name, []any{f.Expected, f.ExpectedBy, m.facts.Disk.Value.Path, m.facts.Disk.Value.State, ""},
 				[]string{fmt.Sprintf("%s wants %s to be mounted; %s lies on %s", f.ExpectedBy, f.Expected, m.facts.Disk.Value.Path, f.MountPoint)}})
 		}
 	}

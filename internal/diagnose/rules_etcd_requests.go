@@ -18,11 +18,11 @@ func etcdRequestRules() []rule {
 	return []rule{
 		{
 			code: AuthLockout, severity: Critical, needs: []Need{NeedLive, NeedLinearizable, NeedDB},
-			find: findAuth, gives: []string{"why"},
+			find: findAuth, gives: []string{"why", "user", "file"},
 			title: text{"etcd authentication refuses Salvor", "etcd 认证拒绝了 Salvor"},
 			finding: text{
-				"{subject}: etcd's own authentication is enabled and refuses Salvor: {why}. Give salvor.yaml a user with the role root: `client.user` and `client.passwordFile`.",
-				"{subject}：etcd 启用了自身的认证，拒绝了 Salvor：{why}。请在 salvor.yaml 中配置拥有 root 角色的用户：`client.user` 和 `client.passwordFile`。",
+				"{subject}: etcd's own authentication is enabled and refuses Salvor: {why}. Salvor needs a user with the role root (`client.user` and `client.passwordFile` in salvor.yaml).{ It tried {user}: check that name, its role, and what {file} holds on that machine.}",
+				"{subject}：etcd 启用了自身的认证，拒绝了 Salvor：{why}。Salvor 需要拥有 root 角色的用户（salvor.yaml 中的 `client.user` 和 `client.passwordFile`）。{已尝试用户 {user}：请检查用户名、角色，以及该机器上 {file} 的内容。}",
 			},
 			repair: text{
 				"Set a user with the role root in salvor.yaml (`client.user`, `client.passwordFile`), then run `salvor diagnose` again. If no password is known, sign a client certificate for CN=root with etcd's CA and run `etcdctl auth disable` with it.",
@@ -83,13 +83,13 @@ func etcdRequestRules() []rule {
 func findAuth(v view) []sighting {
 	var out []sighting
 	for _, m := range v.members {
-		l := m.facts.Live
+		l, as := m.facts.Live, v.facts.Config.On(m.cfg.Host).Client
 		if l.OK && !l.Value.Linearizable.OK && l.Value.Linearizable.Reason == cluster.ReasonLogin {
-			out = append(out, sighting{m.cfg.Name, []any{l.Value.Linearizable.Why}, []string{m.cfg.Name + ": " + l.Value.Linearizable.Why}})
+			out = append(out, sighting{m.cfg.Name, []any{l.Value.Linearizable.Why, as.User, as.PasswordFile}, []string{m.cfg.Name + ": " + l.Value.Linearizable.Why}})
 		} else if lockedOut(m) {
-			out = append(out, sighting{m.cfg.Name, []any{l.Why}, []string{m.cfg.Name + ": " + l.Why}})
-		} else if d := m.facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && v.facts.Config.On(m.cfg.Host).Client.User == "" {
-			out = append(out, sighting{m.cfg.Name, []any{"auth is enabled in the db"}, []string{m.cfg.DB() + ": auth is enabled"}})
+			out = append(out, sighting{m.cfg.Name, []any{l.Why, as.User, as.PasswordFile}, []string{m.cfg.Name + ": " + l.Why}})
+		} else if d := m.facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && as.User == "" {
+			out = append(out, sighting{m.cfg.Name, []any{"auth is enabled in the db", "", ""}, []string{m.cfg.DB() + ": auth is enabled"}})
 		}
 	}
 	return out

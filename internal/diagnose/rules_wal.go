@@ -18,7 +18,8 @@ func walRules() []rule {
 	return []rule{
 		{
 			code: WALMissing, severity: Critical, needs: []Need{NeedDisk},
-			find: findDamage(cluster.DamageWALMissing), gives: []string{"file", "offset", "what"},
+			causes: []Code{DataDirUnmounted},
+			find:   findDamage(cluster.DamageWALMissing), gives: []string{"file", "offset", "what"},
 			title: text{"WAL is missing, in whole or in part", "WAL 全部或部分缺失"},
 			finding: text{
 				"{subject}: the write-ahead log is missing, in whole or in part: {what}. Somebody deleted or moved it. Do not start etcd on this data dir.",

@@ -19,7 +19,9 @@ func (v view) summary(d Diagnosis) say.Text {
 		if id, ok := d.waitsFor(); ok {
 			return say.New("scenario.newest-unread", len(v.members), id)
 		}
-		if b, ok := v.packed(); ok {
+		if b, ok := v.packed(); ok && b.inPieces() {
+			return say.New("scenario.in-pieces", len(v.members), b.host, b.Path)
+		} else if ok {
 			return say.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
 		}
 		if places := v.unreadPlaces(); len(places) > 0 && !v.vaultHides() {

@@ -224,16 +224,23 @@ func deciding(certs []cluster.Certificate, use string) []cluster.Certificate {
 }
 
 // mountOf is the file system that holds a member's data dir, and the one that
-// the machine's configuration wants there.
+// the machine's configuration wants there, or at its WAL dir.
 func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 	here := machine{host: m.Host, cfg: cluster.Config{Members: []cluster.Member{m}}}
 	table, err := here.mountTable()
 	if err != nil {
 		return cluster.Unknown[cluster.FileSystem]("%v", err)
 	}
-	f, err := here.fileSystem("etcd-data", m.DataDir, table)
-	if link, target, ok := danglingLink(m.DataDir); ok && f.Expected == "" {
-		f.Expected, f.ExpectedBy = target, link+" (symlink)"
+	of := func(role, dir string) (cluster.FileSystem, error) {
+		f, err := here.fileSystem(role, dir, table)
+		if link, target, ok := danglingLink(dir); ok && f.Expected == "" {
+			f.Expected, f.ExpectedBy = target, link+" (symlink)"
+		}
+		return f, err
+	}
+	f, err := of("etcd-data", m.DataDir)
+	if wal, _ := of("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the facts of the disk say why not
+		f.Expected, f.ExpectedBy, f.ExpectedFor = wal.Expected, wal.ExpectedBy, m.WAL()
 	}
 	return cluster.From(f, err)
 }

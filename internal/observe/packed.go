@@ -60,17 +60,25 @@ func tellsOther(file string) bool {
 	return has("pki", "cert", "key", "secret", "manifest", "conf", "log") && !has(".db", "snap")
 }
 
-// commitOf names the last commit of a db file; empty when it cannot be read.
-func commitOf(path string) string {
-	f, err := os.Open(path)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	head, err := io.ReadAll(io.LimitReader(f, packed.HeadSize))
-	if err != nil {
-		return ""
-	}
-	commit, _ := datadir.Commit(head)
+// commitOf names the last commit of a db that lies in one file or in pieces; empty when it
+// cannot be read.
+func commitOf(paths ...string) string {
+	commit, _ := datadir.Commit(headOf(paths...))
 	return commit
+}
+
+// headOf is the beginning of files, one after the other, as far as it can be read.
+func headOf(paths ...string) (head []byte) {
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			break
+		}
+		b, err := io.ReadAll(io.LimitReader(f, int64(packed.HeadSize-len(head))))
+		_ = f.Close()
+		if head = append(head, b...); err != nil || len(head) == packed.HeadSize {
+			break
+		}
+	}
+	return head
 }

@@ -34,6 +34,9 @@ const shelfPatience = 2 * time.Second
 type shelved struct {
 	path     string
 	modified time.Time
+	size     int64
+	// pieces are the files, this one first, into which a snapshot was split.
+	pieces []string
 	// id tells two names of one file; zero when it is not known.
 	id fileID
 	// named tells that salvor.yaml names the file itself, or the folder that it
@@ -158,7 +161,7 @@ func (s *shelves) search(ctx context.Context, place string, stray bool) {
 		return // the facts of places say it
 	}
 	if !info.IsDir() {
-		s.add(shelved{path: place, modified: info.ModTime(), id: idOf(info), named: !stray, stray: stray})
+		s.add(shelved{path: place, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: !stray, stray: stray})
 		return
 	}
 	if isBare(place) {
@@ -192,7 +195,7 @@ func (s *shelves) search(ctx context.Context, place string, stray bool) {
 				hung++
 			case info == nil:
 			case info.Mode().IsRegular():
-				s.add(shelved{path: path, modified: info.ModTime(), id: idOf(info), named: f.deep == 0 && !stray, stray: stray})
+				s.add(shelved{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: f.deep == 0 && !stray, stray: stray})
 			case info.IsDir() && filepath.Base(path) == "member" && isMember(path):
 				s.addCopy(copied{path: f.path, stray: stray}, info)
 			case info.IsDir() && isBare(path):
@@ -261,12 +264,12 @@ func (s *shelves) list(ctx context.Context, in folder, stray bool) (others []str
 			s.entries.Add(1)
 			path := filepath.Join(in.path, e.Name())
 			switch kind := e.Type(); {
-			case strings.Contains(e.Name(), ".salvor-"), e.Name() == "lost+found", filepath.Ext(e.Name()) == ".part":
+			case strings.Contains(e.Name(), ".salvor-"), e.Name() == "lost+found":
 			case kind.IsDir(), kind&fs.ModeSymlink != 0:
 				others = append(others, path)
 			case kind.IsRegular():
 				if info, err := e.Info(); err == nil {
-					s.add(shelved{path: path, modified: info.ModTime(), id: idOf(info), named: in.deep == 0 && !stray, stray: stray})
+					s.add(shelved{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: in.deep == 0 && !stray, stray: stray})
 				}
 			}
 		}

@@ -22,6 +22,9 @@ const (
 	bytesLeast  = 4 << 20
 )
 
+// partSuffix ends the name of a snapshot while it is saved (etcd: client/v3/snapshot).
+const partSuffix = ".part"
+
 // kept is what lies on a machine beside its members: snapshots, the newest first,
 // and data dirs that somebody has copied or moved away.
 type kept struct {
@@ -96,6 +99,7 @@ func sortedKeys(m map[string]string) []string {
 
 // readSnapshots glances at every file, and reads those that count most.
 func (m machine) readSnapshots(ctx context.Context, files []shelved) []cluster.SnapshotFacts {
+	files = gatherPieces(ctx, files)
 	r := reading{m: m, files: files, facts: make([]cluster.SnapshotFacts, len(files)), packed: map[int]string{}}
 	r.glance(ctx)
 	r.whole(ctx)
@@ -103,6 +107,9 @@ func (m machine) readSnapshots(ctx context.Context, files []shelved) []cluster.S
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
 		f.Stray, f.PathBytes = files[i].stray, cluster.Inexact(files[i].path)
+		if f.Unfinished && f.Trailer == "" {
+			continue // it got its name meanwhile
+		}
 		if !f.DB.OK && !files[i].claims(f) || plain[r.packed[i]] {
 			continue // something else that lies there, or the same as a plain file
 		}
@@ -118,11 +125,14 @@ func (f shelved) claims(s cluster.SnapshotFacts) bool {
 	if s.Packed != "" && unread {
 		return true
 	}
-	switch strings.ToLower(filepath.Ext(f.path)) {
+	switch strings.ToLower(filepath.Ext(strings.TrimSuffix(f.path, partSuffix))) {
 	case ".db", ".snap", ".snapshot", ".etcd":
 		return !f.stray
 	case ".json", ".yaml", ".yml", ".txt", ".md", ".log", ".sha256", ".sha256sum", ".sha512", ".md5", ".sum", ".asc", ".sig", ".key", ".crt", ".pem", ".pub", ".conf", ".env", ".sh":
 		return false
+	}
+	if s.Unfinished {
+		return len(s.Damage) > 0 // it begins as a db
 	}
 	return s.Packed == "" && (f.named || unread && !f.stray)
 }
@@ -177,9 +187,13 @@ func (r *reading) glance(ctx context.Context) {
 			commit string
 		}
 		l, ok := patiently(ctx, func() (look, bool) {
+			if len(f.pieces) > 0 {
+				return look{f.split(), commitOf(f.pieces...)}, true
+			}
 			facts := r.m.peek(ctx, f.path)
 			commit := ""
-			if !facts.DB.OK && facts.Trailer != "" {
+			facts.Unfinished = strings.HasSuffix(f.path, partSuffix) && (!facts.DB.OK || len(facts.Damage) > 0 || facts.Trailer == cluster.TrailerMissing)
+			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
 				commit = unpack(ctx, &facts)
 			}
 			return look{facts, commit}, true

@@ -19,6 +19,10 @@ func blind(f cluster.Facts) error {
 			return fmt.Errorf("%w: the members on %s cannot be asked: %s: mend `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
 		}
 		for _, m := range h.Members {
+			if as := f.Config.On(h.Name).Client; diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
+				return fmt.Errorf("%w: %s runs and may be serving, and its etcd refuses the user %s: check that name, its role, and what %s holds on %s",
+					ErrUnseen, m.Name, as.User, as.PasswordFile, h.Name)
+			}
 			if diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin {
 				return fmt.Errorf("%w: %s runs and may be serving, and its etcd wants a user: %s: give salvor.yaml one with the role root (`client.user`, `client.passwordFile`)",
 					ErrUnseen, m.Name, m.Live.Why)

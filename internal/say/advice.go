@@ -35,6 +35,9 @@ var advice = map[string]entry{
 	"allow.reach-vault": {
 		"Reach all of the vault first: network, credentials, media. `salvor vault ls` names what does not answer.",
 		"先让整个备份库可以访问：网络、凭据、介质。`salvor vault ls` 会列出没有应答的部分。"},
+	"allow.join-pieces": {
+		"Join the pieces that begin with %[2]s on %[1]s (they stay), then look again: %[3]s",
+		"在 %[1]s 上合并从 %[2]s 开始的各分片（原文件保留），然后重新诊断：%[3]s"},
 	"allow.unpack-snapshot": {
 		"Unpack %[2]s on %[1]s (the packed file stays), then look again: %[3]s",
 		"在 %[1]s 上解压 %[2]s（原文件保留），然后重新诊断：%[3]s"},

@@ -110,6 +110,15 @@ var candidates = map[string]entry{
 	"candidate.newer-packed": {
 		"not recommended: %[1]s is newer, and packed (%[3]s). Unpack that first, or take this one with --source %[2]s",
 		"未推荐：%[1]s 更新，但它是压缩包（%[3]s）。请先解压，或用 --source %[2]s 指定这一个"},
+	"candidate.newer-in-pieces": {
+		"not recommended: %[1]s is newer, and split into pieces. Join those first, or take this one with --source %[2]s",
+		"未推荐：%[1]s 更新，但被切成了多个分片。请先合并，或用 --source %[2]s 指定这一个"},
+	"candidate.in-pieces": {
+		"not usable yet: it is split into pieces. Join them on %[1]s, then look again: %[2]s",
+		"暂不可用：它被切成了多个分片。请在 %[1]s 上合并，然后重新诊断：%[2]s"},
+	"candidate.unfinished": {
+		"not usable: it lacks its end. `etcdctl snapshot save`, or a copy, was interrupted or still runs; `salvor snapshot check %[1]s` says what is there",
+		"不可用：文件不完整。`etcdctl snapshot save` 或拷贝被中断，或仍在进行；`salvor snapshot check %[1]s` 说明其中有什么"},
 	"candidate.packed": {
 		"not usable yet: it is packed (%[1]s). Unpack it on %[2]s, then look again: %[3]s",
 		"暂不可用：它是压缩包（%[1]s）。请在 %[2]s 上解压，然后重新诊断：%[3]s"},

@@ -37,6 +37,8 @@ var errorTexts = []entry{
 	{"the backup is not proven", "备份未通过验证"},
 	{"etcd's authentication is enabled in %s, and would refuse Salvor: give salvor.yaml a user with the role root (`client.user`, `client.passwordFile`)",
 		"%s 中启用了 etcd 认证，会拒绝 Salvor：请在 salvor.yaml 中配置拥有 root 角色的用户（`client.user`、`client.passwordFile`）"},
+	{" runs and may be serving, and its etcd refuses the user %s: check that name, its role, and what %s holds on %s",
+		" 正在运行且可能仍在服务，但它的 etcd 拒绝了用户 %[1]s：请检查用户名、角色，以及 %[2]s 的内容，该文件位于 %[3]s"},
 	{"salvor refuses to act", "salvor 拒绝操作"},
 	{"too little could be observed to decide", "可观察到的信息太少，无法决定"},
 	{"no usable candidate: neither a data dir nor a snapshot can be recovered from", "没有可用的数据源：没有能用于恢复的数据目录或快照"},

@@ -38,6 +38,9 @@ var scenarios = map[string]entry{
 	"scenario.newest-unread": {
 		"No member has usable data left (%[1]s configured), and there was no time to read the newest snapshot, %[2]s. Nothing older is recommended before it is read. Look again with more time (--budget 5m), or choose with --source.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据，而最新的快照 %[2]s 没来得及读完。读完之前，不推荐更旧的快照。请给更多时间重新诊断（--budget 5m），或用 --source 指定。"},
+	"scenario.in-pieces": {
+		"No member has usable data left (%[1]s configured), and the newest snapshot is split into pieces: %[3]s and the following on %[2]s. Join them, then look again.",
+		"所有成员（共配置 %[1]s 个）都没有可用数据，而最新的快照被切成了多个分片：%[2]s 上的 %[3]s 及其后续文件。请先合并，再重新诊断。"},
 	"scenario.packed": {
 		"No member has usable data left (%[1]s configured), and the newest snapshot is packed (%[4]s): %[3]s on %[2]s. Unpack it, then look again.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据，而最新的快照是压缩包（%[4]s）：%[2]s 上的 %[3]s。请先解压，再重新诊断。"},

@@ -63,6 +63,12 @@ var unknowns = map[string]entry{
 	"tell.unknown.user": {
 		"name a user with the role root in salvor.yaml (`client.user`, `client.passwordFile`), then `salvor diagnose`",
 		"在 salvor.yaml 中写明拥有 root 角色的用户（`client.user`、`client.passwordFile`），再执行 `salvor diagnose`"},
+	"unknown.login": {
+		"%[1]s: it serves, but etcd does not let the user %[3]s see everything (%[2]s): a wrong password, or no role root",
+		"%[1]s：正常服务，但 etcd 不让用户 %[3]s 看到全部信息（%[2]s）：密码有误，或没有 root 角色"},
+	"tell.unknown.login": {
+		"check the password in %[4]s on the machine of %[1]s, and `client.user` in salvor.yaml, then `salvor diagnose`",
+		"检查 %[1]s 所在机器上 %[4]s 中的密码和 salvor.yaml 中的 `client.user`，再执行 `salvor diagnose`"},
 	"unknown.hidden": {
 		"%[1]s: something important could not be read (--verbose lists it)",
 		"%[1]s：有重要信息读不到（--verbose 可列出）"},

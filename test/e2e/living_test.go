@@ -90,8 +90,11 @@ func TestEtcdWithPasswords(t *testing.T) {
 	r := l.salvor("diagnose")
 	r.want(t, r.code, "client.user", "client.passwordFile")
 	l.password = filepath.Join(l.dir, "password")
-	must(t, os.WriteFile(l.password, []byte("open sesame\n"), 0o600))
+	must(t, os.WriteFile(l.password, []byte("open barley\n"), 0o600))
 	l.write()
+	r = l.salvor("diagnose")
+	r.want(t, r.code, l.password)
+	must(t, os.WriteFile(l.password, []byte("\ufeffopen sesame\r\n"), 0o600))
 	if d := l.diagnose(); d.Scenario != "healthy" {
 		t.Errorf("with its password: %+v", d)
 	}

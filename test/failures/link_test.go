@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -35,5 +36,35 @@ func TestLinksToNothing(t *testing.T) {
 	}
 	if d, err := build(); d.Scenario != diagnose.MajorityLost || err != nil {
 		t.Errorf("links to empty folders: %s, %v: %v", d.Scenario, codesOf(d), err)
+	}
+}
+
+// TestLogBehindALinkToNothing: a log on a disk that is not mounted is not lost, and nothing
+// is built without it.
+func TestLogBehindALinkToNothing(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.put("m3", 3)
+	l.kill("m1", "m2", "m3")
+	disks, away := filepath.Join(l.dir, "disks"), filepath.Join(l.dir, "away")
+	l.must(os.Mkdir(away, 0o700))
+	for _, n := range []string{"m1", "m2"} {
+		l.must(os.Rename(l.member(n).WAL(), filepath.Join(away, n)))
+		l.must(os.Symlink(filepath.Join(disks, n), l.member(n).WAL()))
+	}
+	f := l.facts()
+	d := diagnose.Diagnose(f)
+	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); !found(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
+		t.Errorf("%s, %v: %v", d.Scenario, codesOf(d), err)
+	}
+	for _, x := range d.Findings {
+		want := map[diagnose.Code]string{diagnose.DataDirUnmounted: "That is why the WAL dir " + l.dir, diagnose.WALMissing: "whose disk is probably not mounted"}[x.Code]
+		if !strings.Contains(x.Text.String(), want) || x.Code == diagnose.WALMissing && len(x.CausedBy) == 0 {
+			t.Errorf("want %q, and the mount as the cause: %s, caused by %v", want, x.Text, x.CausedBy)
+		}
+	}
+	l.must(os.Rename(away, disks))
+	if d := diagnose.Diagnose(l.facts()); d.Scenario != diagnose.Stopped {
+		t.Errorf("with the disks back: %s, %v", d.Scenario, codesOf(d))
 	}
 }
