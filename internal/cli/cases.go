@@ -36,10 +36,13 @@ a machine and still lies there, it says so: ` + "`salvor cleanup CASE`" + ` remo
 			}
 			for _, l := range lines {
 				where := l.Where
-				if len(l.Fetched) > 0 {
-					where += ", a fetched backup on " + strings.Join(l.Fetched, ", ")
+				if on, ok := strings.CutPrefix(where, "mirror on "); ok {
+					where = a.word("mirror on ") + on
 				}
-				if err := a.say("%-48s %-12s %-14s %s\n", l.Name, l.State, l.Scenario, strings.TrimPrefix(where, ", ")); err != nil {
+				if len(l.Fetched) > 0 {
+					where += a.word(", a fetched backup on ") + strings.Join(l.Fetched, ", ")
+				}
+				if err := a.say("%-48s %s %-14s %s\n", l.Name, report.Pad(a.word(l.State), 12), l.Scenario, strings.TrimPrefix(where, ", ")); err != nil {
 					return err
 				}
 			}

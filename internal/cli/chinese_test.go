@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -88,4 +89,32 @@ func mistakes() []string {
 		"standby", "standby gate", "standby gate --api https://127.0.0.1:1 --kube-system-uid u --kubeconfig nope",
 		"demo --scenario x", "known-hosts accept box", "known-hosts accept nope", "init --host root@x:y", "init --sudo",
 	}
+}
+
+// TestARecoveryInChinese: all disks are lost, and everything on the way from the vault to a
+// living cluster can be read without English.
+func TestARecoveryInChinese(t *testing.T) {
+	k := newKeeping(t)
+	k.must(codeOK, "vault", "init")
+	k.backUp(codeOK)
+	check(t, k.cluster.KillAll())
+	for _, m := range k.cluster.Config().Members {
+		check(t, os.RemoveAll(m.DataDir))
+	}
+	inChinese := func(args ...string) {
+		t.Helper()
+		e := k.must(codeOK, append(args, "--lang", "zh")...)
+		names := regexp.MustCompile(`salvor apply|\S+@\S+|\S*/\S*`).ReplaceAllString(e.out+e.err, "…")
+		wantChinese(t, strings.Join(args, " "), names)
+		if word := regexp.MustCompile(`\b(done|found|planned|passed|none|BACKUP|trailer)\b`).FindString(names); word != "" {
+			t.Errorf("%s: %q is English in: %s", args, word, names)
+		}
+	}
+	inChinese("vault", "ls")
+	inChinese("vault", "prove")
+	inChinese("vault", "get", "--snapshot", k.path("got.db"))
+	inChinese("snapshot", "inspect", k.path("got.db"))
+	inChinese("plan")
+	inChinese("apply", k.folder().Name(), "--accept-loss", "unknown")
+	inChinese("cases")
 }

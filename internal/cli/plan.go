@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/casefile"
@@ -69,9 +67,9 @@ of the vault from which it would recover is fetched to a member's machine.
 		if err := report.Plan(a.out, p, a.style()); err != nil {
 			return err
 		}
-		changed := "Nothing was changed."
+		changed := a.word("Nothing was changed.")
 		if s.Brought != "" {
-			changed = fmt.Sprintf("Nothing was changed but that the backup was fetched to %s.", s.Brought)
+			changed = worded(a.spoken(), "Nothing was changed but that the backup was fetched to %s.", s.Brought)
 		}
 		return a.say("\n%s To carry it out:\n  salvor apply %s\n", changed, folder.Dir)
 	}

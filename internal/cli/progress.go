@@ -88,20 +88,20 @@ func (s *progress) update(u run.Update) {
 		s.note(u)
 	case casefile.EventDone:
 		s.drop(u.Step.ID)
-		mark := "done "
+		mark := "done   "
 		if u.Found {
-			mark = "found"
+			mark = "found  "
 		}
-		s.line(u.Step, mark+"  ", "  "+say.Took(u.Elapsed))
+		s.line(u.Step, mark, "  "+say.Took(u.Elapsed))
 	case casefile.EventSkipped:
-		s.line(u.Step, "skipped ", fmt.Sprintf(": %v", u.Err))
+		s.line(u.Step, "skipped ", worded(s.lang, ": %v", u.Err))
 	case casefile.EventFailed:
 		s.drop(u.Step.ID)
 		if errors.Is(u.Err, context.Canceled) {
 			s.line(u.Step, "broken off ", "")
 			break
 		}
-		s.line(u.Step, "FAILED ", fmt.Sprintf(": %v", u.Err))
+		s.line(u.Step, "FAILED ", worded(s.lang, ": %v", u.Err))
 	}
 	s.draw()
 }
@@ -131,7 +131,7 @@ func (s *progress) describe(step plan.Step, before, after string) string {
 }
 
 func (s *progress) line(step plan.Step, before, after string) {
-	fmt.Fprintln(s.out, s.describe(step, before, after))
+	fmt.Fprintln(s.out, s.describe(step, say.Line(before, s.lang), after))
 }
 
 // erase takes the moving lines away, draw puts them below what was printed.

@@ -2,10 +2,13 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 func (a *app) reportCommand() *cobra.Command {
@@ -39,6 +42,20 @@ func (a *app) reportCommand() *cobra.Command {
 
 // say writes to standard output.
 func (a *app) say(format string, args ...any) error {
-	_, err := fmt.Fprintf(a.out, format, args...)
+	_, err := io.WriteString(a.out, worded(a.spoken(), format, args...))
 	return err
 }
+
+// worded fills a form in a language. Errors among the arguments are translated, too.
+func worded(l say.Language, format string, args ...any) string {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		if err, ok := arg.(error); ok {
+			args[i] = say.Translate(err.Error(), l)
+		}
+	}
+	return fmt.Sprintf(say.Line(format, l), args...)
+}
+
+// word is one of a command's own words in the language of its text.
+func (a *app) word(english string) string { return say.Line(english, a.spoken()) }

@@ -225,15 +225,15 @@ func (a *app) showInspection(i inspection, damage []cluster.Damage) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "SnapshotInspection", i)
 	}
-	var s sheet
+	s := sheet{lang: a.spoken()}
 	s.row("path", "%s", i.Path)
 	switch {
 	case i.DataDir != nil:
 		s.dataDir(*i.DataDir)
 	default:
 		s.row("size", "%s", say.Size(i.Snapshot.Size))
-		s.row("sha256", "%s", orUnread(i.Snapshot.SHA256))
-		s.row("trailer", "%s", trailerText(i.Snapshot.Trailer))
+		s.row("sha256", "%s", a.word(orUnread(i.Snapshot.SHA256)))
+		s.row("trailer", "%s", a.word(trailerText(i.Snapshot.Trailer)))
 		s.db(i.Snapshot.DB)
 		if i.Verified {
 			s.row("live keys", "%d", i.Snapshot.Keys)

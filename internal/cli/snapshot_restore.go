@@ -267,7 +267,7 @@ func (a *app) showRestored(r restored) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "SnapshotRestore", r)
 	}
-	var t sheet
+	t := sheet{lang: a.spoken()}
 	t.row("cluster ID", "%s", r.ClusterID)
 	t.row("token", "%s", r.Token)
 	t.row("revision", "%d, compacted at %d", r.Revision, r.CompactRevision)

@@ -156,7 +156,7 @@ func (a *app) showSalvaged(s salvaged) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "SnapshotSalvage", s)
 	}
-	var t sheet
+	t := sheet{lang: a.spoken()}
 	t.row("snapshot", "%s", s.Image)
 	t.row("sha256", "%s", s.SHA256)
 	t.row("size", "%s", say.Size(s.Bytes))

@@ -6,14 +6,18 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// sheet is a text of names and values in two columns.
-type sheet struct{ strings.Builder }
+// sheet is a text of names and values in two columns. Without a language it is English.
+type sheet struct {
+	strings.Builder
+	lang say.Language
+}
 
 func (s *sheet) row(name, format string, args ...any) {
-	fmt.Fprintf(s, "%-18s %s\n", name, cluster.PrintableLine(fmt.Sprintf(format, args...)))
+	fmt.Fprintf(s, "%s %s\n", report.Pad(say.Line(name, s.lang), 18), cluster.PrintableLine(say.Translate(worded(s.lang, format, args...), s.lang)))
 }
 
 // known writes a row for a fact, or why it is not known.
@@ -51,7 +55,7 @@ func (s *sheet) db(k cluster.Known[cluster.DB]) {
 	}
 	inUse := ""
 	if db.InUse > 0 {
-		inUse = say.Size(db.InUse) + " in use, "
+		inUse = say.Size(db.InUse) + say.Line(" in use, ", s.lang)
 	}
 	s.row("db", "%s, %spages of %d bytes", say.Size(db.Size), inUse, db.PageSize)
 	s.row("versions", "cluster %s, storage %s", orNone(db.ClusterVersion), orNone(db.StorageVersion))
@@ -91,7 +95,7 @@ func (s *sheet) damage(list []cluster.Damage) {
 	for _, d := range list {
 		at := ""
 		if d.Offset >= 0 {
-			at = fmt.Sprintf(" at byte %d", d.Offset)
+			at = worded(s.lang, " at byte %d", d.Offset)
 		}
 		s.row("DAMAGE", "%s: %s%s: %s", d.Kind, d.File, at, d.What)
 	}

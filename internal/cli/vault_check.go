@@ -188,7 +188,7 @@ func (a *app) showProof(p catalog.Proof) error {
 	if !p.Passed {
 		verdict = "NOT PROVEN"
 	}
-	if err := a.say("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", verdict, p.Backup, p.Level, p.From, say.Took(p.Duration), p.Who,
+	if err := a.say("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", a.word(verdict), p.Backup, p.Level, p.From, say.Took(p.Duration), p.Who,
 		p.When.Format(time.RFC3339)); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (a *app) showProof(p catalog.Proof) error {
 func (a *app) progressSay() func(format string, args ...any) {
 	return func(format string, args ...any) {
 		if a.output != "json" {
-			fmt.Fprintf(a.err, format+"\n", args...)
+			fmt.Fprintln(a.err, worded(a.spoken(), format, args...))
 		}
 	}
 }

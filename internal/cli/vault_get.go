@@ -111,17 +111,17 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 	if a.output == "json" {
 		return report.JSON(a.out, "VaultGet", result)
 	}
-	state := "never proven"
+	state := a.word("never proven")
 	if c.Proven != nil {
-		state = "proven " + c.Proven.When.Format(time.RFC3339)
+		state = a.word("proven ") + c.Proven.When.Format(time.RFC3339)
 	} else if c.Failed {
-		state = "its last proof FAILED"
+		state = a.word("its last proof FAILED")
 	}
 	if err := a.say("backup    %s of cluster %s, made %s (%s ago), revision %d, %s\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
 		say.Ago(c.Age), c.Revision, state); err != nil {
 		return err
 	}
-	return a.sayNotes("LACKS     ", c.Missing)
+	return a.sayNotes(a.word("LACKS     "), c.Missing)
 }
 
 func (a *app) getBundle(ctx context.Context, v *backup.Vault, c backup.Candidate, g getOptions, result *fetchedDocument) error {

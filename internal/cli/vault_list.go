@@ -118,10 +118,10 @@ func (a *app) vaultList(ctx context.Context, v *backup.Vault, _ cluster.Config) 
 		if unseen(cat) {
 			text = "no target answers: what there is, nobody knows"
 		}
-		if err := a.say("%s\n", text); err != nil {
+		if err := a.say("%s\n", a.word(text)); err != nil {
 			return err
 		}
-	} else if err := a.say("%-28s %-10s %10s %10s %-8s %-7s %s\n", "BACKUP", "AGE", "REVISION", "SEALED", "PROOF", "LACKS", "COPIES"); err != nil {
+	} else if err := a.backupRow(a.word("BACKUP"), a.word("AGE"), "REVISION", a.word("SEALED"), a.word("PROOF"), a.word("LACKS"), a.word("COPIES")); err != nil {
 		return err
 	}
 	of := ""
@@ -132,13 +132,13 @@ func (a *app) vaultList(ctx context.Context, v *backup.Vault, _ cluster.Config) 
 				return err
 			}
 		}
-		if err := a.say("%-28s %-10s %10d %10s %-8s %-7d %s\n", l.ID, say.Ago(max(0, time.Since(l.Created))), l.Revision, say.Size(l.Sealed), l.Proof,
-			len(l.Missing), copies(l)); err != nil {
+		if err := a.backupRow(l.ID, say.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), say.Size(l.Sealed), a.word(l.Proof),
+			fmt.Sprint(len(l.Missing)), a.copies(l)); err != nil {
 			return err
 		}
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have left the screen
-		if err := a.say("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, say.Ago(max(0, time.Since(lines[0].Created))), newestProven(lines)); err != nil {
+		if err := a.say("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, say.Ago(max(0, time.Since(lines[0].Created))), a.newestProven(lines)); err != nil {
 			return err
 		}
 	}
@@ -146,12 +146,20 @@ func (a *app) vaultList(ctx context.Context, v *backup.Vault, _ cluster.Config) 
 	return wrong(cat)
 }
 
-func newestProven(lines []backupLine) string {
+// backupRow writes one line of the list.
+func (a *app) backupRow(cells ...string) error {
+	for i, width := range []int{28, 10, -10, -10, 8, 7} {
+		cells[i] = report.Pad(cells[i], width)
+	}
+	return a.say("%s\n", strings.Join(cells, " "))
+}
+
+func (a *app) newestProven(lines []backupLine) string {
 	i := slices.IndexFunc(lines, func(l backupLine) bool { return l.Proven != nil })
 	if i < 0 {
-		return "none proven"
+		return a.word("none proven")
 	}
-	return fmt.Sprintf("the newest proven %s (%s ago)", lines[i].ID, say.Ago(max(0, time.Since(lines[i].Created))))
+	return worded(a.spoken(), "the newest proven %s (%s ago)", lines[i].ID, say.Ago(max(0, time.Since(lines[i].Created))))
 }
 
 // severalClusters tells whether the backups are of more than one cluster.
@@ -160,7 +168,7 @@ func severalClusters(lines []backupLine) bool {
 }
 
 // copies writes where a backup lies.
-func copies(l backupLine) string {
+func (a *app) copies(l backupLine) string {
 	var all []string
 	for _, c := range l.Copies {
 		text := c.Target
@@ -168,15 +176,15 @@ func copies(l backupLine) string {
 			text += "/" + c.Medium
 		}
 		if c.State != catalog.Whole {
-			text += fmt.Sprintf(" (%s)", c.State)
+			text += fmt.Sprintf(" (%s)", a.word(string(c.State)))
 		}
 		all = append(all, text)
 	}
 	if len(l.Holds) > 0 {
-		all = append(all, "held")
+		all = append(all, a.word("held"))
 	}
 	if l.Salvaged {
-		all = append(all, "salvaged")
+		all = append(all, a.word("salvaged"))
 	}
 	return strings.Join(all, ", ")
 }

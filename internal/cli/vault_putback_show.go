@@ -38,7 +38,7 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) (chan
 			if putback.Covered(s.Path, replace) {
 				word = "REPLACE"
 			}
-			if err := a.tell("  %s  %s: %s\n", word, s.Path, s.Why); err != nil {
+			if err := a.tell("  %s  %s: %s\n", a.word(word), s.Path, s.Why); err != nil {
 				return false, err
 			}
 		}
@@ -133,6 +133,5 @@ func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string
 			return err
 		}
 	}
-	return a.say("Next: `salvor recover` with the same --target and --identity. Then, on machines that were installed anew, " +
-		"`systemctl enable` the kubelet, and etcd where it is a unit.\n")
+	return a.say("Next: `salvor recover` with the same --target and --identity. Then, on machines that were installed anew, `systemctl enable` the kubelet, and etcd where it is a unit.\n")
 }

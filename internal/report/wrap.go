@@ -104,3 +104,12 @@ func oneLine(s string) string {
 func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-columns(s)))
 }
+
+// Pad fills a text with blanks to a width on a terminal, where a Chinese sign takes two
+// columns; a negative width puts them before it.
+func Pad(s string, width int) string {
+	if width < 0 {
+		return strings.Repeat(" ", max(0, -width-columns(s))) + s
+	}
+	return padRight(s, width)
+}

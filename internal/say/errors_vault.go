@@ -60,5 +60,18 @@ func vaultTexts() []entry {
 		{"the drill needs about %s of memory, and %s are available: use another machine", "演练约需 %s 内存，可用的只有 %s：请换一台机器"},
 		{" has the profiles %s: name one that holds a key with `profile`, or AWS_PROFILE", " 中的 profile 有 %s：请用 `profile` 或 AWS_PROFILE 指定一个含密钥的"},
 		{" has to be readable, and to hold aws_access_key_id and aws_secret_access_key below [default]", " 须可读，且在 [default] 下包含 aws_access_key_id 和 aws_secret_access_key"},
+		{"access denied", "访问被拒绝"},
+		{"the access key is wrong or has expired: replace it", "访问密钥错误或已过期：请更换"},
+		{"the access key is wrong, has expired or may not do this", "访问密钥错误、已过期或无权执行此操作"},
+		{"no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a file of credentials", "未找到访问密钥：请设置 AWS_ACCESS_KEY_ID 和 AWS_SECRET_ACCESS_KEY，或指定凭据文件"},
+		{"make the bucket %s or correct its name", "请创建存储桶 %s，或更正其名称"},
+		{"set region to the one that the server wants, or leave it out", "请把 region 设为服务端要求的值，或不设置"},
+		{"set this machine's clock: the server's differs by more than 15 minutes", "请校准本机时钟：与服务端相差超过 15 分钟"},
+		{"raise the bucket's quota or prune the vault", "请提高存储桶配额，或清理备份库"},
+		{"free space below %s or prune the vault", "请释放 %s 下的空间，或清理备份库"},
+		{"the host's key is not the one in known_hosts: find out why before you change the file", "主机密钥与 known_hosts 中的不符：修改该文件前请先查明原因"},
+		{"the server takes neither this user nor this key", "服务端不接受该用户或该密钥"},
+		{"give the SFTP user the folder ", "请让 SFTP 用户有权访问目录 "},
+		{"give this user the folder ", "请让当前用户有权访问目录 "},
 	}
 }

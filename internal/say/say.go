@@ -60,11 +60,10 @@ func (t Text) In(l Language) string {
 	if !ok {
 		return fmt.Sprintf("%s %q", t.Key, t.Args)
 	}
-	form := e.en
 	if l == Chinese {
-		form = e.zh
+		return fill(e.zh, reasonsIn(t.Args, l))
 	}
-	return fill(form, t.Args)
+	return fill(e.en, t.Args)
 }
 
 // String renders the sentence in English.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // Translate gives a text that was put together in English, such as an error with all
@@ -41,6 +42,22 @@ func Translate(text string, l Language) string {
 	return translateClauses(text)
 }
 
+// isSentence tells English words from a name, a path or what is Chinese already.
+func isSentence(s string) bool {
+	return strings.Count(s, " ") > 1 && !strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
+}
+
+// reasonsIn translates those arguments of a sentence that are reasons in English.
+func reasonsIn(args []string, l Language) []string {
+	out := slices.Clone(args)
+	for i, a := range out {
+		if isSentence(a) {
+			out[i] = Translate(a, l)
+		}
+	}
+	return out
+}
+
 // mayHold tells whether a text has the first words of a form. It spares making an
 // expression of each of several hundred.
 func mayHold(text, form string) bool {
@@ -70,16 +87,16 @@ func translateClauses(text string) string {
 
 // errorSentences are the texts of errors of all subjects.
 func errorSentences() []entry {
-	return slices.Concat(errorTexts, usageTexts(), configTexts(), sshTexts(), snapshotTexts(), vaultTexts(), caseTexts(), taskTexts())
+	return slices.Concat(errorTexts, usageTexts(), configTexts(), sshTexts(), snapshotTexts(), vaultTexts(), caseTexts(), taskTexts(), reasonTexts())
 }
 
 // translated are the sentences that stand in errors, the longest first: one may be
 // part of another. A sentence within a sentence is translated after it.
 func translated() []entry {
 	out := errorSentences()
-	for _, table := range []map[string]entry{scenarios, added} {
+	for _, table := range []map[string]entry{scenarios, candidates, added} {
 		for key, e := range table {
-			if strings.HasPrefix(key, "finding.") || strings.HasPrefix(key, "scenario.") {
+			if strings.HasPrefix(key, "finding.") || strings.HasPrefix(key, "scenario.") || strings.HasPrefix(key, "candidate.") && isSentence(e.en) {
 				out = append(out, e)
 			}
 		}

@@ -95,5 +95,5 @@ func (w *Workflow) noteFurther(chosen backup.Candidate, all []backup.Candidate) 
 	if best.Proven != nil {
 		why = "is proven and bears an older time: a clock was set back"
 	}
-	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, why)
+	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, say.Line(why, w.Lang))
 }
