@@ -157,8 +157,22 @@ func TestRestoreLikeEtcdutl(t *testing.T) {
 	// The flag stands before the command, as etcd's own tests have it.
 	var out, complaint bytes.Buffer
 	a := &app{in: strings.NewReader(""), out: &out, err: &complaint, version: "test"}
-	if code := execute(t.Context(), a, []string{"--write-out", "json", "snapshot", "status", r.path("snap.db")}); code != 0 || !strings.Contains(out.String(), `"totalKey":`) {
+	if code := execute(t.Context(), a, []string{"--write-out", "json", "snapshot", "status", r.path("snap.db")}); code != 0 {
 		t.Errorf("status: %d %s%s", code, &out, &complaint)
+	}
+	// They decode the line with totalKey by itself, and read these of it.
+	var status struct {
+		Revision, TotalKey int
+		Version            string
+	}
+	line, _, _ := strings.Cut(out.String(), "\n")
+	if err := json.Unmarshal([]byte(line), &status); err != nil || !strings.Contains(line, "totalKey") || status.Revision != 12 || status.TotalKey != 9 || status.Version != "3.6.0" {
+		t.Errorf("status: %+v, %v in %s", status, err, &out)
+	}
+	if code, text, complaint := r.run("restore", "snap.db", "--name", "a", "--initial-cluster", "a=http://localhost:1", "--initial-cluster-token", "new",
+		"--initial-advertise-peer-urls", "http://localhost:1", "--bump-revision", "10000", "--mark-compacted", "--data-dir", t.TempDir(), "--lang", "zh"); code != 0 ||
+		!strings.Contains(text, "\nadded member") {
+		t.Errorf("with all the flags that they give, and in any language: %d %s%s", code, text, complaint)
 	}
 	for file, want := range map[string]string{
 		"snap.db":  "added member",
