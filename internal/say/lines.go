@@ -138,6 +138,7 @@ var lines = map[string]string{
 	"report":              "报告",
 	"unknown: %s":         "未知：%s",
 	"%d, compacted at %d": "%d，已 compact 到 %d",
+	"%d of term %d":       "第 %d 条（term %d）",
 	"%d (etcd 3.4 and older do not note its term)": "%d（etcd 3.4 及更早版本不记录其 term）",
 	" in use, ":                              " 已用，",
 	"%s, %spages of %d bytes":                "%s，%s页大小 %d 字节",

@@ -61,7 +61,7 @@ func (t Text) In(l Language) string {
 		return fmt.Sprintf("%s %q", t.Key, t.Args)
 	}
 	if l == Chinese {
-		return fill(e.zh, reasonsIn(t.Args, l))
+		return fill(e.zh, reasonsInChinese(t.Args))
 	}
 	return fill(e.en, t.Args)
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -15,7 +16,11 @@ func Translate(text string, l Language) string {
 	if l != Chinese {
 		return text
 	}
-	for _, e := range translated() {
+	return inChinese(text, translated())
+}
+
+func inChinese(text string, sentences []entry) string {
+	for _, e := range sentences {
 		if !mayHold(text, e.en) {
 			continue
 		}
@@ -47,12 +52,15 @@ func isSentence(s string) bool {
 	return strings.Count(s, " ") > 1 && !strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
-// reasonsIn translates those arguments of a sentence that are reasons in English.
-func reasonsIn(args []string, l Language) []string {
+// reasons are the sentences of errors, the longest first.
+var reasons = sync.OnceValue(func() []entry { return longestFirst(errorSentences()) })
+
+// reasonsInChinese translates those arguments of a sentence that are reasons in English.
+func reasonsInChinese(args []string) []string {
 	out := slices.Clone(args)
 	for i, a := range out {
 		if isSentence(a) {
-			out[i] = Translate(a, l)
+			out[i] = inChinese(a, reasons())
 		}
 	}
 	return out
@@ -101,8 +109,12 @@ func translated() []entry {
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b entry) int { return cmp.Or(len(b.en)-len(a.en), strings.Compare(a.en, b.en)) })
-	return out
+	return longestFirst(out)
+}
+
+func longestFirst(all []entry) []entry {
+	slices.SortFunc(all, func(a, b entry) int { return cmp.Or(len(b.en)-len(a.en), strings.Compare(a.en, b.en)) })
+	return all
 }
 
 // pattern makes an expression of a form; false when hardly any words would be left
