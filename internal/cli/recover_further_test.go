@@ -86,7 +86,7 @@ func TestDisksBehindTheLastBackup(t *testing.T) {
 	}
 	s.must(codeFindings, "recover", "--yes").says(t, "newer data")
 	s.must(codeFindings, "diagnose").prints(t, "vault:"+id)
-	s.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown")
+	s.must(codeOK, "recover", "--source", "vault:newest", "--accept-loss", "unknown")
 	s.connect()
 	s.has("later19", "later")
 }

@@ -27,7 +27,7 @@ func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) e
 		lines = append(lines, d.Allowed[0].Text.In(a.spoken()))
 	}
 	switch next := d.Next; {
-	case next != "" && next != "salvor recover" && next != "salvor diagnose":
+	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":
 		lines = append(lines, fmt.Sprintf("the next command: `%s`", next))
 	case d.Cause != nil:
 		lines = append(lines, fmt.Sprintf("`salvor explain %s` tells more, and `salvor diagnose` looks again", d.Cause.Code))

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,7 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
 )
 
@@ -199,4 +202,14 @@ func (s *scene) starts() bool {
 		}
 	}
 	return false
+}
+
+func TestARefusalDoesNotAdviseWhatWasRefused(t *testing.T) {
+	for _, next := range []string{"salvor plan", "salvor recover"} {
+		var advice interface{ Hint() string }
+		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Folder{})
+		if !errors.As(err, &advice) || strings.Contains(advice.Hint(), next) || !strings.Contains(advice.Hint(), "salvor diagnose") {
+			t.Errorf("where the diagnosis says %q: %#v", next, err)
+		}
+	}
 }

@@ -231,6 +231,13 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 		return "", err
 	}
 	defer v.Close()
+	if id == "newest" {
+		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
+		if err != nil {
+			return "", err
+		}
+		id = newest.ID
+	}
 	c, err := w.ChooseBackup(ctx, v, Choice{Name: id, Any: true})
 	if err != nil {
 		return "", err
