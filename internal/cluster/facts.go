@@ -237,7 +237,7 @@ type SnapshotFacts struct {
 	// sound snapshots.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 	// OfLogs names the members of its machine whose log is proven to be of its life, by the
-	// writes that both have. It is asked only where it decides what is recovered from.
+	// writes that both have. It is asked where that member is damaged or behind it.
 	OfLogs []string `json:"ofLogs,omitempty"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`

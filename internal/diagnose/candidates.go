@@ -29,7 +29,7 @@ func (v view) candidates() []Candidate {
 			}
 		}
 	}
-	out = slices.Concat(out, v.kept(highest), behind, v.remains())
+	out = slices.Concat(out, v.around(behind, v.kept(highest)), v.remains())
 	v.doubtBehind(out)
 	doubtBehindLogs(out)
 	if c, ok := firstUsable(out); ok && c.stored() {

@@ -19,31 +19,79 @@ const clockLeeway = time.Minute
 func later(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(clockLeeway)) }
 
 // overtaken tells a survivor that has less than what was put away of its own history.
-func (v view) overtaken(c Candidate) bool { return v.behindShipped(c) || v.passedBy(c) }
+func (v view) overtaken(c Candidate) bool {
+	return v.behindShipped(c) || len(v.passers) > 0 && c.Integrity != Unusable
+}
 
 func (v view) anyOvertaken() bool { return slices.ContainsFunc(v.survivors(), v.overtaken) }
 
-// passedBy tells a survivor that was down while the others went on and were backed up.
-func (v view) passedBy(c Candidate) bool {
-	if c.Integrity == Unusable || !c.Revision.OK {
-		return false
+// findPassers gives the IDs of snapshots and backups that were made while the best survivor was
+// down, and the others went on. A file that was fetched goes with what it was fetched of.
+func (v view) findPassers() map[string]bool {
+	if v.alive || len(v.sound()) >= v.quorum {
+		return nil
 	}
-	m, own := v.named(c.Member), cluster.Hazards{}
-	// A db that came by a restore has the time of its backup, until Kubernetes runs again.
-	if c.DB == c.Member && m.facts.Disk.Value.Log.Value.Restored == 0 {
-		own = m.facts.Hazards.Value
+	all := v.survivors()
+	if len(all) == 0 || all[0].Integrity == Unusable || !all[0].Revision.OK {
+		return nil
 	}
-	for _, b := range v.backups() {
-		h := b.Hazards.Value
-		if v.soundBackup(b) && b.DB.Value.Revision > c.Revision.Value &&
-			(v.ofItsLife(b, m) && b.DB.Value.ConsistentIndex > c.LastIndex || h.System == own.System && later(h.Renewed, own.Renewed)) {
-			return true
+	c, out, fetched := all[0], map[string]bool{}, map[string]bool{}
+	end := false
+	for _, b := range v.ownBackups() {
+		if v.backupPassed(b, c) {
+			out["vault:"+b.ID], fetched[b.SHA256], end = true, b.SHA256 != "", end || b.LastIndex > 0
 		}
 	}
-	return slices.ContainsFunc(v.ownBackups(), func(b cluster.BackupFacts) bool {
-		return v.dated(b) && b.LastIndex == 0 && !b.Failed && len(b.Here) > 0 && b.Revision > c.Revision.Value &&
-			(b.Created.After(c.At) || later(b.Created, own.Renewed))
-	})
+	for _, b := range v.backups() {
+		_, replayed := cluster.ReplayedAt(b.Path)
+		if v.soundBackup(b) && b.DB.Value.Revision > c.Revision.Value && (fetched[b.SHA256] || end && replayed || v.snapshotPassed(b, c)) {
+			out[snapshotID(b.host, b.Path)] = true
+		}
+	}
+	return out
+}
+
+// makeshift tells a survivor whose log has no db of a whole member under it: nothing tells
+// its time, and it is no better than a backup with more.
+func (v view) makeshift(c Candidate) bool {
+	if c.Base == nil {
+		return v.logless(v.named(c.DB))
+	}
+	_, replayed := cluster.ReplayedAt(c.Base.Path)
+	return !replayed
+}
+
+// lastLived is the time of a survivor's data. A db that came by a restore has that of its
+// backup until Kubernetes runs again, so that one has none.
+func (v view) lastLived(c Candidate) age {
+	if v.named(c.Member).facts.Disk.Value.Log.Value.Restored > 0 {
+		return age{}
+	}
+	return v.ageOf(c)
+}
+
+func (v view) snapshotPassed(b backup, c Candidate) bool {
+	m, db := v.named(c.Member), b.DB.Value
+	its := age{b.Hazards.Value.System, b.Hazards.Value.Renewed}
+	switch {
+	case v.makeshift(c):
+		return true
+	case !lists(db, m), v.ageOf(c).after(its), db.Term > 0 && db.Term < c.LastTerm:
+		return false // of a rebuild that was rolled back, or of a future that was given up
+	}
+	return v.ofItsLife(b, m) && db.ConsistentIndex > c.LastIndex || its.after(v.lastLived(c))
+}
+
+func (v view) backupPassed(b cluster.BackupFacts, c Candidate) bool {
+	if !v.dated(b) || b.Failed || len(b.Here) == 0 || b.Revision <= c.Revision.Value || b.LastIndex > 0 && b.LastIndex <= c.LastIndex {
+		return false
+	}
+	return v.makeshift(c) || b.Created.After(c.At) || later(b.Created, v.lastLived(c).renewed)
+}
+
+// lists tells whether a db has a member in its list, by the ID on that member's disk.
+func lists(db cluster.DB, m memberView) bool {
+	return slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == m.facts.Disk.Value.MemberID.Value })
 }
 
 // dated tells a backup whose data is as old as it is.
@@ -51,12 +99,29 @@ func (v view) dated(b cluster.BackupFacts) bool {
 	return !b.Salvaged && !b.Untrusted && !b.Superseded && !later(b.Created, v.facts.At)
 }
 
+// around puts what is stored before and behind the survivors that were overtaken: of what has
+// not passed them nothing says that it is newer.
+func (v view) around(behind, kept []Candidate) []Candidate {
+	if len(v.passers) == 0 || slices.ContainsFunc(behind, v.behindShipped) {
+		return slices.Concat(kept, behind)
+	}
+	var before, after []Candidate
+	for _, c := range kept {
+		if v.passers[c.ID] {
+			before = append(before, c)
+		} else {
+			after = append(after, c)
+		}
+	}
+	return slices.Concat(before, behind, after)
+}
+
 // explainPassed says why something stored was chosen although a member has data. What that
 // member has is no measure of the loss.
 func (v view) explainPassed(cs []Candidate) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && c.stored() && c.LastIndex == 0 })
-	left := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && v.passedBy(c) && !v.behindShipped(c) })
-	if chosen < 0 || left < 0 {
+	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && v.passers[c.ID] })
+	left := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
+	if chosen < 0 || left < 0 || v.behindShipped(cs[left]) {
 		return
 	}
 	c := &cs[chosen]
@@ -67,23 +132,22 @@ func (v view) explainPassed(cs []Candidate) {
 	c.Loss.Objects, c.Loss.Sample = cluster.Unknown[int64]("no copy of the lost data is left to compare with"), nil
 }
 
-// weighTimes looks for what is younger than the chosen backup and has less. Where the data
-// itself or the vault says so, the youngest is chosen; where only a file's time does, it is named.
+// weighTimes looks for what is younger than the chosen backup and has less. Where the data of
+// both says so, the youngest is chosen; where only a file's time or the vault's does, it is named.
 func (v view) weighTimes(cs []Candidate) {
 	high := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && (c.Kind == FromSnapshot || c.Kind == FromVault) })
 	if high < 0 {
 		return
 	}
-	times := v.timesOf(cs)
-	young, named := high, -1
+	young, named, its, ended := high, -1, v.ageOf(cs[high]), v.superseded()
 	for i, c := range cs {
-		if !c.stored() || c.Integrity == Unusable || c.Revision.Value >= cs[high].Revision.Value {
+		if c.Kind != FromSnapshot && c.Kind != FromVault || c.Integrity == Unusable || c.Revision.Value >= cs[high].Revision.Value {
 			continue
 		}
-		switch t := times[i]; {
-		case t.after(times[high]) && (young == high || t.after(times[young])):
+		switch t := v.ageOf(c); {
+		case t.after(its) && t.after(v.ageOf(cs[young])):
 			young = i
-		case named < 0 && c.Kind == FromSnapshot && cs[high].Kind == FromSnapshot && !t.comparable(times[high]) && c.At.After(cs[high].At.Add(time.Hour)):
+		case named < 0 && !t.comparable(its) && c.At.After(cs[high].At.Add(time.Hour)) && !ended[c.ID]:
 			named = i
 		}
 	}
@@ -99,42 +163,24 @@ func (v view) weighTimes(cs []Candidate) {
 	default:
 		return
 	}
+	unknown := cluster.Unknown[int64]("there may be two histories")
 	l := &cs[young].Loss
-	l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, cluster.Unknown[int64]("there may be two histories"), cluster.Unknown[int64]("there may be two histories"), nil
+	l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
 }
 
-// age is what tells how old a stored candidate is; each may be unknown.
+// age is the time in some data, and whose it is; both may be unknown.
 type age struct {
-	// system is the cluster, renewed the time in its data.
 	system  string
 	renewed time.Time
-	// backedUp is when it was taken for the vault, latest a time that it is not younger than.
-	backedUp, latest time.Time
+}
+
+func (v view) ageOf(c Candidate) age {
+	h := v.hazardsOf(c).Value
+	return age{h.System, h.Renewed}
 }
 
 func (a age) comparable(b age) bool {
 	return a.system == b.system && !a.renewed.IsZero() && !b.renewed.IsZero()
 }
 
-func (a age) after(b age) bool {
-	if a.comparable(b) {
-		return later(a.renewed, b.renewed)
-	}
-	return later(a.backedUp, b.latest)
-}
-
-// timesOf gives the age of each candidate. A file that was fetched has that of its backup.
-func (v view) timesOf(cs []Candidate) []age {
-	taken := map[string]time.Time{}
-	for _, b := range v.facts.Backups.Value {
-		if v.dated(b) && b.SHA256 != "" && b.Created.After(taken[b.SHA256]) {
-			taken[b.SHA256] = b.Created
-		}
-	}
-	out := make([]age, len(cs))
-	for i, c := range cs {
-		h := v.files[c.ID].Hazards.Value
-		out[i] = age{system: h.System, renewed: h.Renewed, backedUp: taken[c.SHA256], latest: c.At}
-	}
-	return out
-}
+func (a age) after(b age) bool { return a.comparable(b) && later(a.renewed, b.renewed) }

@@ -59,45 +59,60 @@ func (v view) logless(m memberView) bool {
 	return !shown && m.facts.Disk.Value.DB.OK && v.mayBeOurs(m)
 }
 
-// agrees tells a db that is of the life of a member's log, as far as both can tell. A restore
-// gives the same IDs and terms again, so nothing agrees with a log that began with one.
+// agrees tells a db against which nothing in a member's log speaks. That is no proof: a restore
+// gives the same IDs and terms again, which shows only while the log goes back to it.
 func agrees(db cluster.DB, m memberView) bool {
-	d := m.facts.Disk.Value
-	log := d.Log.Value
-	if log.Restored > 0 || !slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == d.MemberID.Value }) {
-		return false
-	}
+	log := m.facts.Disk.Value.Log.Value
 	switch {
-	case db.Term == 0: // etcd 3.4 notes none
-		return true
+	case log.Restored > 0, !lists(db, m):
+		return false
 	case db.ConsistentIndex > log.LastIndex:
-		return db.Term >= log.TermAt(min(log.Commit, log.LastIndex))
+		return db.Term == 0 || db.Term >= log.TermAt(min(log.Commit, log.LastIndex)) // etcd 3.4 notes none
 	case db.ConsistentIndex < log.FirstIndex:
-		return db.Term <= log.TermAt(log.FirstIndex)
+		return db.Term > 0 && db.Term <= log.TermAt(log.FirstIndex)
 	}
-	return db.Term == log.TermAt(db.ConsistentIndex)
+	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 }
 
 // preferDB chooses an intact db whose log is gone, where the choice would else be something
 // older. Where there is nothing else, the operator has to look for a backup first.
 func (v view) preferDB(cs []Candidate) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen })
-	best := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromPages && !c.Scattered && v.logless(v.named(c.Member)) })
+	intact := func(c Candidate) bool { return c.Kind == FromPages && !c.Scattered && v.logless(v.named(c.Member)) }
+	chosen, best := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen }), slices.IndexFunc(cs, intact)
 	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
 		return
 	}
 	was, c := &cs[chosen], &cs[best]
-	t, kin := v.timesOf(cs)[chosen], was.Kind == FromSurvivor && agrees(v.named(c.Member).facts.Disk.Value.DB.Value, v.named(was.Member))
+	kin := was.Kind == FromSurvivor && agrees(v.named(c.Member).facts.Disk.Value.DB.Value, v.named(was.Member))
 	if kin && c.LastIndex <= was.LastIndex {
 		return // the survivor's revision is that of its own, broken db
 	}
-	if later(t.renewed, c.At) || later(t.backedUp, c.At) || was.Kind == FromSurvivor && !kin {
+	if was.Kind == FromSurvivor && !kin || v.ofAnEarlierLife(*c, *was) {
 		doubt := say.New("candidate.behind-aside", c.ID, c.Revision.Value)
 		was.Loss.Proven, was.Loss.Doubt = false, &doubt
 		return
 	}
+	for i := range cs {
+		if intact(cs[i]) {
+			cs[i].Why = say.New("candidate.loses-more", c.ID)
+		}
+	}
 	c.Chosen, c.Why = true, say.New("candidate.chosen.db", was.ID)
 	was.Chosen, was.Why = false, say.New("candidate.loses-more", c.ID)
+	if doubt, silent := v.silence(); silent {
+		c.Loss.Doubt = &doubt
+	}
+}
+
+// ofAnEarlierLife tells a db with more revisions than a candidate that is younger, or another cluster's.
+func (v view) ofAnEarlierLife(db, c Candidate) bool {
+	its, other := v.ageOf(db), v.ageOf(c)
+	if its.system != other.system && its.system != "" && other.system != "" || other.after(its) || later(other.renewed, db.At) {
+		return true
+	}
+	return slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool {
+		return v.dated(b) && b.Revision < db.Revision.Value && later(b.Created, db.At)
+	})
 }
 
 // hasDB tells whether there is a db file, in whatever state.

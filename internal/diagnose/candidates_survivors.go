@@ -36,9 +36,18 @@ func (v view) weigh(c *Candidate, lesser bool) {
 	if !c.Revision.OK {
 		return
 	}
-	if high := v.highest(); high.OK && high.Value > c.Revision.Value {
+	high := v.highest()
+	if !high.OK { // no db of a member can be read
+		high = v.seen()
+	}
+	if high.OK && high.Value > c.Revision.Value {
 		c.Loss.Revisions, c.Loss.Proven = cluster.Is(high.Value-c.Revision.Value), false
 		c.Loss.Objects = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
+		return
+	}
+	if v.logless(v.named(c.DB)) {
+		doubt := say.New("candidate.db-without-log", c.DB, c.Member)
+		c.Loss.Proven, c.Loss.Doubt = false, &doubt
 		return
 	}
 	if !lesser && !c.Loss.Proven && v.testified(*c) {
@@ -206,8 +215,7 @@ func (v view) baseFor(m memberView) (best backup, found bool) {
 	if !wholeLog(m) {
 		return best, false
 	}
-	d := m.facts.Disk.Value
-	log := d.Log.Value
+	log := m.facts.Disk.Value.Log.Value
 	_, shipped := v.ownShipped()
 	for _, b := range v.backups() {
 		db := b.DB.Value
@@ -215,10 +223,9 @@ func (v view) baseFor(m memberView) (best backup, found bool) {
 			continue
 		}
 		_, replayed := cluster.ReplayedAt(b.Path)
-		listed := slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == d.MemberID.Value })
 		sameTerm := log.TermAt(db.ConsistentIndex) == db.Term
 		fits := shipped && replayed && sameTerm || v.ofItsLife(b, m) && (sameTerm || db.Term == 0) // etcd 3.4 notes no term
-		if listed && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
+		if lists(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
 			best, found = b, true
 		}
 	}

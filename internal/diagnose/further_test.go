@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +59,10 @@ func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 		"with no more revisions":   {func(_ world, s file) { s.DB.Value.Revision = own.Revision.Value }, false},
 		"damaged":                  {func(_ world, s file) { s.Trailer = cluster.TrailerWrong }, false},
 		"the survivor is restored": {func(w world, _ file) { w.M("m1").Disk.Value.Log.Value.Restored = 3 }, false},
+		"of a rebuild rolled back": {func(_ world, s file) { s.DB.Value.Members[0].ID = 9 }, false},
+		"of a term before":         {func(_ world, s file) { s.DB.Value.Term = 2 }, false},
+		"of the survivor's term":   {func(_ world, s file) { s.DB.Value.Term = 3 }, true},
+		"shared writes, and older": {func(w world, s file) { byWrites(own.LastIndex+1)(w, s); s.Hazards = renewed(w, 48*time.Hour) }, false},
 		"it has the log's writes":  {byWrites(own.LastIndex + 1), true},
 		"and ends with the log":    {byWrites(own.LastIndex), false},
 	} {
@@ -84,12 +89,14 @@ func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 		"later than its files": {func(w world, _ backup) {
 			w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = cluster.Known[cluster.Hazards]{}, w.Facts.At.Add(-2*time.Hour)
 		}, true},
-		"of a life before":       {func(w world, b backup) { b.Created = w.Facts.At.Add(-48 * time.Hour) }, false},
-		"by a wrong clock":       {func(w world, b backup) { b.Created = w.Facts.At.Add(time.Hour) }, false},
-		"salvaged from old data": {func(_ world, b backup) { b.Salvaged = true }, false},
-		"its proof has failed":   {func(_ world, b backup) { b.Failed = true }, false},
-		"in the safe":            {func(_ world, b backup) { b.Here = nil }, false},
-		"with no more revisions": {func(w world, b backup) { b.Revision = candidate(w, "survivor:m1").Revision.Value }, false},
+		"of a life before":        {func(w world, b backup) { b.Created = w.Facts.At.Add(-48 * time.Hour) }, false},
+		"by a wrong clock":        {func(w world, b backup) { b.Created = w.Facts.At.Add(time.Hour) }, false},
+		"salvaged from old data":  {func(_ world, b backup) { b.Salvaged = true }, false},
+		"its proof has failed":    {func(_ world, b backup) { b.Failed = true }, false},
+		"the end of a longer log": {func(_ world, b backup) { b.LastIndex = 102 }, true},
+		"the end of its own log":  {func(_ world, b backup) { b.LastIndex = 101 }, false},
+		"in the safe":             {func(_ world, b backup) { b.Here = nil }, false},
+		"with no more revisions":  {func(w world, b backup) { b.Revision = candidate(w, "survivor:m1").Revision.Value }, false},
 	} {
 		w := lastSurvivor()
 		b := cluster.BackupFacts{ID: "b", Here: []string{"disk"}, ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
@@ -133,18 +140,58 @@ func TestTheYoungestDataIsChosen(t *testing.T) {
 	}
 }
 
-func TestTheYoungestBackupIsChosenAndStaysSoOnceFetched(t *testing.T) {
+// TestAYoungerBackupWithLessIsNamed: the vault's time is one machine's clock, and decides nothing.
+func TestAYoungerBackupWithLessIsNamed(t *testing.T) {
 	w := allGone()
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{
-		{ID: "wed", Here: []string{"disk"}, SHA256: "w", Created: w.Facts.At.Add(-time.Hour), Revision: 500},
-		{ID: "tue", Here: []string{"disk"}, SHA256: "t", Created: w.Facts.At.Add(-25 * time.Hour), Revision: 900},
+		{ID: "wed", Here: []string{"disk"}, Created: w.Facts.At.Add(-time.Hour), Revision: 500},
+		{ID: "tue", Here: []string{"disk"}, Created: w.Facts.At.Add(-25 * time.Hour), Revision: 900},
 	})
-	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "vault:wed" || c.Loss.Revisions.OK {
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "vault:tue" || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "--source vault:wed") {
 		t.Errorf("from %s, losing %+v", c.ID, c.Loss)
 	}
-	with(w, "/fetched/wed.db", 500, func(s *cluster.SnapshotFacts) { s.SHA256 = "w" })
-	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Path != "/fetched/wed.db" {
-		t.Errorf("once it is fetched, from %s", c.ID)
+}
+
+// TestOnlyWhatHasPassedComesBeforeSurvivors, and before all of them.
+func TestOnlyWhatHasPassedComesBeforeSurvivors(t *testing.T) {
+	w := stories.Serving().Gone("m2").Dead("m1", "m3").Damaged("m1", cluster.DamageWAL).Reverted("m3")
+	w.M("m1").Hazards = renewed(w, 24*time.Hour)
+	with(w, "passed", 5000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
+	with(w, "before", 9000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, 720*time.Hour) })
+	var got []string
+	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
+		got = append(got, c.ID)
+	}
+	if want := "snapshot:hm1:passed survivor:m1 survivor:m3 snapshot:hm1:before"; strings.Join(got, " ") != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+// TestALogOnAMakeshiftDB is chosen where nothing has more, and proven only on a snapshot with its writes.
+func TestALogOnAMakeshiftDB(t *testing.T) {
+	for name, x := range map[string]struct {
+		base   func(*stories.World)
+		proven bool
+	}{
+		"a snapshot": {func(w *stories.World) {
+			with(w.Gone("m3"), "base", 70, func(s *cluster.SnapshotFacts) {
+				s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.OfLogs = 80, 3, []string{"m1"}
+			})
+		}, true},
+		"a db without its log": {func(w *stories.World) { logGone(w, "m3", 80) }, false},
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		for _, m := range []string{"m1", "m2"} {
+			w.Damaged(m, cluster.DamageDB).M(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+		}
+		x.base(w)
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || c.Loss.None() != x.proven {
+			t.Errorf("on %s: from %s, losing %+v", name, c.ID, c.Loss)
+		}
+		with(w, "more", 90000, func(*cluster.SnapshotFacts) {})
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Path != "more" || candidate(w, "survivor:m1").Loss.NoneKnown() {
+			t.Errorf("on %s, beside a snapshot with more: from %s; %+v", name, c.ID, candidate(w, "survivor:m1").Loss)
+		}
 	}
 }
 
@@ -171,9 +218,19 @@ func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
 		"one that was restored":     {func(w world) { w.M("m3").Disk.Value.Log.Value.Restored = 3 }, "survivor:m3", "candidate.behind-aside"},
 		"one that it does not list": {func(w world) { w.M("m3").Disk.Value.MemberID.Value = 9 }, "survivor:m3", "candidate.behind-aside"},
 		"one of a later term":       {func(w world) { w.M("m3").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 4, From: 1}} }, "survivor:m3", "candidate.behind-aside"},
-		"an older snapshot":         {snapshot(499, time.Hour), "remains:m1", "candidate.remains-whole-doubt"},
-		"a snapshot of as much":     {snapshot(500, time.Hour), "snapshot:hm1:/b/s.db", ""},
-		"a later one with less":     {snapshot(499, -time.Hour), "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
+		"one that has lived later":  {func(w world) { w.M("m1").Hazards, w.M("m3").Hazards = renewed(w, 720*time.Hour), renewed(w, 0) }, "survivor:m3", "candidate.behind-aside"},
+		"another cluster's snapshot": {func(w world) {
+			snapshot(499, time.Hour)(w)
+			w.M("m1").Hazards = cluster.Is(cluster.Hazards{System: "other"})
+		}, "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
+		"a later backup with less": {func(w world) {
+			w.Gone("m3").M("m1").Disk.Value.Modified = w.Facts.At.Add(-time.Hour)
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, Created: w.Facts.At, Revision: 499}})
+		}, "vault:b", "candidate.behind-aside"},
+		"a vault that is silent": {func(w world) { w.Facts.Backups = cluster.Unknown[[]cluster.BackupFacts]("no route") }, "remains:m1", "candidate.vault-silent"},
+		"an older snapshot":      {snapshot(499, time.Hour), "remains:m1", "candidate.remains-whole-doubt"},
+		"a snapshot of as much":  {snapshot(500, time.Hour), "snapshot:hm1:/b/s.db", ""},
+		"a later one with less":  {snapshot(499, -time.Hour), "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
 	} {
 		w := logGone(stories.Serving().Gone("m2").Dead("m1", "m3"), "m1", 500)
 		x.change(w)

@@ -33,6 +33,8 @@ type view struct {
 	restore   []hazardous
 	// files are the snapshots by the ID of their candidate.
 	files map[string]cluster.SnapshotFacts
+	// passers are the stored candidates that come before every survivor, by their IDs.
+	passers map[string]bool
 	// newest is the newest sound snapshot of this cluster; its DB is unknown where
 	// there is none.
 	newest cluster.SnapshotFacts
@@ -82,6 +84,7 @@ func newView(f cluster.Facts) view {
 			v.files[snapshotID(h.Name, s.Path)] = s
 		}
 	}
+	v.passers = v.findPassers()
 	v.table, v.kubeViews = rules(), v.findKubes()
 	v.restore = v.findRestore()
 	return v

@@ -37,10 +37,15 @@ func (s *Scan) heldAway(holder string) bool {
 }
 
 // lastRenewed is the time of the data by the clocks of its control plane, which renews the
-// leases of kube-system every few seconds. One from the future tells nothing.
+// leases of kube-system every few seconds. Where one is from the future, a clock is wrong, and
+// none tells anything.
 func (s *Scan) lastRenewed() (last time.Time) {
 	for name, l := range s.leases {
-		if path.Dir(name) == "kube-system" && l.Renewed.After(last) && (s.in.Now.IsZero() || !l.Renewed.After(s.in.Now.Add(skew))) {
+		switch {
+		case path.Dir(name) != "kube-system":
+		case !s.in.Now.IsZero() && l.Renewed.After(s.in.Now.Add(skew)):
+			return time.Time{}
+		case l.Renewed.After(last):
 			last = l.Renewed
 		}
 	}

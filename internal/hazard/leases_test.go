@@ -11,14 +11,17 @@ import (
 func TestTheTimeOfDataIsThatOfItsControlPlane(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	s := New(Inputs{Now: now})
-	for name, ago := range map[string]time.Duration{
-		"kube-system/kube-scheduler": 2 * time.Hour, "kube-system/apiserver-a": time.Hour,
-		"kube-system/wrong-clock": -time.Hour, "kube-node-lease/worker": time.Minute,
-	} {
+	renew := func(name string, ago time.Duration) {
 		renewed := metav1.NewMicroTime(now.Add(-ago))
 		s.Add("/registry/leases/"+name, stored(t, "coordination.k8s.io/v1", "Lease", &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{RenewTime: &renewed}}))
 	}
+	renew("kube-system/kube-scheduler", 2*time.Hour)
+	renew("kube-system/apiserver-a", time.Hour)
+	renew("kube-node-lease/worker", -time.Hour)
 	if got := s.Done().Renewed; !got.Equal(now.Add(-time.Hour)) {
 		t.Errorf("got %s, want an hour before %s", got, now)
+	}
+	if renew("kube-system/apiserver-b", -time.Hour); !s.Done().Renewed.IsZero() {
+		t.Errorf("beside a lease from the future: %s", s.Done().Renewed)
 	}
 }

@@ -66,13 +66,11 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 	wg.Wait()
 	for i := range f.Members {
 		m, _ := cfg.Member(f.Members[i].Name)
-		if !serves(f.Members[i].Live) {
-			relate(ctx, m, f.Members[i].Disk.Value, f.Snapshots)
-		}
 		if m.Run.Process != nil && m.Run.Process.Log != "" {
 			f.Node.Logs = append(f.Node.Logs, gently(ctx, lateLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
 		}
 	}
+	relateAll(ctx, cfg, f)
 	return f
 }
 

@@ -12,8 +12,19 @@ import (
 // relatedMost is how many snapshots are held against a log: each is read once more.
 const relatedMost = 2
 
+// relateAll holds snapshots against the logs of the members that do not serve, in a part of the time that is left.
+func relateAll(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
+	ctx, cancel := partOf(ctx, 2)
+	defer cancel()
+	for _, facts := range f.Members {
+		if m, _ := cfg.Member(facts.Name); !serves(facts.Live) {
+			relate(ctx, m, facts.Disk.Value, f.Snapshots)
+		}
+	}
+}
+
 // relate notes in the snapshots whether they are of the life of a member's log, where that
-// decides: one that goes further than the log, or one that could stand in for a broken db.
+// may decide: one that goes further than the log, or one that could stand in for a broken db.
 func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
 	if !disk.Log.OK {
 		return

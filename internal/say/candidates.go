@@ -56,6 +56,9 @@ var candidates = map[string]entry{
 	"candidate.chosen.db": {
 		"chosen: its log is gone, but the db is intact and goes further than %[1]s",
 		"已选：日志已丢失，但 db 完好，且比 %[1]s 更新"},
+	"candidate.db-without-log": {
+		"The db of %[1]s has lost its own log, so it is not proven that it belongs to the log of %[2]s. It does unless the cluster was restored after %[1]s last ran.",
+		"%[1]s 的 db 已没有自己的日志，因此无法证明它与 %[2]s 的日志同属一段历史。只要 %[1]s 最后一次运行之后没有恢复过集群，它们就是同一段历史。"},
 	"candidate.chosen.later": {
 		"chosen: it has the data that was written last, though not the highest revision",
 		"已选：它的数据写入时间最晚，尽管 revision 不是最高"},

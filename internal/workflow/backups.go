@@ -42,6 +42,9 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 	return s
 }
 
+// vaultBeforeStart is how long a vault may hold up members that only have to be started.
+const vaultBeforeStart = 3 * time.Second
+
 // withNewest holds the disks of a cluster that stands still against the newest that the vault
 // has of it, the end of its shipped log or its last backup: they may be behind that.
 func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
@@ -49,12 +52,19 @@ func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, b
 	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
+	ships := cfg.Vault.Log.Every > 0
+	if named := cfg.Vault.SigningKey == ""; c.Kind == diagnose.FromDisks && !ships && !named { // flags do not tell of a log
+		budget = min(budget, vaultBeforeStart)
+	}
 	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
 	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
 	if b := lastBackup(all, s); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
 	}
-	if len(newest) == 0 && (cfg.Vault.Log.Every == 0 || err == nil && len(down) == 0) {
+	if heard := err == nil && len(down) == 0; len(newest) == 0 && (!ships || heard) {
+		if !heard {
+			w.tell("not all of the vault has answered: the disks were not held against its newest backup")
+		}
 		return s
 	}
 	if s.Facts.BackupsDown = down; len(newest) > 0 || err != nil {

@@ -41,7 +41,7 @@ func Observe(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes 
 
 // Look observes and diagnoses within the budget. It says so when it takes long, believes
 // machines more than what salvor.yaml assumes of them, and asks the vault for its backups
-// where the data is neither alive nor on disk.
+// where the data is not alive.
 func (w *Workflow) Look(ctx context.Context, f *remote.Fleet) Seen {
 	return w.lookAfter(ctx, f, Seen{})
 }
