@@ -3,8 +3,8 @@ package action
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,55 +12,32 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/recreate"
-	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-// TestWhatIsAwaitedOfAnAPIServer: a write, its nodes and endpoints, its load balancer.
-func TestWhatIsAwaitedOfAnAPIServer(t *testing.T) {
-	t.Parallel()
-	s := apiserver.Start(t)
-	m := machineOf(t, cluster.Node{API: s.URL, Kubeconfig: s.Kubeconfig})
-	for _, canary := range []string{"", "case"} {
-		if got := m.do(AwaitAPI{Canary: canary}).(APIServed); got.Written.IsZero() != (canary == "") {
-			t.Errorf("with the canary %q: %+v", canary, got)
+// aWriteIsProven: a cluster that does not want the write has an API server that works.
+func (r realAPI) aWriteIsProven() {
+	r.same("without a write", r.do(AwaitAPI{}), APIServed{URL: r.server.URL})
+	if got := r.do(AwaitAPI{Canary: "Case"}).(APIServed); got.Written.IsZero() || got.Note != "" {
+		r.Errorf("got %+v, want a write", got)
+	}
+	r.gone(configMap("kube-system", "salvor-canary-case"))
+	r.forbid(configMap("kube-system", "salvor-canary-forbidden"), "{}")
+	r.deadWebhook(configMap("kube-system", "salvor-canary-hooked"), "{}")
+	for name, why := range map[string]string{"forbidden": "not here", "hooked": "webhook"} {
+		if got := r.do(AwaitAPI{Canary: name}).(APIServed); !got.Written.IsZero() || !strings.Contains(got.Note, why) {
+			r.Errorf("got %+v, want no write and a note with %q", got, why)
 		}
 	}
-	m.balances(s.URL)
-
-	work := recreate.Work{From: t.TempDir(), Aside: filepath.Join(t.TempDir(), "aside")}
-	m.is(MakeObjects{recreate.Work{From: work.From + "-absent", Aside: work.Aside}}, No)
-	m.once(MakeObjects{work})
-	m.is(MakeObjects{recreate.Work{From: t.TempDir(), Aside: work.Aside}}, No)
-	m.do(TakeObjectsBack{work})
-	m.is(TakeObjectsBack{work}, Yes)
-
-	r, now := &realAPI{T: t, Client: s.Client(t)}, time.Now()
-	r.node("ready", "True", now, now.Add(time.Hour))
-	r.node("silent", "True", now, now.Add(-time.Hour))
-	r.node("broken-before", "False", now.Add(-time.Hour), now)
-	if _, err := (AwaitNodes{Nodes: []string{"ready"}}).do(t.Context(), m.env, func(int64, int64, string) { t.Fatal("a ready node is waited for") }); err != nil {
-		t.Fatal(err)
-	}
-	m.waits(AwaitNodes{Nodes: []string{"ready", "silent"}})
-	m.waits(AwaitNodes{Nodes: []string{"ready", "broken-before"}})
-	m.waits(AwaitNodes{Nodes: []string{"ready"}, APIServers: 1})
-	m.waits(AwaitNodes{Nodes: []string{"ready"}, URLs: []string{s.URL}})
+	r.own().API = "https://" + r.closedPort()
+	r.waitsFor(AwaitAPI{}, "connection refused")
 }
 
-// balances takes an API server's own address for a load balancer that leads only there.
-func (m machine) balances(api string) {
-	m.Helper()
-	if got := m.do(AwaitBalancer{URL: api, APIServers: []string{api}}); got != (Balanced{Seen: 1, Of: 1}) {
-		m.Fatalf("it leads to the only API server: %+v", got)
-	}
-	other := httptest.NewTLSServer(http.NotFoundHandler())
-	defer other.Close()
-	if got, err := m.env.balance(m.Context(), AwaitBalancer{URL: api, APIServers: []string{api, other.URL}}, 0); err != nil || !strings.Contains(got.Note, "always to the same") {
-		m.Fatalf("it leads to one of two: %+v, %v", got, err)
-	}
-	if got, err := m.env.balance(m.Context(), AwaitBalancer{URL: other.URL, APIServers: []string{other.URL}}, 0); err == nil {
-		m.Fatalf("it leads to what is no API server: %+v", got)
+func TestWhichRefusalsAreTheClustersOwnBusiness(t *testing.T) {
+	for code, want := range map[int]bool{http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadRequest: true,
+		http.StatusUnprocessableEntity: true, http.StatusInternalServerError: false, http.StatusServiceUnavailable: false} {
+		if got := refusedByPolicy(fmt.Errorf("write: %w", &kube.StatusError{Code: code, Message: "etcdserver: no space"})); got != want {
+			t.Errorf("status %d: got %v, want %v", code, got, want)
+		}
 	}
 }
 

@@ -2,16 +2,23 @@ package action
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
@@ -43,15 +50,83 @@ func (m machine) is(a Action, want State) any {
 	return result
 }
 
+// patience is how long an action may take that has nothing to wait for, on a busy machine.
+const patience = 45 * time.Second
+
+func (m machine) try(a Action, limit time.Duration) (any, error) {
+	ctx, cancel := context.WithTimeout(m.Context(), limit)
+	defer cancel()
+	return a.do(ctx, m.env, unwatched)
+}
+
 // do carries an action out; it has to give the journal a result.
 func (m machine) do(a Action) any {
 	m.Helper()
-	result, err := a.do(m.Context(), m.env, unwatched)
+	result, err := m.try(a, patience)
 	if err != nil || result == nil {
 		m.Fatalf("%s %+v: %v, %v", a.Kind(), a, result, err)
 	}
 	return result
 }
+
+// passes carries an action out that need have no result.
+func (m machine) passes(a Action) {
+	m.Helper()
+	if _, err := m.try(a, patience); err != nil {
+		m.Fatalf("%s %+v: %v", a.Kind(), a, err)
+	}
+}
+
+// counts carries an action out and wants its progress to be told as this.
+func (m machine) counts(a Action, want string) any {
+	m.Helper()
+	ctx, cancel := context.WithTimeout(m.Context(), patience)
+	defer cancel()
+	var told []string
+	result, err := a.do(ctx, m.env, func(done, total int64, unit string) { told = append(told, fmt.Sprintf("%d/%d %s", done, total, unit)) })
+	m.must(err)
+	m.same("progress", strings.Join(told, ", "), want)
+	return result
+}
+
+func (m machine) same(what string, got, want any) {
+	m.Helper()
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+		m.Fatalf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+// shell runs a command that has to succeed.
+func (m machine) shell(command string) string {
+	m.Helper()
+	out, err := exec.CommandContext(m.Context(), "sh", "-ec", command).CombinedOutput()
+	if err != nil {
+		m.Fatalf("%s: %v: %s", command, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// soon waits for a condition.
+func (m machine) soon(what string, holds func() bool) {
+	m.Helper()
+	for end := time.Now().Add(patience); !holds(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			m.Fatalf("not after %s: %s", patience, what)
+		}
+	}
+}
+
+// listens gives a port of the test's own that accepts connections.
+func (m machine) listens() net.Listener {
+	m.Helper()
+	l, err := net.Listen("tcp", m.closedPort())
+	m.must(err)
+	m.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
+// closedPort gives one that refuses them.
+func (m machine) closedPort() string { return fmt.Sprint("127.0.0.1:", ports.Free(m.T)) }
 
 // once carries an action out that is not done before, and done afterwards.
 func (m machine) once(a Action) any {
@@ -63,7 +138,7 @@ func (m machine) once(a Action) any {
 
 func (m machine) refuses(a Action, words string) {
 	m.Helper()
-	if _, err := a.do(m.Context(), m.env, unwatched); err == nil || !strings.Contains(err.Error(), words) {
+	if _, err := m.try(a, patience); err == nil || !strings.Contains(err.Error(), words) {
 		m.Fatalf("%s %+v: got %v, want an error with %q", a.Kind(), a, err, words)
 	}
 }
@@ -76,6 +151,24 @@ func (m machine) waits(a Action) {
 	end, _ := ctx.Deadline()
 	if result, err := a.do(ctx, m.env, unwatched); err == nil || time.Until(end) > 50*time.Millisecond {
 		m.Fatalf("%s %+v did not wait: %+v, %v", a.Kind(), a, result, err)
+	}
+}
+
+// waitsFor is waits with the reason that it has to give. An action that is interrupted
+// in the middle of a try has none, and gets more time.
+func (m machine) waitsFor(a Action, reason string) {
+	m.Helper()
+	for limit := 150 * time.Millisecond; ; limit += limit / 2 {
+		begin := time.Now()
+		result, err := m.try(a, limit)
+		switch {
+		case err == nil || time.Since(begin) < limit*9/10:
+			m.Fatalf("%s %+v did not wait for %q: %+v, %v", a.Kind(), a, reason, result, err)
+		case strings.Contains(err.Error(), reason):
+			return
+		case limit > patience/4:
+			m.Fatalf("%s %+v: got %v, want it to wait with %q", a.Kind(), a, err, reason)
+		}
 	}
 }
 

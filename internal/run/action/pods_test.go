@@ -1,47 +1,55 @@
 package action
 
 import (
+	"context"
 	"net/http"
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// pod makes a pod on a node with what its kubelet and others say of it.
-func (r *realAPI) pod(name, node, gates, conditions string) {
-	r.Helper()
-	const folder = "/api/v1/namespaces/default/pods"
-	r.send(http.MethodPost, folder, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":%q},"spec":{"nodeName":%q,"automountServiceAccountToken":false,
-"readinessGates":[%s],"containers":[{"name":"c","image":"i"}]}}`, name, node, gates)
-	r.send(http.MethodPatch, folder+"/"+name+"/status", `{"status":{"phase":"Running","conditions":[%s]}}`, conditions)
+// readiness is what a kubelet says of a pod's containers, and of the pod.
+func readiness(containers, pod string) string {
+	return `"phase":"Running","conditions":[{"type":"ContainersReady","status":"` + containers + `"},{"type":"Ready","status":"` + pod + `"}]`
 }
 
-// TestAKubeletIsRestartedOnlyForPodsThatAreHeldUp, as a real API server shows them.
-func TestAKubeletIsRestartedOnlyForPodsThatAreHeldUp(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes half a minute")
+// heldUpPods: a kubelet is started anew for them, and for no others. The machine has no API
+// server, so that it asks as its kubelet does.
+func (r realAPI) heldUpPods() {
+	systemd.Service(r.T, r.name, `ExecStart=/bin/sh -c "sleep 300; :" kubelet --kubeconfig=`+r.server.Kubeconfig)
+	nodetest.KubeletHealth(r.T, func() int { return http.StatusOK })
+	r.own().Kubelet, r.own().API = r.name, ""
+	first := r.do(RestartKubelet{}).(Running)
+	r.soon("the kubelet runs", func() bool { return toldConfig(first.PID, "") != "" })
+	r.pod("ready", r.name, "", readiness("True", "True"))
+	r.pod("starts", r.name, "", readiness("False", "False"))
+	r.pod("gated", r.name, `"readinessGates":[{"conditionType":"example.com/lb"}],`, readiness("True", "False"))
+	r.pod("elsewhere", "another", "", readiness("True", "False"))
+	r.same("with none held up", r.do(RestartKubelet{HeldUp: true}), note{"no pod is held up, so that the kubelet runs on"})
+
+	held := r.pod("held", r.name, "", readiness("True", "False"))
+	r.waitsFor(RestartKubelet{HeldUp: true}, "ask for the pods of "+r.name+": their containers are ready, and they are not: "+r.name+"/held")
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	looks := 0
+	got, err := r.env.restartHeldUp(ctx, -time.Second, func(done, total int64, _ string) {
+		r.same("pods that are not held up, and all", []int64{done, total}, []int64{3, 4})
+		if looks++; looks == 2 { // the new kubelet has seen it
+			r.send(http.MethodPatch, held.Path()+"/status", `{"status":{%s}}`, readiness("True", "True"))
+		}
+	})
+	freed, _ := got.(Freed)
+	if err != nil || freed.PID == 0 || freed.PID == first.PID || strings.Join(freed.Pods, " ") != r.name+"/held" {
+		r.Fatalf("got %+v, %v; want another kubelet than %d for one pod", got, err, first.PID)
 	}
-	r := newRealAPI(t)
-	is := func(kind, status string) string { return `{"type":"` + kind + `","status":"` + status + `"}` }
-	r.send(http.MethodPost, "/api/v1/namespaces/default/serviceaccounts", `{"metadata":{"name":"default"}}`)
-	r.pod("ready", "cp-1", "", is("ContainersReady", "True")+","+is("Ready", "True"))
-	r.pod("starts", "cp-1", "", is("ContainersReady", "False")+","+is("Ready", "False"))
-	r.pod("waits-for-a-gate", "cp-1", `{"conditionType":"example.com/lb"}`, is("ContainersReady", "True")+","+is("Ready", "False"))
-	r.pod("held-elsewhere", "w-1", "", is("ContainersReady", "True")+","+is("Ready", "False"))
-	quiet := func(int64, int64, string) {}
-	got, err := r.env.restartHeldUp(t.Context(), 0, quiet)
-	if n, ok := got.(note); err != nil || !ok || !strings.Contains(n.Note, "no pod is held up") {
-		t.Fatalf("%+v, %v", got, err)
-	}
-	r.pod("held", "cp-1", "", is("ContainersReady", "True")+","+is("Ready", "False"))
-	list, err := r.Pods(t.Context(), "")
-	if held := HeldUp(list); err != nil || len(list) != 5 || strings.Join(held, " ") != "default/held default/held-elsewhere" {
-		t.Errorf("held up are %v of %d, %v", held, len(list), err)
-	}
-	// There is no kubelet here: what counts is that it would be started anew.
-	if _, err = r.env.restartHeldUp(t.Context(), 0, quiet); err == nil || !strings.Contains(err.Error(), "restart kubelet") {
-		t.Errorf("got %v", err)
+
+	r.own().API = "https://" + r.closedPort()
+	if _, err := r.env.restartHeldUp(ctx, -time.Second, unwatched); err == nil || !strings.HasPrefix(err.Error(), "ask for the pods") {
+		r.Errorf("without an API server: got %v, want the kubelet left alone", err)
 	}
 }
 
@@ -50,7 +58,7 @@ func TestToldConfig(t *testing.T) {
 	for want, args := range map[string][]string{
 		"/etc/rancher/k": {"--v=2", "--kubeconfig=/etc/rancher/k"},
 		"/var/lib/k":     {"--kubeconfig", "/var/lib/k", "--v=2"},
-		"/otherwise":     {"--v=2"},
+		"/otherwise":     {"--v=2", "--kubeconfig"},
 	} {
 		// The shell waits for a line, and keeps its words meanwhile.
 		cmd := exec.Command("sh", append([]string{"-c", "echo; read x; :", "sh"}, args...)...)
