@@ -27,6 +27,7 @@ func TestThroughAnAPIServer(t *testing.T) {
 		"others":       realAPI.whatOthersChangedStays,
 		"finalizers":   realAPI.whatIsBeingDeletedIsWaitedFor,
 		"claims":       realAPI.aClaimInUseIsNotParked,
+		"rebind":       realAPI.aRefusedRebindIsTakenBack,
 		"field":        realAPI.aFieldIsAwaited,
 		"objects":      realAPI.objectsAreMadeAndTakenBack,
 		"cordon":       realAPI.onlyOwnCordonsAreLifted,

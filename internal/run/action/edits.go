@@ -100,9 +100,13 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 }
 
 // unused refuses to park a claim that a pod has: it would be Terminating until that ends.
+// One that the edit leaves alone may be in use.
 func unused(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	if e.Op != edit.Park || e.Object.Resource != "persistentvolumeclaims" {
 		return nil
+	}
+	if _, due, err := new(Edited).look(ctx, c, e); !due {
+		return err
 	}
 	pods, err := c.List(ctx, edit.Ref{Resource: "pods", Namespace: e.Object.Namespace}.Collection())
 	for _, p := range pods {

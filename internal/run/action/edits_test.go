@@ -97,6 +97,21 @@ func (r realAPI) aClaimInUseIsNotParked() {
 	r.same("claims", r.names(used.Collection()), []string{"data"})
 }
 
+// aRefusedRebindIsTakenBack while the pod runs on: the way back has nothing to do to its claim.
+func (r realAPI) aRefusedRebindIsTakenBack() {
+	claim, first := r.claim("data"), configMap(r.name, "made-first")
+	r.send(http.MethodPatch, claim.Path(), `{"spec":{"volumeName":"old"}}`)
+	r.pod("db", r.name, `"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],`, "")
+	on := func(volume string) []edit.Field { return []edit.Field{edit.Force(volume, "spec", "volumeName")} }
+	body, uid := r.get(claim).(edit.Object), r.uid(claim)
+	a := editing(adding(first), edit.Edit{Op: edit.Park, Object: claim, Body: body, If: on("old")}, edit.Edit{Op: edit.Add, Object: claim, Body: body, If: on("new")})
+	r.refuses(a, "pod db has the claim data")
+	r.is(Undo(a)[0], No)
+	r.do(Undo(a)[0])
+	r.gone(first)
+	r.same("the claim", r.uid(claim), uid)
+}
+
 func (r realAPI) aFieldIsAwaited() {
 	at := r.create(configMap(r.name, "state"), `"data":{"phase":"Pending"}`)
 	a := AwaitField{Object: at, Path: []string{"data", "phase"}, Value: "Bound"}
