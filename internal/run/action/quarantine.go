@@ -89,7 +89,11 @@ func (a RecordPods) done(context.Context, Env) (State, any, error) {
 	return stateOf(is), nil, err
 }
 
+// do keeps a record that is there: its pods may have been ended since.
 func (a RecordPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	if is, err := exists(a.Out); is || err != nil {
+		return nil, err
+	}
 	c, err := env.runtime(ctx)
 	if err != nil {
 		return nil, err

@@ -46,4 +46,7 @@ func TestPodsAreRecordedForRootAlone(t *testing.T) {
 	if info, err := os.Stat(a.Out); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("others may read it: %v, %v", info, err)
 	}
+	m.runtime() // the kubelet has ended them since
+	m.passes(a)
+	holds(t, a.Out, string(record))
 }
