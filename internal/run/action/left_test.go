@@ -23,6 +23,10 @@ func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
 		{Canary{Through: "m1", Members: []string{"m1", "m3"}}, Canary{Through: "m2", Members: []string{"m3"}}, "a", "b"},
 		{AwaitNodes{Nodes: []string{"a", "c"}, APIServers: 3}, AwaitNodes{Nodes: []string{"c"}, APIServers: 2, URLs: []string{"B", "C"}}, "a", "b"},
 		{AwaitBalancer{}, AwaitBalancer{APIServers: []string{"B", "C"}}, "c", "c"},
+		{Cordon{}, Cordon{}, "a", "b"},
+		{StartCanary{}, StartCanary{}, "a", "b"},
+		{EndCanary{}, EndCanary{}, "a", "b"},
+		{WalkCanary{}, WalkCanary{}, "a", "a"},
 		{AwaitAPI{}, AwaitAPI{Canary: "case"}, "b", "b"},
 	} {
 		if got, host := With(x.planned, x.from, left); !cmp.Equal(got, x.want) || host != x.to {

@@ -6,7 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -46,7 +49,13 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	m.is(add, No)
 	m.refuses(add, "remove it first")
 	m.is(PromoteLearner{Through: "m1", PeerURLs: add.PeerURLs}, No)
-	m.waits(AwaitQuorum{Member: "m1", Voters: 2})
+	m.waitsFor(AwaitQuorum{Member: "m1", Voters: 2}, "1 of 2 voters have started")
+	stranger := oneEtcd(t)
+	m.is(PromoteLearner{Through: "m1", PeerURLs: stranger.PeerURLs}, Unsure)
+	m.refuses(PromoteLearner{Through: "m1", PeerURLs: stranger.PeerURLs}, "has no member with the peer URLs")
+	stranger.Name = "m3"
+	m.env.Config.Members = append(m.env.Config.Members, stranger)
+	m.refuses(StartMember{Member: "m3", Clients: m.env.Config.Members[0].ClientURLs}, "its cluster has no member with the peer URLs")
 	remove := RemoveMember{Through: "m1", ID: add.NotID}
 	m.once(remove)
 	m.do(remove)
@@ -59,7 +68,10 @@ func TestUpkeepOfOneMember(t *testing.T) {
 	m.once(Compact{Through: "m1", Revision: 3})
 	m.do(Compact{Through: "m1", Revision: 3})
 	m.is(Defragment{Member: "m1"}, Yes)
-	m.do(Defragment{Member: "m1"})
+	begin := time.Now()
+	if m.do(Defragment{Member: "m1"}); time.Since(begin) < 500*time.Millisecond {
+		t.Error("it did not wait to see whether a compaction still frees pages")
+	}
 	m.is(DisarmAlarm{Through: "m1", Type: "NOSPACE"}, Yes)
 	m.do(DisarmAlarm{Through: "m1", Type: "NOSPACE"})
 	c, err := m.env.dial(t.Context(), "m1")
@@ -83,6 +95,29 @@ func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {
 	m.do(Defragment{Member: "m1"}) // nor is the leadership handed over to one
 	m.env.Config.Members[0].ClientURLs = other.ClientURLs
 	m.waits(Compact{Through: "m1", Revision: 2})
+}
+
+// TestAClusterThatDoesNotAnswerIsGivenUp after its time, by a clock that does not wait.
+func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
+	for words, x := range map[string]struct {
+		a     Action
+		limit time.Duration
+	}{
+		"await quorum through m1":          {AwaitQuorum{Member: "m1"}, quorumLimit},
+		"compact: reach the cluster of m1": {Compact{Through: "m1", Revision: 2}, reachLimit},
+		"NOSPACE: reach the cluster of m1": {DisarmAlarm{Through: "m1", Type: "NOSPACE"}, reachLimit},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
+			_, err := m.try(x.a, 10*time.Minute)
+			if took := time.Since(begin); err == nil || !strings.Contains(err.Error(), words) || took < x.limit || took > x.limit+10*time.Second {
+				t.Errorf("got %v after %s, want %q after %s", err, took, words, x.limit)
+			}
+			if state, _, _ := Done(t.Context(), m.env, x.a); state == Yes {
+				t.Errorf("%s counts as done", x.a.Kind())
+			}
+		})
+	}
 }
 
 func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {

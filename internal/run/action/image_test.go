@@ -1,0 +1,64 @@
+package action
+
+import (
+	"crypto/sha256"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/node/nodetest"
+)
+
+// saved gives a snapshot of the machine's etcd.
+func (m machine) saved() (path string, content []byte) {
+	m.Helper()
+	path = filepath.Join(m.TempDir(), "saved.db")
+	m.once(SaveSnapshot{Member: "m1", Out: path})
+	content, err := os.ReadFile(path)
+	m.must(err)
+	return path, content
+}
+
+func TestWhatIsNoWholeImageIsNeitherTakenNorReplaced(t *testing.T) {
+	t.Parallel()
+	m := serving(t)
+	path, whole := m.saved()
+	db := whole[:len(whole)-sha256.Size]
+	sealed := func(db []byte) []byte { sum := sha256.Sum256(db); return slices.Concat(db, sum[:]) }
+	file := func(content []byte) string {
+		return nodetest.Write(t, filepath.Join(t.TempDir(), "image.db"), string(content))
+	}
+	image := m.do(CheckImage{Path: path}).(Image)
+	m.same("with the planned digest", m.do(CheckImage{Path: path, SHA256: image.SHA256}), image)
+	m.refuses(CheckImage{Path: path + ".absent"}, "check image")
+	m.refuses(CheckImage{Path: file(db)}, "it is not the file that was saved")
+	page := os.Getpagesize()
+	m.refuses(CheckImage{Path: file(sealed(slices.Concat(db[:2*page], make([]byte, len(db)-2*page))))}, "damaged at")
+
+	torn := SaveSnapshot{Member: "m1", Out: file(db)}
+	m.is(torn, Unsure)
+	m.refuses(torn, torn.Out)
+	holds(t, torn.Out, string(db))
+
+	for _, scattered := range []bool{false, true} {
+		a := Salvage{DB: path, Out: filepath.Join(t.TempDir(), "case", "image.db"), Scattered: scattered}
+		if _, pages := m.once(a).(datadir.RecoveredPages); pages != scattered {
+			t.Errorf("page by page: %v, want %v", pages, scattered)
+		}
+		a.DB += ".set-aside"
+		m.do(a)
+		made, err := os.ReadFile(a.Out)
+		m.must(err)
+		for _, other := range [][]byte{made[:len(made)-sha256.Size], sealed(make([]byte, page))} {
+			nodetest.Write(t, a.Out, string(other))
+			m.is(a, Unsure)
+		}
+		m.must(os.Remove(a.Out))
+		m.is(a, No)
+		nodetest.Write(t, a.Out, string(made))
+		nodetest.Write(t, a.Out+".json", `{"sha256":`)
+		m.is(a, No)
+	}
+}
