@@ -66,6 +66,7 @@ func TestOnANodeOfItsOwn(t *testing.T) {
 		"stuck":     realAPI.aStuckLayerIsRestartedOnce,
 		"dns":       realAPI.aLayerThatFailsNowAndThenIsRestarted,
 		"reconnect": realAPI.podsWithoutANetworkAreRestarted,
+		"disk":      realAPI.aSmallDisk,
 		"program":   realAPI.theProgramIsPlaced,
 	})
 }

@@ -84,6 +84,9 @@ func (r realAPI) aBalancerLeadsToAll() {
 	}
 	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), Balanced{Seen: 1, Of: 1})
 	r.waitsFor(AwaitBalancer{dead, []string{api}}, "connection refused")
+	if got, err := r.env.balance(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
+		r.Errorf("one that has led to no API server, and answers afterwards: %+v", got)
+	}
 	for _, a := range []AwaitBalancer{{empty, []string{api}}, {r.relay(empty), []string{empty}}} {
 		if got, err := r.env.balance(r.Context(), a, -time.Second); err == nil || !strings.Contains(err.Error(), "503") {
 			r.Errorf("with nothing that is ready behind it: %+v, %v", got, err)

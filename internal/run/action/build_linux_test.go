@@ -21,6 +21,7 @@ func TestWhatAMemberIsBuiltWith(t *testing.T) {
 	peers := m.env.Config.Members[0].PeerURLs
 	for name, part := range map[string]func(machine, BuildMember){
 		"revision": machine.builtRevision, "edits": machine.builtEdits, "owner": machine.builtOwner, "label": machine.builtLabel,
+		"neighbour": machine.builtNeighbour,
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := cluster.Member{Name: "m1", DataDir: filepath.Join(t.TempDir(), "data"), PeerURLs: peers}
@@ -60,6 +61,18 @@ func (m machine) builtEdits(a BuildMember) {
 	m.same("result of a look", m.is(a, Yes), built)
 }
 
+// builtNeighbour: the folder of another member of the same cluster is not this one's.
+func (m machine) builtNeighbour(a BuildMember) {
+	other := a
+	other.Name, other.PeerURLs = "m2", []string{"http://" + m.closedPort()}
+	a.InitialCluster += ",m2=" + other.PeerURLs[0]
+	other.InitialCluster = a.InitialCluster
+	m.once(other)
+	m.is(a, Unsure)
+	m.refuses(a, a.Dir)
+	m.is(other, Yes)
+}
+
 // builtOwner is that of the old data, and the member's user where that is lost.
 func (m machine) builtOwner(a BuildMember) {
 	uid, gid, err := node.LookUp("nobody")
@@ -76,6 +89,9 @@ func (m machine) builtOwner(a BuildMember) {
 			m.same("owner of "+path, []int{int(s.Uid), int(s.Gid)}, want)
 		}
 	}
+	m.once(a)
+	m.must(os.Chown(a.Dir, 4711, 4712))
+	m.is(a, Yes) // nothing says whose it should be
 	e.Run.Process = &cluster.Process{User: "nobody"}
 	is(uid, gid)
 	if info, err := os.Stat(a.Dir); err != nil || info.Mode().Perm() != 0o700 {

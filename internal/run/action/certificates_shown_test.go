@@ -67,3 +67,11 @@ func TestCertificatesAreIssuedOnce(t *testing.T) {
 	m.is(a, Yes)
 	holds(t, a.path(a.Files[0]), string(first))
 }
+
+func TestARenewalThatNeverBeganNeedsNoWayBack(t *testing.T) {
+	x := newExpired(t)
+	m, a, before := machine{T: t}, ReturnCertificates{Made: x.do.Made, Aside: x.do.Aside}, x.read("pki/server.crt")
+	m.is(a, Yes)
+	m.same("result", m.do(a), note{"no new certificate was made"})
+	holds(t, x.at("pki/server.crt"), before)
+}

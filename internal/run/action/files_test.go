@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/internal/putback"
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/run/internal/place"
@@ -91,4 +92,15 @@ func TestNoFileIsMovedUnderARunningEtcd(t *testing.T) {
 		}
 	}
 	holds(t, key, "theirs")
+}
+
+func TestFilesThatAreNotAsTheyShouldBeAreNoSuccess(t *testing.T) {
+	m := machine{T: t}
+	a, key := putting(t)
+	m.once(a)
+	nodetest.Write(t, a.Aside+".undone", "in the way")
+	m.refuses(Undo(a)[0], a.Aside+".undone")
+	holds(t, key, "of the backup")
+	nodetest.Write(t, key, "changed since")
+	m.is(a, No)
 }

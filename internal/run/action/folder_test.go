@@ -117,4 +117,6 @@ func TestNothingIsMovedUnderARunningMember(t *testing.T) {
 	if _, err := os.Stat(m.DataDir); err != nil {
 		t.Error(err)
 	}
+	lay(t, filepath.Dir(m.DataDir), "beside")
+	s.twice(m.Host, SetAside{From: filepath.Join(filepath.Dir(m.DataDir), "beside"), To: a.To})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 )
@@ -18,6 +19,9 @@ func (m machine) saved() (path string, content []byte) {
 	m.once(SaveSnapshot{Member: "m1", Out: path})
 	content, err := os.ReadFile(path)
 	m.must(err)
+	m.do(Canary{Through: "m1", Case: "later"})
+	m.do(SaveSnapshot{Member: "m1", Out: path})
+	holds(m.T, path, string(content))
 	return path, content
 }
 
@@ -61,4 +65,19 @@ func TestWhatIsNoWholeImageIsNeitherTakenNorReplaced(t *testing.T) {
 		nodetest.Write(t, a.Out+".json", `{"sha256":`)
 		m.is(a, No)
 	}
+}
+
+// aSmallDisk is not filled by a snapshot, since a member may lie there too; and no folder is
+// moved onto it, nor it away.
+func (r realAPI) aSmallDisk() {
+	const disk = "/run/disk"
+	r.shell("mkdir " + disk + "; mount -t tmpfs -o size=128m none " + disk)
+	r.env.Config.Members = []cluster.Member{{Name: "m1", DataDir: r.server.Data, ClientURLs: []string{r.server.Etcd}}}
+	save := SaveSnapshot{Member: "m1", Out: disk + "/saved.db"}
+	r.refuses(save, "save snapshot of m1: ")
+	r.is(save, No)
+	db := nodetest.Write(r.T, filepath.Join(r.TempDir(), "data", "db"), "data")
+	r.refuses(SetAside{From: filepath.Dir(db), To: disk + "/aside"}, "the two lie on different file systems")
+	holds(r.T, db, "data")
+	r.refuses(SetAside{From: disk, To: disk + ".aside"}, "it is a mount point")
 }

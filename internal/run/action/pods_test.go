@@ -22,7 +22,7 @@ func readiness(containers, pod string) string {
 func (r realAPI) heldUpPods() {
 	systemd.Service(r.T, r.name, `ExecStart=/bin/sh -c "sleep 300; :" kubelet --kubeconfig=`+r.server.Kubeconfig)
 	nodetest.KubeletHealth(r.T, func() int { return http.StatusOK })
-	r.own().Kubelet, r.own().API = r.name, ""
+	r.own().Kubelet, r.own().API, r.own().Kubeconfig = r.name, "", r.server.Kubeconfig+".absent"
 	first := r.do(RestartKubelet{}).(Running)
 	r.soon("the kubelet runs", func() bool { return toldConfig(first.PID, "") != "" })
 	r.pod("ready", r.name, "", readiness("True", "True"))
@@ -47,7 +47,7 @@ func (r realAPI) heldUpPods() {
 		r.Fatalf("got %+v, %v; want another kubelet than %d for one pod", got, err, first.PID)
 	}
 
-	r.own().API = "https://" + r.closedPort()
+	r.own().API, r.own().Kubeconfig = "https://"+r.closedPort(), r.server.Kubeconfig
 	if _, err := r.env.restartHeldUp(ctx, -time.Second, unwatched); err == nil || !strings.HasPrefix(err.Error(), "ask for the pods") {
 		r.Errorf("without an API server: got %v, want the kubelet left alone", err)
 	}

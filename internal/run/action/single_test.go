@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 )
@@ -36,7 +37,10 @@ func serving(t *testing.T) machine {
 	t.Cleanup(func() { _ = cmd.Wait() })
 	m.do(AwaitQuorum{Member: "m1", Voters: 1})
 	for range 2 {
-		m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"})
+		begin := time.Now()
+		if m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"}); time.Since(begin) > 15*time.Second {
+			t.Fatal("a canary that was heard is waited for to the end")
+		}
 	}
 	return m
 }
@@ -59,6 +63,31 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	remove := RemoveMember{Through: "m1", ID: add.NotID}
 	m.once(remove)
 	m.do(remove)
+}
+
+// TestALearnerThatRunsNeitherCountsNorLeads until it is promoted.
+func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
+	t.Parallel()
+	m, e := serving(t), oneEtcd(t)
+	e.Name = "m2"
+	m.env.Config.Members = append(m.env.Config.Members, e)
+	m.once(AddLearner{Through: "m1", Name: "m2", PeerURLs: e.PeerURLs})
+	list, err := m.env.joinList(t.Context(), e, m.env.Config.Members[0].ClientURLs)
+	m.must(err)
+	cmd := exec.Command(e.Run.Process.Command[0], append(e.Run.Process.Command[1:], "--name=m2", "--initial-cluster="+list, "--initial-cluster-state=existing")...)
+	m.must(child.Start(t, cmd))
+	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	var leader cluster.LiveMember
+	m.soon("the learner has caught up", func() bool {
+		leader, _ = m.env.statusOf(t.Context(), m.env.Config.Members[0])
+		s, err := m.env.statusOf(t.Context(), e)
+		return err == nil && s.Leader == leader.MemberID && s.AppliedIndex >= leader.AppliedIndex
+	})
+	m.do(Defragment{Member: "m1"})
+	q := m.do(AwaitQuorum{Member: "m1", Voters: 1}).(Quorum)
+	m.same("leader and voters", []any{q.Leader, q.Voters}, []any{leader.MemberID, []string{"m1"}})
+	m.once(PromoteLearner{Through: "m1", Name: "m2", PeerURLs: e.PeerURLs})
+	m.do(AwaitQuorum{Member: "m1", Voters: 2})
 }
 
 func TestUpkeepOfOneMember(t *testing.T) {
@@ -118,6 +147,17 @@ func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAMemberThatDoesNotHearTheCanaryIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		if err, took := m.env.hears(ctx, "m1", "key", "value"), time.Since(begin); err == nil || took < 15*time.Second || took > 25*time.Second {
+			t.Errorf("got %v after %s, want an error after some seconds", err, took)
+		}
+	})
 }
 
 func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
