@@ -46,6 +46,16 @@ func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
 	}
 }
 
+// TestAStrangersFileInANewLogIsKept, and told of: its folder still says that it is unfinished.
+func TestAStrangersFileInANewLogIsKept(t *testing.T) {
+	t.Chdir(t.TempDir())
+	m, a := machine{T: t}, PutInPlace{From: "new", To: ".", LogFiles: true}
+	m.shell("mkdir new; touch new/1.wal new/notes")
+	m.refuses(a, "new.placing")
+	m.same("files", filesHere(t), "1.wal new.placing/notes")
+	m.is(a, No)
+}
+
 func filesHere(t *testing.T) string {
 	t.Helper()
 	var files []string
