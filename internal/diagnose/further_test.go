@@ -195,6 +195,22 @@ func TestALogOnAMakeshiftDB(t *testing.T) {
 	}
 }
 
+// TestAgesAreWeighedOnlyBetweenBackups: a survivor is not put aside for what is later and has less.
+func TestAgesAreWeighedOnlyBetweenBackups(t *testing.T) {
+	w := lastSurvivor()
+	with(w, "later", 50, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || candidate(w, "snapshot:hm1:later").Chosen {
+		t.Errorf("from %s", c.ID)
+	}
+}
+
+func TestLogsWithoutAnyDBAreNamedAsWhyTheLossIsUnknown(t *testing.T) {
+	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB).Snapshot(70)
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || !strings.Contains(c.Loss.Revisions.Why, "the logs are kept") {
+		t.Errorf("from %s, losing %+v", c.ID, c.Loss.Revisions)
+	}
+}
+
 // logGone takes the log from a member, and puts its db at an entry, which is its revision too.
 func logGone(w *stories.World, name string, entry uint64) *stories.World {
 	d := &w.Damaged(name, cluster.DamageWALMissing).M(name).Disk.Value
@@ -246,6 +262,17 @@ func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
 		if c.Kind == diagnose.FromPages && (d.Level.Data != diagnose.D1 || !allows(d, diagnose.ActRebuild) || !forbids(d, diagnose.ActRestore)) {
 			t.Errorf("beside %s: %s, allowed %v", name, d.Level, d.Allowed)
 		}
+	}
+}
+
+func TestOnlyAnIntactDBWithoutALogIsPreferred(t *testing.T) {
+	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog).Snapshot(70)
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || candidate(w, "remains:m1").Revision.Value != 80 {
+		t.Errorf("beside the log of another life: from %s", c.ID)
+	}
+	w = logGone(logGone(stories.Serving().Gone("m3").Dead("m1", "m2"), "m1", 500), "m2", 600).Damaged("m2", cluster.DamageDBTruncated).Snapshot(70)
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "remains:m1" || candidate(w, "remains:m2").Why.Key != "candidate.remains" {
+		t.Errorf("beside a damaged db: from %s, and of that one it says %s", c.ID, candidate(w, "remains:m2").Why)
 	}
 }
 

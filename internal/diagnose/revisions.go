@@ -12,6 +12,9 @@ import (
 // snapshot alone does not tell: it cannot know what came after it.
 func (v view) highest() cluster.Known[int64] {
 	out := cluster.Unknown[int64]("neither a member, nor a log, nor a witness tells")
+	if slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && wholeLog(m) }) {
+		out.Why = "the logs are kept, but no db is left on which they could be replayed"
+	}
 	note := func(r int64) {
 		if !out.OK || r > out.Value {
 			out = cluster.Is(r)
