@@ -18,7 +18,10 @@ func findOtherLife(v view) []sighting {
 	var out []sighting
 	note := func(m memberView, why string) {
 		r := revisionOf(m).Value
-		if r > 1 && r <= v.ownRevision() { // one that has more is HistoryRewound's
+		if log := m.facts.Disk.Value.Log.Value; r == 0 && log.FromBirth { // its db is gone, and its log has it all
+			r = 1 + log.RevisionsBeyondDB
+		}
+		if r > 1 && (r <= v.ownRevision() || !revisionOf(m).OK) { // a db that has more is HistoryRewound's
 			out = append(out, sighting{m.cfg.Name, []any{r}, []string{why}})
 		}
 	}
@@ -38,7 +41,8 @@ func findOtherLife(v view) []sighting {
 	return out
 }
 
-// hadQuorum tells data that several of the configured members have written together.
+// hadQuorum tells data that several of the configured members have written together, or may
+// have: a db that is broken, or was never written out, lists nobody.
 func (v view) hadQuorum(m memberView) bool {
 	here := 0
 	for _, e := range memberList(m) {
@@ -46,7 +50,7 @@ func (v view) hadQuorum(m memberView) bool {
 			here++
 		}
 	}
-	return here > 1 && !justRestored(m)
+	return (here > 1 || len(memberList(m)) == 0 && !m.facts.Live.OK) && !justRestored(m)
 }
 
 // restoredByHand tells that the members' logs begin with a restore which no case of Salvor knows.

@@ -145,6 +145,8 @@ func TestCorruptAlarm(t *testing.T) {
 	for n, s := range map[string]string{"m1": one, "m2": one, "m3": other} {
 		l.restore(n, s, l.names(n)...)
 	}
-	l.up("--corrupt-check-time=1s")
+	for _, m := range l.cfg.Members { // the alarm may come before any write
+		l.start(m.Name, "--corrupt-check-time=1s")
+	}
 	l.eventually(diagnose.CorruptAlarm)
 }

@@ -52,6 +52,8 @@ func TestTwoBeganEmptyAndOvertookTheThird(t *testing.T) {
 	l.onlyByName("quorum")
 	l.kill("m1", "m2")
 	l.onlyByName("survivor:m3")
+	l.must(os.Remove(l.member("m3").DB()))
+	l.onlyByName("disks") // its log alone still has the writes
 }
 
 // TestRestoredByHandWithABump: the higher revision is the older data.
