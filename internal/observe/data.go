@@ -37,11 +37,7 @@ func (r *running) runs() bool {
 // serves waits for what is known, and tells whether the member reaches a quorum.
 func (r *running) serves() bool {
 	<-r.known
-	return serves(r.live)
-}
-
-func serves(live cluster.Known[cluster.LiveMember]) bool {
-	return live.OK && live.Value.Linearizable.OK && live.Value.Linearizable.Value
+	return serving(r.live)
 }
 
 // young waits for what is known, and tells whether the member has hardly any history.

@@ -17,7 +17,7 @@ func relateAll(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
 	ctx, cancel := partOf(ctx, 2)
 	defer cancel()
 	for _, facts := range f.Members {
-		if m, _ := cfg.Member(facts.Name); !serves(facts.Live) {
+		if m, _ := cfg.Member(facts.Name); !serving(facts.Live) {
 			relate(ctx, m, facts.Disk.Value, f.Snapshots)
 		}
 	}

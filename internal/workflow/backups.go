@@ -32,8 +32,7 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 	if cfg.Vault == nil {
 		return s
 	}
-	c, _ := s.Diagnosis.Chosen()
-	if s.Diagnosis.Level.Data != diagnose.D2 && s.Diagnosis.Level.Data != diagnose.D3 && c.Kind != diagnose.FromPages {
+	if c, _ := s.Diagnosis.Chosen(); !onlyBackups(s) && c.Kind != diagnose.FromPages {
 		return w.withNewest(ctx, cfg, s, budget/2)
 	}
 	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
