@@ -42,6 +42,7 @@ func (v view) candidates() []Candidate {
 	v.weighTimes(out)
 	v.explainPassed(out)
 	v.preferDB(out)
+	v.doubtUnread(out)
 	return out
 }
 

@@ -117,6 +117,20 @@ func (v view) unreadBefore(c Candidate) (newest backup, found bool) {
 	return newest, found
 }
 
+// doubtUnread names, beside the chosen survivor, a later snapshot that is packed or was not
+// read: the survivor may have been down by then.
+func (v view) doubtUnread(cs []Candidate) {
+	for i, c := range cs {
+		if !c.Chosen || c.Kind != FromSurvivor || c.Loss.Proven {
+			continue
+		}
+		if b, found := v.unreadBefore(c); found {
+			doubt := say.New("candidate.places-unread", b.id())
+			cs[i].Loss.Doubt = &doubt
+		}
+	}
+}
+
 // packed finds the newest snapshot that nobody can take before it is unpacked, where
 // nothing as new could be read.
 func (v view) packed() (newest backup, found bool) {

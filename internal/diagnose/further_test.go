@@ -195,6 +195,15 @@ func TestALogOnAMakeshiftDB(t *testing.T) {
 	}
 }
 
+func TestALaterPackedSnapshotIsADoubtOnTheSurvivor(t *testing.T) {
+	for later, want := range map[time.Duration]bool{2 * time.Hour: true, 0: false} {
+		w := with(lastSurvivor(), "/b/s.db.gz", 0, unopened(later, "gzip", "gunzip"))
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || strings.Contains(c.Loss.Doubt.String(), "s.db.gz") != want {
+			t.Errorf("%s later than an hour ago: from %s: %s", later, c.ID, c.Loss.Doubt)
+		}
+	}
+}
+
 // TestAgesAreWeighedOnlyBetweenBackups: a survivor is not put aside for what is later and has less.
 func TestAgesAreWeighedOnlyBetweenBackups(t *testing.T) {
 	w := lastSurvivor()
