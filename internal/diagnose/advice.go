@@ -53,6 +53,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		forbid(ActRestartOthers, "quorum")
 	case MajorityLost, DataDamaged:
 		allowed = d.waysBack()
+		if _, waits := d.Waiting(); waits {
+			v.allowSearch(d, allow)
+		}
 	case AllLost:
 		allowed = d.waysBack()
 		v.allowSearch(d, allow)
@@ -180,7 +183,8 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")
 	case d.Level.Data == D1:
-		if _, further := d.further(); !further {
+		_, waits := d.Waiting()
+		if _, further := d.further(); !further && !waits {
 			forbid(ActRestore, "survivor")
 		}
 	case d.Level.Data == DUnknown:

@@ -32,35 +32,36 @@ func (v view) candidates() []Candidate {
 	out = slices.Concat(out, v.around(behind, v.kept(highest)), v.remains())
 	v.doubtBehind(out)
 	doubtBehindLogs(out)
-	if c, ok := firstUsable(out); ok && c.stored() {
-		if newest, unread := v.unreadBefore(c); unread {
-			wait(out, newest)
-			return out
-		}
-	}
-	choose(out)
-	v.weighTimes(out)
-	v.explainPassed(out)
-	v.preferDB(out)
-	v.doubtUnread(out)
+	v.decide(out)
 	return out
 }
 
-func firstUsable(cs []Candidate) (Candidate, bool) {
-	for _, c := range cs {
-		if c.Integrity != Unusable && c.Kind != FromPages {
-			return c, true
-		}
+// decide chooses the first that can be recommended, unless something newer is unread.
+// What is younger, or an intact db with more, then takes its place.
+func (v view) decide(cs []Candidate) {
+	first := slices.IndexFunc(cs, Candidate.eligible)
+	if first < 0 {
+		return
 	}
-	return Candidate{}, false
+	if newest, unread := v.awaitedBefore(cs[first]); unread {
+		wait(cs, newest)
+		return
+	}
+	choose(cs, first)
+	v.weighTimes(cs)
+	v.explainPassed(cs)
+	v.preferDB(cs)
 }
+
+// eligible tells what can be recommended by its place in the order. The others have
+// their reason already.
+func (c Candidate) eligible() bool { return c.Integrity != Unusable && c.Kind != FromPages }
 
 // wait chooses nothing, since what would come first was not read to its end.
 func wait(cs []Candidate, unread backup) {
 	for i := range cs {
 		switch c := &cs[i]; {
-		case c.Integrity == Unusable, c.Kind == FromPages:
-			// its own reason stands
+		case !c.eligible():
 		case unread.inPieces():
 			c.Why = say.New("candidate.newer-in-pieces", snapshotID(unread.host, unread.Path), c.ID)
 		case unread.Packed != "":
@@ -83,15 +84,18 @@ func (d Diagnosis) waitsFor() (id string, ok bool) {
 	return "", false
 }
 
-// choose marks the first usable candidate and gives the others their reason.
-func choose(cs []Candidate) {
-	chosen := -1
-	for i := range cs {
-		if cs[i].Integrity != Unusable && cs[i].Kind != FromPages {
-			chosen = i
-			break
-		}
+// Waiting gives the candidate that would be recommended if nothing newer were unread.
+// Its reason says what to do.
+func (d Diagnosis) Waiting() (Candidate, bool) {
+	i := slices.IndexFunc(d.Candidates, Candidate.eligible)
+	if i < 0 || !slices.Contains([]string{"candidate.newest-unread", "candidate.newer-unread", "candidate.newer-packed", "candidate.newer-in-pieces"}, d.Candidates[i].Why.Key) {
+		return Candidate{}, false
 	}
+	return d.Candidates[i], true
+}
+
+// choose marks one candidate and gives the others their reason.
+func choose(cs []Candidate, chosen int) {
 	for i := range cs {
 		c := &cs[i]
 		switch {
@@ -104,16 +108,15 @@ func choose(cs []Candidate) {
 			if c.Kind == FromDisks && !c.Loss.Proven {
 				c.Why = say.New("candidate.chosen.disks-unproven")
 			}
-		case c.Integrity == Unusable, c.Kind == FromPages:
-			// its own reason stands
-		case chosen >= 0 && c.Kind == FromSurvivor && cs[chosen].Kind == FromSurvivor:
+		case !c.eligible():
+		case c.Kind == FromSurvivor && cs[chosen].Kind == FromSurvivor:
 			b := cs[chosen]
 			if c.LastTerm == b.LastTerm && c.LastIndex == b.LastIndex {
 				c.Why = say.New("candidate.level", c.LastTerm, c.LastIndex)
 				continue
 			}
 			c.Why = say.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
-		case chosen >= 0 && c.stored() && cs[chosen].stored():
+		case c.stored() && cs[chosen].stored():
 			c.Why = say.New("candidate.older", cs[chosen].place())
 		case c.stored() && c.Revision.Value > cs[chosen].Revision.Value:
 			c.Why = say.New("candidate.has-more", cs[chosen].ID, c.ID)

@@ -101,7 +101,7 @@ func (v view) olderThanRead(s cluster.SnapshotFacts) bool {
 	return s.Modified.Before(v.newest.Modified) && !s.Modified.IsZero()
 }
 
-// unreadBefore finds a snapshot that is newer than a stored candidate, as far as its
+// unreadBefore finds a snapshot that is newer than a candidate, as far as its
 // revision or its time tells, and was not read to its end: nothing older is
 // recommended before it was.
 func (v view) unreadBefore(c Candidate) (newest backup, found bool) {
@@ -117,18 +117,21 @@ func (v view) unreadBefore(c Candidate) (newest backup, found bool) {
 	return newest, found
 }
 
-// doubtUnread names, beside the chosen survivor, a later snapshot that is packed or was not
-// read: the survivor may have been down by then.
-func (v view) doubtUnread(cs []Candidate) {
-	for i, c := range cs {
-		if !c.Chosen || c.Kind != FromSurvivor || c.Loss.Proven {
-			continue
-		}
-		if b, found := v.unreadBefore(c); found {
-			doubt := say.New("candidate.places-unread", b.id())
-			cs[i].Loss.Doubt = &doubt
-		}
+// awaitedBefore finds the snapshot that has to be read before a candidate is recommended.
+// A survivor that is not proven to have it all may have been down when that was saved;
+// its files are as young as its last start, its leases are not.
+func (v view) awaitedBefore(c Candidate) (backup, bool) {
+	if c.stored() {
+		return v.unreadBefore(c)
 	}
+	if c.Kind != FromSurvivor || c.Loss.Proven {
+		return backup{}, false
+	}
+	if lived := v.lastLived(c).renewed; later(c.At, lived) {
+		c.At = lived.Add(clockLeeway)
+	}
+	b, found := v.unreadBefore(c)
+	return b, found && !v.olderThanRead(b.SnapshotFacts)
 }
 
 // packed finds the newest snapshot that nobody can take before it is unpacked, where

@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -195,11 +196,30 @@ func TestALogOnAMakeshiftDB(t *testing.T) {
 	}
 }
 
-func TestALaterPackedSnapshotIsADoubtOnTheSurvivor(t *testing.T) {
-	for later, want := range map[time.Duration]bool{2 * time.Hour: true, 0: false} {
-		w := with(lastSurvivor(), "/b/s.db.gz", 0, unopened(later, "gzip", "gunzip"))
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || strings.Contains(c.Loss.Doubt.String(), "s.db.gz") != want {
-			t.Errorf("%s later than an hour ago: from %s: %s", later, c.ID, c.Loss.Doubt)
+// TestASurvivorWaitsForALaterSnapshot that nobody has read: it may have been down by then.
+func TestASurvivorWaitsForALaterSnapshot(t *testing.T) {
+	packed, unread := unopened(2*time.Hour, "gzip", "gunzip"), unopened(2*time.Hour, "", "")
+	for name, x := range map[string]struct {
+		w         *stories.World
+		act, next string
+	}{
+		"packed":                   {with(lastSurvivor(), "s", 0, packed), diagnose.ActUnpack, "salvor diagnose"},
+		"in pieces":                {with(lastSurvivor(), "s", 0, unopened(2*time.Hour, cluster.PackedSplit, "cat")), diagnose.ActJoinPieces, "salvor diagnose"},
+		"out of time":              {with(lastSurvivor(), "s", 0, unread), diagnose.ActReadRest, "salvor diagnose --budget 5m"},
+		"beside damaged members":   {with(logGone(logGone(stories.Serving().Dead("m1", "m2", "m3"), "m2", 9), "m3", 9), "s", 0, packed), diagnose.ActUnpack, "salvor diagnose"},
+		"later than its leases":    {with(lastSurvivor(), "s", 0, unopened(0, "gzip", "gunzip")), diagnose.ActUnpack, "salvor diagnose"},
+		"earlier":                  {with(lastSurvivor(), "s", 0, unopened(-23*time.Hour+time.Second, "gzip", "gunzip")), diagnose.ActRebuild, "salvor recover"},
+		"earlier than one read":    {with(with(lastSurvivor(), "s", 0, packed), "read", 50, func(s *cluster.SnapshotFacts) { s.Modified = s.Modified.Add(3 * time.Hour) }), diagnose.ActRebuild, "salvor recover"},
+		"two logs prove the whole": {with(stories.Serving().Gone("m3").Dead("m1", "m2").Damaged("m2", cluster.DamageDB), "s", 0, packed), diagnose.ActRebuild, "salvor recover"},
+	} {
+		d := diagnose.Diagnose(x.w.Facts)
+		_, chosen := d.Chosen()
+		c, waits := d.Waiting()
+		if chosen != (x.act == diagnose.ActRebuild) || waits == chosen || !allows(d, x.act) || d.Next != x.next {
+			t.Errorf("%s: chosen %v, waits %v, allowed %v, next %q", name, chosen, waits, d.Allowed, d.Next)
+		}
+		if waits && (!strings.Contains(c.Why.String(), "--source survivor:m1") || allows(d, diagnose.ActRebuild) || strings.Contains(fmt.Sprint(d.Forbidden), "newer writes")) {
+			t.Errorf("%s: %s; forbidden %v", name, c.Why, d.Forbidden)
 		}
 	}
 }

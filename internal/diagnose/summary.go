@@ -115,6 +115,9 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if d.Scenario == MemberLost && v.awaitsOthers() {
 		return "salvor explain " + string(NodeReset)
 	}
+	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
+		return d.lookAgain()
+	}
 	switch d.Scenario {
 	case Healthy:
 		if d.Cause == nil {
@@ -123,11 +126,9 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster:
 		return "salvor recover"
 	case AllLost:
-		if _, ok := d.waitsFor(); ok {
-			return "salvor diagnose --budget 5m"
-		}
-		if _, packed := v.packed(); packed && d.Level.Data == DUnknown {
-			return "salvor diagnose" // once it is unpacked, which the advice says how to do
+		_, waits := d.Waiting()
+		if _, packed := v.packed(); waits || packed && d.Level.Data == DUnknown {
+			return d.lookAgain()
 		}
 		if d.Level.Data == DUnknown && v.vaultHides() {
 			return "salvor vault ls"
@@ -148,4 +149,12 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 		return "salvor diagnose --verbose"
 	}
 	return "salvor explain " + string(d.Cause.Code)
+}
+
+// lookAgain is the command that sees a snapshot which could not be read.
+func (d Diagnosis) lookAgain() string {
+	if _, ok := d.waitsFor(); ok {
+		return "salvor diagnose --budget 5m"
+	}
+	return "salvor diagnose" // once it is unpacked, which the advice says how to do
 }

@@ -44,7 +44,7 @@ func unpack(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
 	}
 	s.Packed, s.Trailer, s.Damage = strings.Join(in, " + "), "", nil
 	s.Unpack = packed.Command(s.Path, kind, slices.Contains(in, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
-	if !written.IsZero() && written.Before(s.Modified) {
+	if !written.IsZero() && written.Add(2*time.Second).Before(s.Modified) { // archives round their times down
 		s.Modified = written
 	}
 	return commit

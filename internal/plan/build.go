@@ -179,6 +179,9 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 		if d.Level.Data == diagnose.DUnknown {
 			return diagnose.Candidate{}, fmt.Errorf("%w: %s", ErrUnseen, d.Summary)
 		}
+		if s, ok := d.Waiting(); ok {
+			return diagnose.Candidate{}, fmt.Errorf("%w: %s: %s", ErrUnseen, s.ID, s.Why)
+		}
 		if r, ok := d.PageRecovery(); ok {
 			return diagnose.Candidate{}, fmt.Errorf("%w; look for a backup, and only where there is none: --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
 		}

@@ -47,7 +47,10 @@ const vaultBeforeStart = 3 * time.Second
 // withNewest holds the disks of a cluster that stands still against the newest that the vault
 // has of it, the end of its shipped log or its last backup: they may be behind that.
 func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
-	c, _ := s.Diagnosis.Chosen()
+	c, chosen := s.Diagnosis.Chosen()
+	if !chosen {
+		c, _ = s.Diagnosis.Waiting()
+	}
 	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
