@@ -34,6 +34,7 @@ func volume(name, claim string) string {
 // setTraps leaves a cluster as a backup may find it: controllers are about to act.
 func (b *bench) setTraps() {
 	b.kubectl("create namespace traps")
+	b.kubectl("-n traps wait serviceaccount/default --for=create --timeout=2m")
 	for _, name := range []string{"operator", "gitops"} {
 		b.kubectl("-n traps create serviceaccount " + name)
 		b.kubectl("-n traps create rolebinding " + name + " --clusterrole=edit --serviceaccount=traps:" + name)
