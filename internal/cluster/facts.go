@@ -330,6 +330,13 @@ func (f Facts) Host(name string) (HostFacts, bool) {
 	return HostFacts{}, false
 }
 
+// GivenUp tells a host that the operator calls gone, and of which nothing says otherwise.
+func (f Facts) GivenUp(name string) bool {
+	own, _ := f.Config.Host(name)
+	h, _ := f.Host(name)
+	return own.Gone && !h.Reached.OK && len(h.Heard) == 0
+}
+
 // Member finds the facts of a member by name.
 func (f Facts) Member(name string) (MemberFacts, bool) {
 	for _, h := range f.Hosts {

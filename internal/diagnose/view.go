@@ -94,8 +94,7 @@ func viewMember(f cluster.Facts, m cluster.Member) memberView {
 	mv := memberView{cfg: m, now: f.At, facts: unseen(m.Name)}
 	h, ok := f.Host(m.Host)
 	if !ok || !h.Reached.OK {
-		host, _ := f.Config.Host(m.Host)
-		mv.gone = host.Gone && len(h.Heard) == 0
+		mv.gone = f.GivenUp(m.Host)
 		return mv
 	}
 	mv.reached, mv.blind = true, h.ClientProblem != ""

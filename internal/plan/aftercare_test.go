@@ -23,6 +23,11 @@ func TestAftercareOfOldData(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	if p := kubePlan(t, w); p.Stale() || slices.Contains(p.Checks(), plan.CheckDataPlane) {
 		t.Error("a survivor that knows of no loss is taken for old")
+	} else if _, waits := p.Step("await-quarantine@hm1"); waits {
+		t.Error("it waits for a quarantine, and there is none")
+	}
+	if p, _ := build(t, "all-lost"); p.Stale() {
+		t.Error("an etcd alone has no Kubernetes that knew more")
 	}
 	d, c := diagnose.Diagnose(w.Facts), choices()
 	for i := range d.Candidates {
@@ -38,6 +43,11 @@ func TestAftercareOfOldData(t *testing.T) {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.BuildMember); ok && len(a.Edits) != 2 {
 			t.Errorf("%s would differ from the others", s.ID)
+		}
+	}
+	for _, id := range []plan.StepID{"record-pods@hm1", "restart-pods@hm1"} {
+		if _, ok := p.Step(id); ok {
+			t.Errorf("%s has no pods to work on", id)
 		}
 	}
 	var read plan.Plan

@@ -35,7 +35,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := blind(f); err != nil {
 		return Plan{}, err
 	}
-	if err := refusal(d, c); err != nil {
+	if err := refusal(f, d, c); err != nil {
 		return Plan{}, err
 	}
 	source, err := pick(d, c)
@@ -86,9 +86,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 }
 
 // refusal says why a scenario has no plan.
-func refusal(d diagnose.Diagnosis, c Choices) error {
+func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	if (c.Rewind || c.Takeover != nil) && d.Level.Data == diagnose.D0 {
-		return rewindRefusal(d)
+		return rewindRefusal(f, d)
 	}
 	switch d.Scenario {
 	case diagnose.Healthy:

@@ -434,3 +434,10 @@ func TestRollbackLetsTheLivingLive(t *testing.T) {
 		t.Error("the API server stays held back")
 	}
 }
+
+// TestKubeletsOfControlPlanesComeFirst: before their static pods are started, or else before the workers'.
+func TestKubeletsOfControlPlanesComeFirst(t *testing.T) {
+	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+	w.Facts.Config.Members[1].Run = cluster.Supervisor{Systemd: "etcd"}
+	inOrder(t, kubePlan(t, w), "restart-kubelet@hm1", "start-member@m1", "await-api@hm1", "restart-kubelet@hm2", "restart-kubelet@worker")
+}

@@ -75,7 +75,7 @@ func TestChoicesThatMakeNoPlan(t *testing.T) {
 			t.Errorf("%+v are enough", c)
 		}
 	}
-	if err := refusal(diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
+	if err := refusal(cluster.Facts{}, diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
 		t.Errorf("the quorum is named where no member has strayed: %v", err)
 	}
 	for path, fetched := range map[string]bool{"/state/" + cluster.FetchedDir + "/c": true, "/backups/c": false} {

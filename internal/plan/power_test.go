@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
 )
@@ -48,5 +49,17 @@ func TestOrderOfPower(t *testing.T) {
 				t.Errorf("forced %t: %+v", o.Force, s)
 			}
 		}
+	}
+}
+
+// TestNothingHoldsUpAStart: not a machine that stays away, nor a full disk; only a missing quorum.
+func TestNothingHoldsUpAStart(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	on, _ := plan.PowerOn(cfg, nil, "", "x")
+	boot, _ := on.Step("await-boot@hm1")
+	quorum, _ := on.Step("await-quorum@m1.after")
+	off, _ := plan.PowerOff(cfg, plan.Stop{Lives: map[string]action.Life{"hm1": {}}}, "x")
+	if !boot.Spare || quorum.Spare || !on.DespiteFullDisks() || off.DespiteFullDisks() {
+		t.Errorf("%+v\n%+v", boot, quorum)
 	}
 }

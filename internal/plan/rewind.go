@@ -9,10 +9,10 @@ import (
 )
 
 // rewindRefusal says why a cluster whose data is intact cannot be put back in time.
-func rewindRefusal(d diagnose.Diagnosis) error {
+func rewindRefusal(f cluster.Facts, d diagnose.Diagnosis) error {
 	for _, m := range d.Members {
-		if m.State == diagnose.StateUnknown {
-			return fmt.Errorf("%w: member %s cannot be seen, and would keep today's data: reach %s, or name it with --gone", ErrUnseen, m.Name, m.Host)
+		if m.State == diagnose.StateUnknown && !f.GivenUp(m.Host) {
+			return fmt.Errorf("%w: member %s cannot be seen, and would keep today's data: reach %s, or switch it off and name it with --gone", ErrUnseen, m.Name, m.Host)
 		}
 	}
 	if d.Scenario == diagnose.CertsExpired || d.Scenario == diagnose.Blocked {
@@ -26,7 +26,9 @@ func rewindRefusal(d diagnose.Diagnosis) error {
 func (b *builder) rewind() {
 	b.warn("rewind", b.plan.Source.At.UTC().Format(time.RFC3339))
 	if l := &b.plan.Loss; alive(b.diag) {
-		l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster still takes writes", l.Revisions.Value)
+		if l.Revisions.OK {
+			l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster still takes writes", l.Revisions.Value)
+		}
 		l.Objects, l.Proven = cluster.Unknown[int64]("the cluster still takes writes"), false
 	}
 }

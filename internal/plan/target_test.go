@@ -65,3 +65,13 @@ func TestTarget(t *testing.T) {
 		})
 	}
 }
+
+// TestASnapshotThatNamesNoVersion is not taken for one of the version of a member's db.
+func TestASnapshotThatNamesNoVersion(t *testing.T) {
+	w := stories.All()["majority-lost"].World
+	w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.6.0"
+	p, err := from(w, theSnapshot)
+	if s, _ := p.Step("build-member@m1"); err != nil || s.Action.(action.BuildMember).Target != "" {
+		t.Errorf("%v: %+v", err, s.Action)
+	}
+}

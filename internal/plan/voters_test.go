@@ -145,3 +145,57 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 		t.Errorf("%s have another history", got)
 	}
 }
+
+// TestTheListOfMembersComesFromTheDiskThatHasAppliedMost of this cluster's: m1's still has m3.
+func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*cluster.DataDir)
+		want   int
+	}{
+		"further":            {func(*cluster.DataDir) {}, 2},
+		"behind":             {func(d *cluster.DataDir) { d.DB.Value.ConsistentIndex = 89 }, 3},
+		"without a list":     {func(d *cluster.DataDir) { d.DB.Value.Members = nil }, 3},
+		"of another cluster": {func(d *cluster.DataDir) { d.ClusterID.Value++ }, 3},
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		d := &w.M("m2").Disk.Value
+		d.DB.Value.ConsistentIndex, d.DB.Value.Members = 95, d.DB.Value.Members[:2]
+		c.change(d)
+		if got := builderOf(w).memberList(); len(got) != c.want {
+			t.Errorf("m2's is %s: %v", name, got)
+		}
+	}
+}
+
+// TestWhatIsKeptInADataDirStaysWhereItIs: only the folder member moves.
+func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
+	db := cluster.Is(cluster.DB{})
+	for name, c := range map[string]struct {
+		there cluster.HostFacts
+		moves string
+	}{
+		"a snapshot":     {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/s.db", DB: db}}}, "/d/m1/member"},
+		"a moved member": {cluster.HostFacts{Copies: []cluster.CopyFacts{{Path: "/d/m1/member.bak"}}}, "/d/m1/member"},
+		"one beside it":  {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1.db", DB: db}}}, "/d/m1"},
+		"one in member":  {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/member/s.db", DB: db}}}, "/d/m1"},
+		"no snapshot":    {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/s.db"}}}, "/d/m1"},
+	} {
+		w := stories.Serving()
+		w.Facts.Hosts[0].Snapshots, w.Facts.Hosts[0].Copies = c.there.Snapshots, c.there.Copies
+		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != c.moves {
+			t.Errorf("%s: %s moves", name, got.live)
+		}
+	}
+}
+
+func TestQuotaFromTheEnvironment(t *testing.T) {
+	for _, c := range []struct {
+		flag, env string
+		want      int64
+	}{{"--name=x", "ETCD_QUOTA_BACKEND_BYTES=5", 5}, {"--quota-backend-bytes=7", "ETCD_QUOTA_BACKEND_BYTES=5", 7}, {"--name=x", "5", etcdQuota}} {
+		m := cluster.Member{Name: "m1", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", c.flag}, Env: []string{c.env}}}}
+		if got := builderOf(stories.Serving()).quota(m); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
