@@ -6,12 +6,15 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
 )
@@ -132,4 +135,24 @@ func TestOneMissingThingIsEnoughToAdaptAStep(t *testing.T) {
 		t.Errorf("no member is missing, and the quorum is awaited by %+v", s)
 	}
 	away.startAgain(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // without a fleet: nobody may be asked
+}
+
+// TestAStepOutlivesABrokenConnection: it is tried again, with the lock taken anew.
+func TestAStepOutlivesABrokenConnection(t *testing.T) {
+	x := twoHosts(t)
+	x.p.Steps = slices.Insert(x.p.Steps, 0, plan.Step{ID: "hook", Host: "a", Action: action.RunHook{Command: []string{"sh", "-c",
+		`test -e "$0" || { touch "$0"; exec sleep 60; }`, x.at("a", "began")}}})
+	x.p.Steps[1].Needs = []plan.StepID{"hook"}
+	go func() {
+		for ; t.Context().Err() == nil; time.Sleep(10 * time.Millisecond) {
+			if _, err := os.Stat(x.at("a", "began")); err == nil {
+				s, _ := x.streams.Load("a")
+				_ = s.(host.Stream).Close()
+				return
+			}
+		}
+	}()
+	if err := x.runner().Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
+		t.Errorf("%v, moved %q", err, x.moved())
+	}
 }

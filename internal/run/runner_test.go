@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -33,6 +34,8 @@ type two struct {
 	p   plan.Plan
 	// dead are hosts that cannot be reached.
 	dead map[string]bool
+	// streams has the last connection to each host.
+	streams sync.Map
 }
 
 var errNoRoute = errors.New("no route to host")
@@ -108,7 +111,9 @@ func (w way) Start(ctx context.Context, args ...string) (host.Stream, error) {
 	if w.dead[w.to] {
 		return nil, errNoRoute
 	}
-	return w.Local.Start(ctx, args...)
+	s, err := w.Local.Start(ctx, args...)
+	w.streams.Store(w.to, s)
+	return s, err
 }
 
 // moved tells which folders were set aside.
