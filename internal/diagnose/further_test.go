@@ -2,6 +2,7 @@ package diagnose_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +92,7 @@ func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 			w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = cluster.Known[cluster.Hazards]{}, w.Facts.At.Add(-2*time.Hour)
 		}, true},
 		"of a life before":        {func(w world, b backup) { b.Created = w.Facts.At.Add(-48 * time.Hour) }, false},
+		"nobody has signed it":    {func(_ world, b backup) { b.Untrusted = true }, false},
 		"by a wrong clock":        {func(w world, b backup) { b.Created = w.Facts.At.Add(time.Hour) }, false},
 		"salvaged from old data":  {func(_ world, b backup) { b.Salvaged = true }, false},
 		"its proof has failed":    {func(_ world, b backup) { b.Failed = true }, false},
@@ -328,6 +330,32 @@ func TestEntriesBehindDamageAreLost(t *testing.T) {
 		log.RevisionsBeyondDB, log.FromBirth = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
 		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Value != 19 {
 			t.Errorf("%s: to revision %d, want %d; it loses %+v, want 19", db, c.Revision.Value, want, c.Loss.Revisions)
+		}
+	}
+}
+
+// TestADBBesideAMembersOwnIsToldItsName, on that member's machine only.
+func TestADBBesideAMembersOwnIsToldItsName(t *testing.T) {
+	for path, want := range map[string]string{"/d/m1/member/snap/db.bak": "candidate.renamed-db", "/d/m2/member/snap/db.bak": "candidate.no-trailer"} {
+		w := with(allGone(), path, 70, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing })
+		if got := candidate(w, "snapshot:hm1:"+path).Why; got.Key != want {
+			t.Errorf("%s: %s", path, got)
+		}
+	}
+}
+
+// TestWhatIsFetchedOfABackupThatHasPassedComesFirst too, and no other file by that.
+func TestWhatIsFetchedOfABackupThatHasPassedComesFirst(t *testing.T) {
+	for _, sum := range []string{"abc", ""} {
+		w := with(lastSurvivor(), "fetched", 5000, func(s *cluster.SnapshotFacts) { s.SHA256 = sum })
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", SHA256: sum, Here: []string{"disk"}, Revision: 5000,
+			ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour)}})
+		all := diagnose.Diagnose(w.Facts).Candidates
+		at := func(id string) int {
+			return slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.ID == id })
+		}
+		if at("snapshot:hm1:fetched") < at("survivor:m1") != (sum != "") {
+			t.Errorf("digest %q: %v", sum, all)
 		}
 	}
 }
