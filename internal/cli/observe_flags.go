@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -17,11 +18,13 @@ import (
 type observeFlags struct {
 	budget time.Duration
 	gone   []string
+	hash   bool
 	vault  vaultFlags
 }
 
 func (s *observeFlags) addFlags(c *cobra.Command) {
 	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultBudget, "how long a look at all machines may take; more for very large data dirs")
+	c.Flags().BoolVar(&s.hash, "hash", false, "compare the members' data by hash however large it is (without it only up to 256 MiB); DANGER: each member in turn takes no writes meanwhile, for seconds where it has gigabytes")
 	c.Flags().StringSliceVar(&s.gone, "gone", nil, "machines that, with their disks, will never come back: what lay there counts as lost instead of unknown (you answer for that)")
 	c.Flags().StringArrayVar(&s.vault.targets, "target", nil, "look for backups on this target (written as for salvor vault), in the place of those of salvor.yaml; may be repeated")
 	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
@@ -36,7 +39,9 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 	if s.budget <= 0 {
 		return cfg, usageError{fmt.Errorf("--budget %s: give a time such as 30s", s.budget)}
 	}
-	a.budget = s.budget
+	if a.budget = s.budget; s.hash {
+		a.hashes = observe.HashAll
+	}
 	if cfg, err = s.where(cfg); err != nil {
 		return cfg, err
 	}

@@ -45,8 +45,8 @@ func consistencyRules() []rule {
 				"各成员在同一 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data counts, usually the majority's. Where one member alone differs and no alarm is raised, `salvor recover --source quorum` keeps its data aside and replaces it. Upgrade if this version of etcd is known for it.",
-				"确定以哪一份数据为准，通常是多数一致的那份。若只有一个成员不一致且没有告警，`salvor recover --source quorum` 会另存它的数据并替换该成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data counts, usually the majority's. Where one member alone differs and no alarm is raised, `salvor recover --hash --source quorum` keeps its data aside and replaces it. Upgrade if this version of etcd is known for it.",
+				"确定以哪一份数据为准，通常是多数一致的那份。若只有一个成员不一致且没有告警，`salvor recover --hash --source quorum` 会另存它的数据并替换该成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",

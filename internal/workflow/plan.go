@@ -5,9 +5,12 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 )
@@ -15,12 +18,16 @@ import (
 // StillHolds looks again and refuses a plan that answers something else than
 // what is there now.
 func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
-	s := w.Look(ctx, fleet)
+	var was Seen
+	unread, again := folder.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
+	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
+		again.Hashes = observe.HashAll // nothing else shows it
+	}
+	s := again.Look(ctx, fleet)
 	if s.Diagnosis.Fingerprint() == p.Basis {
 		return nil
 	}
-	var was Seen
-	if folder.Read(casefile.DiagnosisFile, &was.Diagnosis) != nil {
+	if unread != nil {
 		was.Diagnosis = s.Diagnosis // a case without one: what is there now has to do
 	}
 	if folder.Read(casefile.FactsFile, &was.Facts) != nil {
