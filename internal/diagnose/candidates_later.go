@@ -42,17 +42,20 @@ func (v view) findPassers() map[string]bool {
 			out["vault:"+b.ID], fetched[b.SHA256], end = true, b.SHA256 != "", end || b.LastIndex > 0
 		}
 	}
-	for _, b := range v.backups() {
-		_, replayed := cluster.ReplayedAt(b.Path)
-		if v.soundBackup(b) && b.DB.Value.Revision > c.Revision.Value && (fetched[b.SHA256] || end && replayed || v.snapshotPassed(b, c)) {
-			out[snapshotID(b.host, b.Path)] = true
+	for _, h := range v.facts.Hosts {
+		for _, s := range h.Snapshots {
+			b := backup{h.Name, s}
+			_, replayed := cluster.ReplayedAt(b.Path)
+			if v.soundBackup(b) && b.DB.Value.Revision > c.Revision.Value && (fetched[b.SHA256] || end && replayed || v.snapshotPassed(b, c)) {
+				out[snapshotID(b.host, b.Path)] = true
+			}
 		}
 	}
 	return out
 }
 
 // makeshift tells a survivor whose log has no db of a whole member under it: nothing tells
-// its time, and it is no better than a backup with more.
+// when it ended, and it is no better than a backup with more that may be of its life.
 func (v view) makeshift(c Candidate) bool {
 	if c.Base == nil {
 		return v.logless(v.named(c.DB))
@@ -73,20 +76,22 @@ func (v view) lastLived(c Candidate) age {
 func (v view) snapshotPassed(b backup, c Candidate) bool {
 	m, db := v.named(c.Member), b.DB.Value
 	its := age{b.Hazards.Value.System, b.Hazards.Value.Renewed}
-	switch {
-	case v.makeshift(c):
-		return true
-	case !lists(db, m), v.ageOf(c).after(its), db.Term > 0 && db.Term < c.LastTerm:
+	switch own := v.ageOf(c); {
+	case own.after(its), own.foreign(its):
+		return false // of an earlier life, or of another cluster on these machines
+	case v.logless(v.named(c.DB)):
+		return true // nothing proves that its log and that db belong together
+	case !lists(db, m), db.Term > 0 && db.Term < c.LastTerm:
 		return false // of a rebuild that was rolled back, or of a future that was given up
 	}
-	return v.ofItsLife(b, m) && db.ConsistentIndex > c.LastIndex || its.after(v.lastLived(c))
+	return v.makeshift(c) || v.ofItsLife(b, m) && db.ConsistentIndex > c.LastIndex || its.after(v.lastLived(c))
 }
 
 func (v view) backupPassed(b cluster.BackupFacts, c Candidate) bool {
 	if !v.dated(b) || b.Failed || len(b.Here) == 0 || b.Revision <= c.Revision.Value || b.LastIndex > 0 && b.LastIndex <= c.LastIndex {
 		return false
 	}
-	return v.makeshift(c) || b.Created.After(c.At) || later(b.Created, v.lastLived(c).renewed)
+	return v.makeshift(c) && !later(v.ageOf(c).renewed, b.Created) || b.Created.After(c.At) || later(b.Created, v.lastLived(c).renewed)
 }
 
 // lists tells whether a db has a member in its list, by the ID on that member's disk.
@@ -139,33 +144,66 @@ func (v view) weighTimes(cs []Candidate) {
 	if high < 0 {
 		return
 	}
-	young, named, its, ended := high, -1, v.ageOf(cs[high]), v.superseded()
+	var lower []*Candidate
 	for i, c := range cs {
-		if c.Kind != FromSnapshot && c.Kind != FromVault || c.Integrity == Unusable || c.Revision.Value >= cs[high].Revision.Value {
-			continue
-		}
-		switch t := v.ageOf(c); {
-		case t.after(its) && t.after(v.ageOf(cs[young])):
-			young = i
-		case named < 0 && !t.comparable(its) && c.At.After(cs[high].At.Add(time.Hour)) && !ended[c.ID]:
-			named = i
+		if (c.Kind == FromSnapshot || c.Kind == FromVault) && c.Integrity != Unusable && c.Revision.Value < cs[high].Revision.Value {
+			lower = append(lower, &cs[i])
 		}
 	}
 	var doubt say.Text
-	switch {
-	case young != high:
+	young := v.youngest(&cs[high], lower)
+	if young != &cs[high] {
+		for _, c := range lower {
+			c.Why = say.New("candidate.older", young.place())
+		}
 		doubt = say.New("candidate.earlier-and-more", cs[high].ID)
 		cs[high].Chosen, cs[high].Why = false, doubt
-		cs[young].Chosen, cs[young].Why = true, say.New("candidate.chosen.later")
-	case named >= 0:
-		doubt = say.New("candidate.later-and-less", cs[named].ID)
-		cs[named].Why = doubt
-	default:
-		return
+		young.Chosen, young.Why = true, say.New("candidate.chosen.later")
 	}
-	unknown := cluster.Unknown[int64]("there may be two histories")
-	l := &cs[young].Loss
-	l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
+	if c := v.perhapsYounger(*young, lower); c != nil {
+		if doubt = say.New("candidate.later-and-less", c.ID); c.Revision.Value >= young.Revision.Value {
+			doubt = say.New("candidate.later-undated", c.ID)
+		}
+		c.Why = doubt
+	}
+	if doubt.Key != "" {
+		unknown := cluster.Unknown[int64]("there may be two histories")
+		l := &young.Loss
+		l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
+	}
+}
+
+// youngest finds what was written last, by its leases. Where that is not the highest, a
+// backup of the vault that was made after it and has more goes on from it.
+func (v view) youngest(high *Candidate, lower []*Candidate) *Candidate {
+	young := high
+	for _, c := range lower {
+		if v.ageOf(*c).after(v.ageOf(*young)) {
+			young = c
+		}
+	}
+	if young == high {
+		return high
+	}
+	since := map[string]bool{}
+	for _, b := range v.facts.Backups.Value {
+		since["vault:"+b.ID] = v.dated(b) && later(b.Created, v.ageOf(*young).renewed) && b.Revision > young.Revision.Value
+	}
+	if i := slices.IndexFunc(lower, func(c *Candidate) bool { return since[c.ID] }); i >= 0 {
+		return lower[i]
+	}
+	return young
+}
+
+// perhapsYounger finds what only the time of its file, or the vault's, calls later; may be nil.
+func (v view) perhapsYounger(young Candidate, lower []*Candidate) *Candidate {
+	ended := v.superseded()
+	for _, c := range lower {
+		if !v.ageOf(*c).comparable(v.ageOf(young)) && c.At.After(young.At.Add(time.Hour)) && !ended[c.ID] {
+			return c
+		}
+	}
+	return nil
 }
 
 // age is the time in some data, and whose it is; both may be unknown.
@@ -184,3 +222,14 @@ func (a age) comparable(b age) bool {
 }
 
 func (a age) after(b age) bool { return a.comparable(b) && later(a.renewed, b.renewed) }
+
+func (a age) foreign(b age) bool { return a.system != b.system && a.system != "" && b.system != "" }
+
+// caps gives the time of a file, but no more than a while after the time in its data:
+// a copy, and a start of etcd, make a file younger.
+func (a age) caps(file time.Time, while time.Duration) time.Time {
+	if most := a.renewed.Add(while); !a.renewed.IsZero() && file.After(most) {
+		return most
+	}
+	return file
+}

@@ -23,7 +23,11 @@ func (v view) remains() []Candidate {
 			wanted = m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
 		}
 		if wanted && v.mayBeOurs(m) && hasDB(m) {
-			out = append(out, pageRecoveryOf(m))
+			c := pageRecoveryOf(m)
+			if high := v.highest(); c.Revision.OK && high.Value > c.Revision.Value {
+				c.Loss.Revisions = cluster.Unknown[int64]("%d revisions at least", high.Value-c.Revision.Value)
+			}
+			out = append(out, c)
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool {
@@ -107,7 +111,7 @@ func (v view) preferDB(cs []Candidate) {
 // ofAnEarlierLife tells a db with more revisions than a candidate that is younger, or another cluster's.
 func (v view) ofAnEarlierLife(db, c Candidate) bool {
 	its, other := v.ageOf(db), v.ageOf(c)
-	if its.system != other.system && its.system != "" && other.system != "" || other.after(its) || later(other.renewed, db.At) {
+	if its.foreign(other) || other.after(its) || later(other.renewed, db.At) {
 		return true
 	}
 	return slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool {

@@ -98,40 +98,34 @@ func (v view) olderThanRead(s cluster.SnapshotFacts) bool {
 	if s.DB.OK {
 		return s.DB.Value.Revision <= v.newest.DB.Value.Revision || !v.ofThisCluster(s.DB.Value.Members)
 	}
-	return s.Modified.Before(v.newest.Modified) && !s.Modified.IsZero()
+	h := v.newest.Hazards.Value
+	return s.Modified.Before(age{h.System, h.Renewed}.caps(v.newest.Modified, packing)) && !s.Modified.IsZero()
 }
 
-// unreadBefore finds a snapshot that is newer than a candidate, as far as its
-// revision or its time tells, and was not read to its end: nothing older is
-// recommended before it was.
-func (v view) unreadBefore(c Candidate) (newest backup, found bool) {
+// packing is how long it may take to save a snapshot and pack it.
+const packing = time.Hour
+
+// awaitedBefore finds a snapshot that is newer than a candidate, as far as its revision or
+// its time tells, and was not read to its end: nothing older is recommended before it was.
+// A survivor that is not proven to have it all may have been down when that was saved.
+func (v view) awaitedBefore(c Candidate) (newest backup, found bool) {
+	since := v.ageOf(c).caps(c.At, packing)
+	if !c.stored() {
+		if c.Kind != FromSurvivor || c.Loss.Proven {
+			return backup{}, false
+		}
+		since = v.lastLived(c).caps(c.At, clockLeeway)
+	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			newer := unreadSnapshot(s) && s.Modified.After(c.At) ||
-				glanced(s) && v.ofThisCluster(s.DB.Value.Members) && (s.DB.Value.Revision > c.Revision.Value || c.is(h.Name, s))
-			if newer && (!found || s.Modified.After(newest.Modified)) {
+			later := unreadSnapshot(s) && s.Modified.After(since) && (c.stored() || !v.olderThanRead(s))
+			more := glanced(s) && v.ofThisCluster(s.DB.Value.Members) && (s.DB.Value.Revision > c.Revision.Value && !v.olderThanRead(s) || c.is(h.Name, s))
+			if (later || more) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = backup{h.Name, s}, true
 			}
 		}
 	}
 	return newest, found
-}
-
-// awaitedBefore finds the snapshot that has to be read before a candidate is recommended.
-// A survivor that is not proven to have it all may have been down when that was saved;
-// its files are as young as its last start, its leases are not.
-func (v view) awaitedBefore(c Candidate) (backup, bool) {
-	if c.stored() {
-		return v.unreadBefore(c)
-	}
-	if c.Kind != FromSurvivor || c.Loss.Proven {
-		return backup{}, false
-	}
-	if lived := v.lastLived(c).renewed; later(c.At, lived) {
-		c.At = lived.Add(clockLeeway)
-	}
-	b, found := v.unreadBefore(c)
-	return b, found && !v.olderThanRead(b.SnapshotFacts)
 }
 
 // packed finds the newest snapshot that nobody can take before it is unpacked, where

@@ -359,3 +359,105 @@ func TestWhatIsFetchedOfABackupThatHasPassedComesFirst(t *testing.T) {
 		}
 	}
 }
+
+// saved is a snapshot whose file and leases are of some time ago.
+func saved(w *stories.World, ago time.Duration) func(*cluster.SnapshotFacts) {
+	return func(s *cluster.SnapshotFacts) { s.Hazards, s.Modified = renewed(w, ago), w.Facts.At.Add(-ago) }
+}
+
+// TestLogsOnASnapshotGiveWayToNothingOlder, however high its revision.
+func TestLogsOnASnapshotGiveWayToNothingOlder(t *testing.T) {
+	type world = *stories.World
+	higher := func(ago time.Duration, change func(*cluster.SnapshotFacts)) func(world) {
+		return func(w world) {
+			with(w, "higher", 90000, func(s *cluster.SnapshotFacts) { saved(w, ago)(s); change(s) })
+		}
+	}
+	backup := func(ago time.Duration) func(world) {
+		return func(w world) {
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-ago), Revision: 90000}})
+		}
+	}
+	for name, x := range map[string]struct {
+		beside func(world)
+		chosen string
+	}{
+		"last year's snapshot": {higher(9000*time.Hour, func(*cluster.SnapshotFacts) {}), "survivor:m1"},
+		"another Kubernetes'":  {higher(time.Minute, func(s *cluster.SnapshotFacts) { s.Hazards.Value.System = "other" }), "survivor:m1"},
+		"other members'":       {higher(time.Minute, func(s *cluster.SnapshotFacts) { s.DB.Value.Members[0].ID = 9 }), "survivor:m1"},
+		"a later one":          {higher(time.Minute, func(*cluster.SnapshotFacts) {}), "snapshot:hm1:higher"},
+		"last year's backup":   {backup(9000 * time.Hour), "survivor:m1"},
+		"a later backup":       {backup(time.Minute), "vault:b"},
+	} {
+		w := stories.Serving().Dead("m1", "m2").Gone("m3")
+		for _, m := range []string{"m1", "m2"} {
+			w.Damaged(m, cluster.DamageDB).M(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+		}
+		x.beside(with(w, "base", 70, func(s *cluster.SnapshotFacts) {
+			saved(w, time.Hour)(s)
+			s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.OfLogs = 80, 3, []string{"m1"}
+		}))
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != x.chosen {
+			t.Errorf("beside %s: from %s", name, c.ID)
+		}
+	}
+}
+
+// TestWhatCameAfterTheYoungestLeases: on Tuesday the cluster was put back; nobody has read Thursday's leases.
+func TestWhatCameAfterTheYoungestLeases(t *testing.T) {
+	const day = 24 * time.Hour
+	backup := func(revision int64, ago time.Duration) func(*stories.World) {
+		return func(w *stories.World) {
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "thu", Here: []string{"disk"}, Created: w.Facts.At.Add(-ago), Revision: revision}})
+		}
+	}
+	for name, x := range map[string]struct {
+		thu           func(*stories.World)
+		chosen, doubt string
+	}{
+		"a backup with more":      {backup(800, day), "vault:thu", "candidate.earlier-and-more"},
+		"one with less":           {backup(400, day), "snapshot:hm1:wed", "candidate.later-and-less"},
+		"one with as much":        {backup(500, day), "snapshot:hm1:wed", "candidate.later-undated"},
+		"one from before Tuesday": {backup(800, 4*day), "snapshot:hm1:wed", "candidate.earlier-and-more"},
+		"a file":                  {func(w *stories.World) { with(w, "thu", 800, func(*cluster.SnapshotFacts) {}) }, "snapshot:hm1:wed", "candidate.later-undated"},
+	} {
+		w := allGone()
+		x.thu(with(with(w, "tue", 900, saved(w, 3*day)), "wed", 500, saved(w, 2*day)))
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != x.chosen || c.Loss.Doubt.Key != x.doubt {
+			t.Errorf("%s: from %s: %s", name, c.ID, c.Loss.Doubt)
+		}
+	}
+}
+
+// TestASnapshotPassesFromAnyPlace, and does not wait for an earlier life that no budget would read.
+func TestASnapshotPassesFromAnyPlace(t *testing.T) {
+	w := lastSurvivor()
+	with(w, "/root/s.db", 5000, func(s *cluster.SnapshotFacts) { saved(w, time.Hour)(s); s.Stray = true })
+	with(w, "before", 9000, saved(w, 720*time.Hour))
+	with(w, "long before", 8000, func(s *cluster.SnapshotFacts) {
+		s.Trailer, s.Modified = cluster.TrailerUnread, w.Facts.At.Add(-800*time.Hour)
+	})
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Path != "/root/s.db" {
+		t.Errorf("from %q", c.ID)
+	}
+}
+
+// TestAFreshCopyOfAnOldSnapshotHidesNoPackedOne: its file is of tonight, its leases are not.
+func TestAFreshCopyOfAnOldSnapshotHidesNoPackedOne(t *testing.T) {
+	for ago, want := range map[time.Duration]string{720 * time.Hour: "scenario.packed", 90 * time.Minute: "scenario.all-lost"} {
+		w := with(allGone(), "nightly.db.gz", 0, unopened(0, "gzip", "gunzip"))
+		with(w, "copy.db", 70, func(s *cluster.SnapshotFacts) { s.Hazards, s.Modified = renewed(w, ago), w.Facts.At })
+		if got := diagnose.Diagnose(w.Facts).Summary; got.Key != want {
+			t.Errorf("data of %s ago: %s: %s", ago, got.Key, got)
+		}
+	}
+}
+
+func TestADBWithoutItsLogLacksWhatAWitnessSaw(t *testing.T) {
+	for seen, want := range map[int64]string{500: "no log tells", 900: "400 revisions at least"} {
+		w := logGone(stories.Serving().Gone("m2", "m3").Dead("m1"), "m1", 500).Witness(seen)
+		if got := candidate(w, "remains:m1").Loss.Revisions; got.OK || got.Why != want {
+			t.Errorf("a witness of %d: %+v", seen, got)
+		}
+	}
+}

@@ -39,11 +39,11 @@ var advice = map[string]entry{
 		"Join the pieces that begin with %[2]s on %[1]s (they stay), then look again: %[3]s",
 		"在 %[1]s 上合并从 %[2]s 开始的各分片（原文件保留），然后重新诊断：%[3]s"},
 	"allow.unpack-snapshot": {
-		"Unpack %[2]s on %[1]s (the packed file stays), then look again: %[3]s",
-		"在 %[1]s 上解压 %[2]s（原文件保留），然后重新诊断：%[3]s"},
+		"Unpack %[2]s on %[1]s (the packed file stays; move it away if it is of no use), then look again: %[3]s",
+		"在 %[1]s 上解压 %[2]s（原文件保留；如果它不可用，请把它移走），然后重新诊断：%[3]s"},
 	"allow.unpack-snapshot-somehow": {
-		"Unpack %[2]s on %[1]s (packed as %[3]s) into a folder of its own beside it, then look again.",
-		"在 %[1]s 上把 %[2]s（格式：%[3]s）解压到旁边的单独目录，然后重新诊断。"},
+		"Unpack %[2]s on %[1]s (packed as %[3]s) into a folder of its own beside it, then look again. If it is of no use, move it away.",
+		"在 %[1]s 上把 %[2]s（格式：%[3]s）解压到旁边的单独目录，然后重新诊断。如果它不可用，请把它移走。"},
 	"allow.read-the-rest": {
 		"Find out why %[1]s could not be read completely (see NOT KNOWN), then diagnose again: as root, with more time (--budget), or with a client certificate that etcd accepts.",
 		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},

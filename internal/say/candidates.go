@@ -50,6 +50,9 @@ var candidates = map[string]entry{
 	"candidate.later-and-less": {
 		"%[1]s was written later and has a lower revision. If the cluster was restored in between, that is the newer data: --source %[1]s",
 		"%[1]s 写入时间更晚，但 revision 更低。如果其间恢复过集群，它才是更新的数据：--source %[1]s"},
+	"candidate.later-undated": {
+		"%[1]s was written later, and the time in its data is not known. It may be the newer data: --source %[1]s",
+		"%[1]s 写入时间更晚，但其中数据的时间未知。它可能才是更新的数据：--source %[1]s"},
 	"candidate.earlier-and-more": {
 		"%[1]s is older and has a higher revision: the cluster was restored in between, or a clock was wrong. If it is the history that counts: --source %[1]s",
 		"%[1]s 更旧，但 revision 更高：其间恢复过集群，或者时钟有误。若应以这段历史为准：--source %[1]s"},
@@ -144,8 +147,8 @@ var candidates = map[string]entry{
 		"This is what the readable pages of the damaged db of %[1]s contain: probable, not proven. Objects may be missing, older than they were, or back although they were deleted.",
 		"这是 %[1]s 损坏的 db 中仍可读的页的内容：很可能正确，但无法证明。对象可能缺失、比实际旧，或已删除的又出现。"},
 	"candidate.remains-whole": {
-		"never chosen automatically: the db is intact, but the log is gone, and the last writes with it. Look for a newer backup first; --source %[1]s takes it",
-		"不会自动采用：db 完好，但 WAL 没有了，最后的写入也随之丢失。请先找更新的备份；可用 --source %[1]s 指定"},
+		"not chosen: the db is intact, but the log is gone, and the last writes with it. Look for a newer backup first; --source %[1]s takes it",
+		"未选：db 完好，但 WAL 没有了，最后的写入也随之丢失。请先找更新的备份；可用 --source %[1]s 指定"},
 	"candidate.remains-whole-doubt": {
 		"The db of %[1]s is intact, but its log is gone: what was not in the db yet is lost, and how much that is, is not known.",
 		"%[1]s 的 db 完好，但 WAL 没有了：还没写入 db 的内容已丢失，数量未知。"},

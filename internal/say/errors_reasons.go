@@ -8,6 +8,7 @@ func reasonTexts() []entry {
 		{"the cluster still takes writes", "集群仍在接受写入"},
 		{"it was not fetched", "尚未取回"},
 		{"neither a member, nor a db, nor a witness tells", "成员、db 和其他记录都无法说明"},
+		{" revisions at least", " 个 revision（至少）"},
 		{"no log tells", "没有日志可以说明"},
 		{"no member that went on is left", "此后仍在运行的成员已全部丢失"},
 		{"the logs are kept, but no db is left on which they could be replayed", "日志会保留，但已没有可供重放的 db"},

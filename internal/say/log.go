@@ -24,8 +24,8 @@ var logs = map[string]entry{
 		"The shipped log ends at %[1]s. What was acknowledged after that is lost.",
 		"归档日志止于 %[1]s，此后已确认的写入将丢失。"},
 	"scenario.logs-gone": {
-		"No member can start, but the db of %[1]s is intact and newer than every backup that was seen. Only its log is gone, with the very last writes.",
-		"没有成员能够启动，但 %[1]s 的 db 完好，且比找到的所有备份都新。丢失的只是它的日志，以及其中最后的少量写入。"},
+		"No member can start, but the db of %[1]s is intact and newer than every backup that was seen. Its log is gone, and all that was written after the db.",
+		"没有成员能够启动，但 %[1]s 的 db 完好，且比找到的所有备份都新。它的日志已丢失，db 之后的写入也随之丢失。"},
 	"scenario.backup-ahead": {
 		"The quorum is lost for good, and a backup goes further than every surviving disk.",
 		"仲裁已永久丢失，且有备份比所有幸存磁盘上的数据都新。"},
