@@ -30,7 +30,7 @@ type fileID struct{ dev, ino uint64 }
 // Find tells whether a process runs the member, whoever started it: one that
 // holds files in <data dir>/member open for writing, or else one whose command
 // line or environment names exactly this data dir, or that is the member's own
-// command. It changes nothing. Where the process table does not say enough (a
+// command and holds no other data. It changes nothing. Where the process table does not say enough (a
 // foreign etcd whose files may not be looked at), that is an error, not "no".
 func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	facts, err := Process(m)
@@ -80,6 +80,8 @@ type marks struct {
 	// container, or after a folder above it was renamed.
 	db      fileID
 	command []string
+	// env is what of the command's environment tells it from its like.
+	env []string
 }
 
 func newMarks(m cluster.Member) marks {
@@ -90,6 +92,9 @@ func newMarks(m cluster.Member) marks {
 	k.db, _ = identify(filepath.Join(m.DataDir, "member", "snap", "db"))
 	if m.Run.Process != nil {
 		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.Joins)
+		k.env = slices.DeleteFunc(slices.Clone(m.Run.Process.Env), func(e string) bool {
+			return !strings.HasPrefix(e, "ETCD_NAME=") && !strings.HasPrefix(e, "ETCD_DATA_DIR=") && !strings.HasPrefix(e, "ETCD_CONFIG_FILE=")
+		})
 	}
 	return k
 }
@@ -161,7 +166,7 @@ func (k marks) named(p process) bool {
 	if len(p.command) > 1 && p.command[1] == "snapshot" {
 		return false // a restore by salvor itself takes --data-dir too
 	}
-	if own, _ := cmdline.Without(p.command, cmdline.Joins); len(k.command) > 0 && slices.Equal(own, k.command) {
+	if k.commands(p) {
 		return true
 	}
 	dir, ok := cmdline.Flags(p.command[1:])["data-dir"]
@@ -175,6 +180,25 @@ func (k marks) named(p process) bool {
 		dir = filepath.Join(workingDir(p.pid), dir)
 	}
 	return slices.Contains(k.dirs, filepath.Clean(dir)) || slices.Contains(k.dirs, Resolve(dir))
+}
+
+// commands tells whether a process has the member's own command. Neighbours may have that too,
+// and differ by their environment, their working folder, or only by the data that they hold.
+func (k marks) commands(p process) bool {
+	if own, _ := cmdline.Without(p.command, cmdline.Joins); len(k.command) == 0 || !slices.Equal(own, k.command) {
+		return false
+	}
+	if flags := cmdline.Flags(k.command[1:]); filepath.IsAbs(flags["data-dir"]) || filepath.IsAbs(flags["config-file"]) {
+		return true
+	}
+	for _, e := range k.env {
+		name, want, _ := strings.Cut(e, "=")
+		if has, _ := environment(p.pid, name); has != want {
+			return false
+		}
+	}
+	others, _ := writesAny(p.pid, func(path string, _ func() (fileID, error)) bool { return strings.HasSuffix(path, "/member/snap/db") })
+	return len(k.env) > 0 || !others
 }
 
 // Alive tells whether a process that was found still is the same one.

@@ -83,3 +83,26 @@ func TestReader(t *testing.T) {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
+
+// TestNeighboursWithOneCommand are told apart by their environment, or by the data that they hold.
+func TestNeighboursWithOneCommand(t *testing.T) {
+	t.Parallel()
+	running := nodetest.Member(t, filepath.Join(t.TempDir(), "data"))
+	running.Run.Process.Command[3] = "data"
+	cmd := exec.CommandContext(t.Context(), running.Run.Process.Command[0], running.Run.Process.Command[1:]...)
+	cmd.Dir, cmd.Env = filepath.Dir(running.DataDir), []string{"ETCD_NAME=a"}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	for end := time.Now().Add(20 * time.Second); !Accepts(t.Context(), running) && time.Now().Before(end); {
+		time.Sleep(20 * time.Millisecond)
+	}
+	for env, want := range map[string]bool{"ETCD_NAME=a": true, "ETCD_NAME=b": false, "ETCD_CONFIG_FILE=/b.yaml": false, "ONE=1": false} {
+		m := cluster.Member{Name: "b", DataDir: filepath.Join(t.TempDir(), "data")}
+		m.Run.Process = &cluster.Process{Command: running.Run.Process.Command, Env: []string{env}}
+		if got, err := Process(m); err != nil || got.Running != want {
+			t.Errorf("with %s: %+v, %v", env, got, err)
+		}
+	}
+}
