@@ -49,6 +49,11 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	if err != nil {
 		return facts, err
 	}
+	if o.InitialCluster != "" && !facts.Running {
+		if err := makeDataDir(ctx, m); err != nil {
+			return facts, fmt.Errorf("start %s: make its data dir: %w", m.Name, err)
+		}
+	}
 	why := func() string { return "it was running and went away" }
 	file, settle := "", startSettle
 	switch {

@@ -167,3 +167,18 @@ func TestAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
 		t.Error("it was killed at once, or not waited for")
 	}
 }
+
+// TestAUnitJoinsWithoutItsFolder, which its user may not make and in which it works.
+func TestAUnitJoinsWithoutItsFolder(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	dir := openFolder(t)
+	m := nodetest.Member(t, filepath.Join(dir, "m1"))
+	command := append([]string{copyProgram(t, m.Run.Process.Command[0], dir)}, m.Run.Process.Command[1:]...)
+	systemd.Service(t, "etcd", "User=nobody", "WorkingDirectory="+m.DataDir, "ExecStart="+strings.Join(command, " "))
+	m.Run = cluster.Supervisor{Systemd: "etcd"}
+	if _, err := Start(t.Context(), m, Override{InitialCluster: "new=http://b"}); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,12 +1,15 @@
 package operate
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node"
 )
 
@@ -30,4 +33,19 @@ func as(cmd *exec.Cmd, dataDir, name string) error {
 		return fmt.Errorf("make data dir: %w", err)
 	}
 	return os.Chown(dataDir, uid, gid)
+}
+
+// makeDataDir gives a member that joins a folder in the place of the one that was set aside.
+// etcd would make it, but its user may not be allowed to, and systemd may have to enter it first.
+func makeDataDir(ctx context.Context, m cluster.Member) error {
+	if _, err := os.Lstat(m.DataDir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(m.DataDir), 0o755), os.Mkdir(m.DataDir, 0o700)); err != nil {
+		return err
+	}
+	if uid, gid, ok := node.User(ctx, m); ok && uid != os.Geteuid() {
+		return os.Chown(m.DataDir, uid, gid)
+	}
+	return nil
 }
