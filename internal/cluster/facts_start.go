@@ -12,6 +12,10 @@ type NextStart struct {
 	// Unmounted tells that no mount of its static pod carries the data dir: what
 	// etcd writes there is gone with its container.
 	Unmounted bool `json:"unmounted,omitempty"`
+	// WALUnmounted is its own folder for the log, where no mount carries that.
+	WALUnmounted string `json:"walUnmounted,omitempty"`
+	// Uses are paths in the data dir, beside etcd's data, without which it does not start.
+	Uses []string `json:"uses,omitempty"`
 	// Forced are the files that have it start with --force-new-cluster: it would
 	// throw every other member out.
 	Forced []string `json:"forced,omitempty"`
@@ -28,6 +32,9 @@ type NextStart struct {
 	// that has lost its data must be; empty when it can.
 	Refuses string `json:"refuses,omitempty"`
 }
+
+// OwnCommand stands among the files that start a member for its command in salvor.yaml.
+const OwnCommand = "salvor.yaml"
 
 // Reset gives the files of which a machine was rid, so that no member can be made there
 // from what is left; none where that did not happen.

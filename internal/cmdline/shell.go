@@ -43,7 +43,7 @@ type token struct {
 func etcdOf(script string, env []string) []token {
 	for _, c := range commands(script) {
 		for i, w := range c {
-			if IsEtcd(braces(dollars(w.text), env)) {
+			if IsEtcd(braces(dollars(w.text), env)) && !Assigns(w.text) {
 				return c[i:]
 			}
 			if !before(w.text) && (i == 0 || !strings.HasPrefix(w.text, "-")) {
@@ -78,7 +78,7 @@ func Always(script string, env []string) [][]string {
 // before tells what may stand before a command's program: an assignment, a word
 // of the shell's grammar, or a program that starts the one it is given.
 func before(word string) bool {
-	if name, _, ok := strings.Cut(word, "="); ok && name != "" && !strings.ContainsAny(name, "/-.$\"'") {
+	if Assigns(word) {
 		return true
 	}
 	if strings.Trim(word, "0123456789") == "" {

@@ -162,6 +162,11 @@ func (d *discovery) staticMember(p pod) {
 	} else {
 		m.dataDir = on
 	}
+	if wal := set["wal-dir"]; wal != "" {
+		if _, ok := p.main.OnHost(wal); !ok {
+			d.warn("%s: no mount of %s carries its --wal-dir %s: etcd's log is gone with its container. Give volumeMounts and volumes that folder", m.name, p.file, wal)
+		}
+	}
 	m.run, m.source = cluster.Supervisor{StaticPod: p.file}, "static pod "+p.file
 	same := func(dir string) bool { return filepath.Clean(p.outside(dir)) == filepath.Clean(m.dataDir) }
 	d.members = slices.DeleteFunc(d.members, func(o *member) bool {

@@ -84,12 +84,12 @@ func nextStartRules() []rule {
 			find: findNotMounted, gives: []string{"dir", "manifest"},
 			title: text{"etcd's data is inside its container", "etcd 的数据写在容器里"},
 			finding: text{
-				"{subject}: no volume in {manifest} covers --data-dir {dir}. What etcd writes there is lost together with the container.",
-				"{subject}：{manifest} 中没有卷覆盖 --data-dir {dir}。etcd 写在那里的数据会随容器一起丢失。",
+				"{subject}: no volume in {manifest} covers {dir}. What etcd writes there is lost together with the container.",
+				"{subject}：{manifest} 中没有卷覆盖 {dir}。etcd 写在那里的数据会随容器一起丢失。",
 			},
 			repair: text{
-				"While it runs, save its data: `etcdctl snapshot save FILE`. Then let volumeMounts (mountPath) and volumes (hostPath) point to the folder that --data-dir names, and run `salvor init` again. If a snapshot was restored on the host before, its data is found then; if not, restore the snapshot there first.",
-				"趁它还在运行，先保存数据：`etcdctl snapshot save 文件`。然后让 volumeMounts（mountPath）和 volumes（hostPath）指向 --data-dir 所写的目录，再执行 `salvor init`。如果之前已把快照恢复到主机上，这时就能找到；否则先把快照恢复到该目录。",
+				"While it runs, save its data: `etcdctl snapshot save FILE`. Then let volumeMounts (mountPath) and volumes (hostPath) point to the folder that --data-dir or --wal-dir names, and run `salvor init` again. If a snapshot was restored on the host before, its data is found then; if not, restore the snapshot there first.",
+				"趁它还在运行，先保存数据：`etcdctl snapshot save 文件`。然后让 volumeMounts（mountPath）和 volumes（hostPath）指向 --data-dir 或 --wal-dir 所写的目录，再执行 `salvor init`。如果之前已把快照恢复到主机上，这时就能找到；否则先把快照恢复到该目录。",
 			},
 			wrong: text{
 				"Deleting the pod or restarting the kubelet first: the data goes with the container.",
@@ -177,6 +177,8 @@ func findNotMounted(v view) []sighting {
 	for _, m := range v.members {
 		if s := m.facts.Start.Value; s.Unmounted {
 			out = append(out, sighting{m.cfg.Name, []any{s.DataDir, m.cfg.Run.StaticPod}, []string{fmt.Sprintf("%s has --data-dir=%s, and no volumeMount with a hostPath carries that path", m.cfg.Run.StaticPod, s.DataDir)}})
+		} else if s.WALUnmounted != "" {
+			out = append(out, sighting{m.cfg.Name, []any{s.WALUnmounted, m.cfg.Run.StaticPod}, []string{fmt.Sprintf("%s has --wal-dir=%s, and no volumeMount with a hostPath carries that path", m.cfg.Run.StaticPod, s.WALUnmounted)}})
 		}
 	}
 	return out

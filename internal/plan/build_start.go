@@ -81,6 +81,9 @@ func (b *builder) correctStartups() []StepID {
 // find: the data that is put in place would never be read.
 func (p Plan) unstartable(f cluster.Facts) error {
 	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.CorrectStartup); ok && slices.Contains(a.Files, cluster.OwnCommand) {
+			return fmt.Errorf("%w: the command of %s in salvor.yaml sets --force-new-cluster, which would throw all other members out: take it out there", ErrRefused, a.Member)
+		}
 		a, ok := s.Action.(action.StartMember)
 		if !ok {
 			continue
@@ -89,6 +92,8 @@ func (p Plan) unstartable(f cluster.Facts) error {
 		switch start := m.Start.Value; {
 		case start.Unmounted:
 			return fmt.Errorf("%w: no mount of %s's static pod carries its --data-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.DataDir, diagnose.DataNotMounted)
+		case start.WALUnmounted != "":
+			return fmt.Errorf("%w: no mount of %s's static pod carries its --wal-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, diagnose.DataNotMounted)
 		case start.Other != "":
 			return fmt.Errorf("%w: %s would be started on %s, which is not what salvor.yaml says: `salvor explain %s`", ErrRefused, a.Member, start.Other, diagnose.StartsElsewhere)
 		case len(start.Deletes) > 0:

@@ -441,3 +441,14 @@ func TestKubeletsOfControlPlanesComeFirst(t *testing.T) {
 	w.Facts.Config.Members[1].Run = cluster.Supervisor{Systemd: "etcd"}
 	inOrder(t, kubePlan(t, w), "restart-kubelet@hm1", "start-member@m1", "await-api@hm1", "restart-kubelet@hm2", "restart-kubelet@worker")
 }
+
+// TestAManifestThatTakesNoListIsLeftAsItIs: a rebuilt member has its data, and needs none.
+func TestAManifestThatTakesNoListIsLeftAsItIs(t *testing.T) {
+	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+	w.M("m2").Start = cluster.Is(cluster.NextStart{Refuses: "its command sets a variable"})
+	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": false} {
+		if s, _ := kubePlan(t, w).Step(id); (s.Action.(action.StartMember).InitialCluster != "") != want {
+			t.Errorf("%s: %+v", id, s.Action)
+		}
+	}
+}

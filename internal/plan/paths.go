@@ -39,8 +39,12 @@ func (b *builder) moves(m cluster.Member) (data move, wal *move) {
 	return data, wal
 }
 
-// shelters tells that a snapshot or a moved member folder lies in a member's data dir.
+// shelters tells that a snapshot, a moved member folder or something that its start needs
+// lies in a member's data dir.
 func (b *builder) shelters(m cluster.Member) bool {
+	if f := b.memberFacts(m.Name); len(f.Start.Value.Uses) > 0 && f.Disk.Value.State != cluster.DirAbsent {
+		return true
+	}
 	h, _ := b.facts.Host(m.Host)
 	inside := func(path string) bool {
 		return strings.HasPrefix(path, m.DataDir+"/") && !strings.HasPrefix(path, filepath.Join(m.DataDir, "member")+"/")

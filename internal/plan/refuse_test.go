@@ -128,3 +128,15 @@ func TestASurvivorThatWaitsCanBeNamed(t *testing.T) {
 	_, err = from(w, "survivor:m1")
 	refused(t, "named", err, "")
 }
+
+func TestWhatTheNextStartWouldSpoil(t *testing.T) {
+	for says, start := range map[string]cluster.NextStart{
+		"command of m2 in salvor.yaml": {Forced: []string{cluster.OwnCommand}},
+		"its --wal-dir /wal":           {WALUnmounted: "/wal"},
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		w.M("m2").Start = cluster.Is(start)
+		_, err := from(w, "")
+		refused(t, says, err, says)
+	}
+}

@@ -10,10 +10,13 @@ import (
 // forcedBy are the files in which --force-new-cluster stands, and all of them where
 // it cannot be found.
 func (s Start) forcedBy() []string {
-	all := s.Files()
+	all, says := s.Files(), regexp.MustCompile(`(?i)force[-_]new[-_]cluster`)
+	if s.unwritten != "" && slices.ContainsFunc(slices.Concat(s.argv, s.env), says.MatchString) {
+		return []string{s.unwritten}
+	}
 	if found := slices.DeleteFunc(slices.Clone(all), func(f string) bool {
 		b, err := os.ReadFile(f)
-		return err == nil && !regexp.MustCompile(`(?i)force[-_]new[-_]cluster`).Match(b)
+		return err == nil && !says.Match(b)
 	}); len(found) > 0 {
 		return found
 	}

@@ -1,10 +1,12 @@
 package startup
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -54,7 +56,8 @@ func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 	}
 	_, had := cmdline.Without(s.etcd, cmdline.Joins)
 	// A program that embeds an etcd reads no environment for it.
-	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !cmdline.IsEtcd(s.etcd[0])); j.Changed {
+	// A launcher may not hand it on, and what a script sets wins over it.
+	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !cmdline.IsEtcd(s.etcd[0]) || len(s.launcher())+len(s.joinVariables()) > 0); j.Changed {
 		j.Env = nil
 	} else {
 		j.Unset = slices.DeleteFunc(j.Unset, func(name string) bool {
@@ -69,9 +72,13 @@ func (j *Joining) command(s Start, flags []string) error {
 	switch at := cmdline.Script(s.argv); {
 	case s.script != "":
 		return scriptTakes(s.script)
+	case at < 0 && len(s.joinVariables()) > 0:
+		return fmt.Errorf("it is started by %s, which itself sets %s: take that out there", s.wrapper, s.joinVariables()[0])
+	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
+		return errors.New("a script sets its ETCD_CONFIG_FILE: give etcd --config-file in the place of that")
 	case at < 0 && j.Changed:
-		j.Argv, _ = cmdline.Without(s.argv, cmdline.Joins)
-		j.Argv = append(j.Argv, flags...)
+		own, _ := cmdline.Without(s.etcd, cmdline.Joins)
+		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), joinsByVariable), own, flags)
 	case at >= 0 && len(s.etcd) == 0:
 		return fmt.Errorf("it is started by a shell's script in which no etcd can be found: %.200q", s.argv[at])
 	case at >= 0 && j.Changed:
@@ -99,8 +106,18 @@ func (j *Joining) shell(s Start, at int, flags []string) error {
 	}
 	script, _ := cmdline.EditShell(s.argv[at], s.env, cmdline.Joins, more)
 	j.Argv = slices.Clone(s.argv)
-	j.Argv[at] = script
+	j.Argv[at] = cmdline.Unset(script, s.env, s.joinVariables())
 	return nil
+}
+
+// joinVariables are those that a script sets, of the ones that say which cluster is joined.
+func (s Start) joinVariables() (names []string) {
+	for _, set := range regexp.MustCompile(`\bETCD_\w+=`).FindAllString(s.shellText(), -1) {
+		if name := strings.TrimSuffix(set, "="); joinsByVariable(set) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // scriptTakes tells whether a script of its own leaves it to the environment

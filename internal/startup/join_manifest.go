@@ -26,6 +26,9 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !more && !slices.ContainsFunc(start.env, joinsByVariable) {
 		return manifest, true, nil
 	}
+	if set := slices.Concat(start.joinVariables(), slices.DeleteFunc(slices.Clone(start.launcher()), func(w string) bool { return !joinsByVariable(w) })); len(set) > 0 {
+		return nil, false, fmt.Errorf("read manifest: its command sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
+	}
 	if at := cmdline.Script(start.argv); at >= 0 {
 		if len(start.etcd) == 0 {
 			return nil, false, fmt.Errorf("read manifest: a shell's script starts its container, in which no etcd can be found: %.200q", start.argv[at])

@@ -71,6 +71,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 	data := "--data-dir=" + filepath.Join(dir, "data")
 	conf := nodetest.Write(t, filepath.Join(dir, "etcd.yaml"), "name: a\ndata-dir: '"+filepath.Join(dir, "data")+"'\ndiscovery-srv: cluster.invalid\nforce-new-cluster: true\n"+
 		"initial-advertise-peer-urls: http://127.0.0.1:1\nlisten-peer-urls: http://127.0.0.1:0\nlisten-client-urls: http://127.0.0.1:0\nadvertise-client-urls: http://127.0.0.1:9\n")
+	sourced := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.env"), "ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1\nETCD_INITIAL_CLUSTER_STATE=new\n")
 	for _, c := range []struct {
 		what, exec, env, file string
 	}{
@@ -79,6 +80,10 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		{"a variable with flags", bin + " $ARGS " + cmdline.Quote(data), "", "ARGS=" + own + "--discovery-endpoints=http://127.0.0.1:3 --discovery-token=t\n"},
 		{"a shell", `/bin/sh -c "exec ` + bin + ` $ARGS --data-dir=$DIR/data --initial-cluster-state new"`, "", "DIR=/tmp/x\nARGS=" + own + "--discovery-srv=cluster.invalid --force-new-cluster\n"},
 		{"a shell that gets its flags by the environment", "/bin/sh -ec 'exec " + bin + "'", "", "ETCD_DISCOVERY_SRV=cluster.invalid\n"},
+		{"a file, behind a launcher", "/usr/bin/nice -n 5 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},
+		{"variables, by env", "/usr/bin/env ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1 ETCD_INITIAL_CLUSTER_STATE=new " + bin, "", ""},
+		{"variables, by a shell", "/bin/sh -c 'export ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1; ETCD_INITIAL_CLUSTER_STATE=new exec " + bin + "'", "", ""},
+		{"variables, from a file that a shell reads", "/bin/sh -c 'set -a; . " + sourced + "; exec " + bin + "'", "", ""},
 		{"a file", bin + " --config-file=" + cmdline.Quote(conf), "", ""},
 		{"a file, named by the environment, for a shell", "/bin/sh -c 'exec " + bin + "'", "", "ETCD_CONFIG_FILE=" + cmdline.QuoteEnv(conf) + "\n"},
 	} {
@@ -151,5 +156,22 @@ func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
 		if again, same, err := JoinManifest(next, joinList); !same || err != nil {
 			t.Errorf("%s: the second time it is written anew (%v):\n%s", what, err, again)
 		}
+	}
+}
+
+// TestWhatCannotBeOutdoneIsRefused before the member is taken out of its cluster.
+func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
+	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\nexport ETCD_INITIAL_CLUSTER_STATE=new\nexec etcd \"$@\"\n")
+	for says, argv := range map[string][]string{
+		"itself sets ETCD_INITIAL_CLUSTER_STATE": {wrapper, "--name=a"},
+		"sets its ETCD_CONFIG_FILE":              {"sh", "-c", "ETCD_CONFIG_FILE=/etc/etcd.yaml exec etcd"},
+	} {
+		if _, err := OfProcess(cluster.Process{Command: argv}).Join(joinList, "/d"); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%q: %v", argv, err)
+		}
+	}
+	pod := strings.Replace(nodetest.Etcd, "- etcd\n", "- env\n    - ETCD_INITIAL_CLUSTER_STATE=new\n    - etcd\n", 1)
+	if _, _, err := JoinManifest([]byte(pod), joinList); err == nil || !strings.Contains(err.Error(), "container's env") {
+		t.Errorf("a pod: %v", err)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cmdline"
@@ -68,7 +67,7 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 		out.Forced = s.forcedBy()
 	}
 	out.Forced = append(out.Forced, s.doubles...)
-	out.Deletes = s.deletions(m)
+	out.Deletes, out.Uses = s.deletions(m), s.uses(m)
 	if err := s.joinable(m); err != nil {
 		out.Refuses = err.Error()
 	}
@@ -105,7 +104,10 @@ func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.Nex
 	case wal == "" || !filepath.IsAbs(wal):
 		return
 	default:
-		wal, _ = s.onHost(wal)
+		if wal, mounted = s.onHost(wal); !mounted {
+			out.WALUnmounted = wal
+			return
+		}
 	}
 	if node.Resolve(wal) != node.Resolve(m.WAL()) {
 		out.Other = wal
@@ -115,7 +117,7 @@ func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.Nex
 // plain tells that etcd is started with what stands in the files: no script adds to
 // it.
 func (s Start) plain() bool {
-	return s.wrapper == "" && cmdline.Script(s.argv) < 0 && len(s.etcd) > 0 && cmdline.IsEtcd(s.etcd[0])
+	return s.wrapper == "" && len(s.argv) > 0 && cmdline.IsEtcd(s.argv[0])
 }
 
 func truthy(value string) bool {
@@ -131,17 +133,6 @@ func forceWord(word string) bool {
 // scriptForces tells whether a script between systemd and etcd says
 // --force-new-cluster.
 func (s Start) scriptForces() bool {
-	text := s.scripts()
-	for _, f := range s.sourced() {
-		if b, err := os.ReadFile(f); err == nil {
-			text += "\n" + string(b)
-		}
-	}
 	says := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
-	for line := range strings.Lines(text) {
-		if !strings.HasPrefix(strings.TrimSpace(line), "#") && says.MatchString(line) {
-			return true
-		}
-	}
-	return false
+	return says.MatchString(s.shellText())
 }

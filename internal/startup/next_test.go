@@ -3,6 +3,7 @@ package startup
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -136,6 +137,8 @@ func TestWhereTheNextStartLooks(t *testing.T) {
 		want          cluster.NextStart
 	}{
 		{"/var/lib/etcd", "/srv/etcd", cluster.NextStart{DataDir: "/srv/etcd"}},
+		{"/var/lib/etcd\n    - --wal-dir=/wal", "/srv/etcd", cluster.NextStart{DataDir: "/srv/etcd", WALUnmounted: "/wal"}},
+		{"/var/lib/etcd\n    - --key-file=/var/lib/etcd/tls.key", "/srv/etcd", cluster.NextStart{DataDir: "/srv/etcd", Uses: []string{"/srv/etcd/tls.key"}}},
 		{"/var/lib/etcd/sub", "/srv/etcd/sub", cluster.NextStart{DataDir: "/srv/etcd/sub"}},
 		{"/var/lib/etcd", "/var/lib/etcd", cluster.NextStart{DataDir: "/srv/etcd", Other: "/srv/etcd"}},
 		{"/var/lib/etcd-restored", "/var/lib/etcd-restored", cluster.NextStart{DataDir: "/var/lib/etcd-restored", Unmounted: true}},
@@ -149,6 +152,49 @@ func TestWhereTheNextStartLooks(t *testing.T) {
 		}
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("--data-dir=%s (-want +got):\n%s", c.flag, diff)
+		}
+	}
+}
+
+// TestForceByAVariableInTheCommand: in a unit its file is named, of a process salvor.yaml.
+func TestForceByAVariableInTheCommand(t *testing.T) {
+	for _, command := range []string{
+		"/usr/bin/env ETCD_FORCE_NEW_CLUSTER=true /usr/bin/etcd",
+		"/usr/bin/sudo -u etcd ETCD_FORCE_NEW_CLUSTER=1 /usr/bin/etcd",
+		"/bin/sh -c 'export ETCD_FORCE_NEW_CLUSTER=true; exec etcd'",
+		"/bin/sh -c 'exec etcd --force-new-cluster'",
+	} {
+		file := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.service"), "[Service]\nExecStart="+command+"\n")
+		unit, err := OfUnit(node.Unit{Name: "etcd.service", File: file})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for want, s := range map[string]Start{file: unit, cluster.OwnCommand: OfProcess(cluster.Process{Command: unit.argv})} {
+			if next, err := s.Next(cluster.Member{Name: "a", DataDir: "/d"}); err != nil || strings.Join(next.Forced, " ") != want {
+				t.Errorf("%s: %q, %v; want %s", command, next.Forced, err, want)
+			}
+		}
+	}
+}
+
+// TestWhatAStartNeedsOfTheDataDir, which therefore cannot be renamed as a whole.
+func TestWhatAStartNeedsOfTheDataDir(t *testing.T) {
+	dir := t.TempDir()
+	nodetest.Write(t, dir+"/etcd.yaml", "data-dir: "+dir+"\npeer-transport-security: {key-file: '"+dir+"/peer.key'}\n")
+	for text, want := range map[string]string{
+		"ExecStart=/usr/bin/etcd --data-dir D/ --wal-dir D/wal --key-file D.key --cert-file D2/crt": "",
+		"WorkingDirectory=D/\nExecStart=/usr/bin/etcd --data-dir D":                                 "D",
+		"ExecStart=/usr/bin/etcd --data-dir D --auth-token jwt,priv-key=D/pki/k,ttl=5m":             "D/pki/k",
+		"Environment=ETCD_LOG_OUTPUTS=D/etcd.log\nExecStart=/usr/bin/etcd --data-dir D":             "D/etcd.log",
+		"ExecStart=/usr/bin/etcd --config-file D/etcd.yaml":                                         "D/etcd.yaml D/peer.key",
+	} {
+		here := regexp.MustCompile(`\bD(2?)\b`).ReplaceAllString
+		g, err := OfUnit(node.Unit{Name: "etcd.service", File: nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.service"), "[Service]\n"+here(text, dir+"${1}")+"\n")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s, err := g.Next(cluster.Member{Name: "a", DataDir: dir, WALDir: dir + "/wal"}); err != nil || strings.Join(s.Uses, " ") != here(want, dir) {
+			t.Errorf("%q: %q, %v", text, s.Uses, err)
 		}
 	}
 }

@@ -41,6 +41,17 @@ func (s Start) scripts() string {
 	return text
 }
 
+// shellText is that with the files that it reads, and without comments.
+func (s Start) shellText() string {
+	text := s.scripts()
+	for _, f := range s.sourced() {
+		if b, err := os.ReadFile(f); err == nil {
+			text += "\n" + string(b)
+		}
+	}
+	return regexp.MustCompile(`(?m)^\s*#.*$`).ReplaceAllString(text, "")
+}
+
 // sourced are the files that those scripts read as a part of themselves.
 func (s Start) sourced() []string {
 	var out []string

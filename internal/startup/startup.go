@@ -27,6 +27,8 @@ type Start struct {
 	dir    string
 	// files are those that say all this, but for etcd's configuration file.
 	files []string
+	// unwritten names what holds a command that stands in none of them.
+	unwritten string
 	// script is the file of a script that is started in etcd's place, and of which
 	// nobody knows what it gives to etcd; wrapper is every script that is.
 	script, wrapper string
@@ -51,6 +53,9 @@ func newStart(argv, env []string, dir string) Start {
 	switch {
 	case cmdline.Script(argv) >= 0:
 		s.etcd = cmdline.InsideShell(argv, env)
+	case cmdline.Launched(argv) > 0:
+		s.etcd = argv[cmdline.Launched(argv):]
+		s.env = slices.Concat(env, slices.DeleteFunc(slices.Clone(s.launcher()), func(w string) bool { return !cmdline.Assigns(w) }))
 	case len(argv) == 1 && isScript(argv[0]):
 		s.etcd, s.script, s.wrapper = nil, argv[0], argv[0] // which flags it gives to etcd is its own affair
 	case len(argv) == 2 && cmdline.IsShell(argv[0]) && exists(argv[1]):
@@ -61,6 +66,9 @@ func newStart(argv, env []string, dir string) Start {
 	s.beside = commandsOf(argv, env, own)
 	return s
 }
+
+// launcher are the words before etcd's own, as `ionice -c2` or `env A=b`.
+func (s Start) launcher() []string { return s.argv[:cmdline.Launched(s.argv)] }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)
@@ -100,14 +108,20 @@ func Read(ctx context.Context, m cluster.Member) (Start, error) {
 }
 
 // OfProcess is the start of a member that is an ordinary process.
-func OfProcess(p cluster.Process) Start { return newStart(p.Command, p.Env, p.Dir) }
+func OfProcess(p cluster.Process) Start {
+	s := newStart(p.Command, p.Env, p.Dir)
+	s.unwritten = cluster.OwnCommand
+	return s
+}
 
 // OfUnit reads a unit's own files: systemctl joins the arguments with blanks and
 // quotes none.
 func OfUnit(u node.Unit) (Start, error) {
 	if u.File == "" {
 		argv, err := u.Argv()
-		return newStart(argv, cmdline.Words(u.Environment), u.Dir), err
+		s := newStart(argv, cmdline.Words(u.Environment), u.Dir)
+		s.unwritten = u.Name
+		return s, err
 	}
 	var lines [][2]string
 	files := append([]string{u.File}, u.DropIns...)

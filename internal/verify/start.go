@@ -29,6 +29,8 @@ func (v view) nextStart() []casefile.Check {
 			wrong = append(wrong, fmt.Sprintf("nothing starts %s: %s is gone", name, s.Gone[0]))
 		case s.Unmounted:
 			wrong = append(wrong, fmt.Sprintf("no mount carries the data dir %s of %s", s.DataDir, name))
+		case s.WALUnmounted != "":
+			wrong = append(wrong, fmt.Sprintf("no mount carries the WAL dir %s of %s", s.WALUnmounted, name))
 		case s.Other != "":
 			wrong = append(wrong, fmt.Sprintf("%s would start on %s", name, s.Other))
 		}
