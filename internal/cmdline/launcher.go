@@ -1,19 +1,47 @@
 package cmdline
 
-import "strings"
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+)
 
 // Launched finds etcd in a command line behind programs that only start the one they are
 // given, as in `ionice -c2 env A=b etcd`; 0 where nothing stands before it, or there is none.
-func Launched(argv []string) int {
+func Launched(argv []string) int { return max(0, behindLaunchers(argv, IsEtcd)) }
+
+// behindLaunchers finds a program in a command line; -1 where another one comes first.
+func behindLaunchers(argv []string, wanted func(string) bool) int {
 	for i, w := range argv {
-		if IsEtcd(w) && !Assigns(w) && (i == 0 || argv[i-1] != "-u") { // not the user of sudo
+		switch {
+		case before(w), i > 0 && (strings.HasPrefix(w, "-") || argv[i-1] == "-u"): // with the user of sudo
+		case wanted(w):
 			return i
-		}
-		if !before(w) && (i == 0 || !strings.HasPrefix(w, "-") && argv[i-1] != "-u") {
-			break
+		default:
+			return -1
 		}
 	}
-	return 0
+	return -1
+}
+
+// Script finds the script in a command line that hands one to a shell, as in
+// /bin/sh -c "exec etcd $ARGS"; -1 where there is none.
+func Script(argv []string) int {
+	if su := behindLaunchers(argv, func(w string) bool { return filepath.Base(w) == "su" || filepath.Base(w) == "runuser" }); su >= 0 {
+		if i := slices.Index(argv[su:len(argv)-1], "-c"); i >= 0 {
+			return su + i + 1
+		}
+	}
+	shell := behindLaunchers(argv, IsShell)
+	for i := shell + 1; shell >= 0 && i < len(argv)-1 && strings.HasPrefix(argv[i], "-"); i++ {
+		if !strings.HasPrefix(argv[i], "--") && strings.HasSuffix(argv[i], "c") {
+			return i + 1
+		}
+		if strings.HasSuffix(argv[i], "o") { // -o pipefail
+			i++
+		}
+	}
+	return -1
 }
 
 // Assigns tells a word that sets a variable.

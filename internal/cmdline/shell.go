@@ -17,20 +17,6 @@ func IsShell(program string) bool {
 	return slices.Contains([]string{"sh", "bash", "dash", "ash", "ksh", "zsh"}, strings.TrimLeft(filepath.Base(program), "@-:+!|"))
 }
 
-// Script finds the script in a command line that hands one to a shell, as in
-// /bin/sh -c "exec etcd $ARGS"; -1 where there is none.
-func Script(argv []string) int {
-	if len(argv) < 3 || !IsShell(argv[0]) {
-		return -1
-	}
-	for i := 1; i < len(argv)-1 && strings.HasPrefix(argv[i], "-"); i++ {
-		if !strings.HasPrefix(argv[i], "--") && strings.HasSuffix(argv[i], "c") {
-			return i + 1
-		}
-	}
-	return -1
-}
-
 // token is one word of a script: where it stands, and what it is without its
 // quotes.
 type token struct {

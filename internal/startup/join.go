@@ -55,9 +55,7 @@ func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 		flags = []string{"--config-file", j.File}
 	}
 	_, had := cmdline.Without(s.etcd, cmdline.Joins)
-	// A program that embeds an etcd reads no environment for it.
-	// A launcher may not hand it on, and what a script sets wins over it.
-	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !cmdline.IsEtcd(s.etcd[0]) || len(s.launcher())+len(s.joinVariables()) > 0); j.Changed {
+	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !s.takesEnvironment()); j.Changed {
 		j.Env = nil
 	} else {
 		j.Unset = slices.DeleteFunc(j.Unset, func(name string) bool {
@@ -65,6 +63,12 @@ func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 		})
 	}
 	return j, j.command(s, flags)
+}
+
+// takesEnvironment tells that etcd gets the variables with which it is started. A program that
+// embeds an etcd reads none for it, a launcher may not hand them on, and a script's own win.
+func (s Start) takesEnvironment() bool {
+	return cmdline.IsEtcd(s.etcd[0]) && (cmdline.IsEtcd(s.argv[0]) || cmdline.IsShell(s.argv[0])) && len(s.joinVariables()) == 0
 }
 
 // command puts the flags into what is started.

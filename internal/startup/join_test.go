@@ -83,6 +83,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		{"a file, behind a launcher", "/usr/bin/nice -n 5 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},
 		{"variables, by env", "/usr/bin/env ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1 ETCD_INITIAL_CLUSTER_STATE=new " + bin, "", ""},
 		{"variables, by a shell", "/bin/sh -c 'export ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1; ETCD_INITIAL_CLUSTER_STATE=new exec " + bin + "'", "", ""},
+		{"a shell behind env", "/usr/bin/env ETCD_INITIAL_CLUSTER_STATE=new bash -eo pipefail -c 'exec " + bin + "'", "", ""},
 		{"variables, from a file that a shell reads", "/bin/sh -c 'set -a; . " + sourced + "; exec " + bin + "'", "", ""},
 		{"a file", bin + " --config-file=" + cmdline.Quote(conf), "", ""},
 		{"a file, named by the environment, for a shell", "/bin/sh -c 'exec " + bin + "'", "", "ETCD_CONFIG_FILE=" + cmdline.QuoteEnv(conf) + "\n"},

@@ -163,6 +163,8 @@ func TestForceByAVariableInTheCommand(t *testing.T) {
 		"/usr/bin/sudo -u etcd ETCD_FORCE_NEW_CLUSTER=1 /usr/bin/etcd",
 		"/bin/sh -c 'export ETCD_FORCE_NEW_CLUSTER=true; exec etcd'",
 		"/bin/sh -c 'exec etcd --force-new-cluster'",
+		"/usr/bin/env ETCD_FORCE_NEW_CLUSTER=true bash -c 'exec etcd'",
+		"/bin/su -s /bin/sh etcd -c 'etcd --force-new-cluster'",
 	} {
 		file := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.service"), "[Service]\nExecStart="+command+"\n")
 		unit, err := OfUnit(node.Unit{Name: "etcd.service", File: file})

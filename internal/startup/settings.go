@@ -33,7 +33,7 @@ func (s Start) Files() []string {
 func (s Start) scripts() string {
 	text := ""
 	if at := cmdline.Script(s.argv); at >= 0 {
-		text = s.argv[at]
+		text = strings.Join(s.argv[:at+1], "\n") // with the variables of a launcher
 	}
 	if b, err := os.ReadFile(s.wrapper); err == nil { // else the program itself cannot be read either
 		text += "\n" + string(b)
