@@ -13,6 +13,9 @@ import (
 // that cannot be read: it looks right on the screen, and YAML's own complaint names
 // something else. nil when there is nothing of the kind.
 func strange(path string, b []byte) error {
+	if at := bytes.IndexByte(b, 0); at >= 0 && !isWide(b) {
+		return zeros(path, b, at)
+	}
 	if page := codePage(b); page != "" {
 		at := 0
 		for at < len(b) && b[at] != 0 {
@@ -27,12 +30,13 @@ func strange(path string, b []byte) error {
 	}
 	var all []error
 	for n, line := range strings.Split(string(b), "\n") {
-		indent := true
+		indent, comment := true, false
 		column := 0
 		for i, r := range line {
 			column++
-			if r == '#' && (i == 0 || strings.ContainsRune(" \t", rune(line[i-1]))) {
-				break
+			comment = comment || r == '#' && (i == 0 || strings.ContainsRune(" \t", rune(line[i-1])))
+			if comment && !isControl(r) { // YAML refuses these in comments, too
+				continue
 			}
 			if what := letter(r, indent); what != "" {
 				all = append(all, fmt.Errorf("%s:%d:%d: %s", path, n+1, column, what))
@@ -47,6 +51,35 @@ func strange(path string, b []byte) error {
 	return errors.Join(all...)
 }
 
+// zeros tells of the first zeros in a file. A file system leaves them where it had no
+// time to write, so text may be missing there: to delete them is not enough.
+func zeros(path string, b []byte, at int) error {
+	line, column := place(b, at)
+	n := len(b[at:]) - len(bytes.TrimLeft(b[at:], "\x00"))
+	return fmt.Errorf("%s:%d:%d: zero bytes stand here (%d), as a power cut leaves them, and text may be lost: put back an earlier copy of this file, or delete them and write what is missing",
+		path, line, column, n)
+}
+
+// isWide tells UTF-16: by its mark, or by the zero that stands beside each Latin letter.
+// Zeros of a power cut stand in a row.
+func isWide(b []byte) bool {
+	if bytes.HasPrefix(b, []byte{0xff, 0xfe}) || bytes.HasPrefix(b, []byte{0xfe, 0xff}) {
+		return true
+	}
+	alone := 0
+	for i := 1; i < len(b)-1; i++ {
+		if b[i] == 0 && b[i-1] != 0 && b[i+1] != 0 {
+			alone++
+		}
+	}
+	return alone > (len(b)-bytes.Count(b, []byte{0}))/2
+}
+
+// isControl tells the characters that YAML allows nowhere.
+func isControl(r rune) bool {
+	return unicode.IsControl(r) && !strings.ContainsRune("\t\r\n\u0085", r) || r == 0xfffe || r == 0xffff
+}
+
 // place is the line and column of a byte, both from 1 on.
 func place(b []byte, at int) (line, column int) {
 	before := b[:at]
@@ -56,6 +89,10 @@ func place(b []byte, at int) (line, column int) {
 // letter says what is wrong with a letter that is not what it looks like.
 func letter(r rune, indent bool) string {
 	switch {
+	case r == 0x1b:
+		return "an escape character (ESC) stands here, as a terminal's colours and arrow keys leave it: delete it and the code behind it, such as [0m"
+	case isControl(r):
+		return fmt.Sprintf("an invisible character (U+%04X) stands here: delete it", r)
 	case r == '\t' && indent:
 		return "a tab stands here: YAML is indented with blanks only"
 	case r == '\u00a0' || r == '\u202f' || r == '\u2007':
@@ -84,7 +121,7 @@ func (j *judge) visible(path []any, value string) {
 // codePage names what a file is written in that is no UTF-8; empty when it is.
 func codePage(b []byte) string {
 	switch {
-	case bytes.HasPrefix(b, []byte{0xff, 0xfe}), bytes.HasPrefix(b, []byte{0xfe, 0xff}), bytes.IndexByte(b, 0) >= 0:
+	case isWide(b):
 		return "UTF-16"
 	case utf8.Valid(b):
 		return ""

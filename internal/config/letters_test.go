@@ -30,6 +30,14 @@ func TestStrangeLetters(t *testing.T) {
 		{"no-break space after a path", strings.Replace(plainFile, "/d\n", "/d\u00a0\n", 1), "f:8:16: a no-break space"},
 		{"zero width after a path", strings.Replace(plainFile, "/d\n", "/d\u200b\n", 1), "f:8:16: an invisible character"},
 		{"GBK", strings.Replace(plainFile, "cluster: t", "cluster: \xba\xbc\xd6\xdd", 1), "f:1:10: this file is written in GBK"},
+		{"zeros at the end", plainFile + strings.Repeat("\x00", 4000), "f:12:1: zero bytes stand here (4000)"},
+		{"zeros in the middle", strings.Replace(plainFile, "local", "lo\x00\x00\x00", 1), "f:4:12: zero bytes stand here (3)"},
+		{"one zero", strings.Replace(plainFile, "local", "lo\x00al", 1), "f:4:12: zero bytes stand here (1)"},
+		{"nothing but zeros", "\x00\x00\x00\x00", "f:1:1: zero bytes stand here (4)"},
+		{"ESC", strings.Replace(plainFile, "local", "local\x1b[0m", 1), "f:4:15: an escape character"},
+		{"Ctrl-Z", plainFile + "\x1a", "f:12:1: an invisible character (U+001A)"},
+		{"DEL in a comment", plainFile + "# “a”\x7f\n", "f:12:6: an invisible character (U+007F)"},
+		{"UTF-16 without its mark", wide(plainFile)[2:], "f:1:2: this file is written in UTF-16"},
 		{"UTF-16", wide(plainFile + "x: 1\n"), "f:1:1: this file is written in UTF-16"},
 	} {
 		_, err := Parse("f", []byte(c.text))

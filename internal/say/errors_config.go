@@ -4,6 +4,10 @@ package say
 func configTexts() []entry {
 	return []entry{
 		{"this file is written in %s, and has to be UTF-8: `%s` makes it so", "文件编码是 %s，必须是 UTF-8：可用 `%s` 转换"},
+		{"zero bytes stand here (%s), as a power cut leaves them, and text may be lost: put back an earlier copy of this file, or delete them and write what is missing",
+			"此处是零字节（%s 个），多为断电所致，可能有内容丢失：请改用该文件的副本，或删除它们并补上缺少的内容"},
+		{"an escape character (ESC) stands here, as a terminal's colours and arrow keys leave it: delete it and the code behind it, such as [0m",
+			"此处是转义字符（ESC），多来自终端的颜色或方向键：请删除它及其后的代码（如 [0m）"},
 		{"is not a configuration file (a folder, or larger than 1 MiB)", "不是配置文件（是目录，或大于 1 MiB）"},
 		{"neither ./salvor.yaml nor %s: ", "已查找 ./salvor.yaml 和 %s："},
 		{"a second document begins here: one file describes one cluster", "此处开始了第二个 YAML 文档：一个文件只描述一个集群"},
