@@ -69,8 +69,8 @@ var (
 	hashForm   = regexp.MustCompile(`\$(?:apr1|2[abxy]|[1567y]|gy|sha1|scrypt|argon2[a-z]*|pbkdf2[a-z0-9-]*)\$[^\s:"'\\]+`)
 	ldapHash   = regexp.MustCompile(`\{S?S?(?:SHA|MD5|CRYPT)[0-9]*\}([A-Za-z0-9+/=$.]{8,})`)
 	userAdd    = regexp.MustCompile(`\buser\s+add\s+["']?[^\s:"']+:([^\s"']+)`)
-	sshpass    = regexp.MustCompile(`\bsshpass\s+-p\s*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
-	loginP     = regexp.MustCompile(`\blogin\s(?:[^\n]*?\s)?-p[\s=]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
+	sshpass    = regexp.MustCompile(`\bsshpass\s+-p` + flagValue)
+	loginP     = regexp.MustCompile(`\blogin\s(?:(?:[^\n]|\\\r?\n)*?\s)?-p(?:[\s=]|\\\r?\n)*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	mysqlP     = regexp.MustCompile(`\b(?:mysql|mariadb|xtrabackup|mariabackup)[a-z-]*\s(?:[^\n]*?\s)?-p("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	redisA     = regexp.MustCompile(`\bredis-cli\s(?:[^\n]*?\s)?-a\s*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`)
 	lowerP     = regexp.MustCompile(`\b(?:fence_\w+|mongo\w*|7z[ar]?|racadm)` + upToFlag + `-p` + flagValue)
@@ -78,7 +78,9 @@ var (
 	ldapW      = regexp.MustCompile(`\b(?:ldap[a-z]+)` + upToFlag + `-w` + flagValue)
 	opensslK   = regexp.MustCompile(`\b(?:openssl|ossutil\d*|obsutil)` + upToFlag + `-[kK]\s` + flagValue)
 	gluedUser  = regexp.MustCompile(`\b(?:curl|lftp)\s(?:[^\n]*?\s)?-u\s*[^\s:,"']+[:,]([^\s"']+)`)
-	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*(?:passwd|--password-stdin|\buser add\b|\bsudo -S)`)
+	pipedIn    = regexp.MustCompile(`\b(?:echo|printf)\s+([^|\n]+?)\s*\|[^|\n]*` + takesInput)
+	hereString = regexp.MustCompile(takesInput + `[^\n|;]*?<<<[ \t]*(\$?"[^"\n]*"|\$?'[^'\n]*'|(?:\\"|[^\s"'])+)`)
+	vaultLogin = regexp.MustCompile(`\b(?:vault|bao)[ \t]+(?:login|operator unseal)(?:[ \t]+-\S+)*[ \t]+["']?([^\s"'\\-][^\s"'\\]*)`)
 	mcAlias    = regexp.MustCompile(`\bmc\s+(?:alias set|config host add)(?:[ \t]+\S+){3}[ \t]+(\S+)`)
 	sqlForm    = regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|(?:with|encrypted|login|(?:user|role) \S+) password)\s+'([^'\n]+)'`)
 	afterWord  = regexp.MustCompile(`(?i)\b(?:mysqladmin` + upToFlag + `password|redis-cli` + upToFlag + `auth|configure set \S*(?:secret_access_key|session_token))\s` + flagValue)
@@ -92,9 +94,12 @@ var (
 
 // What stands between a program and the short flag by which it takes a password, and after it.
 const (
-	upToFlag  = `\s(?:[^\n|;]*?\s)?`
-	flagValue = `[ \t]*("[^"\n]*"|'[^'\n]*'|[^\s"']+)`
+	upToFlag  = `\s(?:(?:[^\n|;]|\\\r?\n)*?\s)?`
+	flagValue = `[ \t]*(?:\\\r?\n[ \t]*)?("[^"\n]*"|'[^'\n]*'|[^\s"']+)`
 )
+
+// takesInput are the commands that read a password from their standard input.
+const takesInput = `(?:passwd|--password-stdin|\buser add\b|\bsudo -S|\b(?:vault|bao) login\b)`
 
 func forms() []form {
 	return []form{
@@ -111,7 +116,8 @@ func forms() []form {
 		{"$", hashForm, nil}, {"{", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
 		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip|sqlcmd", upperP, nil}, {"ldap", ldapW, nil}, {"openssl|ossutil|obsutil", opensslK, nil},
-		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add|sudo -s", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
+		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add|sudo -s|vault login|bao login", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
+		{"<<<", hereString, nil}, {"vault|bao", vaultLogin, isToken},
 		{"mysqladmin|redis-cli|configure set", afterWord, nil}, {"rediscli_auth", redisEnv, nil},
 		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
 		{"</", xmlForm, nil}, {":", pgpass, isNoAddress},
@@ -182,6 +188,13 @@ func isPair64(s string) bool {
 func notAWord(s string) bool {
 	s = strings.TrimRight(s, ".")
 	return s != "" && strings.ContainsFunc(s[1:], func(r rune) bool { return r < 'a' || r > 'z' })
+}
+
+// isToken tells a token from the word behind "vault login", and from a setting, which
+// its name decides.
+func isToken(s string) bool {
+	name, value, _ := strings.Cut(s, "=")
+	return notAWord(strings.TrimRight(s, ":,;")) && (strings.Trim(value, "=") == "" || !isName(name)) && !strings.HasPrefix(s, "<")
 }
 
 // isNoPort tells a password from the port of an address before an @ further on,

@@ -108,6 +108,15 @@ func (n jsonNode) text(name string) string {
 	return ""
 }
 
+// nameOf is the name that an object gives to its member "value" or "variable-value";
+// empty for other members.
+func (n jsonNode) nameOf(member string) string {
+	if stem, half := halfOfPair(member); half == "value" {
+		return n.text(stem + "name")
+	}
+	return ""
+}
+
 // clean calls put for every value that has something secret, in their order.
 func (n jsonNode) clean(secret bool, put func(jsonNode, string)) {
 	switch v := n.value.(type) {
@@ -128,11 +137,11 @@ func (n jsonNode) clean(secret bool, put func(jsonNode, string)) {
 		n.cleanList(secret, put)
 		return
 	}
-	called := n.text("name")
 	for i, k := range n.kids {
 		name := n.names[i]
 		text, isText := k.value.(string)
 		_, isNumber := k.value.(json.Number)
+		called := n.nameOf(name)
 		switch {
 		case n.text("kind") == "Secret" && (name == "data" || name == "stringData"):
 			for _, v := range k.kids {
@@ -140,7 +149,7 @@ func (n jsonNode) clean(secret bool, put func(jsonNode, string)) {
 			}
 		case name == "env" && k.names == nil:
 			k.cleanEnvironment(put)
-		case isText && strings.EqualFold(name, "value") && called != "":
+		case isText && called != "" && !n.judge.secret(name):
 			if clean := valueOf(called, text); namesSecret(called, true) && !harmless(called, text) {
 				put(k, cut)
 			} else if clean != text {

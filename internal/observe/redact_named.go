@@ -48,7 +48,20 @@ func mayNameSecret(name string) bool {
 }
 
 func namesPair(name string) bool {
-	return name == "name" || name == "value" || name == "Name" || name == "Value"
+	_, half := halfOfPair(name)
+	return half != ""
+}
+
+// halfOfPair tells "name" and "value" with what stands before them: nothing in a pod's
+// environment, "variable-" in etcd's log (pkg/flags/flag.go).
+func halfOfPair(name string) (stem, half string) {
+	name = strings.ToLower(name)
+	for _, half := range []string{"name", "value"} {
+		if stem, ok := strings.CutSuffix(name, half); ok {
+			return stem, half
+		}
+	}
+	return "", ""
 }
 
 // word is where a word of a text begins and ends.
@@ -58,11 +71,15 @@ type word struct{ from, to int }
 // the word names none.
 func secretOf(s string, w word) (from, to int) {
 	name := s[w.from:w.to]
-	switch {
-	case w.from > 0 && s[w.from-1] == '*' && strings.Contains(name, "."):
+	if w.from > 0 && s[w.from-1] == '*' && strings.Contains(name, ".") {
 		return 0, 0 // a type of Go in an error, *core.Secret: what follows decides diagnoses
-	case namesPair(name):
-		return pairedValue(s, w)
+	}
+	if namesPair(name) {
+		if from, to = pairedValue(s, w); to > from {
+			return from, to
+		}
+	}
+	switch {
 	case namesSecret(name, false):
 		v, ok := valueAfter(s, w)
 		if !ok || harmless(name, s[v.from:v.to]) {
@@ -84,7 +101,7 @@ func secretOf(s string, w word) (from, to int) {
 	return 0, 0
 }
 
-// pairedValue finds a secret in a variable of a pod's environment, where name and
+// pairedValue finds a secret in a variable of an environment, where name and
 // value are two entries, in either order.
 func pairedValue(s string, w word) (from, to int) {
 	first, ok := valueAfter(s, w)
@@ -96,7 +113,8 @@ func pairedValue(s string, w word) (from, to int) {
 	for end < len(s) && wordByte(s[end]) {
 		end++
 	}
-	if !strings.EqualFold(s[w.from:w.to]+s[next:end], "namevalue") && !strings.EqualFold(s[next:end]+s[w.from:w.to], "namevalue") {
+	stem, half := halfOfPair(s[w.from:w.to])
+	if otherStem, other := halfOfPair(s[next:end]); otherStem != stem || other == "" || other == half {
 		return 0, 0
 	}
 	second, ok := valueAfter(s, word{next, end})
@@ -104,7 +122,7 @@ func pairedValue(s string, w word) (from, to int) {
 		return 0, 0
 	}
 	name, value := first, second
-	if strings.EqualFold(s[w.from:w.to], "value") {
+	if half == "value" {
 		name, value = second, first
 	}
 	called, held := s[name.from:name.to], s[value.from:value.to]
@@ -137,6 +155,7 @@ func valueAfter(s string, w word) (word, bool) {
 			return word{}, false
 		}
 		sep += blanks(s[sep:])
+		sep += len(goesOn.FindString(s[sep:]))
 		if open := listOpen.FindString(s[sep:]); open != "" {
 			sep += len(open)
 		}
@@ -161,9 +180,11 @@ func valueAfter(s string, w word) (word, bool) {
 var (
 	// listOpen is the beginning of a list in JSON, or in YAML's flow style.
 	listOpen = regexp.MustCompile(`^\[\s*`)
-	// flagGap stands between a flag and its value: blanks, or what separates two
-	// elements of a list.
-	flagGap = regexp.MustCompile(`^(?:["']?\s*,\s*|["']?[ \t]+|["']?\s*\n\s*-[ \t]+)`)
+	// goesOn is the backslash by which a command goes on in the next line.
+	goesOn = regexp.MustCompile(`^\\\r?\n[ \t]*`)
+	// flagGap stands between a flag and its value: such a backslash, blanks, or what
+	// separates two elements of a list.
+	flagGap = regexp.MustCompile(`^(?:["']?[ \t]*\\\r?\n[ \t]*|["']?\s*,\s*|["']?[ \t]+|["']?\s*\n\s*-[ \t]+)`)
 	// pairGap stands between a name and its value, comments too.
 	pairGap = regexp.MustCompile(`^(?:["'\\,\s]|#.*)*`)
 	// afterLogin is how a .netrc and haproxy's users go on before a password.
@@ -198,6 +219,9 @@ func valueAt(s string, w word, at int, around string, prose bool) (word, bool) {
 		return word{}, false
 	}
 	if q := quoteAt(s, at); q != "" {
+		if v, ok := tripleQuoted(s, at, q); ok {
+			return v, true
+		}
 		from := at + len(q)
 		return word{from, closing(s, from, q, lineBegins(s, w.from))}, true
 	}
@@ -214,6 +238,20 @@ func valueAt(s string, w word, at int, around string, prose bool) (word, bool) {
 		return word{at, at + lineEnd(s[at:])}, true
 	}
 	return bare, bare.to > bare.from
+}
+
+// tripleQuoted finds a text of TOML or Python, which may have quotes and several lines.
+// One without an end has the rest of its line.
+func tripleQuoted(s string, at int, quote string) (word, bool) {
+	three := strings.Repeat(quote, 3)
+	if !strings.HasPrefix(s[at:], three) {
+		return word{}, false
+	}
+	from := at + len(three)
+	if n := strings.Index(s[from:], three); n >= 0 && strings.Count(s[from:from+n], "\n") <= 60 {
+		return word{from, from + n}, true
+	}
+	return word{from, from + lineEnd(s[from:])}, true
 }
 
 // inFlow tells a line that goes on with other names after the value.
