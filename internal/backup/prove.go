@@ -177,7 +177,7 @@ func (t *trial) restore(ctx context.Context, image string) error {
 func (t *trial) check(ctx context.Context, image string) error {
 	t.o.Say("checking it, up to an etcd that serves it")
 	part, _ := t.e.Manifest.Part(SnapshotPart)
-	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch,
+	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch, ForRestore: true,
 		Decode: func(key, value []byte) (bool, error) {
 			o, err := kube.Decode(string(key), value)
 			return o.Encoding == kube.Encrypted, err

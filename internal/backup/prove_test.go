@@ -2,6 +2,9 @@ package backup
 
 import (
 	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -128,5 +131,31 @@ func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 	x := trial{v: v, e: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
 	if err := x.bundle(t.Context(), image); err != nil || x.proof.Passed || len(x.proof.Notes) == 0 || x.proof.Notes[0].Code != ProofDamage {
 		t.Errorf("%v, %+v", err, x.proof)
+	}
+}
+
+// TestAValueThatNoRestoreNeedsFailsNoProof: a backup whose proof failed is never chosen,
+// and it may be the only one.
+func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
+	packed, err := os.ReadFile(filepath.Join("..", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	z, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	db, err := io.ReadAll(z)
+	if err != nil || !bytes.Contains(db, []byte("clusterVersion3.")) {
+		t.Fatalf("no db with a version: %v", err)
+	}
+	db = bytes.ReplaceAll(db, []byte("clusterVersion3."), []byte("clusterVersion3x"))
+	sum, image := sha256.Sum256(db), filepath.Join(t.TempDir(), "image.db")
+	if err := os.WriteFile(image, append(db, sum[:]...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	x := trial{o: Proving{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
+	if err := x.check(t.Context(), image); err != nil || !x.proof.Passed {
+		t.Errorf("want a passed proof, got %v, %+v", err, x.proof)
 	}
 }

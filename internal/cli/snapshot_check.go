@@ -19,8 +19,9 @@ func (a *app) snapshotCheckCommand() *cobra.Command {
 		Short: "Prove, rung by rung, that a snapshot, a db file or a data dir is whole",
 		Long: `Check climbs a ladder and reports each rung: L0 size and shape, L1 digest,
 L2 the structure of every page and of the log, L3 the content: every record, and
-every value as the Kubernetes object that its key promises, L4 a real etcd,
-built in, that starts on a copy. It exits with 3 when a rung fails.
+every value as the Kubernetes object that its key promises, and what etcd reads
+at its start, L4 a real etcd, built in, that starts on a copy. It exits with 3
+when a rung fails, as L3 does for a db of an etcd that is newer than Salvor.
 
 Example:
   salvor snapshot check /backup/etcd/snap.db --level L3
@@ -88,6 +89,9 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 				return err
 			}
 		}
+	}
+	if !r.Passed && !r.Damaged() {
+		return a.line("%s", a.words("rung.not-proven", r.Path))
 	}
 	if !r.Passed {
 		return a.line("%s", a.words("rung.not-whole", r.Path))

@@ -113,6 +113,7 @@ func TestSnapshotReaders(t *testing.T) {
 	flipped[bytes.LastIndex(raw, []byte("compaction"))] ^= 1
 	r.write("flipped.db", flipped)
 	r.write("readme.txt", []byte("no snapshot at all\n"))
+	r.write("future.db", bytes.ReplaceAll(raw[:len(raw)-sha256.Size], []byte("clusterVersion3"), []byte("clusterVersion9")))
 	before := r.state()
 	for _, c := range []struct {
 		args string
@@ -130,6 +131,7 @@ func TestSnapshotReaders(t *testing.T) {
 		{"check bare.db", 3, []string{"L1  failed", "trailer missing"}},
 		{"check bare.db --skip-hash-check", 0, []string{"L1  skipped"}},
 		{"check flipped.db", 3, []string{"L1  failed", "NOT whole"}},
+		{"check future.db --skip-hash-check", 3, []string{"L3  failed", "clusterVersion is 9.6.0", "no damage found"}},
 		{"check cut.db", 3, []string{"L0  failed", "L2  skipped"}},
 		{"check etcd", 0, []string{"L1  skipped", "L3  passed"}},
 		{"check etcd --level L9", 2, nil},

@@ -93,7 +93,7 @@ func ask(ctx context.Context, member RestoreMember, peer string, revision int64)
 	result := make(chan started, 1)
 	go func() { // etcd's fatal messages end this goroutine, not the process
 		defer close(result)
-		e, err := embed.StartEtcd(cfg)
+		e, err := startEtcd(cfg)
 		result <- started{e, err}
 	}()
 	var s started
@@ -121,6 +121,12 @@ func ask(ctx context.Context, member RestoreMember, peer string, revision int64)
 		return KVHash{}, &refusal{err.Error()}
 	}
 	return KVHash{Hash: h.Hash, Revision: h.Revision, CompactRevision: h.CompactRevision, Keys: int64(count.Count)}, nil
+}
+
+// startEtcd gives an error, too, where etcd panics without its logger.
+func startEtcd(cfg *embed.Config) (_ *embed.Etcd, err error) {
+	defer recoverAs(&err)
+	return embed.StartEtcd(cfg)
 }
 
 // checkConfig is an etcd that elects itself at once, listens on a free port of

@@ -81,6 +81,9 @@ func authConsistent(ctx context.Context, p *pageFile, all map[string]bucket) ([]
 		}
 	}
 	flags, err := values(ctx, p, all, schema.Auth.Name())
+	if v, there := flags[string(schema.AuthRevisionKeyName)]; there && !isNumber(v) {
+		list = append(list, &defect{-1, "the revision of users and roles is damaged: etcd may die on it at its start"})
+	}
 	if enabled := flags[string(schema.AuthEnabledKeyName)]; len(enabled) == 1 && enabled[0] == 1 {
 		if root := users["root"]; root == nil || !slices.Contains(root.GetRoles(), "root") {
 			list = append(list, &defect{-1, "auth is enabled but there is no user root with the role root: nobody could administer it"})

@@ -57,7 +57,7 @@ func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db 
 	db.ConsistentIndex = bigEndian(meta[string(schema.MetaConsistentIndexKeyName)])
 	db.Term = bigEndian(meta[string(schema.MetaTermKeyName)])
 	db.StorageVersion = string(meta[string(schema.MetaStorageVersionName)])
-	db.CompactRevision = max(
+	db.CompactRevision = max(0,
 		int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])),
 		int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
 	group, err := values(ctx, p, all, schema.Cluster.Name())

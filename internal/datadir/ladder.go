@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -27,7 +28,7 @@ const (
 	L2
 	// L3 is the content: every revision in order, every record as etcd writes
 	// it, every value as CheckOptions.Decode understands it, leases, users and
-	// roles consistent.
+	// roles consistent, and the values that etcd parses at its start.
 	L3
 	// L4 starts a real etcd, built in, on a copy, and compares HashKV, the
 	// count of keys and the revision with what the file itself says.
@@ -55,6 +56,9 @@ type CheckOptions struct {
 	// SkipHashCheck does not miss a sha256 trailer, as a db lacks that was
 	// copied from a data dir; one that is there and wrong still counts.
 	SkipHashCheck bool
+	// ForRestore asks only whether Salvor can restore it: versions and marks that a
+	// restore writes anew are not judged.
+	ForRestore bool
 	// WALDir is the folder of a data dir's log; empty means member/wal in it.
 	WALDir string
 	// Decode judges a stored value by its key, on L3: the error says what is
@@ -114,6 +118,11 @@ type CheckReport struct {
 	Free            int64 `json:"free"`
 	// HashKV is the hash at Revision, known from L4 on.
 	HashKV *KVHash `json:"hashKV,omitempty"`
+}
+
+// Damaged tells that damage was found. A db of a newer etcd fails without any.
+func (r CheckReport) Damaged() bool {
+	return slices.ContainsFunc(r.Rungs, func(x Rung) bool { return len(x.Damage) > 0 })
 }
 
 // Check climbs the ladder with a snapshot file, a db file or the data dir of a
@@ -344,13 +353,17 @@ func (c *ladder) damages(list []*defect) []cluster.Damage {
 
 // content is L3.
 func (c *ladder) content(ctx context.Context, p *pageFile, found checked) error {
-	list := found.content
+	list, newer := found.content, ""
 	if found.all != nil && len(found.defects) == 0 {
 		more, err := consistent(ctx, p, found.all, found.h)
 		if err != nil {
 			return err
 		}
-		list = append(list, more...)
+		start, why, err := c.atStart(ctx, p, found.all)
+		if err != nil {
+			return err
+		}
+		list, newer = slices.Concat(list, more, start), why
 	}
 	note := fmt.Sprintf("%d revisions, %d live keys", found.records, found.keys)
 	if c.o.Decode == nil {
@@ -358,7 +371,10 @@ func (c *ladder) content(ctx context.Context, p *pageFile, found checked) error 
 	} else if c.report.Encrypted > 0 {
 		note += fmt.Sprintf("; %d values are encrypted", c.report.Encrypted)
 	}
-	c.add(L3, rungNames[L3], note, c.damages(list))
+	r := c.add(L3, rungNames[L3], note, c.damages(list))
+	if newer != "" {
+		r.State, r.Note, c.report.Passed = RungFailed, note+"; "+newer, false
+	}
 	return nil
 }
 

@@ -91,6 +91,7 @@ func openReplayer(ctx context.Context, path string, size int64) (r *replayer, er
 	cfg.Hooks = serverstorage.NewBackendHooks(lg, r.index)
 	r.be = backend.New(cfg)
 	r.index.SetBackend(r.be)
+	mendMarks(r.be)
 	r.members = schema.NewMembershipBackend(lg, r.be)
 	r.members.MustCreateBackendBuckets()
 	group := membership.NewCluster(lg)

@@ -28,7 +28,7 @@ const (
 	Target37   Target = "3.7"
 )
 
-// Targets lists what a data dir can be written for.
+// Targets lists what a data dir can be written for, the oldest first.
 func Targets() []Target { return []Target{Target34, Target35, Target36, Target37} }
 
 // TargetOf gives the target for an etcd of a version, as "3.5.21" or "3.5".
@@ -91,6 +91,7 @@ type rebirth struct {
 // begins anew with an entry for each, alarms and a pending downgrade go
 // (etcdutl/snapshot/v3_snapshot.go leaves the last two, and the ConfState).
 func (r rebirth) apply(b map[string]smallBucket) error {
+	mendStartValues(b)
 	meta, versions := b[string(schema.Meta.Name())], b[string(schema.Cluster.Name())]
 	clear(b[string(schema.Members.Name())])
 	clear(b[string(schema.MembersRemoved.Name())])

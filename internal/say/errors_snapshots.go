@@ -57,6 +57,12 @@ func snapshotTexts() []entry {
 		{"bytes in use, %s in free pages", "字节已用，空闲页 %s 字节"},
 		{"bytes in use, %s in free pages; %s segments of the log", "字节已用，空闲页 %s 字节；%s 个 WAL 文件"},
 		{"revisions, %s live keys", "个 revision，%s 个现存的键"},
+		{"the value \"%s\" in the bucket %s is damaged (%s): etcd may die on it at its start; a restore by Salvor does not need it",
+			"值 \"%s\"（位于 bucket %s）已损坏（%s）：etcd 启动时可能因此崩溃；用 Salvor 恢复不需要该值"},
+		{"the revision of users and roles is damaged: etcd may die on it at its start", "用户和角色的 revision 已损坏：etcd 启动时可能因此崩溃"},
+		{"its %s is %s, and this Salvor knows etcd up to %s, which does not start on it. ", "其 %s 是 %s，而此 Salvor 只支持到 etcd %s，该版本无法用它启动。"},
+		{"If a newer etcd wrote it, it may be whole: check it with a newer Salvor. ", "若它由更新的 etcd 写入，则可能是完整的：请用更新的 Salvor 检查。"},
+		{"If you never ran one, that value is damaged: restore it with --target-version", "若从未运行过更新的 etcd，则是该值已损坏：恢复时请加 --target-version"},
 		{"use one of L0, L1, L2, L3, L4", "请用 L0、L1、L2、L3 或 L4"},
 	}
 }
