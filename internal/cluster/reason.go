@@ -34,6 +34,9 @@ const (
 	ReasonLogin Reason = "login"
 	// ReasonDenied: whoever Salvor runs as may not read it; root may.
 	ReasonDenied Reason = "denied"
+	// ReasonDangling: a link cannot be followed. Its volume may not be mounted, or its
+	// target is long gone.
+	ReasonDangling Reason = "dangling"
 	// ReasonTooMany: the server has no room for a request.
 	ReasonTooMany Reason = "too-many-requests"
 )

@@ -23,6 +23,7 @@ const (
 	ActReachHosts    = "reach-missing-hosts"
 	ActReachVault    = "reach-vault"
 	ActReadRest      = "read-the-rest"
+	ActFollowLinks   = "follow-links"
 	ActJoinPieces    = "join-pieces"
 	ActUnpack        = "unpack-snapshot" // or "unpack-snapshot-somehow", where no single command does it
 	ActRestartOthers = "restart-healthy-members"
@@ -155,8 +156,12 @@ func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
 			allow(ActUnpack+"-somehow", b.host, b.Path, b.Packed)
 		}
 	}
-	if places := v.unreadPlaces(); len(places) > 0 {
+	places, links := v.unreadByKind()
+	if len(places) > 0 {
 		allow(ActReadRest, some(places))
+	}
+	if len(links) > 0 {
+		allow(ActFollowLinks, some(links))
 	}
 }
 

@@ -73,6 +73,10 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 // time to read it, from one that is no snapshot.
 func unreadSnapshot(s cluster.SnapshotFacts) bool { return !s.DB.OK && s.Trailer == "" }
 
+// deadLink tells a link that could not be followed. It is named, but nothing waits for
+// it: no time makes it readable, and it may have been dead for years.
+func deadLink(s cluster.SnapshotFacts) bool { return s.DB.Reason == cluster.ReasonDangling }
+
 // glanced tells a snapshot of which only the beginning was read: for want of time, or
 // because enough newer ones are sound.
 func glanced(s cluster.SnapshotFacts) bool {
@@ -118,7 +122,7 @@ func (v view) awaitedBefore(c Candidate) (newest backup, found bool) {
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			later := unreadSnapshot(s) && s.Modified.After(since) && (c.stored() || !v.olderThanRead(s))
+			later := unreadSnapshot(s) && !deadLink(s) && s.Modified.After(since) && (c.stored() || !v.olderThanRead(s))
 			more := glanced(s) && v.ofThisCluster(s.DB.Value.Members) && (s.DB.Value.Revision > c.Revision.Value && !v.olderThanRead(s) || c.is(h.Name, s))
 			if (later || more) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = backup{h.Name, s}, true

@@ -116,6 +116,7 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 		v.dateReplayed(&out[i])
 	}
 	v.cautionAll(out)
+	v.doubtOldLinks(out)
 	superseded := v.superseded()
 	sort.SliceStable(out, func(i, j int) bool {
 		a, b := out[i], out[j]

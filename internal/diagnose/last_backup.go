@@ -3,6 +3,9 @@ package diagnose
 import (
 	"cmp"
 	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // system is the identity of the cluster that the API servers speak for: the uid
@@ -57,19 +60,26 @@ func (v view) perhapsNewer() bool {
 
 // unreadPlaces are the snapshots, and the places of snapshots, that could not be
 // read: HOST:PATH, or the host alone where it was not reached.
-func (v view) unreadPlaces() []string {
-	var out []string
+func (v view) unreadPlaces() []string { return slices.Concat(v.unreadByKind()) }
+
+// unreadByKind gives those behind a link that cannot be followed apart from the others:
+// time and rights do not help there.
+func (v view) unreadByKind() (others, links []string) {
 	told := map[string]bool{}
-	note := func(place string) {
-		if !told[place] {
-			told[place] = true
-			out = append(out, place)
+	note := func(place string, u unread) {
+		switch {
+		case told[place]:
+		case u.reason == cluster.ReasonDangling:
+			links = append(links, linkName(place, u.why))
+		default:
+			others = append(others, place)
 		}
+		told[place] = true
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
 			if s.Packed == "" && (unreadSnapshot(s) || glanced(s)) && !v.olderThanRead(s) {
-				note(h.Name + ":" + s.Path)
+				note(h.Name+":"+s.Path, partOf(s.DB))
 			}
 		}
 	}
@@ -79,16 +89,40 @@ func (v view) unreadPlaces() []string {
 		}
 		h, ok := v.facts.Host(p.Host)
 		if !ok || !h.Reached.OK {
-			note(p.Host)
+			note(p.Host, unread{})
 			continue
 		}
 		for _, b := range h.Node.Places {
 			if !b.Files.OK {
-				note(h.Name + ":" + b.Path)
+				note(h.Name+":"+b.Path, partOf(b.Files))
 			}
 		}
 	}
-	return out
+	return others, links
+}
+
+// linkName is a link with where it leads: its own name tells nobody what to mount.
+func linkName(place, why string) string { return place + ": " + why }
+
+// doubtOldLinks names the dead links that are older than a snapshot that was read, where
+// there is no graver doubt. They stand in the way of nothing, yet an old link may lead to
+// a folder of new snapshots.
+func (v view) doubtOldLinks(cs []Candidate) {
+	var links []string
+	for _, b := range v.backups() {
+		if deadLink(b.SnapshotFacts) {
+			links = append(links, linkName(b.host+":"+b.Path, b.DB.Why))
+		}
+	}
+	if len(links) == 0 {
+		return
+	}
+	doubt := say.New("candidate.places-unread", some(links))
+	for i := range cs {
+		if cs[i].Loss.Doubt == nil {
+			cs[i].Loss.Doubt = &doubt
+		}
+	}
 }
 
 // sealedOnly tells that nothing but the vault could say what was deleted: its

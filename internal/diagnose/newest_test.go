@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // with adds a sound snapshot, and what makes it another one.
@@ -93,6 +95,37 @@ func TestWhatCannotBeRestoredIsNotChosen(t *testing.T) {
 		w.Facts.Backups.Value = w.Facts.Backups.Value[1:]
 		if c, ok := diagnose.Diagnose(w.Facts).Chosen(); ok {
 			t.Errorf("%s, and it is the only one: chosen %q", name, c.ID)
+		}
+	}
+}
+
+// TestDeadLinks: a link into nothing is named with its target whatever its age, holds up
+// no recovery, hides no healthy cluster, and silences no warning.
+func TestDeadLinks(t *testing.T) {
+	const why = "a link leads to /mnt/nas, which is not there: mount its volume, or remove the link"
+	for _, age := range []time.Duration{-time.Minute, 9000 * time.Hour} {
+		link := func(w *stories.World) diagnose.Diagnosis {
+			return diagnose.Diagnose(with(w, "/b/latest", 0, func(s *cluster.SnapshotFacts) {
+				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB](why).For(cluster.ReasonDangling)
+			}).Facts)
+		}
+		c, ok := link(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)).Chosen()
+		if !ok || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "/b/latest: "+why) {
+			t.Fatalf("%s old: want the snapshot with a doubt that names the link, got %q, %v", age, c.ID, c.Loss.Doubt)
+		}
+		if zh := c.Loss.Doubt.In(say.Chinese); strings.Contains(zh, "mount") {
+			t.Errorf("not in Chinese: %s", zh)
+		}
+		if d := link(stories.Serving().Gone("m1", "m2", "m3")); d.Level.Data != diagnose.DUnknown || !strings.Contains(d.Summary.String(), "/mnt/nas") {
+			t.Errorf("%s old, and nothing else: want no data given up, got %s: %s", age, d.Level, d.Summary)
+		}
+		w := stories.Serving()
+		w.Facts.Hosts[0].Snapshots = nil
+		w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: w.Facts.Hosts[0].Name, Path: "/b"}}
+		w.Facts.Hosts[0].Node.Places = []cluster.BackupPlace{{Path: "/b", Files: cluster.Is(0)}}
+		d := link(w)
+		if warns := slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.BackupNone }); d.Scenario != diagnose.Healthy || !warns {
+			t.Errorf("%s old: want a healthy cluster without a backup, got %s, %+v", age, d.Scenario, d.Findings)
 		}
 	}
 }

@@ -221,11 +221,17 @@ func findBackupNone(v view) []sighting {
 		return nil
 	}
 	for _, b := range v.backups() {
-		if v.soundBackup(b) || unreadSnapshot(b.SnapshotFacts) || glanced(b.SnapshotFacts) {
+		if v.soundBackup(b) || b.perhapsSound() {
 			return nil
 		}
 	}
 	return []sighting{{"snapshots", []any{read, len(v.backups())}, []string{fmt.Sprintf("%d places, %d files, none that could be restored", read, len(v.backups()))}}}
+}
+
+// perhapsSound tells a file that is there, and that nobody has read. A dead link must not
+// silence the warning that there is nothing to restore.
+func (b backup) perhapsSound() bool {
+	return unreadSnapshot(b.SnapshotFacts) && !deadLink(b.SnapshotFacts) || glanced(b.SnapshotFacts)
 }
 
 func findBackupStale(v view) []sighting {
@@ -239,8 +245,8 @@ func findBackupStale(v view) []sighting {
 	if newest == nil || v.facts.At.Sub(newest.Modified) <= limit {
 		return nil
 	}
-	for _, b := range v.backups() { // perhaps sound, and nobody has read it
-		if (unreadSnapshot(b.SnapshotFacts) || glanced(b.SnapshotFacts)) && v.facts.At.Sub(b.Modified) <= limit {
+	for _, b := range v.backups() {
+		if b.perhapsSound() && v.facts.At.Sub(b.Modified) <= limit {
 			return nil
 		}
 	}

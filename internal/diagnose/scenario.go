@@ -103,7 +103,7 @@ func (v view) hidden() []string {
 			blind = blind || a.Layer == ""
 		}
 		for _, s := range h.Snapshots {
-			blind = blind || unreadSnapshot(s) && !s.Stray && !v.olderThanRead(s) // it could tell of a newer history
+			blind = blind || unreadSnapshot(s) && !deadLink(s) && !s.Stray && !v.olderThanRead(s) // it could tell of a newer history
 		}
 		if blind && !told[h.Name] {
 			told[h.Name] = true

@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/cluster"
 )
 
 // danglingLink finds the symbolic link on the way to a path that leads to nothing, and
@@ -24,4 +26,13 @@ func danglingLink(path string) (link, target string, ok bool) {
 		return link, target, true
 	}
 	return "", "", false
+}
+
+// unreached says why a path could not be looked at, with the target of a link that is
+// the cause: the system's own error names only the path.
+func unreached[T any](path string, err error) cluster.Known[T] {
+	if _, target, ok := danglingLink(path); ok {
+		return cluster.Unknown[T]("a link leads to %s, which is not there: mount its volume, or remove the link", target).For(cluster.ReasonDangling)
+	}
+	return cluster.Unknown[T]("%v", err)
 }

@@ -235,7 +235,7 @@ func (m machine) places(ctx context.Context) []cluster.BackupPlace {
 		info, err := os.Stat(m.at(p.Path))
 		switch {
 		case err != nil:
-			b.Files = cluster.Unknown[int]("%v", err)
+			b.Files = unreached[int](m.at(p.Path), err)
 		case !info.IsDir():
 			b.Files = cluster.Is(1)
 		default:

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -25,6 +26,10 @@ const (
 	shelfFolders = 5000
 	shelfFiles   = 10_000
 )
+
+// shelfLinks is how many links that lead nowhere are named: a volume that is not mounted
+// may leave one for every hour.
+const shelfLinks = 20
 
 // shelfPatience is how long one folder or one file may take before it is left
 // behind: one that hangs must not hide the others.
@@ -62,6 +67,8 @@ type shelves struct {
 	copies []copied
 	// unread are folders that could not be read, with the reason.
 	unread map[string]string
+	// links are those that could not be followed.
+	links []cluster.SnapshotFacts
 	// seen are folders that were visited: links may lead in circles. own are the
 	// members' data dirs, which are visited only where salvor.yaml names them.
 	seen, own map[fileID]bool
@@ -133,6 +140,30 @@ func (s *shelves) fail(path, why string) {
 	s.unread[path] = why
 }
 
+// noteLink keeps a link that may have led to snapshots. Its time is its own: by
+// that a dead one is told from the newest.
+func (s *shelves) noteLink(f shelved, cause error) {
+	own, err := os.Lstat(f.path)
+	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.claims(cluster.SnapshotFacts{}) {
+		return // removed meanwhile, or nothing that anybody takes for snapshots
+	}
+	db := unreached[cluster.DB](f.path, cause).For(cluster.ReasonDangling)
+	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.Inexact(f.path), Modified: own.ModTime(), DB: db}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.links = append(s.links, facts)
+}
+
+// deadLinks gives the links that could not be followed, the newest first.
+func (s *shelves) deadLinks() []cluster.SnapshotFacts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	slices.SortFunc(s.links, func(a, b cluster.SnapshotFacts) int {
+		return cmp.Or(b.Modified.Compare(a.Modified), strings.Compare(a.Path, b.Path))
+	})
+	return slices.Clone(s.links[:min(len(s.links), shelfLinks)])
+}
+
 // enter tells whether a folder is to be visited, which it is once.
 func (s *shelves) enter(info fs.FileInfo, named bool) bool {
 	s.mu.Lock()
@@ -185,7 +216,8 @@ func (s *shelves) search(ctx context.Context, place string, stray bool) {
 			info, ok := patiently(ctx, func() (fs.FileInfo, bool) {
 				info, err := os.Stat(path) // of what a link leads to
 				if err != nil {
-					return nil, true // a link into nothing
+					s.noteLink(shelved{path: path, stray: stray}, err)
+					return nil, true
 				}
 				return info, true
 			})

@@ -47,6 +47,7 @@ func (m machine) kept(ctx context.Context, strays func() bool) kept {
 	for _, place := range sortedKeys(unread) {
 		k.snapshots = append(k.snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
 	}
+	k.snapshots = append(k.snapshots, s.deadLinks()...)
 	return k
 }
 

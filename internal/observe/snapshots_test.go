@@ -118,7 +118,7 @@ func TestWhereSnapshotsLie(t *testing.T) {
 	s.save("volume/a.db", time.Hour)
 	s.save("b/2026-12-17/snapshot.db", time.Minute)
 	s.save("other/prod/cp-1/2026/12/17/03/c.db", time.Minute)
-	for link, to := range map[string]string{"b/latest.db": "volume/a.db", "b/elsewhere": "other", "b/2026-12-17/round": "b", "b/nowhere.db": "gone"} {
+	for link, to := range map[string]string{"b/latest.db": "volume/a.db", "b/elsewhere": "other", "b/2026-12-17/round": "b", "b/nowhere.db": "gone", "b/notes.txt": "gone", "named": "unmounted"} {
 		if err := os.Symlink(filepath.Join(s.dir, to), filepath.Join(s.dir, link)); err != nil {
 			t.Fatal(err)
 		}
@@ -129,7 +129,14 @@ func TestWhereSnapshotsLie(t *testing.T) {
 		}
 	}
 	s.place("b")
+	s.place("named/etcd")
 	f, got := s.facts(20 * time.Second)
+	if x := got["b/nowhere.db"]; x.DB.Reason != cluster.ReasonDangling || !strings.Contains(x.DB.Why, filepath.Join(s.dir, "gone")) || x.Modified.IsZero() {
+		t.Errorf("want the link into nothing with its target and its time, got %+v", x)
+	}
+	if p := (machine{root: "/", cfg: s.cfg, host: "h"}).places(t.Context()); len(p) != 2 || !strings.Contains(p[1].Files.Why, filepath.Join(s.dir, "unmounted")) {
+		t.Errorf("want the place behind a link into nothing with its target, got %+v", p)
+	}
 	for _, name := range []string{"b/latest.db", "b/2026-12-17/snapshot.db", "b/elsewhere/prod/cp-1/2026/12/17/03/c.db"} {
 		if x := got[name]; x.Trailer != cluster.TrailerGood || !x.DB.OK || x.DB.Value.Revision < 2 || x.Hazards.Value.Objects != 1 {
 			t.Errorf("%s: %+v", name, x)
@@ -140,8 +147,8 @@ func TestWhereSnapshotsLie(t *testing.T) {
 			t.Errorf("%s: told %v, %+v", name, told, x)
 		}
 	}
-	if len(f.Snapshots) != 5 {
-		t.Errorf("%d files are told of, want 5: %+v", len(f.Snapshots), f.Snapshots)
+	if len(f.Snapshots) != 6 {
+		t.Errorf("%d files are told of, want 6: %+v", len(f.Snapshots), f.Snapshots)
 	}
 }
 

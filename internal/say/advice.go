@@ -44,6 +44,9 @@ var advice = map[string]entry{
 	"allow.unpack-snapshot-somehow": {
 		"Unpack %[2]s on %[1]s (packed as %[3]s) into a folder of its own beside it, then look again. If it is of no use, move it away.",
 		"在 %[1]s 上把 %[2]s（格式：%[3]s）解压到旁边的单独目录，然后重新诊断。如果它不可用，请把它移走。"},
+	"allow.follow-links": {
+		"Snapshots may lie behind a link that cannot be followed (%[1]s). See to that, then diagnose again.",
+		"有链接无法访问，其后可能还有快照（%[1]s）。处理后请重新诊断。"},
 	"allow.read-the-rest": {
 		"Find out why %[1]s could not be read completely (see NOT KNOWN), then diagnose again: as root, with more time (--budget), or with a client certificate that etcd accepts.",
 		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},

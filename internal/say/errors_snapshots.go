@@ -63,6 +63,7 @@ func snapshotTexts() []entry {
 		{"its %s is %s, and this Salvor knows etcd up to %s, which does not start on it. ", "其 %s 是 %s，而此 Salvor 只支持到 etcd %s，该版本无法用它启动。"},
 		{"If a newer etcd wrote it, it may be whole: check it with a newer Salvor. ", "若它由更新的 etcd 写入，则可能是完整的：请用更新的 Salvor 检查。"},
 		{"If you never ran one, that value is damaged: restore it with --target-version", "若从未运行过更新的 etcd，则是该值已损坏：恢复时请加 --target-version"},
+		{"a link leads to %s, which is not there: mount its volume, or remove the link", "链接指向的 %s 不存在：请挂载其所在的卷，或删除该链接"},
 		{"use one of L0, L1, L2, L3, L4", "请用 L0、L1、L2、L3 或 L4"},
 	}
 }
