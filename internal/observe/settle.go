@@ -31,7 +31,7 @@ const busy = 50
 func settle(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
 	for round := 1; ; round++ {
 		doubted, ahead := doubts(cfg, *f)
-		if !doubted && (!ahead || f.AskedLast) || round > settleRounds && !(doubted && round <= settleWhileBusy && starved(*f)) {
+		if !doubted && (!ahead || f.AskedLast) || round > settleRounds && !(doubted && round <= settleWhileBusy && starved(*f) && !undecidable(cfg, *f)) {
 			return
 		}
 		if doubted {
@@ -125,6 +125,24 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 		}
 	}
 	return silent, ahead
+}
+
+// undecidable tells that nobody serves, and that there is no quorum without machines that were
+// not reached: no plan follows from that, however often the others are asked. It does where
+// the operator has given those up.
+func undecidable(cfg cluster.Config, f cluster.Facts) bool {
+	up := 0
+	for _, c := range cfg.Members {
+		h, _ := cfg.Host(c.Host)
+		m, known := f.Member(c.Name)
+		if serving(m.Live) {
+			return false
+		}
+		if h.Gone || known && mayRun(m) {
+			up++
+		}
+	}
+	return up <= len(cfg.Members)/2
 }
 
 // asksBack tells whether another answer may come of the same question. A learner, and

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -97,4 +98,21 @@ func (c *trio) diagnosed(between func()) (diagnose.Diagnosis, int32) {
 	}
 	f := Gather(context.Background(), c.cfg, hosts, time.Now(), 40*time.Second, HashSmall)
 	return diagnose.Diagnose(f), asked.Load()
+}
+
+// TestWhoIsAskedAgainAndAgain on a busy machine: m1 has no leader, and m3's machine is away.
+func TestWhoIsAskedAgainAndAgain(t *testing.T) {
+	for name, x := range map[string]struct {
+		w    *stories.World
+		more bool
+	}{
+		"m2 runs too":      {stories.Serving().Alone("m1", "m2").Unreached("m3"), true},
+		"m2 is stopped":    {stories.Serving().Dead("m2").Alone("m1").Unreached("m3"), false},
+		"m3 is given up":   {stories.Serving().Dead("m2").Alone("m1").Unreached("m3").GivenUp("m3"), true},
+		"m1 serves at all": {stories.Serving().Unreached("m2", "m3"), true},
+	} {
+		if undecidable(x.w.Facts.Config, x.w.Facts) == x.more {
+			t.Errorf("%s: asked more than twice: %v", name, !x.more)
+		}
+	}
 }
