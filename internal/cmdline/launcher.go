@@ -14,7 +14,7 @@ func Launched(argv []string) int { return max(0, behindLaunchers(argv, IsEtcd)) 
 func behindLaunchers(argv []string, wanted func(string) bool) int {
 	for i, w := range argv {
 		switch {
-		case before(w), i > 0 && (strings.HasPrefix(w, "-") || argv[i-1] == "-u"): // with the user of sudo
+		case before(w), i > 0 && (strings.HasPrefix(w, "-") || takesName(argv[i-1])):
 		case wanted(w):
 			return i
 		default:
@@ -24,11 +24,16 @@ func behindLaunchers(argv []string, wanted func(string) bool) int {
 	return -1
 }
 
+// takesName tells the words of launchers behind which a name stands, mostly a user's: etcd.
+func takesName(word string) bool {
+	return slices.Contains([]string{"-u", "--user", "-g", "--group", "gosu", "su-exec"}, filepath.Base(word))
+}
+
 // Script finds the script in a command line that hands one to a shell, as in
 // /bin/sh -c "exec etcd $ARGS"; -1 where there is none.
 func Script(argv []string) int {
 	if su := behindLaunchers(argv, func(w string) bool { return filepath.Base(w) == "su" || filepath.Base(w) == "runuser" }); su >= 0 {
-		if i := slices.Index(argv[su:len(argv)-1], "-c"); i >= 0 {
+		if i := slices.Index(argv[su:len(argv)-1], "-c"); i >= 0 && !slices.Contains(argv[su:su+i], "--") && !slices.Contains(argv[su:su+i], "-u") {
 			return su + i + 1
 		}
 	}
@@ -58,4 +63,14 @@ func Unset(script string, env, names []string) string {
 		return script
 	}
 	return script[:words[0].from] + "env -u " + strings.Join(names, " -u ") + " " + script[words[0].from:]
+}
+
+// FlagOf gives the flag of etcd that a variable, or an assignment to it, stands for; empty
+// where it is none of etcd's.
+func FlagOf(variable string) string {
+	name, _, _ := strings.Cut(variable, "=")
+	if flag, ok := strings.CutPrefix(name, "ETCD_"); ok {
+		return strings.ToLower(strings.ReplaceAll(flag, "_", "-"))
+	}
+	return ""
 }

@@ -29,6 +29,9 @@ type token struct {
 func etcdOf(script string, env []string) []token {
 	for _, c := range commands(script) {
 		for i, w := range c {
+			if i > 0 && takesName(c[i-1].text) {
+				continue
+			}
 			if IsEtcd(braces(dollars(w.text), env)) && !Assigns(w.text) {
 				return c[i:]
 			}
@@ -67,8 +70,8 @@ func before(word string) bool {
 	if Assigns(word) {
 		return true
 	}
-	if strings.Trim(word, "0123456789") == "" {
-		return true // the value of an option, as in "nice -n 5"
+	if regexp.MustCompile(`^(|[0-9][0-9,-]*|0x[0-9a-fA-F]+)$`).MatchString(word) {
+		return true // the value of an option, as in "nice -n 5" or "taskset -c 0-3"
 	}
 	return slices.Contains([]string{"exec", "command", "env", "nice", "ionice", "nohup", "setsid", "chrt", "taskset", "numactl", "time", "sudo", "su-exec", "gosu",
 		"if", "then", "else", "do", "while", "until", "!", "{", "("}, filepath.Base(word))

@@ -93,7 +93,7 @@ func newMarks(m cluster.Member) marks {
 	if m.Run.Process != nil {
 		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.Joins)
 		k.env = slices.DeleteFunc(slices.Clone(m.Run.Process.Env), func(e string) bool {
-			return !strings.HasPrefix(e, "ETCD_NAME=") && !strings.HasPrefix(e, "ETCD_DATA_DIR=") && !strings.HasPrefix(e, "ETCD_CONFIG_FILE=")
+			return !strings.HasPrefix(e, "ETCD_NAME=") && !strings.HasPrefix(e, "ETCD_DATA_DIR=/") && !strings.HasPrefix(e, "ETCD_CONFIG_FILE=/")
 		})
 	}
 	return k

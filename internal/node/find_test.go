@@ -90,7 +90,7 @@ func TestNeighboursWithOneCommand(t *testing.T) {
 	running := nodetest.Member(t, filepath.Join(t.TempDir(), "data"))
 	running.Run.Process.Command[3] = "data"
 	cmd := exec.CommandContext(t.Context(), running.Run.Process.Command[0], running.Run.Process.Command[1:]...)
-	cmd.Dir, cmd.Env = filepath.Dir(running.DataDir), []string{"ETCD_NAME=a"}
+	cmd.Dir, cmd.Env = filepath.Dir(running.DataDir), []string{"ETCD_NAME=a", "ETCD_DATA_DIR=data"}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestNeighboursWithOneCommand(t *testing.T) {
 	for end := time.Now().Add(20 * time.Second); !Accepts(t.Context(), running) && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
-	for env, want := range map[string]bool{"ETCD_NAME=a": true, "ETCD_NAME=b": false, "ETCD_CONFIG_FILE=/b.yaml": false, "ONE=1": false} {
+	for env, want := range map[string]bool{"ETCD_NAME=a": true, "ETCD_NAME=b": false, "ETCD_CONFIG_FILE=/b.yaml": false, "ETCD_DATA_DIR=data": false} {
 		m := cluster.Member{Name: "b", DataDir: filepath.Join(t.TempDir(), "data")}
 		m.Run.Process = &cluster.Process{Command: running.Run.Process.Command, Env: []string{env}}
 		if got, err := Process(m); err != nil || got.Running != want {

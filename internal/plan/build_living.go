@@ -136,11 +136,7 @@ func (b *builder) startInTurn(members []cluster.Member, needs []StepID, list str
 	quiet = uniqueSteps(quiet)
 	var started []StepID
 	for _, m := range members {
-		a := action.StartMember{Member: m.Name}
-		if m.Run.StaticPod != "" && b.memberFacts(m.Name).Start.Value.Refuses == "" {
-			a.InitialCluster = list
-		}
-		started = append(started, b.addSpare(m.Host, m.Name, a, slices.Concat(quiet, started)...))
+		started = append(started, b.addSpare(m.Host, m.Name, b.start(m, list), slices.Concat(quiet, started)...))
 	}
 	return started
 }

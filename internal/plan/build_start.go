@@ -72,9 +72,17 @@ func (b *builder) correctStartups() []StepID {
 		}
 		stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.quiet(m, needs)...)
 		mend := b.add(m.Host, m.Name, action.CorrectStartup{Member: m.Name, Files: files}, stop)
-		needs = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name, InitialCluster: cluster.InitialCluster(b.facts.Config.Members)}, mend)}
+		needs = []StepID{b.add(m.Host, m.Name, b.start(m, cluster.InitialCluster(b.facts.Config.Members)), mend)}
 	}
 	return needs
+}
+
+// start starts a member that has its data. A static pod's manifest gets the list, if it takes one.
+func (b *builder) start(m cluster.Member, list string) action.StartMember {
+	if m.Run.StaticPod == "" || b.memberFacts(m.Name).Start.Value.Refuses != "" {
+		list = ""
+	}
+	return action.StartMember{Member: m.Name, InitialCluster: list}
 }
 
 // unstartable refuses a plan that starts a member on what the next start would not

@@ -202,7 +202,7 @@ func TestQuotaFromTheEnvironment(t *testing.T) {
 
 func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
 	for want, w := range map[string]*stories.World{"/d/m1/member": stories.Serving(), "/d/m1": stories.Serving().Gone("m1")} {
-		w.M("m1").Start.Value.Uses = []string{"/d/m1"}
+		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
 		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != want {
 			t.Errorf("%s moves, want %s", got.live, want)
 		}

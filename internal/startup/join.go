@@ -76,13 +76,13 @@ func (j *Joining) command(s Start, flags []string) error {
 	switch at := cmdline.Script(s.argv); {
 	case s.script != "":
 		return scriptTakes(s.script)
-	case at < 0 && len(s.joinVariables()) > 0:
-		return fmt.Errorf("it is started by %s, which itself sets %s: take that out there", s.wrapper, s.joinVariables()[0])
+	case at < 0 && len(s.joinVariables()) > 0 && s.exports():
+		return fmt.Errorf("a script that starts it (%s) itself sets %s: take that out there", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
 		return errors.New("a script sets its ETCD_CONFIG_FILE: give etcd --config-file in the place of that")
 	case at < 0 && j.Changed:
 		own, _ := cmdline.Without(s.etcd, cmdline.Joins)
-		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), joinsByVariable), own, flags)
+		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), own, flags)
 	case at >= 0 && len(s.etcd) == 0:
 		return fmt.Errorf("it is started by a shell's script in which no etcd can be found: %.200q", s.argv[at])
 	case at >= 0 && j.Changed:
@@ -122,6 +122,11 @@ func (s Start) joinVariables() (names []string) {
 		}
 	}
 	return names
+}
+
+// exports tells that a script may hand its own variables on to etcd.
+func (s Start) exports() bool {
+	return regexp.MustCompile(`\b(export|allexport|set -\w*a)\b|\bETCD_\w+=[^\s;]*[ \t]+[^\s#]`).MatchString(s.shellText())
 }
 
 // scriptTakes tells whether a script of its own leaves it to the environment

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/staticpod"
@@ -26,8 +25,8 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !more && !slices.ContainsFunc(start.env, joinsByVariable) {
 		return manifest, true, nil
 	}
-	if set := slices.Concat(start.joinVariables(), slices.DeleteFunc(slices.Clone(start.launcher()), func(w string) bool { return !joinsByVariable(w) })); len(set) > 0 {
-		return nil, false, fmt.Errorf("read manifest: its command sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
+	if set := start.joinVariables(); len(set) > 0 && start.exports() {
+		return nil, false, fmt.Errorf("read manifest: its script sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
 	}
 	if at := cmdline.Script(start.argv); at >= 0 {
 		if len(start.etcd) == 0 {
@@ -41,8 +40,7 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 }
 
 // joinsByVariable tells an entry of an environment that says what those flags say.
-func joinsByVariable(e string) bool {
-	name, _, _ := strings.Cut(e, "=")
-	flag, ok := strings.CutPrefix(name, "ETCD_")
-	return ok && cmdline.Joins(strings.ToLower(strings.ReplaceAll(flag, "_", "-")))
-}
+func joinsByVariable(e string) bool { return cmdline.Joins(cmdline.FlagOf(e)) }
+
+// assignsJoin tells a word of a command that sets such a variable.
+func assignsJoin(word string) bool { return cmdline.Assigns(word) && joinsByVariable(word) }

@@ -81,6 +81,8 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		{"a shell", `/bin/sh -c "exec ` + bin + ` $ARGS --data-dir=$DIR/data --initial-cluster-state new"`, "", "DIR=/tmp/x\nARGS=" + own + "--discovery-srv=cluster.invalid --force-new-cluster\n"},
 		{"a shell that gets its flags by the environment", "/bin/sh -ec 'exec " + bin + "'", "", "ETCD_DISCOVERY_SRV=cluster.invalid\n"},
 		{"a file, behind a launcher", "/usr/bin/nice -n 5 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},
+		{"a file, behind taskset", "/usr/bin/taskset -c 0-63 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},
+		{"a variable that env takes away", "/usr/bin/env -u ETCD_FORCE_NEW_CLUSTER " + bin, "", ""},
 		{"variables, by env", "/usr/bin/env ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1 ETCD_INITIAL_CLUSTER_STATE=new " + bin, "", ""},
 		{"variables, by a shell", "/bin/sh -c 'export ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1; ETCD_INITIAL_CLUSTER_STATE=new exec " + bin + "'", "", ""},
 		{"a shell behind env", "/usr/bin/env ETCD_INITIAL_CLUSTER_STATE=new bash -eo pipefail -c 'exec " + bin + "'", "", ""},
@@ -141,6 +143,7 @@ func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
 		"variables": "command: [" + bin + ", '" + strings.Join(own, "', '") + "', '--discovery-srv=$(SRV)']\n    env:\n    - {name: SRV, value: cluster.invalid}\n" +
 			"    - {name: ETCD_DISCOVERY_TOKEN, value: t}\n    - {name: ETCD_FORCE_NEW_CLUSTER, value: 'true'}",
 		"a shell":           "command:\n    - /bin/sh\n    - -ec\n    - |\n      # first\n      exec " + bin + " " + strings.Join(own, " ") + " \\\n        --discovery-srv=cluster.invalid \\\n        --initial-cluster-state=new",
+		"env":               "command: [/usr/bin/env, ETCD_INITIAL_CLUSTER_STATE=new, ETCD_FORCE_NEW_CLUSTER=true, " + bin + "]\n    args: ['" + strings.Join(own, "', '") + "']",
 		"a shell with args": "command: [/bin/sh, -c, 'exec " + bin + " \"$@\"', --]\n    args: ['" + strings.Join(own, "', '") + "']",
 	} {
 		manifest := "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - name: etcd\n    " + c + "\n"
@@ -171,8 +174,24 @@ func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
 			t.Errorf("%q: %v", argv, err)
 		}
 	}
-	pod := strings.Replace(nodetest.Etcd, "- etcd\n", "- env\n    - ETCD_INITIAL_CLUSTER_STATE=new\n    - etcd\n", 1)
+	pod := strings.Replace(nodetest.Etcd, "- etcd\n", "- sh\n    - -c\n    - ETCD_INITIAL_CLUSTER_STATE=new exec etcd\n", 1)
 	if _, _, err := JoinManifest([]byte(pod), joinList); err == nil || !strings.Contains(err.Error(), "container's env") {
 		t.Errorf("a pod: %v", err)
+	}
+}
+
+// TestAUserCalledEtcdIsNotTheProgram, and a variable that is not exported is no matter.
+func TestAUserCalledEtcdIsNotTheProgram(t *testing.T) {
+	env := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.env"), "ETCD_INITIAL_CLUSTER=a=http://a\n")
+	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\n. "+env+"\nexec etcd \"$@\"\n")
+	for want, argv := range map[string][]string{
+		"sudo -u etcd env -u ETCD_INITIAL_CLUSTER /usr/bin/etcd --initial-cluster=a=": {"sh", "-c", ". " + env + "; exec sudo -u etcd /usr/bin/etcd"},
+		"gosu etcd env -u ETCD_INITIAL_CLUSTER etcd --initial-cluster=a=":             {"sh", "-c", ". " + env + "; exec gosu etcd etcd"},
+		"ionice -c 2 etcd --name=a --initial-cluster a=":                              {"runuser", "-u", "etcd", "--", "ionice", "-c", "2", "etcd", "--name=a"},
+		"start --name=a --initial-cluster a=":                                         {wrapper, "--name=a"},
+	} {
+		if j, err := OfProcess(cluster.Process{Command: argv}).Join(joinList, "/d"); err != nil || !strings.Contains(strings.Join(j.Argv, " "), want) {
+			t.Errorf("%q: %q, %v", argv, j.Argv, err)
+		}
 	}
 }

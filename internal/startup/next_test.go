@@ -185,7 +185,8 @@ func TestWhatAStartNeedsOfTheDataDir(t *testing.T) {
 	nodetest.Write(t, dir+"/etcd.yaml", "data-dir: "+dir+"\npeer-transport-security: {key-file: '"+dir+"/peer.key'}\n")
 	for text, want := range map[string]string{
 		"ExecStart=/usr/bin/etcd --data-dir D/ --wal-dir D/wal --key-file D.key --cert-file D2/crt": "",
-		"WorkingDirectory=D/\nExecStart=/usr/bin/etcd --data-dir D":                                 "D",
+		"WorkingDirectory=D/\nExecStart=/usr/bin/etcd --data-dir D":                                 "",
+		"WorkingDirectory=D/work\nExecStart=/usr/bin/etcd --data-dir D":                             "D/work",
 		"ExecStart=/usr/bin/etcd --data-dir D --auth-token jwt,priv-key=D/pki/k,ttl=5m":             "D/pki/k",
 		"Environment=ETCD_LOG_OUTPUTS=D/etcd.log\nExecStart=/usr/bin/etcd --data-dir D":             "D/etcd.log",
 		"ExecStart=/usr/bin/etcd --config-file D/etcd.yaml":                                         "D/etcd.yaml D/peer.key",

@@ -10,12 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 )
 
-// uses finds what a start needs of the data dir beside etcd's data: keys, settings, a place
-// for its messages, or the folder itself to work in.
+// uses finds what a start needs of the data dir beside etcd's data: keys, settings, or a place
+// to work in or for its messages.
 func (s Start) uses(m cluster.Member) (out []string) {
 	config, _ := os.ReadFile(s.configFile()) // there may be none
 	text := strings.Join(slices.Concat(s.argv, s.env, []string{s.shellText(), string(config)}), "\n")
 	paths := s.Files()
+	if dir, ok := s.onHost(s.dir); ok {
+		paths = append(paths, filepath.Clean(dir))
+	}
 	if p := m.Run.Process; p != nil {
 		paths = append(paths, p.Log)
 	}
@@ -29,9 +32,6 @@ func (s Start) uses(m cluster.Member) (out []string) {
 		if within(filepath.Dir(p), m.DataDir) && !within(p, filepath.Join(m.DataDir, "member")) && !within(p, m.WAL()) {
 			out = append(out, p)
 		}
-	}
-	if dir, ok := s.onHost(s.dir); ok && within(filepath.Clean(dir), m.DataDir) {
-		out = append(out, filepath.Clean(dir))
 	}
 	slices.Sort(out)
 	return slices.Compact(out)

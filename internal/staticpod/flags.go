@@ -61,7 +61,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 	var last *yaml.Node
 	for _, field := range []string{"command", "args"} {
 		if l := child(c, field); l != nil && l.Kind == yaml.SequenceNode && len(l.Content) > 0 {
-			last = l
+			last, changed = l, dropAssignments(l, drop) || changed
 			words = append(words, l.Content...)
 		}
 	}
@@ -78,7 +78,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 			return false, fmt.Errorf("read manifest: no etcd can be found in its script: %.200q", argv[at])
 		}
 		words[at].Value = next
-		return len(more) > 0 || next != argv[at], nil
+		return changed || len(more) > 0 || next != argv[at], nil
 	}
 	for _, field := range []string{"command", "args"} {
 		if l := child(c, field); l != nil {
@@ -122,6 +122,15 @@ func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
 	return had
 }
 
+// dropAssignments takes the variables of flags out of a list of words, as env is given them.
+func dropAssignments(list *yaml.Node, drop func(string) bool) bool {
+	all := len(list.Content)
+	list.Content = slices.DeleteFunc(list.Content, func(w *yaml.Node) bool {
+		return cmdline.Assigns(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // and no script
+	})
+	return len(list.Content) < all
+}
+
 // variables gives a container's environment as far as the manifest has it.
 func variables(container *yaml.Node) []string {
 	var out []string
@@ -142,11 +151,7 @@ func dropVariables(env *yaml.Node, drop func(string) bool) bool {
 	before := len(env.Content)
 	env.Content = slices.DeleteFunc(env.Content, func(e *yaml.Node) bool {
 		name := child(e, "name")
-		if name == nil {
-			return false
-		}
-		flag, ok := strings.CutPrefix(name.Value, "ETCD_")
-		return ok && drop(strings.ToLower(strings.ReplaceAll(flag, "_", "-")))
+		return name != nil && drop(cmdline.FlagOf(name.Value))
 	})
 	return len(env.Content) < before
 }

@@ -50,7 +50,7 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 		return facts, err
 	}
 	if o.InitialCluster != "" && !facts.Running {
-		if err := makeDataDir(ctx, m); err != nil {
+		if err := makeDataDir(ctx, m, o.Case); err != nil {
 			return facts, fmt.Errorf("start %s: make its data dir: %w", m.Name, err)
 		}
 	}

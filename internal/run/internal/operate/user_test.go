@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 )
@@ -85,4 +87,20 @@ func copyProgram(t *testing.T, from, dir string) string {
 		t.Fatal(err, cerr)
 	}
 	return to
+}
+
+// TestANewDataDirBelongsToWhoHadTheOld, where only the command itself changes the user.
+func TestANewDataDirBelongsToWhoHadTheOld(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("starting a process as another user needs root")
+	}
+	dir := t.TempDir()
+	must(t, os.Chown(dir, 7, 7))
+	must(t, errors.Join(os.Mkdir(dir+"/kept.salvor-c", 0o700), os.Chown(dir+"/kept.salvor-c", 9, 9)))
+	for name, want := range map[string]uint32{"kept": 9, "lost": 7} {
+		must(t, makeDataDir(t.Context(), cluster.Member{DataDir: filepath.Join(dir, name)}, "c"))
+		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Sys().(*syscall.Stat_t).Uid != want {
+			t.Errorf("%s: %+v, %v", name, info, err)
+		}
+	}
 }
