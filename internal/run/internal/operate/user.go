@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/node"
 )
 
@@ -38,21 +39,41 @@ func as(cmd *exec.Cmd, dataDir, name string) error {
 
 // makeDataDir gives a member that joins a folder in the place of the one that was set aside.
 // etcd would make it, but its user may not be allowed to, and systemd may have to enter it first.
+// It gets its name last: one that is there with the wrong owner would stay so on a resume.
 func makeDataDir(ctx context.Context, m cluster.Member, caseName string) error {
 	if _, err := os.Lstat(m.DataDir); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := errors.Join(os.MkdirAll(filepath.Dir(m.DataDir), 0o755), os.Mkdir(m.DataDir, 0o700)); err != nil || os.Geteuid() != 0 {
+	aside := m.DataDir + ".salvor-" + caseName
+	next := aside + ".empty"
+	if err := errors.Join(os.MkdirAll(filepath.Dir(next), 0o755), os.MkdirAll(next, 0o700)); err != nil {
 		return err
 	}
+	if err := giveToEtcd(ctx, m, next, aside); err != nil {
+		return err
+	}
+	return durable.Rename(next, m.DataDir)
+}
+
+// giveToEtcd gives a folder to the member's user. Where only its command may change the user,
+// that is who has the old data, or else the folder above.
+func giveToEtcd(ctx context.Context, m cluster.Member, dir, old string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
 	if uid, gid, ok := node.User(ctx, m); ok && uid != 0 {
-		return os.Chown(m.DataDir, uid, gid)
+		return os.Chown(dir, uid, gid)
 	}
-	for _, like := range []string{m.DataDir + ".salvor-" + caseName, filepath.Dir(m.DataDir)} { // its command may change the user
-		if info, err := os.Stat(like); err == nil {
-			owner := info.Sys().(*syscall.Stat_t)
-			return os.Chown(m.DataDir, int(owner.Uid), int(owner.Gid))
-		}
+	if err := ctx.Err(); err != nil { // systemd was not heard
+		return err
 	}
-	return nil
+	info, err := os.Stat(old)
+	if errors.Is(err, fs.ErrNotExist) {
+		info, err = os.Stat(filepath.Dir(dir))
+	}
+	if err != nil {
+		return err
+	}
+	owner := info.Sys().(*syscall.Stat_t)
+	return os.Chown(dir, int(owner.Uid), int(owner.Gid))
 }

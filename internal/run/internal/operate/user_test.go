@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -97,6 +98,11 @@ func TestANewDataDirBelongsToWhoHadTheOld(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.Chown(dir, 7, 7))
 	must(t, errors.Join(os.Mkdir(dir+"/kept.salvor-c", 0o700), os.Chown(dir+"/kept.salvor-c", 9, 9)))
+	interrupted, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := makeDataDir(interrupted, cluster.Member{DataDir: dir + "/kept"}, "c"); err == nil || exists(dir+"/kept") {
+		t.Errorf("an interrupted start leaves a folder of root's in its place (%v)", err)
+	}
 	for name, want := range map[string]uint32{"kept": 9, "lost": 7} {
 		must(t, makeDataDir(t.Context(), cluster.Member{DataDir: filepath.Join(dir, name)}, "c"))
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Sys().(*syscall.Stat_t).Uid != want {
