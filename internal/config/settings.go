@@ -53,9 +53,8 @@ func combine(flags settings, env []string, dir string, read func(string) ([]byte
 	}
 	s := settings{}
 	for _, e := range env {
-		name, value, _ := strings.Cut(e, "=")
-		if flag, ok := strings.CutPrefix(name, envPrefix); ok && value != "" {
-			s[strings.ToLower(strings.ReplaceAll(flag, "_", "-"))] = value
+		if _, value, _ := strings.Cut(e, "="); cmdline.FlagOf(e) != "" && value != "" {
+			s[cmdline.FlagOf(e)] = value
 		}
 	}
 	for name, value := range flags {

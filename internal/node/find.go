@@ -30,7 +30,7 @@ type fileID struct{ dev, ino uint64 }
 // Find tells whether a process runs the member, whoever started it: one that
 // holds files in <data dir>/member open for writing, or else one whose command
 // line or environment names exactly this data dir, or that is the member's own
-// command and holds no other data. It changes nothing. Where the process table does not say enough (a
+// command and not a neighbour's. It changes nothing. Where the process table does not say enough (a
 // foreign etcd whose files may not be looked at), that is an error, not "no".
 func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	facts, err := Process(m)

@@ -89,9 +89,8 @@ func (s Start) settings() (map[string]string, error) {
 	file := s.configFile()
 	if file == "" || len(s.etcd) > 0 && !cmdline.IsEtcd(s.etcd[0]) {
 		for _, e := range s.env {
-			name, value, _ := strings.Cut(e, "=")
-			if flag, ok := strings.CutPrefix(name, "ETCD_"); ok && value != "" {
-				out[strings.ToLower(strings.ReplaceAll(flag, "_", "-"))] = value
+			if _, value, _ := strings.Cut(e, "="); cmdline.FlagOf(e) != "" && value != "" {
+				out[cmdline.FlagOf(e)] = value
 			}
 		}
 		if len(s.etcd) > 0 {
