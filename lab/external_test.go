@@ -6,14 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// TestExternal: etcd runs as kubespray's units, under Kubernetes.
-func TestExternal(t *testing.T) {
+// TestExternalFaults: etcd runs as kubespray's units, under Kubernetes.
+func TestExternalFaults(t *testing.T) {
+	labtest.Only(t, "external")
 	for _, version := range []string{"3.5.21", "3.5.4"} {
 		t.Run(version, func(t *testing.T) {
-			b := newBench(t, "--layout", "external", "--etcd", version)
+			b := newBench(t, "external", "--etcd", version)
 			b.ready(4)
 			b.workload()
 			const etcdctl = "set -a; . /etc/etcd.env; "

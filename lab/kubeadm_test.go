@@ -3,15 +3,19 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/lab/labtest"
+	"github.com/salvor-project/salvor/lab/state"
 )
 
-// TestKubeadm: the whole layout stands, and each fault does what it says and
+// TestKubeadmFaults: the whole layout stands, and each fault does what it says and
 // is healed.
-func TestKubeadm(t *testing.T) {
-	b := newBench(t, "--layout", "kubeadm")
+func TestKubeadmFaults(t *testing.T) {
+	b := newBench(t, "kubeadm")
 	b.ready(4)
 	b.workload()
 	if out := b.lab("ssh", "ops@cp-2", "sudo", "id", "-un"); out != "root\n" {
@@ -32,6 +36,38 @@ func TestKubeadm(t *testing.T) {
 			b.ready(4)
 		}
 	}
+}
+
+// TestReset: nothing that a test did to the lab is left after a reset.
+func TestReset(t *testing.T) {
+	b := newBench(t, labtest.Layout(t))
+	const files = "ls /root /etc/kubernetes/manifests /var/lib/etcd"
+	before := b.on("cp-2", files)
+	b.kubectl("create", "configmap", "leftover")
+	b.on("cp-2", "touch /root/leftover")
+	b.lab("break", "remove-image", "cp-1", "image=kube-proxy")
+	b.lab("break", "wipe", "cp-2")
+	b.lab("break", "partition", "cp-1")
+	b.lab("break", "read-only", "worker-1")
+	b.lab("break", "power-cut", "cp-3")
+	b.lab("break", "cut-vip")
+	if err := os.Remove(state.Kubeconfig()); err != nil {
+		t.Fatal(err)
+	}
+
+	start := time.Now()
+	b.lab("reset")
+	t.Logf("%sthe reset took %.0f s", labtest.Measured, time.Since(start).Seconds())
+	if out := b.lab("status"); strings.Contains(out, "broken:") || strings.Count(out, " Ready ") != 4 {
+		t.Errorf("status after the reset:\n%s", out)
+	}
+	if after := b.on("cp-2", files); after != before {
+		t.Errorf("files on cp-2:\n%s\nwant:\n%s", after, before)
+	}
+	if out := b.kubectl("get", "configmaps"); strings.Contains(out, "leftover") {
+		t.Errorf("an object has survived the reset:\n%s", out)
+	}
+	b.workload() // needs kube-proxy on cp-1, the worker's disk and the network between them
 }
 
 func partitions(b bench) {
@@ -112,7 +148,7 @@ func certificates(b bench) {
 		b.Errorf("the API server serves a certificate that is good until %s", end)
 	}
 	b.lab("heal")
-	b.until(time.Minute, "a good certificate", func() error {
+	b.until("a good certificate", func() error {
 		if end := b.validUntil("https://10.77.0.12:6443"); !end.After(time.Now()) {
 			return fmt.Errorf("it ended %s", end)
 		}
@@ -159,7 +195,7 @@ func containerds(b bench) {
 		b.Errorf("containerd still knows containers: %s", out)
 	}
 	b.lab("heal")
-	b.until(time.Minute, "containerd", func() error {
+	b.until("containerd", func() error {
 		_, err := b.try("cp-3", "timeout 3 ctr -n k8s.io containers list -q")
 		return err
 	})

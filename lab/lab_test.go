@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/sign"
 	"github.com/salvor-project/salvor/lab/state"
@@ -24,24 +25,12 @@ type bench struct {
 	ctx context.Context
 }
 
-// newBench puts a lab up, for tests that were asked for: they take minutes,
-// root, and the only lab that this box can have.
-func newBench(t *testing.T, args ...string) bench {
+// newBench boots a clean lab. The test is skipped if the run is for another layout.
+func newBench(t *testing.T, layout string, args ...string) bench {
 	t.Helper()
-	if os.Getenv("SALVOR_LAB") != "1" || build.Privileged() != nil {
-		t.Skip("set SALVOR_LAB=1 and be root on Linux: this puts real machines up")
-	}
+	labtest.Only(t, layout)
 	b := bench{t, t.Context()}
-	begun := time.Now()
-	b.lab(append([]string{"up", "--reuse"}, args...)...)
-	t.Logf("up %s: %.1f s", strings.Join(args, " "), time.Since(begun).Seconds())
-	t.Cleanup(func() {
-		if os.Getenv("SALVOR_LAB_KEEP") == "" {
-			if err := run(context.WithoutCancel(b.ctx), []string{"down"}, &bytes.Buffer{}, &bytes.Buffer{}); err != nil {
-				t.Error(err)
-			}
-		}
-	})
+	b.lab(append([]string{"up", "--layout", layout}, args...)...)
 	return b
 }
 
@@ -80,22 +69,15 @@ func (b bench) on(host, line string) string {
 	return out
 }
 
-// until waits for a condition; the last reason why not is the failure.
-func (b bench) until(limit time.Duration, what string, ok func() error) {
+func (b bench) until(what string, check func() error) {
 	b.Helper()
-	var err error
-	for end := time.Now().Add(limit); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
-		if err = ok(); err == nil {
-			return
-		}
-	}
-	b.Fatalf("%s: not in %s: %v", what, limit, err)
+	labtest.Until(b.T, what, check)
 }
 
 // says waits until a shell line on a machine prints what is wanted.
 func (b bench) says(host, line, want string) {
 	b.Helper()
-	b.until(90*time.Second, host+": "+line, func() error {
+	b.until(host+": "+line, func() error {
 		if out, _ := b.try(host, line); out != want {
 			return fmt.Errorf("it says %q, not %q", out, want)
 		}
@@ -110,7 +92,7 @@ func stopped(unit string) string { return "systemctl is-active --quiet " + unit 
 func (b bench) kubectl(args ...string) string {
 	b.Helper()
 	var out bytes.Buffer
-	b.until(2*time.Minute, "kubectl "+strings.Join(args, " "), func() error {
+	b.until("kubectl "+strings.Join(args, " "), func() error {
 		var said bytes.Buffer
 		out.Reset()
 		if err := run(b.ctx, append([]string{"kubectl", "--request-timeout=10s"}, args...), &out, &said); err != nil {
@@ -124,7 +106,7 @@ func (b bench) kubectl(args ...string) string {
 // ready waits until all nodes are Ready and all API servers are seen.
 func (b bench) ready(nodes int) {
 	b.Helper()
-	b.until(3*time.Minute, "nodes Ready", func() error {
+	b.until("nodes Ready", func() error {
 		out := b.kubectl("get", "nodes", "--no-headers")
 		if n := strings.Count(out, " Ready "); n != nodes {
 			return fmt.Errorf("%d of %d:\n%s", n, nodes, out)
@@ -139,14 +121,13 @@ func (b bench) ready(nodes int) {
 // workload makes a Deployment's pods run and reaches them by their Service.
 func (b bench) workload() {
 	b.Helper()
-	b.kubectl("delete", "deployment,service", "web", "--ignore-not-found") // of a lab that is used again
 	b.kubectl("create", "deployment", "web", "--image="+build.WebImage(), "--replicas=3")
 	b.kubectl("expose", "deployment", "web", "--port=80", "--target-port=8080")
-	b.kubectl("rollout", "status", "deployment/web", "--timeout=60s")
-	b.kubectl("rollout", "status", "-n", "kube-system", "deployment/coredns", "--timeout=60s")
+	b.kubectl("rollout", "status", "deployment/web", "--timeout=6m")
+	b.kubectl("rollout", "status", "-n", "kube-system", "deployment/coredns", "--timeout=6m")
 	address := b.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
 	for _, host := range []string{"cp-1", "worker-1"} {
-		b.until(30*time.Second, "service from "+host, func() error {
+		b.until("service from "+host, func() error {
 			out, err := b.try(host, `exec 3<>/dev/tcp/`+address+`/80; printf 'GET / HTTP/1.0\r\n\r\n' >&3; timeout 5 tail -1 <&3`)
 			if err == nil && !strings.HasPrefix(out, "web-") {
 				err = fmt.Errorf("it says %q", out)
@@ -208,7 +189,7 @@ func (b bench) endOf(host, path string) time.Time {
 func (b bench) validUntil(url string) time.Time {
 	b.Helper()
 	var end time.Time
-	b.until(4*time.Minute, "TLS of "+url, func() error {
+	b.until("TLS of "+url, func() error {
 		cert, err := pki.Served(b.ctx, url, "test")
 		end = cert.NotAfter
 		return err

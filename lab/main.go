@@ -17,11 +17,14 @@ import (
 const usage = `usage: go run ./lab COMMAND
 
   up --layout kubeadm|external [--control-planes 3] [--workers 1] [--etcd VERSION] [--disk GIB] [--reuse]
-                              put the lab up; what is there is taken down first, unless it is
-                              the same, whole and unbroken, and --reuse was said
+                              boot a clean lab in place of the existing one; --reuse keeps
+                              a running lab of that kind that has no faults
+  reset                       return the lab to its saved clean state
+  test [--layout L] [--part I/N] [--again] [NAME…]
+                              run the lab tests that have not passed at this commit
+  results [--layout L]        show which lab tests have passed at which commit
   build [--layout …] [--etcd VERSION]
                               only build what up needs
-  programs NAME…              only build these, such as kube-apiserver; needs no root
   down                        take everything down again, also after a crash
   status                      machines, load balancer, nodes, faults
   ssh HOST [COMMAND…]         log in as root, or run a command
@@ -57,7 +60,7 @@ func main() {
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	commands := map[string]func(context.Context, []string, io.Writer, io.Writer) error{
-		"up": up, "build": buildOnly, "programs": buildPrograms, "down": down, "status": status, "ssh": ssh,
+		"up": up, "build": buildOnly, "reset": reset, "test": runTests, "results": showResults, "down": down, "status": status, "ssh": ssh,
 		"kubectl": kubectl, "break": breakIt, "heal": heal, "power": power,
 	}
 	if len(args) == 0 || args[0] == "help" || args[0] == "-h" || args[0] == "--help" {

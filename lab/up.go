@@ -65,8 +65,7 @@ func orElse(s, other string) string {
 }
 
 func up(ctx context.Context, args []string, stdout, stderr io.Writer) error {
-	t := tell.New(stderr)
-	b, err := build.New(t)
+	b, err := build.New(tell.New(stderr))
 	if err != nil {
 		return err
 	}
@@ -74,6 +73,27 @@ func up(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	return bringUp(ctx, b, plan, stdout)
+}
+
+// reset replaces the lab by a clean one with the same layout and size.
+func reset(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+	if len(args) > 0 {
+		return fmt.Errorf("%w: reset takes no arguments", errUsage)
+	}
+	lab, err := state.Load()
+	if err != nil {
+		return err
+	}
+	b, err := build.New(tell.New(stderr))
+	if err != nil {
+		return err
+	}
+	return bringUp(ctx, b, layout.PlanOf(lab), stdout)
+}
+
+// bringUp boots a lab from its saved clean state, in place of any that exists.
+func bringUp(ctx context.Context, b *build.Builder, plan layout.Plan, stdout io.Writer) error {
 	if err := build.Privileged(); err != nil {
 		return err
 	}
@@ -86,28 +106,61 @@ func up(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	defer unlock()
 	if plan.Reuse && layout.Stands(ctx, plan) {
-		t.Say("a lab like that is up")
+		b.Tell.Say("a lab like that is up")
 		return greet(stdout)
 	}
-	if err := takeDown(ctx, t); err != nil {
-		return err
-	}
-	c, err := layout.New(b, t, plan)
+	saved, err := savedState(ctx, b, plan)
 	if err != nil {
 		return err
 	}
-	make := kubeadm.Up
-	if plan.Layout == "external" {
-		make = external.Up
+	c, err := newCluster(ctx, b, plan)
+	if err != nil {
+		return err
 	}
-	if err := make(ctx, c); err != nil {
-		return fmt.Errorf("%w\nwhat stands is left for you to look at; \"go run ./lab down\" takes it down", err)
+	if err := c.Restore(ctx, saved); err != nil {
+		return leftRunning(err)
 	}
 	if err := c.Finish(); err != nil {
 		return err
 	}
-	t.Say("the lab is up: %s, Kubernetes %s, etcd %s", plan.Layout, build.Kubernetes, plan.Etcd)
+	b.Tell.Say("the lab is up: %s, Kubernetes %s, etcd %s", plan.Layout, build.Kubernetes, plan.Etcd)
 	return greet(stdout)
+}
+
+// savedState returns the directory with a plan's clean state. The first call installs
+// a cluster with kubeadm and saves it.
+func savedState(ctx context.Context, b *build.Builder, plan layout.Plan) (string, error) {
+	root, store, err := (&layout.Cluster{Build: b, Plan: plan}).Filesystems(ctx)
+	if err != nil {
+		return "", err
+	}
+	install := kubeadm.Up
+	if plan.Layout == "external" {
+		install = external.Up
+	}
+	// The saved SSH configuration holds paths below the lab's directory.
+	return b.SavedLab(ctx, plan.Name(), []string{root, store, state.Dir()}, func(ctx context.Context, dir string) error {
+		c, err := newCluster(ctx, b, plan)
+		if err != nil {
+			return err
+		}
+		if err := install(ctx, c); err != nil {
+			return leftRunning(err)
+		}
+		return c.Save(ctx, dir)
+	})
+}
+
+// newCluster removes the existing lab and begins another.
+func newCluster(ctx context.Context, b *build.Builder, plan layout.Plan) (*layout.Cluster, error) {
+	if err := takeDown(ctx, b.Tell); err != nil {
+		return nil, err
+	}
+	return layout.New(b, b.Tell, plan)
+}
+
+func leftRunning(err error) error {
+	return fmt.Errorf("%w\nthe machines are left running for inspection; \"go run ./lab down\" removes them", err)
 }
 
 // greet tells how the lab is reached.
@@ -132,19 +185,12 @@ func buildOnly(ctx context.Context, args []string, _, stderr io.Writer) error {
 	if err := b.Packages(ctx); err != nil {
 		return err
 	}
-	image := plan.Etcd
-	if plan.Layout == "external" {
-		image = ""
-	}
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
 		if _, err := b.EtcdProgram(ctx, plan.Etcd, name); err != nil {
 			return err
 		}
 	}
-	if _, err := b.Root(ctx); err != nil {
-		return err
-	}
-	if _, err := b.Store(ctx, image); err != nil {
+	if _, _, err := (&layout.Cluster{Build: b, Plan: plan}).Filesystems(ctx); err != nil {
 		return err
 	}
 	if _, err := b.Program(ctx, "kubectl"); err != nil {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -30,7 +29,7 @@ func TestAgentPod(t *testing.T) {
 	v := b.vault()
 	v.startAgents()
 	begin := time.Now()
-	b.until(3*time.Minute, "a proven backup", func() error {
+	b.until("a proven backup", func() error {
 		all, err := v.list()
 		if err == nil && (len(all) == 0 || all[0].Proof != "passed") {
 			err = fmt.Errorf("there are %+v", all)
@@ -38,7 +37,7 @@ func TestAgentPod(t *testing.T) {
 		return err
 	})
 	t.Logf("the agents' backup is proven: %.1f s", time.Since(begin).Seconds())
-	b.until(3*time.Minute, "all agents are ready", func() error {
+	b.until("all agents are ready", func() error {
 		var d struct {
 			Status struct{ NumberReady, DesiredNumberScheduled int }
 		}
@@ -54,22 +53,12 @@ func TestAgentPod(t *testing.T) {
 	}
 }
 
-// startAgents runs the agent's pod on every control-plane node until the test ends.
+// startAgents runs the agent's pod on every control-plane node.
 func (v *safe) startAgents() {
 	for _, m := range v.lab.ControlPlanes() {
 		v.equip(m)
 	}
-	body := v.daemonSet()
-	remove := func() error {
-		if err := v.api(http.MethodDelete, daemonSets+"/salvor-agent", nil, nil); err != nil && !missing(err) {
-			return err
-		}
-		return nil
-	}
-	v.Cleanup(func() { v.until(time.Minute, "remove the agents", remove) }) // the lab is used again
-	v.until(time.Minute, "apply the manifest", func() error {
-		return errors.Join(remove(), v.api(http.MethodPost, daemonSets, body, nil))
-	})
+	v.must(v.api(http.MethodPost, daemonSets, v.daemonSet(), nil))
 }
 
 // backedUp is a backup in the list.
@@ -113,10 +102,6 @@ func (v *safe) equip(m machine.Machine) {
 	if _, err := config.Save(own, cfg, config.SaveOptions{}); err != nil {
 		v.Fatal(err)
 	}
-	programs, err := programs()
-	if err != nil {
-		v.Fatal(err)
-	}
 	credentials := filepath.Join(v.TempDir(), "credentials")
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", s3server.AccessKey, s3server.SecretKey)
 	if err := os.WriteFile(credentials, []byte(text), 0o600); err != nil {
@@ -125,7 +110,7 @@ func (v *safe) equip(m machine.Machine) {
 	ssh := filepath.Join(state.Dir(), "ssh")
 	for to, from := range map[string]string{"/etc/salvor/salvor.yaml": own, "/etc/salvor/sign.key": filepath.Join(v.dir, "sign.key"), "/etc/salvor/KEY.txt": v.key,
 		"/etc/salvor/credentials": credentials, "/etc/salvor/ssh": filepath.Join(ssh, "id_ed25519"), "/etc/salvor/known_hosts": filepath.Join(ssh, "known_hosts"),
-		"/opt/salvor/salvor": filepath.Join(programs, "salvor")} {
+		"/opt/salvor/salvor": v.program("salvor")} {
 		data, err := os.ReadFile(from)
 		if err != nil {
 			v.Fatal(err)

@@ -10,7 +10,7 @@ import (
 
 // TestAudit grades real machines, and brings an image back from the offline set.
 func TestAudit(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.backedUp()
 	b.says(3, "audit --golden golden", "✓ Control planes start without a registry", "✓ The newest backup has all keys", "Not all members have a zone")
 	b.says(0, "runbook", "root@10.77.0.12", "/etc/kubernetes/pki/ca.key", "worker-1 → cp-1 + cp-2 + cp-3")

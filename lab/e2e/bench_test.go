@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,8 +15,11 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/proc"
 	"github.com/salvor-project/salvor/lab/state"
+	"github.com/salvor-project/salvor/lab/tell"
 )
 
 // bench is a lab under test with the salvor that is to recover it.
@@ -28,72 +31,60 @@ type bench struct {
 	layout string
 	lab    *state.Lab
 	ledger *ledger
-	// kill, when set, ends the coordinator at a moment.
+	// runs numbers the files that keep salvor's output.
 	runs int
 }
 
-// TestMain makes the folder of the programs, and removes it.
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "salvor-e2e-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	code := 1
-	if err := os.Setenv("SALVOR_E2E_PROGRAMS", dir); err == nil {
-		code = m.Run()
-	}
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-// programs are built once for all tests.
+// programs builds salvor and the lab command, and returns their directory. It is in
+// the cache so that the next test does not link them again.
 var programs = sync.OnceValues(func() (string, error) {
-	dir := os.Getenv("SALVOR_E2E_PROGRAMS")
-	for name, pkg := range map[string]string{"salvor": "./cmd/salvor", "lab": "./lab"} {
-		cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", filepath.Join(dir, name), pkg)
-		cmd.Dir, cmd.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("build %s: %w\n%s", name, err, out)
-		}
+	builder, err := build.New(tell.New(io.Discard))
+	if err != nil {
+		return "", err
 	}
-	return dir, nil
+	dir := filepath.Join(builder.Cache, "lab", "programs")
+	_, err = proc.Cmd{Args: []string{"go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", dir + "/", "./cmd/salvor", "./lab"},
+		Dir: builder.Tree, Env: []string{"CGO_ENABLED=0"}}.Output(context.Background())
+	return dir, err
 })
 
-// newBench puts a whole lab up, unless one stands, with a workload and a
+// program returns the path of salvor or lab.
+func (b *bench) program(name string) string {
+	b.Helper()
+	dir, err := programs()
+	b.must(err)
+	return filepath.Join(dir, name)
+}
+
+// newBench is cleanLab with a workload and a
 // writer that keeps a ledger of what the API has acknowledged.
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := standing(t)
+	b := cleanLab(t)
 	b.workload()
 	b.ledger = newLedger(b)
 	return b
 }
 
-// standing puts a whole lab up, unless one stands.
-func standing(t *testing.T) *bench {
+// cleanLab resets the lab to its saved clean state. A test does not have to undo
+// anything on the machines, and the lab stays as the test left it.
+func cleanLab(t *testing.T) *bench {
 	t.Helper()
-	if os.Getenv("SALVOR_LAB") != "1" || build.Privileged() != nil {
-		t.Skip("set SALVOR_LAB=1 and be root on Linux: this puts real machines up")
-	}
-	// The test's own context ends before its clean-up, which has to leave the lab as it was.
+	layout := labtest.Layout(t)
+	// The test's own context ends before its cleanups, which still read logs from the machines.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	t.Cleanup(cancel)
-	b := &bench{T: t, ctx: ctx, dir: t.TempDir(), layout: "kubeadm"}
-	if l := os.Getenv("SALVOR_LAB_LAYOUT"); l != "" {
-		b.layout = l
-	}
-	b.run("lab", "up", "--reuse", "--layout", b.layout)
-	var err error
-	if b.lab, err = state.Load(); err != nil {
-		t.Fatal(err)
-	}
+	b := &bench{T: t, ctx: ctx, dir: t.TempDir(), layout: layout}
+	_, progress, err := b.try("lab", "up", "--layout", layout)
+	t.Logf("lab up:\n%s", progress)
+	b.must(err)
+	b.lab, err = state.Load()
+	b.must(err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			b.keep()
 		}
 	})
-	b.nodesReady(2 * time.Minute)
 	return b
 }
 
@@ -118,12 +109,8 @@ func (b *bench) run(name string, args ...string) string {
 
 func (b *bench) command(name string, args ...string) (*exec.Cmd, *bytes.Buffer, *bytes.Buffer) {
 	b.Helper()
-	dir, err := programs()
-	if err != nil {
-		b.Fatal(err)
-	}
 	var out, said bytes.Buffer
-	cmd := exec.Command(filepath.Join(dir, name), args...)
+	cmd := exec.Command(b.program(name), args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.dir, &out, &said
 	cmd.Env = os.Environ()
 	if name == "lab" {
@@ -159,7 +146,7 @@ func (b *bench) on(host, line string) (string, error) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(b.ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, labtest.StallLimit)
 	defer cancel()
 	out, err := machine.Exec(ctx, m, "bash", "-c", line)
 	return strings.TrimSpace(out), err
@@ -186,16 +173,10 @@ func (b *bench) members() []string {
 	return out
 }
 
-// until waits for a condition; the last reason why not is the failure.
-func (b *bench) until(limit time.Duration, what string, ok func() error) {
+// until waits for a condition for as long as its error keeps changing.
+func (b *bench) until(what string, check func() error) {
 	b.Helper()
-	var err error
-	for end := time.Now().Add(limit); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
-		if err = ok(); err == nil {
-			return
-		}
-	}
-	b.Fatalf("%s: not in %s: %v", what, limit, err)
+	labtest.Until(b.T, what, check)
 }
 
 // init writes salvor.yaml as the operator would: in the middle of the wreck,
@@ -242,7 +223,7 @@ func (b *bench) diagnose() diagnosis {
 // still falling.
 func (b *bench) sees(scenarios ...string) {
 	b.Helper()
-	b.until(2*time.Minute, "see "+strings.Join(scenarios, " or "), func() error {
+	b.until("see "+strings.Join(scenarios, " or "), func() error {
 		d := b.diagnose()
 		for _, s := range scenarios {
 			if d.Scenario == s {
@@ -262,9 +243,6 @@ func (b *bench) recover(args ...string) {
 		b.Fatalf("recover: %v\n%s%s", err, last(out, 40), last(said, 40))
 	}
 	b.split(begin)
-	if strings.Contains(said, "QUARANTINE") { // the next story finds the lab as it was
-		b.Cleanup(func() { b.run("salvor", "quarantine", "lift", "all", "--yes") })
-	}
 }
 
 func last(text string, lines int) string {
@@ -276,10 +254,10 @@ func last(text string, lines int) string {
 // that grows.
 func (b *bench) whole() {
 	b.Helper()
-	b.nodesReady(2 * time.Minute)
+	b.nodesReady()
 	b.ledger.check()
 	b.grows()
-	b.until(time.Minute, "no manifest is left aside", func() error {
+	b.until("no manifest is left aside", func() error {
 		if b.layout != "kubeadm" {
 			return nil
 		}

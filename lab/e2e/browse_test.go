@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -14,7 +13,7 @@ import (
 // TestBrowse: with all writers stopped, kubectl says the same of a snapshot as of the
 // living API, for every resource that discovery names.
 func TestBrowse(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.encrypts()
 	b.shop(7)
 	b.init()
@@ -48,18 +47,11 @@ func ageless(text string) string {
 	return regexp.MustCompile(` +`).ReplaceAllString(text, " ")
 }
 
-// stopWriters freezes kubelets, controllers and schedulers until the test ends.
+// stopWriters freezes kubelets, controllers and schedulers.
 func (b *bench) stopWriters() {
 	b.Helper()
-	signal := func(name string) {
-		for _, m := range b.lab.Machines {
-			_, err := b.on(m.Name, "kill -"+name+" $(pidof kubelet kube-controller-manager kube-scheduler)")
-			b.must(err)
-		}
+	for _, m := range b.lab.Machines {
+		_, err := b.on(m.Name, "kill -STOP $(pidof kubelet kube-controller-manager kube-scheduler)")
+		b.must(err)
 	}
-	b.Cleanup(func() {
-		signal("CONT")
-		b.nodesReady(2 * time.Minute)
-	})
-	signal("STOP")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/captured"
 )
@@ -38,7 +39,6 @@ type fault struct {
 	beside []diagnose.Code
 	// lingers is what logs go on saying of it for some time after it is healed.
 	lingers []diagnose.Code
-	limit   time.Duration // until the answer is right
 }
 
 // answer is what `salvor diagnose -o json` says, as far as tests want it.
@@ -127,21 +127,20 @@ func (f fault) right(a answer) error {
 	return nil
 }
 
-// waits asks until the answer is right, and fails with the last one.
-func (b *bench) waits(limit time.Duration, right func(answer) error) (asked int, last time.Duration) {
+// waits runs diagnose until the answer is right. It returns the number of runs and
+// the duration of the last one.
+func (b *bench) waits(right func(answer) error) (asked int, last time.Duration) {
 	b.Helper()
 	var a answer
-	for end := time.Now().Add(limit); ; time.Sleep(time.Second) { // each look costs the machines as much as they have
+	err := labtest.Poller(time.Second).Poll(b.ctx, func() error {
 		asked++
 		a, last = b.asks()
-		err := right(a)
-		if err == nil {
-			return asked, last
-		}
-		if time.Now().After(end) {
-			b.Fatalf("not in %s: %v\n%s", limit, err, a)
-		}
+		return right(a)
+	})
+	if err != nil {
+		b.Fatalf("%v\n%s", err, a)
 	}
+	return asked, last
 }
 
 // healthy wants nothing wrong but for what logs remember, and for what a box
@@ -166,7 +165,7 @@ func healthy(lingers []diagnose.Code) func(answer) error {
 // as the root cause, its consequences silent, no restore allowed, and nothing
 // found once it is healed.
 func TestDiagnosed(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	if b.layout == "kubeadm" {
 		b.all(append(staticPodFaults(b), machineFaults(b)...))
 		return
@@ -176,7 +175,7 @@ func TestDiagnosed(t *testing.T) {
 
 // TestDiagnosedMore: the same with faults that are rarer, or mild.
 func TestDiagnosedMore(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.all(rareFaults(b))
 }
 
@@ -184,7 +183,7 @@ func TestDiagnosedMore(t *testing.T) {
 func (b *bench) all(faults []fault) {
 	b.Helper()
 	b.init()
-	b.waits(4*time.Minute, healthy(nil))
+	b.waits(healthy(nil))
 	b.capture(fault{})
 	t := b.T
 	for _, f := range faults {
@@ -192,8 +191,9 @@ func (b *bench) all(faults []fault) {
 			sub := *b
 			sub.T = t
 			sub.diagnoses(f)
-		}) && b.broken() {
-			t.Fatal("the lab is not healed: what follows would say nothing")
+		}) {
+			b.run("lab", "reset") // the fault may not have been healed
+			b.init()
 		}
 	}
 }
@@ -201,16 +201,6 @@ func (b *bench) all(faults []fault) {
 // diagnoses makes one fault, asks, heals it, and asks again.
 func (b *bench) diagnoses(f fault) {
 	b.Helper()
-	b.Cleanup(func() {
-		if b.Failed() { // what follows needs a whole lab
-			_, _, _ = b.try("lab", "heal")
-			for end := time.Now().Add(4 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
-				if a, _ := b.asks(); healthy(f.lingers)(a) == nil {
-					break
-				}
-			}
-		}
-	})
 	begin := time.Now()
 	if len(f.breaks) > 0 {
 		b.breaks(f.breaks[0], f.breaks[1:]...)
@@ -219,12 +209,8 @@ func (b *bench) diagnoses(f fault) {
 		f.do(b)
 	}
 	made := time.Since(begin)
-	limit := f.limit
-	if limit == 0 {
-		limit = 40 * time.Second
-	}
 	begin = time.Now()
-	asked, last := b.waits(limit, f.right)
+	asked, last := b.waits(f.right)
 	named := time.Since(begin)
 	b.capture(f)
 	begin = time.Now()
@@ -232,15 +218,9 @@ func (b *bench) diagnoses(f fault) {
 		f.undo(b)
 	}
 	b.run("lab", "heal")
-	b.waits(4*time.Minute, healthy(f.lingers))
+	b.waits(healthy(f.lingers))
 	b.Logf("made in %.1f s, named after %.1f s (look %d, which took %.1f s), well again after %.1f s",
 		made.Seconds(), named.Seconds(), asked, last.Seconds(), time.Since(begin).Seconds())
-}
-
-// broken tells whether faults are left that were not healed.
-func (b *bench) broken() bool {
-	out, _, err := b.try("lab", "status")
-	return err != nil || strings.Contains(out, "broken:")
 }
 
 // capture makes a fixture of what is there now, with SALVOR_CAPTURE: from the
@@ -285,7 +265,6 @@ func webhook(b *bench) {
 	if err := b.api(http.MethodPost, path, body, nil); err != nil {
 		b.Fatal(err)
 	}
-	b.Cleanup(func() { noWebhook(b) })
 	time.Sleep(2 * time.Second) // API servers take it up
 	if err := b.api(http.MethodPatch, deployment+"/web", json.RawMessage(`{"spec":{"replicas":4}}`), nil); err != nil {
 		b.Fatal(err)

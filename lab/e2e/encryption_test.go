@@ -3,15 +3,13 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// encrypts has all API servers encrypt new Secrets until the test ends, by when those have
-// to be gone. With SALVOR_LAB_KEEP=1 they go on, which spares the next test their restarts.
+// encrypts has all API servers encrypt new Secrets.
 func (b *bench) encrypts() {
 	b.Helper()
 	const (
@@ -20,20 +18,10 @@ func (b *bench) encrypts() {
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets],
   providers: [{aescbc: {keys: [{name: shop, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]`
-		without = `/shop-keys/d`
-		with    = without + `; s|^\( *- \)kube-apiserver$|&\n\1--encryption-provider-config=` + file + `|`
+		addFlag = `s|^\( *- \)kube-apiserver$|&\n\1--encryption-provider-config=` + file + `|`
 	)
 	b.onPlanes("echo '" + keys + "' >" + file)
-	b.Cleanup(func() {
-		if os.Getenv("SALVOR_LAB_KEEP") == "1" {
-			return
-		}
-		b.editAPIServers(without, "! grep -q shop-keys")
-		b.onPlanes("rm " + file)
-	})
-	if _, err := b.on("cp-1", "grep -q shop-keys /etc/kubernetes/manifests/kube-apiserver.yaml"); err != nil {
-		b.editAPIServers(with, "grep -q shop-keys")
-	}
+	b.editAPIServers(addFlag, "grep -q shop-keys")
 }
 
 func (b *bench) onPlanes(line string) {
@@ -55,7 +43,7 @@ func (b *bench) editAPIServers(script, check string) {
 		c, err := kube.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
 		b.must(err)
 		defer c.Close()
-		b.until(3*time.Minute, "the API server of "+m.Name, func() error {
+		b.until("the API server of "+m.Name, func() error {
 			ctx, cancel := context.WithTimeout(b.ctx, 5*time.Second)
 			defer cancel()
 			if err := c.Ready(ctx); err != nil {
@@ -67,5 +55,5 @@ func (b *bench) editAPIServers(script, check string) {
 			return nil
 		})
 	}
-	b.nodesReady(2 * time.Minute)
+	b.nodesReady()
 }

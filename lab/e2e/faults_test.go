@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"slices"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
@@ -32,10 +31,9 @@ func machineFaults(b *bench) []fault {
 	add(fault{name: "manifest deleted", breaks: []string{"delete-manifest", p[2], "pod=kube-apiserver"}, want: diagnose.ManifestMissing, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "all API servers' manifests deleted", breaks: append([]string{"delete-manifest"}, append(p, "pod=kube-apiserver")...), want: diagnose.ManifestMissing, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "manifest backed up in place", breaks: []string{"backup-manifest-in-place", p[0], "pod=kube-scheduler"}, want: diagnose.ManifestDuplicate, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "bad flag", breaks: []string{"bad-flag", p[2], "pod=kube-apiserver"}, want: diagnose.APIBadFlag, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
-		limit: 2 * time.Minute}) // the kubelet lets the old one end first
+	add(fault{name: "bad flag", breaks: []string{"bad-flag", p[2], "pod=kube-apiserver"}, want: diagnose.APIBadFlag, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "all API servers frozen", breaks: append([]string{"freeze"}, append(p, "process=kube-apiserver")...), want: diagnose.APIHangs, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "image missing", breaks: []string{"remove-image", p[1], "image=kube-scheduler"}, want: diagnose.ImageMissing, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair, limit: 2 * time.Minute,
+	add(fault{name: "image missing", breaks: []string{"remove-image", p[1], "image=kube-scheduler"}, want: diagnose.ImageMissing, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
 		do: func(b *bench) { _, _ = b.on(p[1], "pkill -x kube-scheduler") }})
 	add(fault{name: "etcd frozen", breaks: []string{"freeze", p[2]}, want: diagnose.MemberStuck, subject: m[2]})
 	add(fault{name: "partition both ways", breaks: []string{"partition", p[2]}, want: diagnose.MemberIsolated, subject: m[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair, forbidden: diagnose.ActForceNew})
@@ -43,9 +41,9 @@ func machineFaults(b *bench) []fault {
 	add(fault{name: "partition outwards", breaks: []string{"partition", p[0], "direction=out"}, want: diagnose.MemberIsolated, subject: m[0], forbidden: diagnose.ActForceNew})
 	add(fault{name: "etcd's alarm", breaks: []string{"raise-alarm", p[0]}, want: diagnose.NoSpaceAlarm, scenario: diagnose.NoSpace, allowed: diagnose.ActCompact, forbidden: diagnose.ActDisarmFirst})
 	add(fault{name: "webhook", do: webhook, undo: noWebhook, want: diagnose.WebhookDeadlock, cause: diagnose.HookBackendDown, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "encryption key lost", breaks: []string{"lose-encryption-key", p[2]}, want: diagnose.APICannotDecrypt, scenario: diagnose.Degraded, allowed: diagnose.ActRepair, limit: 2 * time.Minute})
+	add(fault{name: "encryption key lost", breaks: []string{"lose-encryption-key", p[2]}, want: diagnose.APICannotDecrypt, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "disk full", breaks: []string{"fill-disk", p[1]}, want: diagnose.DiskFull, subject: m[1], allowed: diagnose.ActFreeSpace})
-	add(fault{name: "disk read-only", breaks: []string{"read-only", p[2]}, want: diagnose.DiskReadOnly, subject: m[2], limit: time.Minute})
+	add(fault{name: "disk read-only", breaks: []string{"read-only", p[2]}, want: diagnose.DiskReadOnly, subject: m[2]})
 	add(fault{name: "machine without power", breaks: []string{"power-cut", p[0]}, want: diagnose.HostUnreachable, subject: p[0]})
 	return all
 }
@@ -75,7 +73,7 @@ func staticPodFaults(b *bench) []fault {
 	p := b.planes()
 	return []fault{
 		{name: "etcd's manifest broken", breaks: []string{"break-manifest", p[2]}, want: diagnose.ManifestBroken, scenario: diagnose.Degraded, allowed: diagnose.ActRepair},
-		{name: "etcd's flag", breaks: []string{"bad-flag", p[0], "pod=etcd", "flag=--experimental-nonsense=1"}, want: diagnose.EtcdBadFlag, subject: p[0], allowed: diagnose.ActRepair, limit: 2 * time.Minute},
+		{name: "etcd's flag", breaks: []string{"bad-flag", p[0], "pod=etcd", "flag=--experimental-nonsense=1"}, want: diagnose.EtcdBadFlag, subject: p[0], allowed: diagnose.ActRepair},
 		{name: "etcd's CA of one master", breaks: []string{"swap-keys", p[1], "of=etcd-ca"}, want: diagnose.EtcdCADiffers, allowed: diagnose.ActRepair},
 		{name: "peer certificate expired", breaks: []string{"expire-certs", p[2], "of=etcd-peer"}, want: diagnose.CertExpired, subject: p[2], scenario: diagnose.CertsExpired, allowed: diagnose.ActRenewCerts},
 		{name: "server certificate expired", breaks: []string{"expire-certs", p[1], "of=etcd-server"}, want: diagnose.CertExpired, subject: p[1], allowed: diagnose.ActRenewCerts},

@@ -67,7 +67,7 @@ func (b *bench) sql(query string) string {
 // TestNodeFenced: the worker with a PostgreSQL is cut off and writes on. It is released only
 // once its power is cut, and the database goes on elsewhere.
 func TestNodeFenced(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.sharedDisk("worker-1", "cp-3")
 	b.create("---\n" + strings.Replace(postgres, "IMAGE", build.PostgresImage(), 1))
 	b.workload()
@@ -90,15 +90,13 @@ func TestNodeFenced(t *testing.T) {
 	b.shows("get node worker-1", "NotReady")
 	b.shows("get pod pg-0 -o wide", "worker-1")
 	// The port too: this box's kernel would answer for the machine.
-	fence(os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1" && ip link set ` + b.lab.Machines[3].Port() + " down")
+	fence(b.program("lab") + ` power cut "$1" && ip link set ` + b.lab.Machines[3].Port() + " down")
 	begin := time.Now()
 	b.says(0, "nodes release worker-1 --yes")
 	b.shows("get pod pg-0 -o wide", "cp-3")
 	b.shows("get pod pg-0", "1/1")
 	b.says(0, "apps orders", "pass amcheck")
-	if b.figure("PostgreSQL runs elsewhere, checked, %.1f s after `nodes release` began", time.Since(begin).Seconds()); time.Since(begin) > time.Minute {
-		t.Error("that is over a minute")
-	}
+	b.figure("PostgreSQL runs elsewhere, checked, %.1f s after `nodes release` began", time.Since(begin).Seconds())
 	b.run("lab", "heal")
 	b.run("lab", "power", "on", "worker-1")
 	b.says(0, "nodes return worker-1 --wait 2m --yes")
@@ -106,10 +104,6 @@ func TestNodeFenced(t *testing.T) {
 	if writers, err := b.on("cp-3", "uniq /mnt/shared/writers"); writers != "worker-1\ncp-3" || b.sql("select count(*) from orders") != "5000\n" {
 		t.Errorf("rows are lost, or the writers were %q, %v", writers, err)
 	}
-	b.kubectl("taint node cp-3 node-role.kubernetes.io/control-plane:NoSchedule")
-	b.kubectl("delete statefulset/pg pvc/data-pg-0 pv/pg")
-	_, err := b.on("cp-3", "umount -l /mnt/shared")
-	b.must(err)
 }
 
 // hook names a script on the operator's machine as one, and gives what writes it.

@@ -12,16 +12,15 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// install puts salvor on a machine, with one of the released units, which runs until the test ends.
+// install puts salvor on a machine, with one of the released units. The unit's log is added to the test's.
 func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
 	v.equip(m)
-	_, err := v.on(m.Name, "rm -rf /opt/packaging")
-	v.must(errors.Join(err, os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging"))))
+	v.must(os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging")))
 	v.Cleanup(func() {
-		said, _ := v.on(m.Name, "journalctl -o cat -n 150 _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+"); tail -8 /var/lib/salvor/heal/*.jsonl; systemctl stop "+unit+"; rm -rf /etc/systemd/system/{,*.wants/}"+unit+"* /var/lib/salvor/heal")
+		said, _ := v.on(m.Name, "journalctl -o cat -n 150 _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+"); tail -8 /var/lib/salvor/heal/*.jsonl")
 		v.Log(said)
 	})
-	_, err = v.on(m.Name, "set -e; echo '"+settings+"' >>/etc/salvor/salvor.yaml; ln -sf /opt/salvor/salvor /usr/local/bin; cd /etc/systemd/system; cp /opt/packaging/"+unit+".service .; "+
+	_, err := v.on(m.Name, "set -e; echo '"+settings+"' >>/etc/salvor/salvor.yaml; ln -sf /opt/salvor/salvor /usr/local/bin; cd /etc/systemd/system; cp /opt/packaging/"+unit+".service .; "+
 		prepare+"; systemctl daemon-reload; systemctl restart "+unit)
 	v.must(err)
 }
@@ -29,7 +28,7 @@ func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
 // logs waits until a unit has said something since it was started.
 func (b *bench) logs(host, unit, text string) {
 	b.Helper()
-	b.until(4*time.Minute, host+" says "+text, func() error {
+	b.until(host+" says "+text, func() error {
 		time.Sleep(time.Second)
 		_, err := b.on(host, "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+") | grep '"+text+"'")
 		return err
@@ -38,7 +37,7 @@ func (b *bench) logs(host, unit, text string) {
 
 // TestDrill: the agent of a master drills with the programs that run there.
 func TestDrill(t *testing.T) {
-	v := standing(t).vault()
+	v := cleanLab(t).vault()
 	v.run("salvor", "backup")
 	v.install(v.lab.Machines[0], "salvor-agent", `drill: {schedule: "*/30 * * * *"}`, "install -Dt salvor-agent.service.d /opt/packaging/salvor-agent-drill.conf")
 	v.logs("cp-1", "salvor-agent", "drill")
@@ -59,12 +58,7 @@ func (v *safe) healers(settings string, machines ...machine.Machine) {
 		v.install(m, "salvor-heal", "heal: {approvedBy: Li Wei, perDay: 5, every: 15s, identity: /etc/salvor/heal, "+settings+"}",
 			`rm /etc/salvor/ssh; echo "restrict,command=\"salvor heal peer --config /etc/salvor/salvor.yaml\" $(ssh-keygen -yf /etc/salvor/heal)" >>/root/.ssh/authorized_keys`)
 	}
-	v.Cleanup(func() {
-		for _, m := range machines {
-			_, _ = v.on(m.Name, "sed -i '/salvor heal peer/d' /root/.ssh/authorized_keys") // the next story has another key
-		}
-	})
-	v.until(3*time.Minute, "all watch", func() error { time.Sleep(10 * time.Second); _, _, err := v.try("salvor", "heal"); return err })
+	v.until("all watch", func() error { time.Sleep(10 * time.Second); _, _, err := v.try("salvor", "heal"); return err })
 }
 
 // repairs demands how many cases the healer of each control plane has begun.
@@ -82,7 +76,7 @@ func (b *bench) repairs(want string) {
 
 // TestHeal: a flapping network, a wiped disk, the same beside a second fault, and a certificate near its end.
 func TestHeal(t *testing.T) {
-	v := standing(t).vault()
+	v := cleanLab(t).vault()
 	v.healers("may: [replace-member, renew-certificates]", v.lab.ControlPlanes()...)
 	for range 3 {
 		v.breaks("partition", "cp-3")
@@ -131,7 +125,6 @@ func (b *bench) haproxy(m machine.Machine) (pool func() string) {
 	b.must(state.Site().Write(m, "/etc/haproxy/haproxy.cfg", text, 0o644))
 	_, err := b.on(m.Name, "systemd-run --collect -u haproxy -p Type=notify -p 'ExecReload=pkill -USR2 --oldest haproxy' /usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg")
 	b.must(err)
-	b.Cleanup(func() { _, _ = b.on(m.Name, "systemctl stop haproxy") })
 	b.append("balancer: {hosts: [" + m.Name + "], backend: api}\n")
 	return func() string {
 		pool, _ := b.on(m.Name, "systemctl is-active haproxy && grep disabled /etc/haproxy/haproxy.cfg")
@@ -164,11 +157,11 @@ func (v *safe) delivers() {
 
 // TestHealMachine: a master dies. Another is ordered, comes bare, and is joined; the pool follows.
 func TestHealMachine(t *testing.T) {
-	v := standing(t).vault()
+	v := cleanLab(t).vault()
 	v.run("salvor", "backup")
 	pool := v.haproxy(v.lab.Machines[3])
 	v.orders("order-machine, join-machine, follow-pool")
-	v.until(time.Minute, "cp-3 leaves the pool", func() error {
+	v.until("cp-3 leaves the pool", func() error {
 		if got := pool(); !strings.Contains(got, "server cp-3") {
 			return errors.New(got)
 		}
@@ -180,7 +173,7 @@ func TestHealMachine(t *testing.T) {
 	v.delivers()
 	v.logs("cp-3", "salvor-heal", "has done join-machine")
 	v.figure("joined %.0f s after it was switched on; the longest gap between writes was %.1f s", time.Since(begin).Seconds(), v.ledger.gap().Seconds())
-	v.until(2*time.Minute, "cp-3 is in the pool again", func() error {
+	v.until("cp-3 is in the pool again", func() error {
 		if got := pool(); got != "active" {
 			return errors.New(got)
 		}
@@ -188,14 +181,14 @@ func TestHealMachine(t *testing.T) {
 	})
 	v.ledger.close()
 	v.ledger.check()
-	v.nodesReady(time.Minute)
+	v.nodesReady()
 	v.repairs("302")
 }
 
 // TestHealRefused: the others have taken their approval back when the new machine wants to join. It
 // has its files by then, and must not boot into a control plane of its own.
 func TestHealRefused(t *testing.T) {
-	v := standing(t).vault()
+	v := cleanLab(t).vault()
 	v.run("salvor", "backup")
 	v.orders("order-machine, join-machine")
 	for _, m := range []string{"cp-1", "cp-2"} {
@@ -213,5 +206,5 @@ func TestHealRefused(t *testing.T) {
 	v.bench.recover()
 	v.ledger.close()
 	v.ledger.check()
-	v.nodesReady(time.Minute)
+	v.nodesReady()
 }

@@ -16,6 +16,9 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
+// requestTimeout ends a request to an API server that hangs because its etcd is down.
+const requestTimeout = 30 * time.Second
+
 // api asks the API through the load balancer, on a connection of its own.
 func (b *bench) api(method, path string, body, out any) error {
 	b.Helper()
@@ -24,7 +27,7 @@ func (b *bench) api(method, path string, body, out any) error {
 		b.Fatal(err)
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, requestTimeout)
 	defer cancel()
 	_, err = c.Do(ctx, method, path, body, out)
 	return err
@@ -36,31 +39,34 @@ func missing(err error) bool {
 }
 
 // nodesReady waits until all machines are Ready nodes.
-func (b *bench) nodesReady(limit time.Duration) {
+func (b *bench) nodesReady() {
 	b.Helper()
-	b.until(limit, "nodes", func() error {
-		c, err := kube.Open(state.Kubeconfig(), "")
-		if err != nil {
-			return err
+	b.until("nodes", b.checkNodes)
+}
+
+// checkNodes returns an error unless all nodes are Ready and renew their leases.
+func (b *bench) checkNodes() error {
+	c, err := kube.Open(state.Kubeconfig(), "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(b.ctx, requestTimeout)
+	defer cancel()
+	nodes, now, err := c.Nodes(ctx)
+	if err != nil {
+		return err
+	}
+	ready := 0
+	for _, n := range nodes {
+		if n.Ready && now.Sub(n.Renewed) < 20*time.Second {
+			ready++
 		}
-		defer c.Close()
-		ctx, cancel := context.WithTimeout(b.ctx, 5*time.Second)
-		defer cancel()
-		nodes, now, err := c.Nodes(ctx)
-		if err != nil {
-			return err
-		}
-		ready := 0
-		for _, n := range nodes {
-			if n.Ready && now.Sub(n.Renewed) < 20*time.Second {
-				ready++
-			}
-		}
-		if ready != len(b.lab.Machines) {
-			return fmt.Errorf("%d of %d are Ready", ready, len(b.lab.Machines))
-		}
-		return nil
-	})
+	}
+	if ready != len(b.lab.Machines) {
+		return fmt.Errorf("%d of %d are Ready", ready, len(b.lab.Machines))
+	}
+	return nil
 }
 
 const deployment = "/apis/apps/v1/namespaces/default/deployments"
@@ -75,19 +81,14 @@ func (b *bench) workload() {
 		"template": map[string]any{"metadata": map[string]any{"labels": labels}, "spec": map[string]any{
 			"containers": []any{map[string]any{"name": name, "image": build.WebImage(), "imagePullPolicy": "Never"}}}},
 	}}
-	b.until(30*time.Second, "remove the old deployment", func() error {
-		if err := b.api(http.MethodDelete, deployment+"/web", nil, nil); err != nil && !missing(err) {
-			return err
-		}
-		return b.api(http.MethodPost, deployment, body, nil)
-	})
+	b.must(b.api(http.MethodPost, deployment, body, nil))
 	b.running(2)
 }
 
 // running waits until so many pods of the deployment run.
 func (b *bench) running(n int64) {
 	b.Helper()
-	b.until(2*time.Minute, fmt.Sprintf("%d pods", n), func() error {
+	b.until(fmt.Sprintf("%d pods", n), func() error {
 		var d struct {
 			Status struct {
 				AvailableReplicas int64 `json:"availableReplicas"`
@@ -107,7 +108,7 @@ func (b *bench) running(n int64) {
 // network all have to work for that.
 func (b *bench) grows() {
 	b.Helper()
-	b.until(time.Minute, "scale up", func() error {
+	b.until("scale up", func() error {
 		return b.api(http.MethodPatch, deployment+"/web", json.RawMessage(`{"spec":{"replicas":5}}`), nil)
 	})
 	b.running(5)
@@ -131,7 +132,6 @@ const configMaps = "/api/v1/namespaces/default/configmaps"
 func newLedger(b *bench) *ledger {
 	ctx, stop := context.WithCancel(b.ctx)
 	l := &ledger{b: b, stop: stop, done: make(chan struct{}), begin: time.Now()}
-	prefix := fmt.Sprintf("ledger-%d-", time.Now().Unix())
 	go func() {
 		defer close(l.done)
 		c, err := kube.Open(state.Kubeconfig(), "")
@@ -140,7 +140,7 @@ func newLedger(b *bench) *ledger {
 		}
 		defer c.Close()
 		for i := 0; ctx.Err() == nil; i++ {
-			name := fmt.Sprintf("%s%05d", prefix, i)
+			name := fmt.Sprintf("ledger-%05d", i)
 			one, cancel := context.WithTimeout(ctx, 3*time.Second)
 			_, err := c.Do(one, http.MethodPost, configMaps, map[string]any{"apiVersion": "v1", "kind": "ConfigMap",
 				"metadata": map[string]any{"name": name}, "data": map[string]string{"n": name}}, nil)
@@ -152,7 +152,7 @@ func newLedger(b *bench) *ledger {
 		}
 	}()
 	b.Cleanup(func() { stop(); <-l.done })
-	b.until(30*time.Second, "the writer", func() error {
+	b.until("the writer", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if len(l.names) < 20 {
@@ -179,6 +179,13 @@ func (l *ledger) ack(name string) {
 func (l *ledger) close() {
 	l.stop()
 	<-l.done
+}
+
+// acknowledged returns the names of the objects written so far.
+func (l *ledger) acknowledged() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.names)
 }
 
 // gap is the longest time without an acknowledged write.
@@ -210,7 +217,7 @@ func (l *ledger) lost() ([]string, error) {
 // check demands that nothing that was acknowledged is lost.
 func (l *ledger) check() {
 	l.b.Helper()
-	l.b.until(20*time.Second, "the ledger", func() error {
+	l.b.until("the ledger", func() error {
 		lost, err := l.lost()
 		if err != nil {
 			return err

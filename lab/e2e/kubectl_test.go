@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
@@ -76,15 +77,11 @@ func (b *bench) written(what string) map[string]fields {
 	return out
 }
 
-// figure tells what was measured, with the load, in the log and in the file that
-// SALVOR_LAB_RTO names.
+// figure logs a measurement with the load average, for the test runner to print.
+// Tests report times and never assert them.
 func (b *bench) figure(format string, args ...any) {
 	b.Helper()
 	load, err := os.ReadFile("/proc/loadavg")
 	b.must(err)
-	line := fmt.Sprintf(format, args...) + ", load " + strings.Fields(string(load))[0]
-	b.Log(line)
-	if path := os.Getenv("SALVOR_LAB_RTO"); path != "" {
-		b.must(os.WriteFile(path, []byte(line+"\n"), 0o644))
-	}
+	b.Log(labtest.Measured + fmt.Sprintf(format, args...) + ", load " + strings.Fields(string(load))[0])
 }

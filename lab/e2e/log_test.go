@@ -22,12 +22,10 @@ func TestLastSecond(t *testing.T) {
 		}
 		return nil
 	}
-	b.until(3*time.Minute, "the log is current", current)
+	b.until("the log is current", current)
 	v.undoMistake(current)
 
-	b.ledger.mu.Lock()
-	old := slices.Clone(b.ledger.names)
-	b.ledger.mu.Unlock()
+	old := b.ledger.acknowledged()
 	time.Sleep(2 * time.Second)
 	b.loses(b.planes()...)
 	b.ledger.close()
@@ -38,7 +36,7 @@ func TestLastSecond(t *testing.T) {
 		t.Errorf("of %d objects that were two seconds old some are lost: %v, %v", len(old), lost, err)
 	}
 	t.Logf("%d of %d objects are lost", len(lost), len(b.ledger.names))
-	b.until(3*time.Minute, "the new timeline is current", current)
+	b.until("the new timeline is current", current)
 }
 
 // undoMistake deletes a namespace that no backup holds, and brings it back from the log.
@@ -51,7 +49,7 @@ func (v *safe) undoMistake(current func() error) {
 			v.Fatal(err)
 		}
 	}
-	v.until(2*time.Minute, "the namespace is gone", func() error {
+	v.until("the namespace is gone", func() error {
 		if err := v.api(http.MethodGet, path, nil, nil); err == nil || !missing(err) {
 			return fmt.Errorf("not yet: %w", err)
 		}

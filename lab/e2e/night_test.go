@@ -115,9 +115,7 @@ func (b *bench) append(text string) {
 // write on for a while.
 func (v *safe) backUp() string {
 	v.Helper()
-	v.ledger.mu.Lock()
-	v.kept = slices.Clone(v.ledger.names)
-	v.ledger.mu.Unlock()
+	v.kept = v.ledger.acknowledged()
 	begin := time.Now()
 	var done struct {
 		Manifest struct {
@@ -160,7 +158,7 @@ func (v *safe) recover(id string) {
 	}
 	v.offers("vault:"+id, flags)
 	v.bench.recover(flags...)
-	v.nodesReady(2 * time.Minute)
+	v.nodesReady()
 	lost, err := v.ledger.lost()
 	if err != nil {
 		v.Fatal(err)
@@ -181,7 +179,7 @@ func (v *safe) recover(id string) {
 // call nothing.
 func (v *safe) offers(candidate string, flags []string) {
 	v.Helper()
-	v.until(2*time.Minute, "see "+candidate, func() error {
+	v.until("see "+candidate, func() error {
 		out, said, _ := v.try("salvor", append([]string{"diagnose", "-o", "json"}, flags...)...)
 		var d struct {
 			Scenario   string `json:"scenario"`

@@ -19,12 +19,11 @@ import (
 
 // powered has a vault, a hook that switches machines on, and a node that somebody has cordoned.
 func powered(t *testing.T) *bench {
-	b := standing(t)
+	b := cleanLab(t)
 	b.workload()
 	b.backedUp()
-	b.hook("powerOn")(`flock -o "$0" ` + os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power on "$1"`)
+	b.hook("powerOn")(`flock -o "$0" ` + b.program("lab") + ` power on "$1"`)
 	b.kubectl("cordon cp-3")
-	t.Cleanup(func() { b.kubectl("uncordon cp-3") })
 	return b
 }
 
@@ -42,11 +41,11 @@ func (b *bench) asBefore() {
 	if got := b.kubectl("get nodes --field-selector spec.unschedulable=true -o name"); strings.TrimSpace(got) != "node/cp-3" {
 		b.Errorf("cordoned: %s", got)
 	}
-	b.nodesReady(time.Second)
+	b.must(b.checkNodes()) // at once: the command has waited for them
 }
 
 func (b *bench) settled() {
-	b.until(3*time.Minute, "nothing speaks against a stop", func() error {
+	b.until("nothing speaks against a stop", func() error {
 		time.Sleep(10 * time.Second)
 		if _, said, err := b.try("salvor", "power", "reboot", "--workers", "--dry-run"); err != nil {
 			b.Log(said)
@@ -75,7 +74,7 @@ func TestPower(t *testing.T) {
 	b.settled()
 	b.says(0, "power off --yes", "is made", "are shutting down")
 	off := b.caseDir()
-	b.until(time.Minute, "off", b.allOff)
+	b.until("off", b.allOff)
 	b.says(0, "power on --yes")
 	b.asBefore()
 	if diary, err := b.on("worker-1", "xargs </var/tmp/diary; rm /var/tmp/diary"); diary != "preStop default preStop kube-system" {
@@ -99,16 +98,16 @@ func TestPower(t *testing.T) {
 }
 
 // daemon runs salvor until the test ends, and gives what waits until it says something more.
-func (b *bench) daemon(args ...string) (awaits func(limit time.Duration, text string) (before string), p *os.Process) {
+func (b *bench) daemon(args ...string) (awaits func(text string) (before string), p *os.Process) {
 	cmd, _, _ := b.command("salvor", args...)
 	log, err := os.CreateTemp(b.dir, "log")
 	cmd.Stderr = log
 	b.must(errors.Join(err, cmd.Start(), log.Close()))
 	said, read := func() string { all, _ := os.ReadFile(log.Name()); return string(all) }, 0
 	b.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait(); b.Log(said()) })
-	return func(limit time.Duration, text string) (before string) {
+	return func(text string) (before string) {
 		b.Helper()
-		b.until(limit, text, func() error {
+		b.until(text, func() error {
 			var found bool
 			if before, _, found = strings.Cut(said()[read:], text); !found {
 				return errors.New("not said")
@@ -138,16 +137,16 @@ func TestUps(t *testing.T) {
 	u.Set("OL", 3600)
 	time.Sleep(10 * time.Second)
 	u.Set("OB", 3600)
-	if strings.Contains(awaits(time.Minute, "Backup 20"), "runs out") {
+	if strings.Contains(awaits("Backup 20"), "runs out") {
 		t.Fatal("a flicker has stopped the cluster")
 	}
 	b.must(proc.Run(b.ctx, "sh", "-c", "! cat /dev/zero >$0/full", disk))
 	u.Set("OB", 60)
-	b.until(time.Minute, "a kubelet stops", func() error { _, err := b.on("cp-1", "! systemctl is-active kubelet"); return err })
+	b.until("a kubelet stops", func() error { _, err := b.on("cp-1", "! systemctl is-active kubelet"); return err })
 	b.must(service.Signal(syscall.SIGTERM))
 	u.Set("OL", 3600)
-	awaits(time.Minute, "does not outlast a reboot")
-	if said := awaits(4*time.Minute, "Mains are back"); strings.Contains(said, "yourself") {
+	awaits("does not outlast a reboot")
+	if said := awaits("Mains are back"); strings.Contains(said, "yourself") {
 		t.Error("the stop could not be noted")
 	}
 	b.asBefore()
@@ -157,12 +156,12 @@ func TestUps(t *testing.T) {
 		b.kubectl(fmt.Sprint("create configmap last-write-", round))
 		failed := time.Now()
 		u.Set("OB", 3600)
-		awaits(time.Minute, "Backup 20")
+		awaits("Backup 20")
 		u.Set("OB", 60)
-		b.until(3*time.Minute-time.Since(failed), "off", b.allOff)
+		b.until("off", b.allOff)
 		back := time.Now()
 		u.Set("OL", 3600)
-		if said := awaits(2*time.Minute, "Mains are back"); strings.Contains(said, "Trouble") {
+		if said := awaits("Mains are back"); strings.Contains(said, "Trouble") {
 			t.Error("a step has failed")
 		}
 		b.figure("off %.0f s after mains failed, all Ready %.0f s after they returned", back.Sub(failed).Seconds(), time.Since(back).Seconds())

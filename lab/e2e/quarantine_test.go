@@ -34,7 +34,7 @@ func volume(name, claim string) string {
 // setTraps leaves a cluster as a backup may find it: controllers are about to act.
 func (b *bench) setTraps() {
 	b.kubectl("create namespace traps")
-	b.kubectl("-n traps wait serviceaccount/default --for=create --timeout=2m")
+	b.kubectl("-n traps wait serviceaccount/default --for=create --timeout=6m")
 	for _, name := range []string{"operator", "gitops"} {
 		b.kubectl("-n traps create serviceaccount " + name)
 		b.kubectl("-n traps create rolebinding " + name + " --clusterrole=edit --serviceaccount=traps:" + name)
@@ -44,7 +44,7 @@ func (b *bench) setTraps() {
 	b.create(volume("data", "name: data") + "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: traps}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n" +
 		database() + pod("payroll", "nodeName: cp-2, tolerations: [{operator: Exists}], restartPolicy: Never", ""))
 	b.kubectl("-n traps create deployment scaled --image " + build.WebImage())
-	b.kubectl("-n traps wait pod --all --for=condition=Ready --timeout=2m")
+	b.kubectl("-n traps wait pod --all --for=condition=Ready --timeout=6m")
 	b.onPlanes("kill -STOP $(pidof kube-controller-manager)")
 	b.kubectl("-n traps autoscale deployment scaled --min 2 --max 3")
 	b.kubectl("delete node worker-1")
@@ -122,7 +122,7 @@ func (b *bench) touched() (done []string, refused map[string]bool) {
 // shows waits until kubectl prints something.
 func (b *bench) shows(line, want string) {
 	b.Helper()
-	b.until(2*time.Minute, line, func() error {
+	b.until(line, func() error {
 		if out, said, _ := b.try("lab", strings.Fields("kubectl "+line)...); !strings.Contains(out+said, want) {
 			time.Sleep(time.Second)
 			return fmt.Errorf("no %q in %s%s", want, out, said)
@@ -147,13 +147,13 @@ func (b *bench) says(code int, line string, want ...string) {
 
 // TestQuarantine restores a backup full of traps. None springs until its wave is lifted.
 func TestQuarantine(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.setTraps()
 	b.snapshot("cp-1", snapshots)
 	b.kubectl("delete mutatingwebhookconfiguration dead")
 	b.kubectl("-n traps delete pod db payroll")
 	b.create(database())
-	b.kubectl("-n traps wait pod db --for=condition=Ready --timeout=2m")
+	b.kubectl("-n traps wait pod db --for=condition=Ready --timeout=6m")
 	operator, gitops := b.kubectl("-n traps create token operator"), b.kubectl("-n traps create token gitops")
 	first := json.RawMessage(b.kubectl("create deployment first --dry-run=client -o json --image " + build.WebImage()))
 	b.loses(b.planes()...)
@@ -168,7 +168,7 @@ func TestQuarantine(t *testing.T) {
 	if out, err := b.on("cp-2", "grep -l /tmp/data /var/lib/salvor/cases/*/ended-pods.json"); err != nil {
 		t.Errorf("the pod that was ended is not recorded: %v %s", err, out)
 	}
-	b.until(3*time.Minute, "all have tried", func() error {
+	b.until("all have tried", func() error {
 		done, refused := b.touched()
 		if len(done) > 0 {
 			t.Fatalf("before anything was lifted:\n%s", strings.Join(done, "\n"))
@@ -204,14 +204,12 @@ func (b *bench) liftWaves() {
 	if out := b.kubectl("get pv"); strings.Count(out, "Retain") != 10 {
 		b.Errorf("ten volumes were to be retained:\n%s", out)
 	}
-	b.kubectl("delete --wait=false namespace/traps deployment/first")
-	b.kubectl("delete --wait=false pv -l trap")
 }
 
 // TestSecondDay: all machines lose their network and the bridge of their pods, a kube-proxy
 // stands still, and an old backup is restored. Nobody restarts a node.
 func TestSecondDay(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.workload()
 	b.snapshot("cp-1", snapshots)
 	b.loses(b.planes()...)

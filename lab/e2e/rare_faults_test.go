@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
@@ -20,23 +19,22 @@ func rareFaults(b *bench) []fault {
 		also: []diagnose.Code{diagnose.KubeCertExpiring}})
 	add(fault{name: "certificate of another key", breaks: []string{"change-key", p[0]}, want: diagnose.CertKeyMismatch, subject: p[0], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
 		also: []diagnose.Code{diagnose.APIServesOldCert}})
-	add(fault{name: "encryption keys differ", breaks: []string{"lose-encryption-key", p[0], p[1], "leave=own"}, want: diagnose.EncryptionDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
-		limit: 2 * time.Minute}) // API servers start anew, two at once
+	add(fault{name: "encryption keys differ", breaks: []string{"lose-encryption-key", p[0], p[1], "leave=own"}, want: diagnose.EncryptionDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "balancer before the wrong port", breaks: []string{"mislead-balancer", "port=10250"}, want: diagnose.BalancerOther, cause: diagnose.BalancerDown, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "balancer without checks", breaks: []string{"mislead-balancer"}, want: diagnose.BalancerUnready, cause: diagnose.APICannotDecrypt,
 		do:   func(b *bench) { b.breaks("lose-encryption-key", p[2]) },
-		undo: func(b *bench) { b.run("lab", "heal", "lose-encryption-key") }, limit: 2 * time.Minute})
+		undo: func(b *bench) { b.run("lab", "heal", "lose-encryption-key") }})
 	add(fault{name: "disk filling", breaks: []string{"fill-disk", p[1], "left=400000000"}, want: diagnose.DiskFilling, subject: m[1]})
 	add(fault{name: "machine given up", breaks: []string{"power-cut", p[2]}, do: func(b *bench) { b.edit("  - name: "+p[2]+"\n    via:", "  - name: "+p[2]+"\n    gone: true\n    via:") },
 		undo: func(b *bench) { b.edit("    gone: true\n", "") }, want: diagnose.HostGivenUp, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "node not ready", breaks: []string{"stop-unit", "worker-1", "unit=kubelet"}, want: diagnose.NodesNotReady, cause: diagnose.KubeletDown, subject: "worker-1",
-		scenario: diagnose.Degraded, limit: 2 * time.Minute})
+		scenario: diagnose.Degraded})
 	add(fault{name: "all kubelets stopped", breaks: append([]string{"stop-unit"}, append(p, "worker-1", "unit=kubelet")...), want: diagnose.NodesDown, cause: diagnose.KubeletDown,
-		scenario: diagnose.Degraded, limit: 2 * time.Minute})
+		scenario: diagnose.Degraded})
 	add(fault{name: "kubelet not enabled", do: systemctl(p[1], "disable"), undo: systemctl(p[1], "enable"),
 		want: diagnose.NotEnabled, subject: p[1]})
 	add(fault{name: "volume not mounted", breaks: []string{"hide-data-dir", p[2]}, want: diagnose.DataDirUnmounted, subject: m[2], allowed: diagnose.ActMount, forbidden: diagnose.ActReplace})
-	add(fault{name: "etcd as nobody", breaks: []string{"take-rights", p[1]}, want: diagnose.EtcdPermission, subject: m[1], limit: 2 * time.Minute})
+	add(fault{name: "etcd as nobody", breaks: []string{"take-rights", p[1]}, want: diagnose.EtcdPermission, subject: m[1]})
 	if b.layout == "kubeadm" {
 		add(fault{name: "key file missing", breaks: []string{"remove-file", p[1]}, want: diagnose.ManifestFiles, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	}

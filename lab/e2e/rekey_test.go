@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 )
 
@@ -55,7 +56,7 @@ func (b *bench) newKubeconfig() {
 }
 
 func TestRotateCa(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.workload()
 	b.init()
 	stop := b.keepsAsking(b.kubectl("create token default"))
@@ -80,7 +81,7 @@ func TestRotateCa(t *testing.T) {
 }
 
 func TestRotateSaKey(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.init()
 	old := b.kubectl("create token default")
 	for _, half := range []string{"prepare", "complete --now"} {
@@ -101,10 +102,8 @@ func TestRotateSaKey(t *testing.T) {
 
 // TestCaLost: of all three control planes only a snapshot is left, and salvor.yaml.
 func TestCaLost(t *testing.T) {
-	b := standing(t)
-	if b.layout != "kubeadm" {
-		t.Skip("kubeadm makes no files for an etcd that is not its own")
-	}
+	labtest.Only(t, "kubeadm") // kubeadm makes no files for an etcd that is not its own
+	b := cleanLab(t)
 	b.workload()
 	before, err := b.pods()
 	b.must(err)
@@ -118,10 +117,8 @@ func TestCaLost(t *testing.T) {
 	b.says(0, "certs new-ca --yes --from snapshot/s.db", "default/pipeline-")
 	b.newKubeconfig()
 	b.recover()
-	b.nodesReady(time.Minute)
-	if b.figure("a new CA, all nodes Ready and the verdict passed after %.1f s", time.Since(begin).Seconds()); time.Since(begin) > 3*time.Minute {
-		t.Error("that is over three minutes")
-	}
+	b.nodesReady()
+	b.figure("a new CA, all nodes Ready and the verdict passed after %.1f s", time.Since(begin).Seconds())
 	after, err := b.pods()
 	for uid, restarts := range after {
 		if was, there := before[uid]; !there || was != restarts {

@@ -37,20 +37,16 @@ type widgetList struct {
 	}
 }
 
-// shop makes one with so many objects each of seven sorts, and its workloads. It goes with
-// the test.
+// shop makes one with so many objects each of seven sorts, and its workloads.
 func (b *bench) shop(each int) *shop {
 	b.Helper()
 	s := &shop{bench: b}
 	s.operate()
-	remove := func() { b.kubectl("delete validatingwebhookconfigurations,ns,pv,crd -l story=shop --timeout=3m") }
-	remove()
-	b.Cleanup(remove)
 	s.make("around", nil)
 	b.kubectl("wait crd/widgets.example.com --for=condition=Established")
 	s.make("inside", fields{"Each": each, "Image": build.WebImage()})
 	var all widgetList
-	b.until(time.Minute, "list the widgets", func() error { return b.api(http.MethodGet, widgets, nil, &all) })
+	b.until("list the widgets", func() error { return b.api(http.MethodGet, widgets, nil, &all) })
 	s.make("owned", all.Items)
 	s.guard()
 	s.podsRun()
@@ -68,7 +64,7 @@ func (s *shop) make(part string, with any) {
 func (s *shop) operate() {
 	c, err := kube.Open(state.Kubeconfig(), "")
 	s.must(err)
-	ctx, stop := context.WithCancel(context.WithoutCancel(s.ctx)) // the clean-up needs it
+	ctx, stop := context.WithCancel(s.ctx)
 	var wg sync.WaitGroup
 	s.Cleanup(func() { stop(); wg.Wait(); c.Close() })
 	wg.Go(func() {
@@ -126,7 +122,7 @@ func (s *shop) admit(w http.ResponseWriter, r *http.Request) {
 // podsRun waits for those of all workloads.
 func (s *shop) podsRun() {
 	s.Helper()
-	s.until(2*time.Minute, "the shop's pods", func() error {
+	s.until("the shop's pods", func() error {
 		var list struct{ Items []struct{} }
 		if err := s.api(http.MethodGet, "/api/v1/namespaces/shop/pods?fieldSelector=status.phase%3DRunning", nil, &list); err != nil || len(list.Items) == 6 {
 			return err

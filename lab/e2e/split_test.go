@@ -23,8 +23,7 @@ func (b *bench) caseDir() string {
 	return all[len(all)-1]
 }
 
-// split tells how the time of a recovery was spent, as the last line of the
-// test and in the file that SALVOR_LAB_RTO names.
+// split checks the verdict of a recovery and reports how its time was spent.
 func (b *bench) split(begin time.Time) {
 	b.Helper()
 	dir := b.caseDir()
@@ -73,13 +72,5 @@ func (b *bench) split(begin time.Time) {
 	steps := spans(entries)
 	line += floor(steps, begin, at["serving"])
 	b.Log(timeline(steps, begin))
-	b.Log(line)
-	if path := os.Getenv("SALVOR_LAB_RTO"); path != "" {
-		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-		if err != nil {
-			b.Fatal(err)
-		}
-		defer f.Close()
-		fmt.Fprintln(f, line)
-	}
+	b.figure("%s", line)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
 	"github.com/salvor-project/salvor/lab/state"
@@ -53,7 +54,7 @@ func (b *bench) splitOff() func(string) {
 
 // gate installs on a machine of the first control plane what the standby has written for it.
 func (b *bench) gate(m machine.Machine) {
-	program, err := os.ReadFile(os.Getenv("SALVOR_E2E_PROGRAMS") + "/salvor")
+	program, err := os.ReadFile(b.program("salvor"))
 	b.must(errors.Join(err, state.Site().Write(m, "/usr/bin/salvor", string(program), 0o755),
 		state.Site().Write(m, "/etc/systemd/system/salvor-gate.service", b.run("salvor", "standby", "gate-unit"), 0o644)))
 	_, err = b.on(m.Name, "systemctl enable --now salvor-gate && sync")
@@ -63,22 +64,15 @@ func (b *bench) gate(m machine.Machine) {
 
 // TestStandby: it takes over while the first control plane is cut off, and that comes back.
 func TestStandby(t *testing.T) {
-	if os.Getenv("SALVOR_LAB_LAYOUT") == "external" {
-		t.Skip("the standby is split off a control plane with its own etcd")
-	}
-	b := standing(t)
-	t.Cleanup(func() {
-		if !t.Failed() {
-			b.run("lab", "down") // it is another cluster now
-		}
-	})
+	labtest.Only(t, "kubeadm") // the standby is split off a control plane with its own etcd
+	b := cleanLab(t)
 	b.workload()
 	fence := b.splitOff()
 	b.says(3, "standby", "no copy")
 	pods := b.kubectl("get pods -o jsonpath={..containerID}")
 	b.says(0, "backup --prove --config first.yaml")
 	awaits, _ := b.daemon("standby", "follow")
-	awaits(4*time.Minute, "behind")
+	awaits("behind")
 	b.says(0, "standby", "behind")
 	for _, m := range b.lab.Machines[:2] {
 		b.gate(m)
@@ -90,7 +84,7 @@ func TestStandby(t *testing.T) {
 	}
 	fence("false")
 	b.says(20, "standby takeover --accept-loss unknown")
-	fence(`flock -o "$0" ` + os.Getenv("SALVOR_E2E_PROGRAMS") + `/lab power cut "$1"`)
+	fence(`flock -o "$0" ` + b.program("lab") + ` power cut "$1"`)
 	begin := time.Now()
 	b.says(0, "standby takeover --accept-loss unknown", "Off, but not disabled", "takeover by the standby")
 	b.figure("the takeover took %.0f s", time.Since(begin).Seconds())
@@ -100,8 +94,8 @@ func TestStandby(t *testing.T) {
 
 	begin = time.Now()
 	b.run("lab", "power", "on", "cp-1", "cp-2")
-	awaits(2*time.Minute, "has come back")
-	awaits(2*time.Minute, "has come back")
+	awaits("has come back")
+	awaits("has come back")
 	b.figure("the first one was disabled %.0f s after its power returned", time.Since(begin).Seconds())
 	for _, m := range []string{"cp-1", "cp-2"} {
 		b.logs(m, "salvor-gate", "kept from starting")
@@ -120,7 +114,7 @@ func TestStandby(t *testing.T) {
 	b.says(0, "balancer --config first.yaml --force --yes")
 	b.says(0, "rollback --accept-loss unknown "+taken)
 	b.says(0, "standby unfence --yes")
-	b.until(time.Minute, "the first one's data", func() error {
+	b.until("the first one's data", func() error {
 		return b.api(http.MethodGet, "/api/v1/namespaces/default/configmaps/last-write", nil, nil)
 	})
 	for id := range strings.FieldsSeq(strings.ReplaceAll(pods, "containerd://", "")) {

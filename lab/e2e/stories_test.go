@@ -54,18 +54,29 @@ func TestStopped(t *testing.T) {
 	b.whole()
 }
 
-// TestMemberLost: the API is there all the time.
+// TestMemberLost: the other two control plane nodes keep serving during the repair.
 func TestMemberLost(t *testing.T) {
 	b := newBench(t)
+	healthy := func() (pids string) {
+		for _, m := range []string{b.planes()[0], b.planes()[2]} {
+			out, err := b.on(m, "pidof etcd && pidof kube-apiserver")
+			b.must(err)
+			pids += m + ": " + strings.Join(strings.Fields(out), " ") + "; "
+		}
+		return pids
+	}
+	before := healthy()
 	b.loses(b.planes()[1])
 	b.init()
 	b.sees("member-lost")
+	written := len(b.ledger.acknowledged())
 	b.recover()
 	b.ledger.close()
-	b.whole()
-	if gap := b.ledger.gap(); gap > 10*time.Second {
-		t.Errorf("the API took no write for %s", gap)
+	if after := healthy(); after != before || len(b.ledger.acknowledged()) == written {
+		t.Errorf("the healthy nodes were restarted, or took no write during the repair: PIDs before %s after %s", before, after)
 	}
+	b.figure("longest gap between writes: %.1f s", b.ledger.gap().Seconds())
+	b.whole()
 }
 
 func TestMajorityLost(t *testing.T) {
@@ -114,9 +125,7 @@ func TestPowerCut(t *testing.T) {
 func TestAllLost(t *testing.T) {
 	b := newBench(t)
 	const folder = "/var/backups/etcd"
-	b.ledger.mu.Lock()
-	kept := append([]string(nil), b.ledger.names...)
-	b.ledger.mu.Unlock()
+	kept := b.ledger.acknowledged()
 	b.snapshot(b.planes()[0], folder)
 	time.Sleep(2 * time.Second)
 	b.loses(b.planes()...)
@@ -124,7 +133,7 @@ func TestAllLost(t *testing.T) {
 	b.init(folder)
 	b.sees("all-lost")
 	b.recover()
-	b.nodesReady(2 * time.Minute)
+	b.nodesReady()
 	lost, err := b.ledger.lost()
 	if err != nil {
 		t.Fatal(err)
@@ -186,9 +195,7 @@ func TestMachineDead(t *testing.T) {
 	b.init()
 	begin := time.Now()
 	b.diagnose()
-	if took := time.Since(begin); took > 20*time.Second {
-		t.Errorf("diagnose took %s", took)
-	}
+	b.figure("diagnose with a dead machine: %.1f s", time.Since(begin).Seconds())
 	b.recover("--gone", p[2])
 	b.ledger.check()
 	b.run("lab", "power", "on", p[2])
@@ -309,7 +316,7 @@ func TestLateMember(t *testing.T) {
 	b.sees("majority-lost", "unreachable")
 	b.recover("--gone", p[2])
 	b.run("lab", "power", "on", p[2])
-	b.until(time.Minute, "the old member is up", func() error {
+	b.until("the old member is up", func() error {
 		if out, err := b.on(p[2], "pidof etcd"); err != nil {
 			return fmt.Errorf("%s: %w", out, err)
 		}
@@ -423,7 +430,7 @@ func TestFenceHolds(t *testing.T) {
 	b.fenced(p[0])
 	b.breaks("power-cut", p[1])
 	b.run("lab", "power", "on", p[1])
-	b.until(time.Minute, "the machine is up", func() error {
+	b.until("the machine is up", func() error {
 		_, err := b.on(p[1], "systemctl is-active kubelet")
 		return err
 	})

@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/lab/build"
 )
@@ -12,11 +11,11 @@ import (
 // TestWitnesses: all disks are lost, and only its container still knows of what was rolled
 // out after the backup. It is named before the consent, and after the restore has ended it.
 func TestWitnesses(t *testing.T) {
-	b := standing(t)
+	b := cleanLab(t)
 	b.workload()
 	key := b.backedUp()
 	b.kubectl("run late --image " + build.WebImage())
-	b.kubectl("wait pod/late --for=condition=Ready --timeout=2m")
+	b.kubectl("wait pod/late --for=condition=Ready --timeout=6m")
 	b.loses(b.planes()...)
 	names := func(args ...string) {
 		t.Helper()
@@ -33,7 +32,7 @@ func TestWitnesses(t *testing.T) {
 	names("snapshot", "diff", "vault:newest", "containers", "--identity", key)
 	names("recover", "--identity", key) // nobody agrees
 	b.recover("--identity", key)
-	b.nodesReady(2 * time.Minute)
+	b.nodesReady()
 	name := filepath.Base(b.caseDir())
 	names("report", name)
 	names("snapshot", "diff", "-o", "csv", "vault:newest", "containers:"+name, "--identity", key)

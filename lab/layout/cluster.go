@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/lab/tell"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // Plan is what an operator asks for.
@@ -26,6 +27,26 @@ type Plan struct {
 	Etcd          string // version
 	DiskGiB       int    // of each machine; sparse
 	Reuse         bool   // a whole lab of this plan may stay as it is
+}
+
+// PlanOf returns the plan from which a lab was made.
+func PlanOf(lab *state.Lab) Plan {
+	planes := len(lab.ControlPlanes())
+	return Plan{Layout: lab.Layout, ControlPlanes: planes, Workers: len(lab.Machines) - planes, Etcd: lab.Etcd, DiskGiB: lab.DiskGiB}
+}
+
+// Name identifies a plan in file names.
+func (p Plan) Name() string {
+	return fmt.Sprintf("%s-etcd%s-%d+%d-%dGiB", p.Layout, p.Etcd, p.ControlPlanes, p.Workers, p.DiskGiB)
+}
+
+// EtcdImage returns the version of the etcd image on the machines, or "" if etcd
+// does not run in a container.
+func (p Plan) EtcdImage() string {
+	if p.Layout == "external" {
+		return ""
+	}
+	return p.Etcd
 }
 
 // Cluster is a lab that is being put up.
@@ -42,7 +63,7 @@ type Cluster struct {
 // New plans the machines and remembers them before anything is made, so that
 // down knows of everything.
 func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
-	lab := &state.Lab{Layout: plan.Layout, Kubernetes: build.Kubernetes, Etcd: plan.Etcd, Made: time.Now().UTC()}
+	lab := &state.Lab{Layout: plan.Layout, Kubernetes: build.Kubernetes, Etcd: plan.Etcd, DiskGiB: plan.DiskGiB, Made: time.Now().UTC()}
 	for i := 1; i <= plan.ControlPlanes; i++ {
 		lab.Machines = append(lab.Machines, machine.New(fmt.Sprintf("cp-%d", i), machine.ControlPlane, i))
 	}
@@ -58,8 +79,7 @@ func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
 // Stands tells whether a whole and unbroken lab of a plan is up.
 func Stands(ctx context.Context, plan Plan) bool {
 	lab, err := state.Load()
-	if err != nil || !lab.Complete || len(lab.Faults) > 0 || lab.Layout != plan.Layout || lab.Etcd != plan.Etcd ||
-		lab.Kubernetes != build.Kubernetes || len(lab.ControlPlanes()) != plan.ControlPlanes || len(lab.Machines) != plan.ControlPlanes+plan.Workers {
+	if err != nil || !lab.Complete || len(lab.Faults) > 0 || PlanOf(lab).Name() != plan.Name() || lab.Kubernetes != build.Kubernetes {
 		return false
 	}
 	for _, m := range lab.Machines {
@@ -85,22 +105,24 @@ func random(bytes int) string {
 	return hex.EncodeToString(b)
 }
 
-// Stand builds what is missing and switches all machines on. etcdImage is the
-// version of the etcd image that they hold; "" is none.
-func (c *Cluster) Stand(ctx context.Context, etcdImage string) error {
-	root, err := c.Build.Root(ctx)
-	if err != nil {
-		return err
+// Filesystems builds the machines' shared root file system and containerd's store,
+// and returns their paths.
+func (c *Cluster) Filesystems(ctx context.Context) (root, store string, err error) {
+	if root, err = c.Build.Root(ctx); err != nil {
+		return "", "", err
 	}
-	store, err := c.Build.Store(ctx, etcdImage)
+	store, err = c.Build.Store(ctx, c.Plan.EtcdImage())
+	return root, store, err
+}
+
+// Stand creates the machines with empty disks and switches them on.
+func (c *Cluster) Stand(ctx context.Context) error {
+	root, store, err := c.Filesystems(ctx)
 	if err != nil {
-		return err
-	}
-	if _, err := c.Build.Program(ctx, "kubectl"); err != nil {
 		return err
 	}
 	done := c.Tell.Step("make and boot %d machines", len(c.Lab.Machines))
-	if err := machine.Connect(ctx, append([]machine.Machine{machine.Balancer()}, c.Lab.Machines...)); err != nil {
+	if err := c.connect(ctx); err != nil {
 		return err
 	}
 	err = c.Each(ctx, c.Lab.Machines, func(ctx context.Context, m machine.Machine) error {
@@ -118,17 +140,26 @@ func (c *Cluster) Stand(ctx context.Context, etcdImage string) error {
 	if err := c.Site.Keys(ctx, c.Lab.Machines); err != nil {
 		return err
 	}
-	err = c.Each(ctx, c.Lab.Machines, func(ctx context.Context, m machine.Machine) error {
-		if err := c.Site.Boot(ctx, m); err != nil {
-			return err
-		}
-		return machine.Ready(ctx, m, time.Minute)
-	})
-	if err != nil {
+	if err := c.boot(ctx); err != nil {
 		return err
 	}
 	done()
 	return nil
+}
+
+// connect creates the network of the machines and the load balancer.
+func (c *Cluster) connect(ctx context.Context) error {
+	return machine.Connect(ctx, append([]machine.Machine{machine.Balancer()}, c.Lab.Machines...))
+}
+
+// boot switches all machines on and waits for their sshd.
+func (c *Cluster) boot(ctx context.Context) error {
+	return c.Each(ctx, c.Lab.Machines, func(ctx context.Context, m machine.Machine) error {
+		if err := c.Site.Boot(ctx, m); err != nil {
+			return err
+		}
+		return machine.Ready(ctx, m, wait.StallLimit)
+	})
 }
 
 // settle writes the machine's pod network.

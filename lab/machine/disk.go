@@ -32,15 +32,7 @@ func (s Site) RepairDisk(ctx context.Context, m Machine) error {
 	if err := s.Cut(ctx, m); err != nil {
 		return err
 	}
-	if err := forget(ctx, m); err != nil {
-		return err
-	}
-	for _, at := range []string{s.Root(m), s.Disk(m)} { // never lazily: fsck must be alone
-		if err := proc.Run(ctx, "umount", at); err != nil {
-			return err
-		}
-	}
-	if err := s.released(ctx, m); err != nil {
+	if err := s.detachDisk(ctx, m); err != nil {
 		return fmt.Errorf("repair disk of %s: %w", m.Name, err)
 	}
 	err := proc.Run(ctx, "e2fsck", "-f", "-y", s.Image(m))
@@ -49,6 +41,20 @@ func (s Site) RepairDisk(ctx context.Context, m Machine) error {
 		return fmt.Errorf("repair disk of %s: %w", m.Name, err)
 	}
 	return s.Mount(ctx, m)
+}
+
+// detachDisk unmounts the disk of a machine that is off. When it returns, nothing
+// uses the image any more, so that it can be checked or copied.
+func (s Site) detachDisk(ctx context.Context, m Machine) error {
+	if err := forget(ctx, m); err != nil {
+		return err
+	}
+	for _, at := range []string{s.Root(m), s.Disk(m)} {
+		if err := proc.Run(ctx, "umount", at); err != nil {
+			return err
+		}
+	}
+	return s.released(ctx, m)
 }
 
 // released waits until nobody has a machine's disk mounted any more: the mount

@@ -70,10 +70,8 @@ func (s Site) Console(m Machine) string { return filepath.Join(s.folder(m), "con
 // Make creates a machine that is switched off: a disk of size bytes over the
 // shared root, and its own copy of containerd's store.
 func (s Site) Make(ctx context.Context, m Machine, root, store string, size int64) error {
-	for _, dir := range []string{s.Root(m), s.Disk(m)} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
+	if err := os.MkdirAll(s.folder(m), 0o755); err != nil {
+		return err
 	}
 	disk, err := os.OpenFile(s.Image(m), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if err != nil {
@@ -88,6 +86,17 @@ func (s Site) Make(ctx context.Context, m Machine, root, store string, size int6
 	}
 	if err := proc.Run(ctx, "mkfs.ext4", "-q", "-F", "-m", "0", "-L", m.Name, s.Image(m)); err != nil {
 		return err
+	}
+	return s.assemble(ctx, m, root, store)
+}
+
+// assemble mounts a machine's disk image over the shared root, and copies
+// containerd's store for it.
+func (s Site) assemble(ctx context.Context, m Machine, root, store string) error {
+	for _, dir := range []string{s.Root(m), s.Disk(m)} {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
 	}
 	if err := os.WriteFile(filepath.Join(s.folder(m), "base"), []byte(root), 0o600); err != nil {
 		return err

@@ -30,6 +30,7 @@ type Lab struct {
 	Layout     string            `json:"layout"`
 	Kubernetes string            `json:"kubernetes"`
 	Etcd       string            `json:"etcd"`
+	DiskGiB    int               `json:"diskGiB"`
 	Made       time.Time         `json:"made"`
 	Complete   bool              `json:"complete"` // up came to its end
 	Machines   []machine.Machine `json:"machines"`

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/lab/layout"
 	"github.com/salvor-project/salvor/lab/machine"
@@ -26,7 +25,7 @@ func Up(ctx context.Context, c *layout.Cluster) error {
 			return err
 		}
 	}
-	if err := c.Stand(ctx, ""); err != nil {
+	if err := c.Stand(ctx); err != nil {
 		return err
 	}
 	done := c.Tell.Step("etcd %s on %d machines", c.Plan.Etcd, c.Plan.ControlPlanes)
@@ -46,7 +45,7 @@ func Up(ctx context.Context, c *layout.Cluster) error {
 	if err := c.Settle(ctx); err != nil {
 		return err
 	}
-	return c.WaitNodes(ctx, 2*time.Minute)
+	return c.WaitReady(ctx)
 }
 
 // kubeadmPart points the API servers at all members, with the certificates of

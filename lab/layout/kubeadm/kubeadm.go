@@ -5,14 +5,13 @@ package kubeadm
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/salvor-project/salvor/lab/layout"
 )
 
 // Up puts the whole cluster up.
 func Up(ctx context.Context, c *layout.Cluster) error {
-	if err := c.Stand(ctx, c.Plan.Etcd); err != nil {
+	if err := c.Stand(ctx); err != nil {
 		return err
 	}
 	if err := layout.StartBalancer(ctx, c.Lab); err != nil {
@@ -27,5 +26,5 @@ func Up(ctx context.Context, c *layout.Cluster) error {
 	if err := c.Settle(ctx); err != nil {
 		return err
 	}
-	return c.WaitNodes(ctx, 2*time.Minute)
+	return c.WaitReady(ctx)
 }
