@@ -1,4 +1,4 @@
-# Everything here needs Go and make only. "make help" lists the targets.
+# "make help" lists the targets. They need only Go and make, unless they say otherwise.
 export CGO_ENABLED := 0
 # The same flags for everything: what is compiled for the build serves the tests and the linter.
 export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
@@ -14,10 +14,12 @@ CACHE       = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/salvor/tools
 LINTER_MOD := github.com/golangci/golangci-lint/v2
 LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*\).*$$|\1|p' tools/go.mod)-$(shell $(GO) env GOVERSION)/golangci-lint
 
-TEST_TIMEOUT ?= 30m
-# The tests wait for real servers more than they compute: one package more than processors.
-TEST_FLAGS   ?= -p $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-# The packages whose tests take longest begin first; the others run beside them.
+# Only a backstop: a test that waits fails by itself when it stops making progress.
+TEST_TIMEOUT ?= 2h
+# Tests wait for real servers about as much as they compute, so more run than there are processors.
+CPUS         := $(shell getconf _NPROCESSORS_ONLN)
+TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 1) -parallel 5
+# The slowest packages start first.
 PKGS         ?= ./internal/cli ./test/e2e ./test/failures ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
@@ -28,7 +30,7 @@ MUTANTS_FLAGS ?=
 
 .PHONY: help
 help: ## List the targets
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 12
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 .PHONY: build
 build: ## Build bin/salvor: static, reproducible
@@ -42,31 +44,40 @@ release: ## Write archives, Debian packages, images and checksums into dist/ (ne
 release-test: release ## Install each file of a release and run the demo from it (root; umoci, man, qemu-user-static)
 	test/release/install.sh dist
 
-# The tests that run these are skipped without them. They are built once, in a quarter of
-# an hour on two cores, and only for a run of all packages.
-.PHONY: programs
-programs: ## Build the Kubernetes programs that tests run
-	$(GO) run ./lab programs kube-apiserver kube-controller-manager kube-scheduler kubectl kubeadm
-
-# With CI=true the same tests run under a reporter that lists every skipped
-# test and fails on one whose reason is not in .ci/skips.txt.
-.PHONY: test
-test: vet $(if $(findstring ./...,$(PKGS)),programs) ## Run the tests (PKGS=./internal/plan for some)
+# With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
+# was skipped for a reason that is not in .ci/skips.txt.
+GO_TEST = $(GO) test -vet=off -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
 ifeq ($(CI),true)
-	$(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -json -timeout $(TEST_TIMEOUT) $(TEST_FLAGS) $(PKGS)
-else
-	$(GO) test -timeout $(TEST_TIMEOUT) $(TEST_FLAGS) $(PKGS)
+GO_TEST := $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO_TEST) -count=1 -json
 endif
+
+.PHONY: test
+test: ## Run the tests that need only Go (PKGS=./internal/plan for some)
+	$(GO) run ./test/setup
+	$(GO_TEST) -skip '^TestIntegration' $(PKGS)
+
+INTEGRATION_PKGS = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestIntegration' ./internal ./test)))
+
+.PHONY: test-integration
+test-integration: setup-integration ## Run the tests that need Kubernetes, databases or old etcds
+	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
+
+.PHONY: setup-integration
+setup-integration: ## Install and build what the integration tests need
+	$(GO) run ./test/setup -integration
+
+.PHONY: test-tools
+test-tools: ## Test the programs in tools/
 	$(GO) test -C tools ./...
 	$(GO) test -C tools/mutants ./...
 
 # Code that protects data is changed, one token at a time; the tests have to notice.
 .PHONY: mutants
-mutants: ## Change the code and see whether the tests notice (PKGS=./internal/plan for some)
+mutants: setup-integration ## Change the code and see whether the tests notice (PKGS=./internal/plan for some)
 	$(GO) run -C tools/mutants . -root ../.. -named ../../.ci/mutants.txt $(MUTANTS_FLAGS) $(if $(findstring ./...,$(PKGS)),,$(PKGS))
 
 .PHONY: check
-check: review test ## What a change has to pass: review, then test
+check: review test test-integration test-tools ## What a change has to pass
 
 .PHONY: review
 review: format vet lint tidy ## All checks that run no test
@@ -91,55 +102,42 @@ tidy: ## Fail if a go.mod is not tidy
 lint: linter ## Run the linters
 	$(LINTER) run ./...
 
-# One lab at a time, on this box, as root; it is put up when it is not there. What it
-# consists of is built before the test's time begins to count: half an hour, once.
-# The last line that each prints is how the time of the recovery was spent.
-LAB_TESTS := stopped certificates-expired member-lost majority-lost power-cut all-lost machine-dead resumed late-member partitioned rolled-back fence-holds night night-bare agent-pod last-second
-LAB_TESTS += browse undelete-backup undelete-history undelete-system witnesses
-LAB_TESTS += quarantine second-day node-fenced rotate-ca rotate-sa-key ca-lost audit drill power ups heal heal-machine heal-refused standby
-# Every fault, diagnosed, and the rarer ones: an hour more, and therefore not in lab-test.
-LAB_MORE  := diagnosed diagnosed-more
-LAB_KUBEADM  := $(addprefix lab-kubeadm-,$(LAB_TESTS))
-LAB_EXTERNAL := $(addprefix lab-external-,$(LAB_TESTS))
-LAB_ALL      := $(LAB_KUBEADM) $(LAB_EXTERNAL) $(addprefix lab-kubeadm-,$(LAB_MORE)) $(addprefix lab-external-,$(LAB_MORE))
-LAB_TIMEOUT ?= 20m
-
 .PHONY: exhaustive
-exhaustive: ## Run in full the tests of which make test runs a sample
-	SALVOR_EXHAUSTIVE=1 $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/cli ./internal/diagnose ./test/failures -run '^Test(Killed|TakenFacts|NoPromise|RandomWrecks)'
+exhaustive: ## Run make test with all cases of the tests that take a sample
+	SALVOR_EXHAUSTIVE=1 $(MAKE) --no-print-directory test
 
+# One lab at a time, as root. A run skips the tests that have passed at this commit.
 .PHONY: lab-test
-lab-test: exhaustive release-test ## Wreck and recover real machines in every way, on both layouts (root, Linux)
-	SALVOR_DISASTERS=10 $(GO) test -count=10 -v -timeout 90m ./internal/cli -run '^TestWorstDay$$'
-	SALVOR_DISASTERS=1 $(GO) test -count=1 -v -timeout 90m -parallel 1 ./internal/cli -run '^Test(LongOutages|CostOfShipping)$$'
-	@for t in $(LAB_KUBEADM) $(LAB_EXTERNAL); do $(MAKE) --no-print-directory $$t || exit 1; done
+lab-test: ## Run or resume the lab tests (LAYOUT=kubeadm PART=1/3 TESTS='heal ups'; root, Linux)
+	$(GO) run ./lab test $(LAB_SELECTION)
 
-# One fault after the other, each with its healing.
-$(foreach l,kubeadm external,lab-$(l)-diagnosed lab-$(l)-diagnosed-more): LAB_TIMEOUT = 90m
+.PHONY: lab-results
+lab-results: ## Show which lab tests have passed at which commit
+	@$(GO) run ./lab results $(LAB_SELECTION)
 
-.PHONY: $(LAB_ALL)
-$(LAB_ALL):
-	@[ "$$(id -u)" != 0 ] || $(GO) run ./lab build --layout $(word 2,$(subst -, ,$@))
-	@rto=$$(mktemp) && trap 'rm -f "$$rto"' EXIT && \
-	name=$$(echo '$@' | sed 's/^lab-[a-z]*-//; s/\(^\|-\)\([a-z]\)/\U\2/g') && \
-	SALVOR_LAB=1 SALVOR_LAB_RTO="$$rto" SALVOR_LAB_LAYOUT=$(word 2,$(subst -, ,$@)) \
-	  $(GO) test ./lab/e2e -count=1 -v -timeout $(LAB_TIMEOUT) -run "^Test$$name\$$" && cat "$$rto"
+LAB_SELECTION = $(if $(LAYOUT),--layout $(LAYOUT)) $(if $(PART),--part $(PART)) $(TESTS)
+
+# One test, whether or not it has passed before: make lab-kubeadm-majority-lost.
+lab-kubeadm-%:
+	$(GO) run ./lab test --again --layout kubeadm $*
+lab-external-%:
+	$(GO) run ./lab test --again --layout external $*
 
 # What Salvor sees of real faults is kept for the tests of its rules. A fixture is
 # written anew by the test that its "by" names.
 CAPTURED := internal/diagnose/testdata/captured
 
 .PHONY: capture
-capture: ## Break real programs and keep what Salvor sees, for the rules' tests
-	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && \
+capture: setup-integration ## Break real programs and keep what Salvor sees, for the rules' tests
+	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_INTEGRATION=1 && \
 	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./test/failures && \
-	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/observe -run '^TestReal' && \
+	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/observe -run '^TestIntegrationReal' && \
 	cp -v "$$new"/* $(CAPTURED)
 
 .PHONY: lab-capture
 lab-capture: ## The same with the lab's machines (root, Linux)
 	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_CAPTURE="$$new" && \
-	$(MAKE) --no-print-directory $(foreach l,kubeadm external,lab-$(l)-diagnosed lab-$(l)-diagnosed-more) && cp -v "$$new"/* $(CAPTURED)
+	$(GO) run ./lab test --again diagnosed diagnosed-more && cp -v "$$new"/* $(CAPTURED)
 
 .PHONY: fmt
 fmt: linter ## Format the code
@@ -165,11 +163,11 @@ fuzz: ## Fuzz every target, each for FUZZTIME (20s)
 
 .PHONY: bench-diagnose
 bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (subjects: make bench once; SALVOR_BENCH=FOLDER)
-	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -count=1 -v -timeout 30m -run TestDiagnosisInTime ./test/looktime
+	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench
-bench: ## Run all benchmarks
-	$(GO) test -run '^$$' -bench . -benchmem $(PKGS)
+bench: setup-integration ## Run all benchmarks
+	SALVOR_INTEGRATION=1 $(GO) test -p 1 -run '^$$' -bench . -benchmem $(PKGS)
 	$(GO) run ./internal/datadir/bench
 
 .PHONY: demo

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/integration"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // server is a database in a folder of its own, run by nobody where the test is root.
@@ -21,10 +23,11 @@ type server struct {
 }
 
 func newServer(t *testing.T, pattern string) *server {
+	integration.Require(t)
 	t.Parallel()
 	found, _ := filepath.Glob(pattern)
 	if len(found) == 0 {
-		t.Skipf("there is no %s: install postgresql and mariadb-server", pattern)
+		t.Fatalf("there is no %s: make test-integration installs it", pattern)
 	}
 	dir, err := os.MkdirTemp("", "salvor-db-")
 	if err = errors.Join(err, os.Chmod(dir, 0o777)); err != nil {
@@ -59,7 +62,7 @@ func (s *server) start(line, ready string) (stop func()) {
 	}
 	stop = func() { _ = cmd.Process.Signal(syscall.SIGTERM); _ = cmd.Wait() }
 	s.Cleanup(stop)
-	s.sh("for i in $(seq 600); do " + ready + " && exit; sleep 0.2; done; exit 1")
+	wait.Until(s, "the database", func() error { return s.command(ready).Run() })
 	return stop
 }
 
@@ -72,7 +75,7 @@ func (s *server) checks(kind cluster.ApplicationKind, well bool, want string, en
 	}
 }
 
-func TestPostgreSQL(t *testing.T) {
+func TestIntegrationPostgreSQL(t *testing.T) {
 	s := newServer(t, "/usr/lib/postgresql/*/bin/initdb")
 	const password, run, psql = "POSTGRES_PASSWORD=open sesame", "postgres -D data -h '' -k $PWD -F", "PGPASSWORD='open sesame' psql -U postgres -qAt "
 	s.sh("echo open sesame >password; initdb -N -D data -U postgres -A scram-sha-256 --pwfile password")
@@ -97,7 +100,7 @@ func TestPostgreSQL(t *testing.T) {
 	s.checks(cluster.AppPostgreSQL, true, "a standby, NOT checked", password)
 }
 
-func TestMariaDB(t *testing.T) {
+func TestIntegrationMariaDB(t *testing.T) {
 	s := newServer(t, "/usr/sbin/mariadbd")
 	const password, sql = "MARIADB_ROOT_PASSWORD=sesame", "MYSQL_PWD=sesame mariadb -uroot -e "
 	s.sh(`printf '[client]\nsocket=%s\n' $MYSQL_UNIX_PORT >.my.cnf; mariadb-install-db --no-defaults --datadir=$PWD/data --auth-root-authentication-method=normal --skip-test-db --innodb-log-file-size=8M`)

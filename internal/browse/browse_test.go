@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 const tableForm = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
@@ -185,8 +186,7 @@ func TestWatch(t *testing.T) {
 	c := newClient(t)
 	lines := func(query string) []string {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
+		ctx := wait.Context(t)
 		begin := time.Now()
 		b, err := io.ReadAll(c.send(ctx, http.MethodGet, "/api/v1/namespaces?watch=true&timeoutSeconds=1&"+query, "application/json", "").Body)
 		if err != nil || time.Since(begin) < time.Second {

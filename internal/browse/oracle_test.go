@@ -24,11 +24,12 @@ import (
 	"github.com/salvor-project/salvor/internal/objects"
 	"github.com/salvor-project/salvor/internal/objects/objectstest"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestLikeTheAPIServer asks a real API server and a browsed snapshot of its etcd for
+// TestIntegrationLikeTheAPIServer asks a real API server and a browsed snapshot of its etcd for
 // everything, at the same revision: the answers have to be the same.
-func TestLikeTheAPIServer(t *testing.T) {
+func TestIntegrationLikeTheAPIServer(t *testing.T) {
 	s := apiserver.Start(t)
 	real := s.Client(t)
 	fillAPI(t, real)
@@ -196,21 +197,21 @@ func fillAPI(t *testing.T, c *kube.Client) {
 {"name":"v1beta1","served":true,"storage":false,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}`},
 		{"/apis/example.com/v1/namespaces/shop/widgets", `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"gear"},"spec":{"size":3}}`},
 	} {
-		for end := time.Now().Add(30 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+		for last := range wait.Attempts() {
 			_, err := c.Do(t.Context(), http.MethodPost, o.path, json.RawMessage(o.body), nil)
 			if err == nil {
 				break
 			}
-			if !strings.Contains(o.path, "example.com/v1") || time.Now().After(end) { // the definition is not established yet
+			if !strings.Contains(o.path, "example.com/v1") || last { // the definition is not established yet
 				t.Fatalf("%s: %v", o.path, err)
 			}
 		}
 	}
 }
 
-// TestBackupsKeepTheAPI: a backup of today is served as its own API server described
+// TestIntegrationBackupsKeepTheAPI: a backup of today is served as its own API server described
 // itself.
-func TestBackupsKeepTheAPI(t *testing.T) {
+func TestIntegrationBackupsKeepTheAPI(t *testing.T) {
 	running := apiserver.Start(t)
 	w := objectstest.New(t)
 	w.Config.Kubernetes.Nodes = []cluster.Node{{Host: "h", API: running.URL, Kubeconfig: running.Kubeconfig}}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestStoredValidity: kubeadm's configuration is found in an etcd that serves, and in the
@@ -31,10 +32,10 @@ func TestStoredValidity(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if err = c.Put(t.Context(), "/registry"+kubeadmConfig, "k8s\x00\n\x02v1\x12ConfigMap\x00apiServer: {}\ncertificateValidityPeriod: 2160h0m0s\nclusterName: x\n"); err == nil {
 			break
-		} else if time.Now().After(end) {
+		} else if last {
 			t.Fatal(err)
 		}
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestTwoAgents runs two agents on one cluster, whose first backup is due at
@@ -163,10 +164,10 @@ func (r *running) stop() {
 	check(r.t, r.cmd.Wait())
 }
 
-// TestAgentThatStoodStill stops the agent that has the turn in the middle of its
+// TestIntegrationAgentThatStoodStill stops the agent that has the turn in the middle of its
 // upload, for longer than its turn lasts. Another makes the backup; the first,
 // when it goes on, makes none beside it, touches nothing, and sounds no alarm.
-func TestAgentThatStoodStill(t *testing.T) {
+func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	k := newKeeping(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
@@ -262,7 +263,7 @@ func TestAgentProvesWhatWasNeverProven(t *testing.T) {
 	}
 }
 
-func freeAddress(t *testing.T) string {
+func freeAddress(t testing.TB) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
@@ -286,12 +287,12 @@ func get(url string) (string, error) {
 // eventually waits for a condition for half a minute.
 func (k *keeping) eventually(ok func() error) {
 	k.t.Helper()
-	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		err := ok()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if last {
 			k.t.Fatal(err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-func TestAuditAndRunbook(t *testing.T) {
+func TestIntegrationAuditAndRunbook(t *testing.T) {
 	t.Parallel()
 	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--runtime-config=networking.k8s.io/v1beta1=true")
 	s.send(http.MethodGet, "/apis/networking.k8s.io/v1beta1/servicecidrs", nil)

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/integration"
 )
 
-func TestBalancer(t *testing.T) {
-	if _, err := os.Stat("/usr/sbin/haproxy"); err != nil {
-		t.Skip("install haproxy")
-	}
-	r := registry{T: t, dir: t.TempDir()}
+func TestIntegrationBalancer(t *testing.T) {
+	integration.Installed(t, "/usr/sbin/haproxy")
+	r := registry{TB: t, dir: t.TempDir()}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: new, via: local, stateDir: %[1]s/state}]
 members: [{name: m, host: new, dataDir: /d, clientURLs: ["http://127.0.0.1:1"], peerURLs: ["http://127.0.0.1:2"], run: {systemd: etcd}}]

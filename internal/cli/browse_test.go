@@ -13,25 +13,8 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/test/integration"
 )
-
-// kubectl gives the one that the lab has built, else the machine's.
-func kubectl(t *testing.T) string {
-	t.Helper()
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	found, err := filepath.Glob(filepath.Join(cache, "salvor", "lab", "bin", "kubernetes-*", "*", "kubectl"))
-	if err == nil && len(found) > 0 {
-		return found[len(found)-1]
-	}
-	path, err := exec.LookPath("kubectl")
-	if err != nil {
-		t.Skip("no kubectl: the lab builds it (go run ./lab up)")
-	}
-	return path
-}
 
 // answered is what a command line has come to.
 type answered struct {
@@ -46,9 +29,9 @@ func ran(t *testing.T, list ...string) answered {
 	return answered{code, out.String(), err.String()}
 }
 
-func TestBrowse(t *testing.T) {
+func TestIntegrationBrowse(t *testing.T) {
 	w := objectstest.New(t)
-	file, program := w.Snapshot(), kubectl(t)
+	file, program := w.Snapshot(), integration.Program(t, "kubectl")
 	t.Setenv("HOME", t.TempDir()) // kubectl keeps what it has discovered
 	browse := func(want int, command ...string) string {
 		t.Helper()

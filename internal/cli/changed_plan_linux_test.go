@@ -57,7 +57,7 @@ func TestARefusalSaysWhatToDo(t *testing.T) {
 		"en": {"salvor refuses to act", "not valid now", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
 		"zh": {"salvor 拒绝操作", "证书", "→ 先核对时钟", "`salvor certs renew`", "诊断结果保存在 /c/x"},
 	} {
-		w := stories.All()["certs-expired"].World
+		w := stories.Named("certs-expired").World
 		d := diagnose.Diagnose(w.Facts)
 		_, err := plan.Build(w.Facts, d, plan.Choices{Case: "c", Token: "t"})
 		if !errors.Is(err, plan.ErrRefused) {

@@ -2,17 +2,20 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestARepairOutlivesItsReader: whoever reads the output goes away while members
+// TestIntegrationARepairOutlivesItsReader: whoever reads the output goes away while members
 // are being rebuilt, or stands still. The repair goes on to its end all the same,
 // and so does a resume.
-func TestARepairOutlivesItsReader(t *testing.T) {
+func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		// away is what happens to the reader of standard output and error.
@@ -20,8 +23,9 @@ func TestARepairOutlivesItsReader(t *testing.T) {
 		// full is true for a reader that has taken nothing for long.
 		full bool
 	}{
-		{"a pipe without a reader", func(_ *os.Process, reader *os.File) error { return reader.Close() }, false},
-		{"a closed terminal", func(p *os.Process, _ *os.File) error { return p.Signal(syscall.SIGHUP) }, false},
+		{"a closed terminal", func(p *os.Process, reader *os.File) error {
+			return errors.Join(reader.Close(), p.Signal(syscall.SIGHUP))
+		}, false},
 		{"a reader that stands still", func(*os.Process, *os.File) error { return nil }, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -45,7 +49,7 @@ func TestARepairOutlivesItsReader(t *testing.T) {
 			}
 			check(t, cmd.Start())
 			check(t, writer.Close())
-			defer time.AfterFunc(2*time.Minute, func() { _ = cmd.Process.Kill() }).Stop()
+			defer time.AfterFunc(wait.StallLimit, func() { _ = cmd.Process.Kill() }).Stop()
 			ended := make(chan error, 1)
 			go func() { ended <- cmd.Wait() }()
 			for !exists(o.Waiting) {

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // document parses what -o json wrote.
@@ -126,18 +127,13 @@ func TestDiagnoseFlags(t *testing.T) {
 	for _, wrong := range [][]string{{"--fail-on", "info"}, {"--watch", "-o", "json"}, {"--watch", "--from", "x"}, {"--every", "1ms"}} {
 		s.must(2, append([]string{"diagnose"}, wrong...)...)
 	}
-	p, wait := s.start(orders{}, "diagnose", "--watch", "--every", "1s", "--prometheus", metrics)
-	for looks, last := 0, modified(t, metrics); looks < 2; {
-		if at := modified(t, metrics); at.After(last) {
-			looks, last = looks+1, at
-		}
-		if time.Since(last) > 40*time.Second {
-			break
-		}
-		time.Sleep(20 * time.Millisecond)
+	p, finish := s.start(orders{}, "diagnose", "--watch", "--every", "1s", "--prometheus", metrics)
+	for range 2 {
+		last := modified(t, metrics)
+		wait.For(t, "the next diagnosis", func() bool { return modified(t, metrics).After(last) })
 	}
 	check(t, p.Signal(syscall.SIGINT))
-	if e := wait(); e.code != 130 || strings.Count(e.out, "T3 D0") < 2 {
+	if e := finish(); e.code != 130 || strings.Count(e.out, "T3 D0") < 2 {
 		t.Errorf("watching ended with %d after %d looks:\n%s", e.code, strings.Count(e.out, "T3 D0"), e.err)
 	} else if strings.Contains(e.out, "\x1b") || !strings.Contains(e.err, "salvor: cancelled") {
 		t.Errorf("watching into a pipe moves a terminal's cursor (%t), and ends with %q", strings.Contains(e.out, "\x1b"), e.err)

@@ -16,16 +16,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // drillable is a shop whose backups hold the manifest of its API server.
-func drillable(t *testing.T) shop {
+func drillable(t testing.TB) shop {
 	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--watch-cache=false")
 	text, err := os.ReadFile(s.at("salvor.yaml"))
 	check(t, err)
@@ -40,7 +40,7 @@ func drillable(t *testing.T) shop {
 }
 
 func (s shop) manifest(replace ...string) {
-	check(s.T, os.WriteFile(s.at("api.yaml"), []byte("apiVersion: v1\nkind: Pod\nmetadata: {name: kube-apiserver}\nspec:\n  containers:\n  - name: api\n    image: api\n    command:\n    - kube-apiserver\n    - "+
+	check(s.TB, os.WriteFile(s.at("api.yaml"), []byte("apiVersion: v1\nkind: Pod\nmetadata: {name: kube-apiserver}\nspec:\n  containers:\n  - name: api\n    image: api\n    command:\n    - kube-apiserver\n    - "+
 		strings.NewReplacer(replace...).Replace(strings.Join(s.server.Flags, "\n    - "))), 0o600))
 }
 
@@ -64,16 +64,16 @@ func (s shop) outside() *atomic.Int32 {
 		_, err := s.api.Do(s.Context(), method, path, json.RawMessage(body), nil)
 		return err == nil
 	}
-	eventually(s.T, "a hat", func() bool {
+	wait.For(s.TB, "a hat", func() bool {
 		return do(http.MethodPost, "/apis/example.com/v1/hats", `{"apiVersion": "example.com/v1", "kind": "Hat", "metadata": {"name": "red"}}`)
 	})
 	do(http.MethodPatch, hats, `{"spec": {"versions": [`+version("v1", false)+","+version("v2", true)+`], "conversion": {"strategy": "Webhook", "webhook": {`+to+`, "conversionReviewVersions": ["v1"]}}}}`)
-	eventually(s.T, "production calls its webhook", func() bool { return !do(http.MethodGet, "/apis/example.com/v2/hats", "{}") && calls.Load() > 0 })
+	wait.For(s.TB, "production calls its webhook", func() bool { return !do(http.MethodGet, "/apis/example.com/v2/hats", "{}") && calls.Load() > 0 })
 	calls.Store(0)
 	return &calls
 }
 
-func TestDrill(t *testing.T) {
+func TestIntegrationDrill(t *testing.T) {
 	t.Parallel()
 	s := drillable(t)
 	calls := s.outside()
@@ -106,11 +106,8 @@ func TestDrill(t *testing.T) {
 	s.says(codeOK, "drill --history", "no trusted key has signed it", "!passed")
 }
 
-// TestDrillOfAHundredThousand measures: 10,000 pods and 90,000 ConfigMaps, put straight into etcd.
-func TestDrillOfAHundredThousand(t *testing.T) {
-	if os.Getenv("SALVOR_DISASTERS") == "" {
-		t.Skip("set SALVOR_DISASTERS: this takes minutes")
-	}
+// BenchmarkDrill drills with 10,000 pods and 90,000 ConfigMaps, put straight into etcd.
+func BenchmarkDrill(t *testing.B) {
 	s := drillable(t)
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.server.Etcd}})
 	check(t, err)
@@ -129,15 +126,14 @@ func TestDrillOfAHundredThousand(t *testing.T) {
 		check(t, err)
 	}
 	s.says(codeFindings, "backup")
-	begin := time.Now()
-	if t.Log(s.salvor(codeOK, "drill"), time.Since(begin)); time.Since(begin) > time.Minute {
-		t.Error("that is over a minute")
+	for t.Loop() {
+		t.Log(s.salvor(codeOK, "drill"))
 	}
 	s.says(codeOK, "drill --history -o json", `"pods": 10000,`)
 }
 
-// TestDrillWithTheLog finds in the copy what was written after the backup.
-func TestDrillWithTheLog(t *testing.T) {
+// TestIntegrationDrillWithTheLog finds in the copy what was written after the backup.
+func TestIntegrationDrillWithTheLog(t *testing.T) {
 	t.Parallel()
 	s := drillable(t)
 	text, err := os.ReadFile(s.at("salvor.yaml"))
@@ -154,7 +150,7 @@ func TestDrillWithTheLog(t *testing.T) {
 		execute(ctx, &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, version: "dev"}, []string{"agent", "-c", s.at("salvor.yaml")})
 	})
 	shipped := func(key string) {
-		eventually(t, key+" is shipped", func() bool {
+		wait.For(t, key+" is shipped", func() bool {
 			var out strings.Builder
 			execute(ctx, &app{out: &out, err: io.Discard, version: "dev"}, []string{"snapshot", "ls", "vault:newest@end", key, "-c", s.at("salvor.yaml")})
 			return strings.Contains(out.String(), key)

@@ -71,7 +71,7 @@ func TestHealMember(t *testing.T) {
 	awaits("heal", ": Self-healing leaves this to a person. m1 needs replace-member, but heal.perDay is used up.")
 }
 
-func TestHealSpace(t *testing.T) {
+func TestIntegrationHealSpace(t *testing.T) {
 	s := newScene(t, "no-space")
 	awaits := (&keeping{scene: s}).events()
 	s.healers(cluster.Heal{May: []cluster.Repair{cluster.ClearSpace}})
@@ -81,7 +81,7 @@ func TestHealSpace(t *testing.T) {
 	}
 }
 
-func TestHealLeavesTwoFaultsAlone(t *testing.T) {
+func TestIntegrationHealLeavesTwoFaultsAlone(t *testing.T) {
 	k := newKeeping(t)
 	check(t, errors.Join(k.cluster.Kill("m2"), k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
 	awaits := k.events()

@@ -15,26 +15,20 @@ import (
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // wrecks are the scenarios whose repair is killed at every step: a rebuild and a repair of
-// a living cluster in every run, all of them in `make lab-test`.
+// a living cluster in every run, all of them in `make exhaustive`.
 func wrecks() []string {
-	all := []string{"majority-lost", "member-lost", "no-space", "stopped", "power-cut", "all-lost", "impostor"}
-	switch {
-	case testing.Short():
-		return all[:1]
-	case os.Getenv("SALVOR_EXHAUSTIVE") == "":
-		return all[:2]
-	}
-	return all
+	return sample.First(2, "majority-lost", "member-lost", "no-space", "stopped", "power-cut", "all-lost", "impostor")
 }
 
-// TestKilledCoordinator kills the coordinator at every boundary of every step,
+// TestIntegrationKilledCoordinator kills the coordinator at every boundary of every step,
 // and once in the middle of every action, each time alone or with its host
 // sides, and resumes each time, from the case folder or from a host's mirror.
 // The end must be that of a run that nobody disturbed.
-func TestKilledCoordinator(t *testing.T) {
+func TestIntegrationKilledCoordinator(t *testing.T) {
 	for _, wreck := range wrecks() {
 		t.Run(wreck, func(t *testing.T) {
 			s := newScene(t, wreck)
@@ -170,9 +164,9 @@ func TestKilledHost(t *testing.T) {
 		t.Run(wreck, func(t *testing.T) {
 			s := newScene(t, wreck)
 			o := orders{HostMarks: s.path("marks"), WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-			_, wait := s.start(o, s.recovery()...)
+			_, finish := s.start(o, s.recovery()...)
 			ends := make(chan ended, 1)
-			go func() { ends <- wait() }()
+			go func() { ends <- finish() }()
 			var was originals
 			var e ended
 			for over := false; !over; {
@@ -223,7 +217,7 @@ func (s *scene) struck() {
 }
 
 // hostMarks are the marks of all processes that take part in a step.
-func hostMarks(t *testing.T, step plan.Step) []string {
+func hostMarks(t testing.TB, step plan.Step) []string {
 	t.Helper()
 	if a, ok := step.Action.(action.CopyFiles); ok {
 		return []string{transferMark("send", a.From), transferMark("receive", a.To)}

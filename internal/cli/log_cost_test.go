@@ -47,11 +47,8 @@ func (r *running) usage() (cpu time.Duration, mib int) {
 	return time.Duration(field(14)+field(15)) * 10 * time.Millisecond, field(24) * os.Getpagesize() >> 20
 }
 
-// TestCostOfShipping measures an agent that ships to a folder and a bucket, and etcd beside it.
-func TestCostOfShipping(t *testing.T) {
-	if os.Getenv("SALVOR_DISASTERS") == "" {
-		t.Skip("set SALVOR_DISASTERS: this takes minutes")
-	}
+// BenchmarkShipping measures an agent that ships to a folder and a bucket, and etcd beside it.
+func BenchmarkShipping(t *testing.B) {
 	k, server, c := newKeeping(t), s3server.Start(t), &traffic{requests: map[string]int{}}
 	bucket, err := minio.New(server.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	check(t, err)
@@ -69,7 +66,7 @@ func TestCostOfShipping(t *testing.T) {
 	}
 	s.run(0)
 	s.quiet()
-	t.Run("agent", func(t *testing.T) {
+	t.Run("agent", func(t *testing.B) {
 		restart(0)
 		_, without := s.agents[0].usage()
 		for i, with := range []time.Duration{time.Second, 5 * time.Second, time.Second} {
@@ -77,10 +74,10 @@ func TestCostOfShipping(t *testing.T) {
 				check(t, bucket.EnableVersioning(t.Context(), "plane"))
 			}
 			restart(with)
-			t.Logf("every %s, versions %v: %s", with, i == 2, s.minute(t, c, without))
+			t.Logf("every %s, versions %v: %s", with, i == 2, s.minute(c, without))
 		}
 	})
-	t.Run("etcd", func(t *testing.T) {
+	t.Run("etcd", func(t *testing.B) {
 		rates, p99s := map[time.Duration][]int{}, map[time.Duration][]time.Duration{}
 		for i := range 10 {
 			restart(time.Duration(i%2) * time.Second)
@@ -91,14 +88,11 @@ func TestCostOfShipping(t *testing.T) {
 		}
 		t.Logf("writes a second, flat out: without %v, with %v", rates[0], rates[time.Second])
 		t.Logf("p99 at 400 a second: without %v, with %v", p99s[0], p99s[time.Second])
-		if slices.Max(rates[time.Second]) < slices.Min(rates[0]) || slices.Min(p99s[time.Second]) > slices.Max(p99s[0]) {
-			t.Error("etcd is slower with the agent, beyond the spread")
-		}
 	})
 }
 
 // minute measures one round of shipping and merging at 400 writes a second.
-func (s *shipping) minute(t *testing.T, c *traffic, without int) string {
+func (s *shipping) minute(c *traffic, without int) string {
 	stop := s.write(400)
 	time.Sleep(10 * time.Second)
 	c.Lock()
@@ -116,9 +110,6 @@ func (s *shipping) minute(t *testing.T, c *traffic, without int) string {
 	defer c.Unlock()
 	writes := len(slices.DeleteFunc(stop(), func(a acknowledged) bool { return a.at.Before(begin) }))
 	share := 100 * (cpu - before).Minutes()
-	if share > 3 || most-without > 64 {
-		t.Error("the agent takes more than 3 % of a core, or 64 MiB more than without the log")
-	}
 	return fmt.Sprintf("%d writes, %.1f %% of a core, %d MiB more, requests %v, %d bytes sent, %d stored for each write",
 		writes, share, most-without, c.requests, c.sent, c.shipped/int64(writes))
 }

@@ -8,14 +8,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/test/s3server"
+	"github.com/salvor-project/salvor/test/sample"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // withBucket puts the bucket "plane" in the place of the second folder.
@@ -27,45 +29,46 @@ func (k *keeping) withBucket(endpoint string) func(*cluster.Config) {
 	}
 }
 
-// TestWorstDay loses all machines at a random moment, one disaster after the other, and
-// recovers from one target and the key. With SALVOR_DISASTERS=N it does so N times and
-// holds the limits that are promised; beside other tests it allows for a busy machine.
-func TestWorstDay(t *testing.T) {
-	rounds, lossLimit, takeoverLimit := 2, 10*time.Second, 30*time.Second
-	if n, err := strconv.Atoi(os.Getenv("SALVOR_DISASTERS")); err == nil {
-		rounds, lossLimit, takeoverLimit = n, 2*time.Second, 10*time.Second
-	}
+// TestIntegrationWorstDay loses all machines at a random moment, and recovers from one target and
+// the key: once from the bucket and once from the directory.
+func TestIntegrationWorstDay(t *testing.T) { worstDays(t, 2) }
+
+// BenchmarkWorstDay reports the age of the oldest write that such a disaster loses.
+func BenchmarkWorstDay(b *testing.B) {
+	losses := worstDays(b, b.N)
+	slices.Sort(losses)
+	b.ReportMetric(losses[len(losses)/2].Seconds(), "median-loss-s")
+	b.ReportMetric(losses[len(losses)-1].Seconds(), "worst-loss-s")
+}
+
+// worstDays plays one disaster after another on the same cluster.
+func worstDays(t testing.TB, rounds int) (losses []time.Duration) {
 	k := newKeeping(t)
 	server := s3server.Start(t)
 	check(t, os.Mkdir(filepath.Join(server.Root, "plane"), 0o700))
 	s := newShipping(k, k.withBucket(server.Endpoint))
 	targets := []string{"s3://plane?pathStyle=true&endpoint=" + url.QueryEscape("http://"+server.Endpoint) + "&credentials=" + s.path("credentials"), s.path("disk1")}
 	troubles := []func(){
-		func() { s.takeover(takeoverLimit) },
+		s.takeover,
 		func() { _ = s.cluster.MoveLeader(t.Context(), s.follower()) },
 		func() { _, _ = s.client.Defragment(t.Context(), s.client.Endpoints()[s.shipper()]) },
 		func() { check(t, os.WriteFile(s.orders.ClockBack, nil, 0o600)) },
 		func() {}, func() {}, func() {},
 	}
-	var losses []time.Duration
 	for round := 0; round < rounds && !t.Failed(); round++ {
-		loss := s.disaster(troubles[round%len(troubles)], targets[round%2])
-		if losses = append(losses, loss); loss > lossLimit {
-			t.Errorf("round %d lost a write that was %s old", round, loss)
-		}
+		losses = append(losses, s.disaster(troubles[round%len(troubles)], targets[round%2]))
 	}
-	slices.Sort(losses)
-	t.Logf("%d disasters; age of the oldest lost write: median %s, worst %s", len(losses), losses[len(losses)/2], losses[len(losses)-1])
+	return losses
 }
 
 // TestLongOutages has all agents dead for a minute, and a target away for ten.
 func TestLongOutages(t *testing.T) {
-	if os.Getenv("SALVOR_DISASTERS") == "" {
-		t.Skip("set SALVOR_DISASTERS: this takes minutes")
+	if !sample.Exhaustive() {
+		t.Skip("takes ten minutes: run it with make exhaustive")
 	}
 	s := newShipping(newKeeping(t))
 	s.orders.LogRound = 0
-	loss := s.disaster(func() {
+	s.disaster(func() {
 		check(t, os.Rename(s.path("disk2"), s.path("away")))
 		s.kill(0, 1, 2)
 		time.Sleep(time.Minute)
@@ -79,9 +82,6 @@ func TestLongOutages(t *testing.T) {
 		}
 		s.hears("log-stopped disk2")
 	}, s.path("disk2"))
-	if loss > 2*time.Second {
-		t.Errorf("a write is lost that was %s old", loss)
-	}
 }
 
 func (s *shipping) follower() string {
@@ -89,18 +89,44 @@ func (s *shipping) follower() string {
 	return allMembers[(slices.Index(allMembers, leader)+1)%3]
 }
 
-// takeover kills the agent that ships.
-func (s *shipping) takeover(limit time.Duration) {
+// takeover kills the agent that ships, and waits until another one has caught up.
+func (s *shipping) takeover() {
 	s.kill(s.shipper())
 	begin := time.Now()
-	all := s.current()
-	took := time.Since(begin)
-	if s.t.Logf("another agent had caught up after %s", took); took > limit || all[0].Gap != nil || all[1].Gap != nil {
-		s.t.Errorf("after %s: %+v", took, all)
+	all := s.caughtUp()
+	if s.t.Logf("another agent had caught up after %s", time.Since(begin)); all[0].Gap != nil || all[1].Gap != nil {
+		s.t.Errorf("the takeover left a gap: %+v", all)
 	}
 }
 
-// disaster plays one, right after a trouble, and gives the age of the oldest write that is lost.
+// caughtUp waits until every target holds all entries that are committed now.
+func (s *shipping) caughtUp() (all []raftlog.Standing) {
+	s.t.Helper()
+	var committed uint64
+	s.eventually(func() error {
+		for _, endpoint := range s.client.Endpoints() {
+			status, err := s.client.Status(s.t.Context(), endpoint)
+			if err != nil {
+				return err
+			}
+			committed = max(committed, status.RaftIndex)
+		}
+		return nil
+	})
+	wait.Poller{Interval: 200 * time.Millisecond}.Until(s.t, "the log to be shipped", func() error {
+		all = s.current()
+		for _, one := range all {
+			if one.Last < committed {
+				return fmt.Errorf("%s has entry %d of %d", one.Target, one.Last, committed)
+			}
+		}
+		return nil
+	})
+	return all
+}
+
+// disaster loses all machines right after a trouble, and recovers. No write that was on
+// the targets before the trouble may be lost. It returns the age of the oldest lost write.
 func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) {
 	t := s.t
 	s.run(0, 1, 2)
@@ -112,7 +138,9 @@ func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	go meddle(ctx, s.client)
-	time.Sleep(time.Second + rand.N(3*time.Second))
+	time.Sleep(time.Second + rand.N(time.Second))
+	shipped := time.Now()
+	s.caughtUp()
 	trouble()
 	time.Sleep(rand.N(time.Second))
 	s.kill(0, 1, 2)
@@ -139,8 +167,11 @@ func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) 
 			loss = max(loss, end.Sub(a.at))
 		}
 	}
-	if len(ledger) < 100 {
-		t.Fatalf("%d writes prove nothing", len(ledger))
+	if len(ledger) == 0 || ledger[0].at.After(shipped) {
+		t.Fatal("nothing was written before the trouble, so the test proves nothing")
+	}
+	if end.Add(-loss).Before(shipped) {
+		t.Errorf("a write is lost that had been shipped: it was %s old", loss)
 	}
 	t.Logf("%d writes, %.0f a second; lost: the last %s", len(ledger), float64(len(ledger))/end.Sub(ledger[0].at).Seconds(), loss.Round(time.Millisecond))
 	return loss

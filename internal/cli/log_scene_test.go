@@ -193,7 +193,7 @@ func (s *shipping) hears(event string) {
 	})
 }
 
-func (e ended) prints(t *testing.T, what ...string) {
+func (e ended) prints(t testing.TB, what ...string) {
 	t.Helper()
 	for _, w := range what {
 		if !strings.Contains(strings.Join(strings.Fields(e.out), " "), w) {

@@ -110,9 +110,9 @@ func TestAnyMoment(t *testing.T) {
 	s.has("after", "the rollback")
 }
 
-// TestLogJoinsSurvivors: whichever of a disk and the shipped log goes further counts, and
+// TestIntegrationLogJoinsSurvivors: whichever of a disk and the shipped log goes further counts, and
 // a log without a db goes on from the vault's.
-func TestLogJoinsSurvivors(t *testing.T) {
+func TestIntegrationLogJoinsSurvivors(t *testing.T) {
 	s := newShipping(newKeeping(t))
 	s.run(0)
 	s.current()
@@ -140,8 +140,8 @@ func TestLogJoinsSurvivors(t *testing.T) {
 	s.has("only", "on the disk")
 }
 
-// TestGapIsToldAnsweredAndClosed has a follower ship that got a snapshot while no agent ran.
-func TestGapIsToldAnsweredAndClosed(t *testing.T) {
+// TestIntegrationGapIsToldAnsweredAndClosed has a follower ship that got a snapshot while no agent ran.
+func TestIntegrationGapIsToldAnsweredAndClosed(t *testing.T) {
 	s := newShipping(newKeeping(t))
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
@@ -182,9 +182,9 @@ func TestGapIsToldAnsweredAndClosed(t *testing.T) {
 	s.restores(fmt.Sprint("newest@", inGap), inGap)
 }
 
-// TestTargetAwayAndClockBack: a disk that is unmounted stops nobody, gets nothing, is
+// TestIntegrationTargetAwayAndClockBack: a disk that is unmounted stops nobody, gets nothing, is
 // told of, and catches up. A clock that is set back meanwhile loses nothing.
-func TestTargetAwayAndClockBack(t *testing.T) {
+func TestIntegrationTargetAwayAndClockBack(t *testing.T) {
 	s := newShipping(newKeeping(t))
 	s.run(0)
 	s.quiet()
@@ -222,10 +222,10 @@ func TestTargetAwayAndClockBack(t *testing.T) {
 	}
 }
 
-// TestDisksPutBackBehindTheLog puts all disks back in time. While they stand still the
+// TestIntegrationDisksPutBackBehindTheLog puts all disks back in time. While they stand still the
 // log tells on them; started, they begin a new timeline under their old cluster ID, and
 // the old one goes when its time is over.
-func TestDisksPutBackBehindTheLog(t *testing.T) {
+func TestIntegrationDisksPutBackBehindTheLog(t *testing.T) {
 	s := newShipping(newKeeping(t))
 	s.run(0)
 	s.quiet()

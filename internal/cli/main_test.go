@@ -9,6 +9,8 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"go.etcd.io/etcd/server/v3/storage/wal"
 )
 
 // version is what the program calls itself that no release has built.
@@ -22,11 +24,12 @@ const ordersEnv = "SALVOR_TEST_ORDERS"
 // TestMain lets this test binary be salvor itself: coordinator, host side and
 // demo member, each a process of its own that a signal can end.
 func TestMain(m *testing.M) {
+	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	text, ordered := os.LookupEnv(ordersEnv)
 	member := len(os.Args) > 1 && slices.Contains([]string{"demo-member", "drill-inside", "host"}, os.Args[1])
 	if !ordered && !member {
 		code := m.Run()
-		removeStages()
+		removeTemplates()
 		os.Exit(code)
 	}
 	var o orders

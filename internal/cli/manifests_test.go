@@ -7,18 +7,18 @@ import (
 	"os"
 	"regexp"
 	"strings"
-	"time"
 
 	"sigs.k8s.io/yaml"
 
 	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // post makes objects with their status, from a list of COLLECTION: OBJECT.
 func (s shop) post(text string) {
 	s.Helper()
 	var all []map[string]fields
-	check(s.T, yaml.Unmarshal([]byte(text), &all))
+	check(s.TB, yaml.Unmarshal([]byte(text), &all))
 	for _, one := range all {
 		for path, o := range one {
 			s.soon(func() error { _, err := s.api.Do(s.Context(), http.MethodPost, path, o, nil); return err })
@@ -32,14 +32,14 @@ func (s shop) post(text string) {
 func (s shop) send(method, path string, body any) {
 	s.Helper()
 	_, err := s.api.Do(s.Context(), method, path, body, nil)
-	check(s.T, err)
+	check(s.TB, err)
 }
 
 func (s shop) soon(try func() error) {
 	s.Helper()
-	for end := time.Now().Add(90 * time.Second); ; time.Sleep(100 * time.Millisecond) {
-		if err := try(); err == nil || time.Now().After(end) {
-			check(s.T, err)
+	for last := range wait.Attempts() {
+		if err := try(); err == nil || last {
+			check(s.TB, err)
 			return
 		}
 	}
@@ -89,5 +89,5 @@ func (r registry) says(code int, line string, want ...string) string {
 // configured adds lines to salvor.yaml.
 func (r registry) configured(lines string) {
 	text, err := os.ReadFile(r.at("salvor.yaml"))
-	check(r.T, errors.Join(err, os.WriteFile(r.at("salvor.yaml"), append(text, lines+"\n"...), 0o600)))
+	check(r.TB, errors.Join(err, os.WriteFile(r.at("salvor.yaml"), append(text, lines+"\n"...), 0o600)))
 }

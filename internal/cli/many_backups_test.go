@@ -12,35 +12,52 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// plansAmong holds `plan` against 500 and 5,000 backups, which more adds by their numbers.
-// What counts is its time on a processor: a busy machine does not make that much longer.
-func (k *keeping) plansAmong(newest string, more func(i int)) {
+// TestPlanAmongManySources: however many backups there are, the plan fits on one screen.
+func TestPlanAmongManySources(t *testing.T) {
+	t.Parallel()
+	t.Run("snapshots", func(t *testing.T) { amongSnapshots(t, 150)() })
+	t.Run("backups", func(t *testing.T) { amongBackups(t, 150)() })
+}
+
+// BenchmarkPlan shows how the processor time of a plan grows with the number of sources.
+func BenchmarkPlan(b *testing.B) {
+	for name, among := range map[string]func(testing.TB, int) func() ended{"snapshots": amongSnapshots, "backups": amongBackups} {
+		for _, n := range []int{500, 5000} {
+			b.Run(fmt.Sprint(name, "=", n), func(b *testing.B) {
+				plan, cpu := among(b, n), time.Duration(0)
+				for b.Loop() {
+					cpu += plan().spent
+				}
+				b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
+			})
+		}
+	}
+}
+
+// planAmong deletes all data dirs and adds n older sources. It returns a function that
+// runs plan and checks that the newest source is chosen.
+func (k *keeping) planAmong(n int, newest string, add func(i int)) func() ended {
 	k.t.Helper()
 	check(k.t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
 		check(k.t, os.RemoveAll(m.DataDir))
 	}
-	var spent []time.Duration
-	made := 0
-	for _, n := range []int{500, 5000} {
-		for ; made < n; made++ {
-			more(made)
-		}
-		e := k.must(codeOK, "plan", "--budget", "50s")
-		if lines := strings.Count(e.out+e.err, "\n"); lines > 60 || !strings.Contains(e.out, newest) {
-			k.t.Errorf("%d backups: want one screen that names %s, got %d lines:\n%.6000s", n, newest, lines, e.out+e.err)
-		}
-		spent = append(spent, e.spent)
+	for i := range n {
+		add(i)
 	}
-	k.t.Logf("500 backups: %s, 5,000: %s", spent[0], spent[1])
-	if spent[1] > 10*time.Second || spent[1] > 12*spent[0] {
-		k.t.Errorf("500 backups take %s of a processor, 5,000 take %s: want under 10 s, and no more than their number explains", spent[0], spent[1])
+	return func() ended {
+		e := k.must(codeOK, "plan", "--budget", wait.StallLimit.String())
+		if lines := strings.Count(e.out+e.err, "\n"); lines > 60 || !strings.Contains(e.out, newest) {
+			k.t.Errorf("%d sources: want one screen that names %s, got %d lines:\n%.6000s", n, newest, lines, e.out+e.err)
+		}
+		return e
 	}
 }
 
-func TestPlanAmongThousandsOfSnapshots(t *testing.T) {
+func amongSnapshots(t testing.TB, n int) (plan func() ended) {
 	k := newKeeping(t)
 	k.must(codeOK, "vault", "init")
 	k.backUp(codeOK)
@@ -53,14 +70,14 @@ func TestPlanAmongThousandsOfSnapshots(t *testing.T) {
 	db := unzip(t, "3.6.16.db.gz")
 	sum := sha256.Sum256(db)
 	old := append(db, sum[:]...)
-	k.plansAmong("newest.db", func(i int) {
+	return k.planAmong(n, "newest.db", func(i int) {
 		file, at := k.path("snaps", fmt.Sprintf("%04d.db", i)), time.Now().Add(-time.Duration(i+1)*time.Hour)
 		check(t, os.WriteFile(file, old, 0o600))
 		check(t, os.Chtimes(file, at, at))
 	})
 }
 
-func TestPlanAmongThousandsOfBackups(t *testing.T) {
+func amongBackups(t testing.TB, n int) (plan func() ended) {
 	k := newKeeping(t)
 	k.must(codeOK, "vault", "init")
 	id := k.backUp(codeOK)
@@ -72,7 +89,7 @@ func TestPlanAmongThousandsOfBackups(t *testing.T) {
 	check(t, err)
 	var first catalog.Manifest
 	check(t, catalog.Verify(catalog.KindManifest, signed, []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}, &first))
-	k.plansAmong(id, func(i int) {
+	return k.planAmong(n, id, func(i int) {
 		m := first
 		m.ID, m.Created = fmt.Sprintf("old-%04d", i), first.Created.Add(-time.Duration(i+1)*time.Hour)
 		docs := map[string][]byte{}

@@ -21,7 +21,7 @@ func (s shop) node(name, ready, rack, address string) {
 - /api/v1/namespaces/default/pods: {metadata: {name: on-%[1]s}, spec: {nodeName: %[1]q, containers: [{name: c, image: i}]}}`, name, rack, ports.Free(s), address, ready))
 }
 
-func TestNodes(t *testing.T) {
+func TestIntegrationNodes(t *testing.T) {
 	t.Parallel()
 	const pods, taint = "/api/v1/namespaces/default/pods/", "spec taints key=" + outage.OutOfService + " effect"
 	s := newShop(t)

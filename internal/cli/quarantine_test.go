@@ -64,7 +64,7 @@ func (s shop) tries(account, method, path, body string) string {
 	_, _ = s.api.Do(s.Context(), http.MethodPost, at, fields{"metadata": fields{"name": name}}, nil) // it may be there
 	var token fields
 	_, err := s.api.Do(s.Context(), http.MethodPost, at+"/"+name+"/token", fields{}, &token)
-	check(s.T, err)
+	check(s.TB, err)
 	c := s.api.WithToken(edit.Text(token, "status", "token"))
 	defer c.Close()
 	switch _, err = c.Do(s.Context(), method, path+"?dryRun=All", json.RawMessage(cmp.Or(body, `{"dryRun":["All"]}`)), nil); {
@@ -78,7 +78,7 @@ func (s shop) tries(account, method, path, body string) string {
 	return err.Error()
 }
 
-func TestQuarantine(t *testing.T) {
+func TestIntegrationQuarantine(t *testing.T) {
 	t.Parallel()
 	s, p := restoredInQuarantine(t)
 	if got := fmt.Sprint(p.Holds, p.Excused, p.Warnings); !strings.HasPrefix(got, "true [shop/csi shop/dns shop/operator] [Claim shop/data") || !strings.Contains(got, "Node new") || len(p.Warnings) != 2 {
@@ -130,7 +130,7 @@ func TestQuarantine(t *testing.T) {
 }
 
 func (s shop) sharedControllersAreHeld() {
-	s.server.Controllers(s.T, "garbagecollector,cronjob,job,horizontalpodautoscaling,deployment,replicaset")
+	s.server.Controllers(s.TB, "garbagecollector,cronjob,job,horizontalpodautoscaling,deployment,replicaset")
 	s.post(`- ` + shopJobs + `: {metadata: {name: new}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
 - ` + inShop + `configmaps: {metadata: {name: new-orphan, ownerReferences: [{apiVersion: v1, kind: Secret, name: gone, uid: gone}]}}`)
 	s.becomes(shopJobs+"/new", "status active", "1")
@@ -159,7 +159,7 @@ func (s shop) liftsOneByOne() {
 	}
 	const programs = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/programs"
 	binding, _, err := s.api.Object(s.Context(), programs)
-	check(s.T, err)
+	check(s.TB, err)
 	s.send(http.MethodPatch, programs, fields{"subjects": append(edit.List(binding, "subjects"), fields{"kind": "User", "name": "meanwhile"})})
 	defer s.is(programs, "subjects name=meanwhile kind", "User")
 	lifted := s.says(codeOK, "quarantine lift --yes operators storage")

@@ -39,8 +39,8 @@ func (s *shipping) snapshot() string {
 	return path
 }
 
-// TestABackupOutrunsTheSurvivor: the only disk that is left had been down for a while.
-func TestABackupOutrunsTheSurvivor(t *testing.T) {
+// TestIntegrationABackupOutrunsTheSurvivor: the only disk that is left had been down for a while.
+func TestIntegrationABackupOutrunsTheSurvivor(t *testing.T) {
 	for name, keep := range map[string]func(*shipping){
 		"in the vault": func(s *shipping) { s.backUp(codeOK) },
 		"beside its log": func(s *shipping) {
@@ -68,8 +68,8 @@ func TestABackupOutrunsTheSurvivor(t *testing.T) {
 	}
 }
 
-// TestDisksBehindTheLastBackup: all three are put back together, and only the vault knows more.
-func TestDisksBehindTheLastBackup(t *testing.T) {
+// TestIntegrationDisksBehindTheLastBackup: all three are put back together, and only the vault knows more.
+func TestIntegrationDisksBehindTheLastBackup(t *testing.T) {
 	s := backedUp(t)
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
@@ -91,9 +91,9 @@ func TestDisksBehindTheLastBackup(t *testing.T) {
 	s.has("later19", "later")
 }
 
-// TestLogsGoOnFromASnapshot: every db is gone, and the logs do not go back to an empty cluster.
+// TestIntegrationLogsGoOnFromASnapshot: every db is gone, and the logs do not go back to an empty cluster.
 // A snapshot from their time stands in; one of the life before does not.
-func TestLogsGoOnFromASnapshot(t *testing.T) {
+func TestIntegrationLogsGoOnFromASnapshot(t *testing.T) {
 	s := backedUp(t)
 	s.putSome("earlier")
 	check(t, os.Rename(s.snapshot(), s.path("earlier.db")))
@@ -123,8 +123,8 @@ func TestLogsGoOnFromASnapshot(t *testing.T) {
 	s.has("earlier19", "earlier")
 }
 
-// TestADBOutrunsTheBackup: somebody has deleted every log. The dbs have more than the vault.
-func TestADBOutrunsTheBackup(t *testing.T) {
+// TestIntegrationADBOutrunsTheBackup: somebody has deleted every log. The dbs have more than the vault.
+func TestIntegrationADBOutrunsTheBackup(t *testing.T) {
 	s := backedUp(t)
 	s.backUp(codeOK)
 	s.putSome("later")

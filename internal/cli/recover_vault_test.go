@@ -134,9 +134,9 @@ func (k *keeping) caseLine(name string) workflow.CaseLine {
 	return workflow.CaseLine{}
 }
 
-// TestRecoverOnABlankMachine: salvor.yaml was written anew and knows of no vault,
+// TestIntegrationRecoverOnABlankMachine: salvor.yaml was written anew and knows of no vault,
 // the signing key is lost. The binary, the private key and the target are enough.
-func TestRecoverOnABlankMachine(t *testing.T) {
+func TestIntegrationRecoverOnABlankMachine(t *testing.T) {
 	k := newKeeping(t)
 	k.must(codeOK, "vault", "init")
 	revision, hash := k.hash()

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // hosts is the state of all machines: data dirs, state folders, snapshots.
@@ -119,7 +120,7 @@ func (s *scene) edited(unchanged func(string)) {
 func TestSecondRun(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	o := orders{WaitAt: string(action.KindSalvage), Waiting: s.path("waiting")}
-	first, wait := s.paused(o, s.recovery()...)
+	first, finish := s.paused(o, s.recovery()...)
 	name := s.folder().Name()
 	e := s.must(codeLocked, s.recovery()...)
 	e.says(t, "locked by another run", fmt.Sprintf("process %d", first.Pid), name)
@@ -131,7 +132,7 @@ func TestSecondRun(t *testing.T) {
 	check(t, first.Signal(os.Interrupt))
 	time.Sleep(50 * time.Millisecond) // until the signal is in the context
 	check(t, os.Remove(o.Waiting))
-	e = wait()
+	e = finish()
 	e.must(t, codeCancelled)
 	e.says(t, "salvor resume "+s.folder().Dir)
 	s.free()
@@ -164,17 +165,13 @@ func (s *scene) held(caseName string) (release func()) {
 	return func() { _ = f.Close() }
 }
 
-// TestInterrupt interrupts a run, as Ctrl-C does, in the middle of an action.
-func TestInterrupt(t *testing.T) {
+// TestIntegrationInterrupt interrupts a run, as Ctrl-C does, in the middle of an action.
+func TestIntegrationInterrupt(t *testing.T) {
 	s := newScene(t, "stopped")
-	p, wait := s.start(orders{}, s.recovery()...)
-	for end := time.Now().Add(20 * time.Second); !s.starts(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no member is started")
-		}
-	}
+	p, finish := s.start(orders{}, s.recovery()...)
+	wait.For(t, "a member to start", func() bool { return s.starts() })
 	check(t, p.Signal(syscall.SIGINT))
-	e := wait()
+	e := finish()
 	e.must(t, codeCancelled)
 	e.says(t, "nothing is lost", "salvor resume "+s.folder().Dir)
 	s.free()

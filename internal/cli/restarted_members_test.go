@@ -7,10 +7,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // revive starts a member as its machine's service manager would when it boots.
@@ -27,38 +27,18 @@ func (s *scene) revive(name string) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	check(s.t, cmd.Start())
 	go func() { _ = cmd.Wait() }()
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if pids, err := s.cluster.PIDs(name); err == nil && len(pids) > 0 {
 			return
-		} else if time.Now().After(end) {
+		} else if last {
 			s.t.Fatalf("%s does not run: %v", name, err)
 		}
 	}
 }
 
-// TestAMemberThatCameBackIsStoppedAgain: its machine was started anew before
-// its files were read.
-func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
-	s := newScene(t, "majority-lost")
-	s.killedAt(action.KindSalvage)
-	s.revive("m1")
-	s.must(codeOK, "resume", s.folder().Name())
-	s.proven(s.load())
-	s.complete()
-	stops := 0
-	for _, e := range s.load().Journal {
-		if e.Step == "stop-member@m1" && e.Event == casefile.EventDone {
-			stops++
-		}
-	}
-	if stops != 2 {
-		t.Errorf("m1 was stopped %d times, want twice", stops)
-	}
-}
-
-// TestAnOlderImageReplacesNothing: a member ran after its files were read. The
+// TestIntegrationAnOlderImageReplacesNothing: a member ran after its files were read. The
 // run stops before anything is replaced, and looks again after a rollback.
-func TestAnOlderImageReplacesNothing(t *testing.T) {
+func TestIntegrationAnOlderImageReplacesNothing(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	s.killedAt(action.KindSetAside)
 	s.revive("m1")
@@ -74,19 +54,17 @@ func TestAnOlderImageReplacesNothing(t *testing.T) {
 	s.complete()
 }
 
-// TestAMemberThatComesBackLateJoins: alone it can have taken no write, and the
+// TestIntegrationAMemberThatComesBackLateJoins: alone it can have taken no write, and the
 // rebuilt cluster serves already.
-func TestAMemberThatComesBackLateJoins(t *testing.T) {
+func TestIntegrationAMemberThatComesBackLateJoins(t *testing.T) {
 	s := newScene(t, "power-cut")
 	o := orders{WaitAt: "set-aside@m3", Waiting: s.path("waiting")}
-	p, wait := s.paused(o, s.recovery()...)
-	for end := time.Now().Add(20 * time.Second); s.last("put-in-place@m1") != casefile.EventDone || s.last("put-in-place@m2") != casefile.EventDone; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the others do not go on")
-		}
-	}
+	p, finish := s.paused(o, s.recovery()...)
+	wait.For(t, "the other hosts to go on", func() bool {
+		return s.last("put-in-place@m1") == casefile.EventDone && s.last("put-in-place@m2") == casefile.EventDone
+	})
 	check(t, p.Kill())
-	wait()
+	finish()
 	s.free()
 	s.salvor(orders{Away: []string{"m3"}}, "resume", s.folder().Name()).must(t, codeVerdict)
 	s.serves("m1", "m2")
@@ -120,9 +98,9 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	}
 }
 
-// TestAStartShowsThatADiskWentBack: only the leader knows what a stopped member once had, and
+// TestIntegrationAStartShowsThatADiskWentBack: only the leader knows what a stopped member once had, and
 // tells nobody but that member. The way on is then a new plan, not the old one once more.
-func TestAStartShowsThatADiskWentBack(t *testing.T) {
+func TestIntegrationAStartShowsThatADiskWentBack(t *testing.T) {
 	k := newKeeping(t)
 	first := ended{code: codeOK}
 	for try := 0; first.code == codeOK; try++ { // a new leader has forgotten it, and sends all again

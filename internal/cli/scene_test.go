@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -18,52 +19,12 @@ import (
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/test/wait"
 )
-
-// stages are where scenes are played, two at a time. Each has a filled cluster
-// of its own, made when it is first asked for, of which every scene is a copy:
-// copies have the same ports.
-var stages = func() chan *testStage {
-	all := make(chan *testStage, 2)
-	for range cap(all) {
-		all <- &testStage{}
-	}
-	return all
-}()
-
-type testStage struct {
-	dir      string
-	template *demo.Template
-}
-
-// takeStage waits for a stage, and gives it back when the test has ended.
-func takeStage(t *testing.T) *demo.Template {
-	t.Helper()
-	x := <-stages
-	t.Cleanup(func() { stages <- x })
-	if x.template != nil {
-		return x.template
-	}
-	var err error
-	x.dir, err = os.MkdirTemp("", "salvor-test-")
-	check(t, err)
-	self, err := os.Executable()
-	check(t, err)
-	x.template, err = demo.NewTemplate(context.Background(), filepath.Join(x.dir, "template"), []string{self, "demo-member"}, 200, 800)
-	check(t, err)
-	return x.template
-}
-
-func removeStages() {
-	for range cap(stages) {
-		x := <-stages
-		_ = os.RemoveAll(x.dir)
-	}
-}
 
 // scene is one wrecked cluster with a writer that goes on trying.
 type scene struct {
-	t       *testing.T
+	t       testing.TB
 	wreck   string
 	dir     string
 	cluster *demo.Cluster
@@ -80,7 +41,7 @@ type scene struct {
 func newScene(t *testing.T, wreck string) *scene {
 	t.Helper()
 	t.Parallel()
-	template := takeStage(t)
+	template := takeTemplate(t)
 	w, err := demo.FindWreck(wreck)
 	check(t, err)
 	for try := 0; ; try++ {
@@ -109,7 +70,7 @@ func (s *scene) clear() {
 
 func (s *scene) play(template *demo.Template, w demo.Wreck) error {
 	var err error
-	if s.cluster, err = template.Copy(s.path("demo")); err != nil {
+	if s.cluster, err = copyTemplate(template, s.path("demo")); err != nil {
 		return err
 	}
 	if w.Tune != nil {
@@ -117,8 +78,7 @@ func (s *scene) play(template *demo.Template, w demo.Wreck) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
-	defer cancel()
+	ctx := wait.Context(s.t)
 	if err := s.cluster.Start(ctx); err != nil {
 		return err
 	}
@@ -136,7 +96,7 @@ func (s *scene) play(template *demo.Template, w demo.Wreck) error {
 	return err
 }
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -176,7 +136,28 @@ type ended struct {
 	spent time.Duration
 }
 
-// start starts salvor with orders; the function that it gives waits for it.
+// output collects what a process prints, and can be read while it runs.
+type output struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.text.Write(p)
+}
+
+func (o *output) String() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.text.String()
+}
+
+func (o *output) Len() int { return len(o.String()) }
+
+// start starts salvor with orders, and returns a function that waits for its end.
+// The process is ended if it stops printing progress.
 func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 	s.t.Helper()
 	self, err := os.Executable()
@@ -184,16 +165,17 @@ func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 	text, err := json.Marshal(o)
 	check(s.t, err)
 	args = append(args, "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))
-	cmd := exec.Command(self, args...)
+	var out, stderr output
+	ctx, stop := wait.WhileProgressing(context.Background(), func() int { return out.Len() + stderr.Len() })
+	cmd := exec.CommandContext(ctx, self, args...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // prints where it hangs
 	cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
-	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
 	cmd.WaitDelay = time.Second
 	check(s.t, cmd.Start())
-	deadline := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Signal(syscall.SIGQUIT) })
 	return cmd.Process, func() ended {
 		err := cmd.Wait()
-		deadline.Stop()
+		stop()
 		var exit *exec.ExitError
 		if err != nil && !errors.As(err, &exit) {
 			s.t.Fatal(err)
@@ -208,20 +190,15 @@ func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 // paused starts salvor and returns when it waits where it was ordered to.
 func (s *scene) paused(o orders, args ...string) (*os.Process, func() ended) {
 	s.t.Helper()
-	p, wait := s.start(o, args...)
+	p, finish := s.start(o, args...)
 	ends := make(chan ended, 1)
-	go func() { ends <- wait() }()
-	for end := time.Now().Add(30 * time.Second); !exists(o.Waiting) && time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	go func() { ends <- finish() }()
+	for !exists(o.Waiting) { // start ends a process that hangs
 		select {
 		case e := <-ends:
 			s.t.Fatalf("it ended with %d before it came to %s\n%s\n%s", e.code, o.WaitAt, e.out, e.err)
-		default:
+		case <-time.After(5 * time.Millisecond):
 		}
-	}
-	if !exists(o.Waiting) {
-		_ = p.Kill()
-		e := <-ends
-		s.t.Fatalf("it did not come to %s\n%s\n%s", o.WaitAt, e.out, e.err)
 	}
 	return p, func() ended { return <-ends }
 }
@@ -229,8 +206,8 @@ func (s *scene) paused(o orders, args ...string) (*os.Process, func() ended) {
 // salvor runs one command line to its end.
 func (s *scene) salvor(o orders, args ...string) ended {
 	s.t.Helper()
-	_, wait := s.start(o, args...)
-	return wait()
+	_, finish := s.start(o, args...)
+	return finish()
 }
 
 // must runs one command line that has to end with a code.
@@ -241,14 +218,14 @@ func (s *scene) must(code int, args ...string) ended {
 	return e
 }
 
-func (e ended) must(t *testing.T, code int) {
+func (e ended) must(t testing.TB, code int) {
 	t.Helper()
 	if e.code != code {
 		t.Fatalf("exit code %d (killed: %v), want %d\n%s\n%s", e.code, e.killed, code, e.out, e.err)
 	}
 }
 
-func (e ended) says(t *testing.T, what ...string) {
+func (e ended) says(t testing.TB, what ...string) {
 	t.Helper()
 	for _, w := range what {
 		if !strings.Contains(e.err, w) {

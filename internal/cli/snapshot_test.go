@@ -36,7 +36,7 @@ func newAtRest(t *testing.T) atRest {
 	return r
 }
 
-func unzip(t *testing.T, name string) []byte {
+func unzip(t testing.TB, name string) []byte {
 	t.Helper()
 	f, err := os.Open(filepath.Join("..", "..", "internal", "datadir", "testdata", "hostile", name))
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -17,6 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/sample"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestOneMemberDoesNotStart: something holds a rebuilt member's port. The
@@ -25,10 +26,12 @@ import (
 func TestOneMemberDoesNotStart(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	o := orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
-	_, wait := s.paused(o, s.recovery()...)
+	_, finish := s.paused(o, s.recovery()...)
 	squatter := s.squat("m2")
 	check(t, os.Remove(o.Waiting))
-	wait().must(t, codeVerdict)
+	e := finish()
+	e.must(t, codeVerdict)
+	e.says(t, "start m2", "address already in use", "salvor resume")
 	s.serves("m1", "m3")
 	s.unproven("members", "steps")
 	if id := plan.StepID("start-member@m2"); s.last(id) != casefile.EventFailed || s.last("start-member@m3") != casefile.EventDone {
@@ -41,16 +44,16 @@ func TestOneMemberDoesNotStart(t *testing.T) {
 	s.proven(s.load())
 }
 
-// TestTooFewMembersStart: without a quorum the run stops for the operator.
-func TestTooFewMembersStart(t *testing.T) {
+// TestIntegrationTooFewMembersStart: without a quorum the run stops for the operator.
+func TestIntegrationTooFewMembersStart(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	o := orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
-	_, wait := s.paused(o, s.recovery()...)
+	_, finish := s.paused(o, s.recovery()...)
 	for _, name := range []string{"m2", "m3"} {
 		defer s.squat(name).Close()
 	}
 	check(t, os.Remove(o.Waiting))
-	e := wait()
+	e := finish()
 	e.must(t, codeStopped)
 	e.says(t, "start-member@m3", "resume")
 }
@@ -72,7 +75,7 @@ func (s *scene) serves(names ...string) {
 	for _, name := range names {
 		client, err := s.cluster.Client(name)
 		check(s.t, err)
-		ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(s.t.Context(), wait.StallLimit)
 		if _, err := client.Put(ctx, "/test/through", name); err != nil {
 			s.t.Errorf("%s takes no write: %v", name, err)
 		}
@@ -127,16 +130,16 @@ func (s *scene) notes() string {
 func (s *scene) killedAt(kind action.Kind) {
 	s.t.Helper()
 	o := orders{WaitAt: string(kind), Waiting: s.path("waiting")}
-	p, wait := s.paused(o, s.recovery()...)
+	p, finish := s.paused(o, s.recovery()...)
 	check(s.t, p.Kill())
-	wait()
+	finish()
 	s.free()
 }
 
-// TestMachineDiesInTheMiddle: one machine is dead when the run is resumed. The
+// TestIntegrationMachineDiesInTheMiddle: one machine is dead when the run is resumed. The
 // others are brought back without it; when it returns, a resume completes it.
-func TestMachineDiesInTheMiddle(t *testing.T) {
-	for _, at := range []action.Kind{action.KindBuildMember, action.KindPutInPlace, action.KindStartMember} {
+func TestIntegrationMachineDiesInTheMiddle(t *testing.T) {
+	for _, at := range sample.First(1, action.KindPutInPlace, action.KindBuildMember, action.KindStartMember) {
 		t.Run(string(at), func(t *testing.T) {
 			s := newScene(t, "majority-lost")
 			s.killedAt(at)
@@ -158,9 +161,9 @@ func TestMachineDiesInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestTooManyMachinesDie: the run stops for the operator and names one; so does
+// TestIntegrationTooManyMachinesDie: the run stops for the operator and names one; so does
 // one whose source is on the machine that died.
-func TestTooManyMachinesDie(t *testing.T) {
+func TestIntegrationTooManyMachinesDie(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	s.killedAt(action.KindSalvage)
 	e := s.salvor(orders{Away: []string{"m1"}}, "resume", s.folder().Name())
@@ -176,8 +179,8 @@ func TestTooManyMachinesDie(t *testing.T) {
 	}
 }
 
-// TestAFirstRunNeedsItsMachines: only a resume goes on without one.
-func TestAFirstRunNeedsItsMachines(t *testing.T) {
+// TestIntegrationAFirstRunNeedsItsMachines: only a resume goes on without one.
+func TestIntegrationAFirstRunNeedsItsMachines(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	s.must(codeStopped, "recover")
 	e := s.salvor(orders{Away: []string{"m3"}}, "apply", s.folder().Name(), "--yes")
@@ -188,21 +191,21 @@ func TestAFirstRunNeedsItsMachines(t *testing.T) {
 	}
 }
 
-// TestRollbackGoesOn: one machine is dead, and a member does not start. The
+// TestIntegrationRollbackGoesOn: one machine is dead, and a member does not start. The
 // rest is put back; a resume brings the member back when the cause is gone.
-func TestRollbackGoesOn(t *testing.T) {
+func TestIntegrationRollbackGoesOn(t *testing.T) {
 	s := newScene(t, "majority-lost")
 	was := s.recoverWatched("--yes")
 	first := s.folder()
 	built := tree(t, s.cluster.DataDir("m2"))["."]
 	o := orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting"), Away: []string{"m2"}}
-	_, wait := s.paused(o, "rollback", first.Name(), "--accept-loss", "unknown")
+	_, finish := s.paused(o, "rollback", first.Name(), "--accept-loss", "unknown")
 	if diff := cmp.Diff(was["m1"], tree(t, s.cluster.DataDir("m1"))); diff != "" {
 		t.Errorf("m1 does not have its files back (-want +got):\n%s", diff)
 	}
 	squatter := s.squat("m1")
 	check(t, os.Remove(o.Waiting))
-	e := wait()
+	e := finish()
 	e.must(t, codeStopped)
 	e.says(t, "m2 is left out", "everything else was done", "start-member@m1")
 	if got := tree(t, s.cluster.DataDir("m2"))["."]; got != built {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -22,11 +20,12 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // tree is every file and folder below a path with a fingerprint of all that
 // it is.
-func tree(t *testing.T, root string) map[string]string {
+func tree(t testing.TB, root string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -160,8 +159,7 @@ func (s *scene) proven(c casefile.Case) {
 // identity demands three voters, in the old cluster or in a new one.
 func (s *scene) identity(c casefile.Case) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
-	defer cancel()
+	ctx := wait.Context(s.t)
 	id, names := s.members(ctx)
 	if diff := cmp.Diff(demo.Names(), names); diff != "" {
 		s.t.Errorf("members (-want +got):\n%s", diff)
@@ -175,8 +173,7 @@ func (s *scene) identity(c casefile.Case) {
 // complete lets the writer write again and compares etcd with its ledger.
 func (s *scene) complete() {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
-	defer cancel()
+	ctx := wait.Context(s.t)
 	if err := s.writer.WaitAcked(ctx, 20); err != nil {
 		s.t.Errorf("writes do not go on: %v", err)
 	}
@@ -260,8 +257,8 @@ func (s *scene) free() {
 			continue
 		}
 		check(s.t, err)
-		for end := time.Now().Add(5 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-			if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil || time.Now().After(end) {
+		for last := range wait.Attempts() {
+			if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil || last {
 				break
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/recreate"
 	"github.com/salvor-project/salvor/internal/run"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // shop is a namespace with something of everything, on a real API server.
@@ -33,9 +34,9 @@ type shop struct {
 	server apiserver.Server
 }
 
-func newShop(t *testing.T) shop { return shopOn(t, filepath.Join(t.TempDir(), "etcd")) }
+func newShop(t testing.TB) shop { return shopOn(t, filepath.Join(t.TempDir(), "etcd")) }
 
-func shopOn(t *testing.T, data string, flags ...string) shop {
+func shopOn(t testing.TB, data string, flags ...string) shop {
 	t.Helper()
 	dir := t.TempDir()
 	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, and opened with the machine's keys
@@ -44,7 +45,7 @@ apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
 	s := apiserver.StartOn(t, data, append(flags, "--encryption-provider-config="+keys)...)
-	r := shop{registry{T: t, dir: dir}, s.Client(t), s.Etcd, s}
+	r := shop{registry{TB: t, dir: dir}, s.Client(t), s.Etcd, s}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: here, via: local, stateDir: %[1]s}]
 members:
@@ -73,7 +74,7 @@ func (s shop) make(texts ...string) map[recreate.Ref]fields {
 			s.Fatalf("%v: %s", err, text)
 		}
 		made, _, err := s.api.Create(s.Context(), path, body, kube.Written{Manager: "people"})
-		check(s.T, err)
+		check(s.TB, err)
 		r := refOf(path, made)
 		uid, _ := recreate.Identity(made)
 		uids = append(uids, "{uid "+r.Kind+" "+r.Name+"}", uid)
@@ -101,13 +102,13 @@ func (s shop) remove(r recreate.Ref) {
 		return
 	}
 	uid, version := recreate.Identity(living)
-	check(s.T, s.api.Delete(s.Context(), r.Path(), uid, version))
+	check(s.TB, s.api.Delete(s.Context(), r.Path(), uid, version))
 	if _, there = s.get(r); there && r.Kind != "Namespace" {
 		_, err := s.api.Do(s.Context(), http.MethodPatch, r.Path(), fields{"metadata": fields{"finalizers": nil}}, nil)
-		check(s.T, err)
+		check(s.TB, err)
 	} else if there {
 		_, err := s.api.Do(s.Context(), http.MethodPut, r.Path()+"/finalize", fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": r.Name}, "spec": fields{"finalizers": []any{}}}, nil)
-		check(s.T, err)
+		check(s.TB, err)
 	}
 	if _, there = s.get(r); there {
 		s.Fatalf("%s cannot be deleted", r)
@@ -117,7 +118,7 @@ func (s shop) remove(r recreate.Ref) {
 func (s shop) get(r recreate.Ref) (fields, bool) {
 	s.Helper()
 	o, there, err := s.api.Object(s.Context(), r.Path())
-	check(s.T, err)
+	check(s.TB, err)
 	return o, there
 }
 
@@ -159,7 +160,7 @@ func (s shop) around() {
 			"names":{"plural":"widgets","singular":"widget","kind":"Widget","listKind":"WidgetList"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}`,
 		`/api/v1/persistentvolumes {"apiVersion":"v1","kind":"PersistentVolume","metadata":{"name":"kept"},"spec":{"capacity":{"storage":"1Gi"},"accessModes":["ReadWriteOnce"],"hostPath":{"path":"/x"},"persistentVolumeReclaimPolicy":"Delete","claimRef":{"namespace":"shop","name":"data-db-0","uid":"former"}}}`,
 	)
-	eventually(s.T, "widgets are served", func() bool {
+	wait.For(s.TB, "widgets are served", func() bool {
 		all, err := s.api.Served(s.Context(), "/apis/example.com/v1")
 		return err == nil && len(all) > 0
 	})
@@ -170,9 +171,9 @@ func (s shop) dislike() {
 		"objectSelector":{"matchLabels":{"disliked":"yes"}},"clientConfig":{"url":"https://127.0.0.1:1/"},"rules":[{"apiGroups":[""],"apiVersions":["v1"],"operations":["*"],"resources":["configmaps"]}],"sideEffects":"None","admissionReviewVersions":["v1"]}]}`)
 }
 
-// TestUndelete brings a whole namespace back from etcd's history alone, through a run that is
+// TestIntegrationUndelete brings a whole namespace back from etcd's history alone, through a run that is
 // interrupted; takes it back, and brings it into another cluster.
-func TestUndelete(t *testing.T) {
+func TestIntegrationUndelete(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.around()
@@ -226,12 +227,12 @@ func TestUndelete(t *testing.T) {
 // definition.
 func (s shop) elsewhere() {
 	s.Helper()
-	other := apiserver.Start(s.T)
+	other := apiserver.Start(s.TB)
 	out := unwrapped(s.salvor(codeOK, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
 		s.Errorf("what the other cluster does not know is not said:\n%s", out)
 	}
-	there := shop{s.registry, other.Client(s.T), other.Etcd, other}
+	there := shop{s.registry, other.Client(s.TB), other.Etcd, other}
 	for _, r := range []recreate.Ref{
 		{Version: "v1", Resource: "secrets", Kind: "Secret", Namespace: "shop", Name: "password"},
 		{Group: "apps", Version: "v1", Resource: "deployments", Kind: "Deployment", Namespace: "shop", Name: "web"},
@@ -281,7 +282,7 @@ func (s shop) isBack(before map[recreate.Ref]fields) {
 // leaksNothing looks for the secret in all that is kept of the case.
 func (s shop) leaksNothing() {
 	s.Helper()
-	check(s.T, filepath.WalkDir(s.dir, func(path string, d os.DirEntry, err error) error {
+	check(s.TB, filepath.WalkDir(s.dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -296,9 +297,9 @@ func (s shop) leaksNothing() {
 // unwrapped takes back the line breaks of a screen.
 func unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// TestUndeleteRefused: a webhook that would refuse an object is named before anything is
+// TestIntegrationUndeleteRefused: a webhook that would refuse an object is named before anything is
 // done, and a name that is taken is respected, or not, as one likes.
-func TestUndeleteRefused(t *testing.T) {
+func TestIntegrationUndeleteRefused(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	const core = "/api/v1/namespaces/default/configmaps "
@@ -309,7 +310,7 @@ func TestUndeleteRefused(t *testing.T) {
 	}
 	s.dislike()
 	s.make(core + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"taken"},"data":{"a":"new","b":"more"}}`)
-	eventually(t, "the webhook is asked", func() bool {
+	wait.For(t, "the webhook is asked", func() bool {
 		return strings.Contains(s.salvor(codeOK, "undelete", "cm/disliked", "--dry-run"), "strict.example.com")
 	})
 	s.salvor(codeFindings, "undelete", "cm/disliked", "--yes")
@@ -331,9 +332,9 @@ func TestUndeleteRefused(t *testing.T) {
 	}
 }
 
-// TestUndeleteAt brings a changed object back as it was at a time, and takes objects from a
+// TestIntegrationUndeleteAt brings a changed object back as it was at a time, and takes objects from a
 // snapshot file.
-func TestUndeleteAt(t *testing.T) {
+func TestIntegrationUndeleteAt(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	const leases, maps = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases ", "/api/v1/namespaces/default/configmaps "
@@ -342,7 +343,7 @@ func TestUndeleteAt(t *testing.T) {
 		s.make(leases + `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"` + name + `"},"spec":{"renewTime":"` + time.Now().UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`)
 	}
 	made := s.make(maps + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"},"data":{"a":"good"}}`)
-	eventually(t, "there is a namespace for leases", func() bool {
+	wait.For(t, "there is a namespace for leases", func() bool {
 		_, there, err := s.api.Object(t.Context(), "/api/v1/namespaces/kube-system")
 		return err == nil && there
 	})
@@ -385,23 +386,23 @@ func (s shop) velero(r recreate.Ref) string {
 	s.Helper()
 	o, _ := s.get(r)
 	text, err := json.Marshal(o)
-	check(s.T, err)
+	check(s.TB, err)
 	f, err := os.Create(s.at("velero.tar.gz"))
-	check(s.T, err)
+	check(s.TB, err)
 	z := gzip.NewWriter(f)
 	t := tar.NewWriter(z)
-	check(s.T, t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "resources/" + r.Resource + "/namespaces/" + r.Namespace + "/" + r.Name + ".json", Mode: 0o644, Size: int64(len(text)), ModTime: time.Now()}))
+	check(s.TB, t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "resources/" + r.Resource + "/namespaces/" + r.Namespace + "/" + r.Name + ".json", Mode: 0o644, Size: int64(len(text)), ModTime: time.Now()}))
 	_, err = t.Write(text)
-	check(s.T, errors.Join(err, t.Close(), z.Close(), f.Close()))
+	check(s.TB, errors.Join(err, t.Close(), z.Close(), f.Close()))
 	return f.Name()
 }
 
 // foreign makes a snapshot of another cluster.
 func (s shop) foreign() string {
 	s.Helper()
-	other := newShop(s.T)
+	other := newShop(s.TB)
 	other.make(`/api/v1/namespaces/default/configmaps {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"}}`)
-	eventually(s.T, "the other cluster has an identity", func() bool {
+	wait.For(s.TB, "the other cluster has an identity", func() bool {
 		_, there, err := other.api.Object(s.Context(), "/api/v1/namespaces/kube-system")
 		return err == nil && there
 	})
@@ -412,16 +413,16 @@ func (s shop) foreign() string {
 func (s shop) snapshot() string {
 	s.Helper()
 	c, err := etcd.Dial(s.Context(), []string{s.etcd}, cluster.TLS{})
-	check(s.T, err)
+	check(s.TB, err)
 	defer c.Close()
 	file := s.at("snapshot.db")
 	_, err = c.SaveSnapshot(s.Context(), file, nil)
-	check(s.T, err)
+	check(s.TB, err)
 	return file
 }
 
-// TestUndeleteFromVault takes an object from a backup, which is the newest of a time.
-func TestUndeleteFromVault(t *testing.T) {
+// TestIntegrationUndeleteFromVault takes an object from a backup, which is the newest of a time.
+func TestIntegrationUndeleteFromVault(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	made := s.make(`/api/v1/namespaces/default/secrets {"apiVersion":"v1","kind":"Secret","metadata":{"name":"password"},"data":{"p":"b2xk"}}`)

@@ -26,7 +26,7 @@ import (
 
 // registry is a real etcd with what API servers keep in it, and a salvor.yaml for it.
 type registry struct {
-	*testing.T
+	testing.TB
 	dir   string
 	kv    *clientv3.Client
 	codec *kube.Codec
@@ -34,7 +34,7 @@ type registry struct {
 
 func newRegistry(t *testing.T) registry {
 	t.Helper()
-	r := registry{T: t, dir: t.TempDir()}
+	r := registry{TB: t, dir: t.TempDir()}
 	client, peer := fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))
 	cmd := exec.Command(etcds.Path(t, etcds.V3_7), "--name=m1", "--data-dir="+r.at("data"), "--listen-client-urls="+client, "--advertise-client-urls="+client,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=m1="+peer, "--unsafe-no-fsync")
@@ -60,18 +60,18 @@ func (r registry) at(name string) string { return filepath.Join(r.dir, name) }
 func (r registry) put(o runtime.Object) string {
 	r.Helper()
 	key, err := r.codec.Key(o)
-	check(r.T, err)
+	check(r.TB, err)
 	value, err := r.codec.Encode(o)
-	check(r.T, err)
+	check(r.TB, err)
 	_, err = r.kv.Put(r.Context(), key, string(value))
-	check(r.T, err)
+	check(r.TB, err)
 	return key
 }
 
 func (r registry) remove(key string) {
 	r.Helper()
 	_, err := r.kv.Delete(r.Context(), key)
-	check(r.T, err)
+	check(r.TB, err)
 }
 
 // renew writes the lease of a scheduler, by which revisions get their times.
@@ -163,15 +163,5 @@ func TestListOfDeleted(t *testing.T) {
 	r.salvor(codeUsage, "undelete", "--from", "vault:newest")
 	if left, err := os.ReadDir(r.at("cases")); err == nil && len(left) > 0 {
 		t.Errorf("cases were made although nothing was done: %v", left)
-	}
-}
-
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !ok(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within 30 s: %s", what)
-		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // TestThereAndBack recovers a cluster, rolls that back to the very wreck,
@@ -70,10 +71,10 @@ func (s *scene) above() {
 func (s *scene) recoverWatched(approval ...string) originals {
 	s.t.Helper()
 	o := orders{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-	_, wait := s.paused(o, append([]string{"recover"}, approval...)...)
+	_, finish := s.paused(o, append([]string{"recover"}, approval...)...)
 	was := s.originals(s.load())
 	check(s.t, os.Remove(o.Waiting))
-	wait().must(s.t, codeOK)
+	finish().must(s.t, codeOK)
 	if len(was) == 0 {
 		s.t.Fatal("nothing was set aside")
 	}
@@ -101,7 +102,7 @@ func (s *scene) rolledBack(f casefile.Folder, was originals) {
 	s.t.Helper()
 	s.must(codeStopped, "rollback", f.Name())
 	o := orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
-	_, wait := s.paused(o, "rollback", f.Name(), "--accept-loss", "unknown")
+	_, finish := s.paused(o, "rollback", f.Name(), "--accept-loss", "unknown")
 	for _, name := range demo.Names() {
 		dir := s.cluster.DataDir(name)
 		if s.lost(name) {
@@ -115,7 +116,7 @@ func (s *scene) rolledBack(f casefile.Folder, was originals) {
 		}
 	}
 	check(s.t, os.Remove(o.Waiting))
-	wait().must(s.t, codeOK)
+	finish().must(s.t, codeOK)
 	for _, name := range demo.Names() {
 		pids, err := s.cluster.PIDs(name)
 		check(s.t, err)
@@ -182,31 +183,31 @@ func (s *scene) load0(f casefile.Folder) casefile.Case {
 	return c
 }
 
-// TestRollbackOfAHalf: the coordinator died in the middle. Whatever had been done
+// TestIntegrationRollbackOfAHalf: the coordinator died in the middle. Whatever had been done
 // by then, the files are what they were, and who ran runs.
-func TestRollbackOfAHalf(t *testing.T) {
-	for _, at := range []action.Kind{action.KindPutInPlace, action.KindStartMember} {
+func TestIntegrationRollbackOfAHalf(t *testing.T) {
+	for _, at := range sample.First(1, action.KindStartMember, action.KindPutInPlace) {
 		t.Run(string(at), func(t *testing.T) {
 			s := newScene(t, "majority-lost")
 			o := orders{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-			p, wait := s.paused(o, s.recovery()...)
+			p, finish := s.paused(o, s.recovery()...)
 			was := s.originals(s.load())
 			check(t, p.Kill())
-			wait()
+			finish()
 			s.free()
 			f := s.folder()
 			o = orders{WaitAt: string(at), Waiting: s.path("waiting2")}
-			p, wait = s.paused(o, "resume", f.Name())
+			p, finish = s.paused(o, "resume", f.Name())
 			check(t, p.Kill())
-			wait()
+			finish()
 			s.free()
 			o = orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting3")}
-			_, wait = s.paused(o, "rollback", f.Name(), "--yes", "--accept-loss", "unknown")
+			_, finish = s.paused(o, "rollback", f.Name(), "--yes", "--accept-loss", "unknown")
 			if diff := cmp.Diff(was["m1"], tree(t, s.cluster.DataDir("m1"))); diff != "" {
 				t.Errorf("m1 does not have its files back (-want +got):\n%s", diff)
 			}
 			check(t, os.Remove(o.Waiting))
-			wait().must(t, codeOK)
+			finish().must(t, codeOK)
 			for _, name := range demo.Names() {
 				pids, err := s.cluster.PIDs(name)
 				check(t, err)

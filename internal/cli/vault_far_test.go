@@ -99,9 +99,9 @@ func (k *keeping) backUpAnyway() string {
 	return k.backUp(codeFindings)
 }
 
-// TestVaultOverSSH backs up a cluster whose machines are reached over SSH: the
+// TestIntegrationVaultOverSSH backs up a cluster whose machines are reached over SSH: the
 // snapshot and the keys come through a real sshd.
-func TestVaultOverSSH(t *testing.T) {
+func TestIntegrationVaultOverSSH(t *testing.T) {
 	ssh := sshtest.Start(t, "SetEnv "+ordersEnv+"={}")
 	k := newKeeping(t)
 	k.configure(func(c *cluster.Config) {

@@ -15,13 +15,13 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
-// TestVaultKilled kills -9 the commands that write to the vault at random
+// TestIntegrationVaultKilled kills -9 the commands that write to the vault at random
 // moments. A backup is whole or it does not exist, what was whole stays, and the
-// next runs clean up. SALVOR_KILLS is how often each command is killed, 10 if it
-// is not set.
-func TestVaultKilled(t *testing.T) {
+// next runs clean up. SALVOR_KILLS is how often each command is killed.
+func TestIntegrationVaultKilled(t *testing.T) {
 	k := newKeeping(t)
 	k.configure(func(c *cluster.Config) {
 		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Nanosecond)}} // all but the last proven may go
@@ -32,10 +32,7 @@ func TestVaultKilled(t *testing.T) {
 	k.must(codeOK, "backup", "--prove")
 	cfg, err := config.Load(k.path("salvor.yaml"))
 	check(t, err)
-	kills := 50
-	if testing.Short() {
-		kills = 8
-	}
+	kills := sample.Size(20, 50)
 	rng := rand.New(rand.NewPCG(0x5a19, 1))
 	commands := [][]string{{"backup"}, {"vault", "prove"}, {"backup", "--prove"}, {"vault", "prune"}, {"vault", "complete"}}
 	if n, err := strconv.Atoi(os.Getenv("SALVOR_KILLS")); err == nil {
@@ -46,11 +43,11 @@ func TestVaultKilled(t *testing.T) {
 	for i := range kills {
 		command := commands[i%len(commands)]
 		before := k.whole(cfg)
-		p, wait := k.start(orders{}, command...)
+		p, finish := k.start(orders{}, command...)
 		limit := cmp.Or(span[i%len(commands)], 200*time.Millisecond)
 		time.Sleep(5*time.Millisecond + time.Duration(rng.Int64N(int64(limit))))
 		_ = p.Kill() // it may have ended
-		if wait().killed {
+		if finish().killed {
 			died[command[len(command)-1]]++
 			limit = limit * 11 / 10
 		} else {

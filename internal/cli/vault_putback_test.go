@@ -11,11 +11,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// TestVaultPutBack installs machines anew: with one command their keys come back
+// TestIntegrationVaultPutBack installs machines anew: with one command their keys come back
 // from one target, over SSH, also onto machines that the backup's salvor.yaml
 // calls local. Nothing is written onto a machine that runs etcd or is another one,
 // nor over what is there.
-func TestVaultPutBack(t *testing.T) {
+func TestIntegrationVaultPutBack(t *testing.T) {
 	ssh := sshtest.Start(t, "SetEnv "+ordersEnv+"={}")
 	k := newKeeping(t)
 	pki, manifest := k.path("plane", "pki", "ca.key"), k.path("plane", "manifests", "etcd.yaml")

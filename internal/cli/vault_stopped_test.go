@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 )
 
-// TestVaultWithoutQuorum backs up with one member of three, and then with
+// TestIntegrationVaultWithoutQuorum backs up with one member of three, and then with
 // none.
-func TestVaultWithoutQuorum(t *testing.T) {
+func TestIntegrationVaultWithoutQuorum(t *testing.T) {
 	k := newKeeping(t)
 	k.must(codeOK, "vault", "init")
 	names := k.cluster.Config().Members

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"filippo.io/age"
 
@@ -19,6 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/integration"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // keeping is a living cluster with a vault of two folders.
@@ -29,17 +29,18 @@ type keeping struct {
 	always func(*cluster.Config)
 }
 
-func newKeeping(t *testing.T) *keeping {
+func newKeeping(t testing.TB) *keeping {
 	t.Helper()
-	t.Parallel()
+	if test, ok := t.(*testing.T); ok {
+		test.Parallel()
+	}
 	k := &keeping{scene: &scene{t: t, dir: t.TempDir()}}
-	template := takeStage(t)
+	template := takeTemplate(t)
 	var err error
-	k.cluster, err = template.Copy(k.path("demo"))
+	k.cluster, err = copyTemplate(template, k.path("demo"))
 	check(t, err)
 	t.Cleanup(k.clear)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	ctx := wait.Context(t)
 	check(t, k.cluster.Start(ctx))
 	id, err := age.GenerateX25519Identity()
 	check(t, err)
@@ -313,14 +314,11 @@ func flip(t *testing.T, path string, at int64) {
 	check(t, err)
 }
 
-// TestVaultStandardPrograms gets the etcd snapshot out as the vault's own
+// TestIntegrationVaultStandardPrograms gets the etcd snapshot out as the vault's own
 // README says, with age and zstd and without Salvor.
-func TestVaultStandardPrograms(t *testing.T) {
-	for _, p := range []string{"age", "zstd", "sh", "sha256sum"} {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("%s is not installed", p)
-		}
-	}
+func TestIntegrationVaultStandardPrograms(t *testing.T) {
+	integration.Installed(t, "age")
+	integration.Installed(t, "zstd")
 	k := newKeeping(t)
 	k.must(codeOK, "vault", "init")
 	id := k.backUp(codeOK)

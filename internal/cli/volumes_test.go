@@ -31,7 +31,7 @@ const veleroObjects = `
 - /apis/velero.io/v1/namespaces/default/datauploads: {<<: *copy, kind: DataUpload, spec: {sourceNamespace: shop, sourcePVC: uploads}}
 `
 
-func TestVolumes(t *testing.T) {
+func TestIntegrationVolumes(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.server.Controllers(t, "persistentvolume-binder,pvc-protection,pv-protection")

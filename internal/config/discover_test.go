@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // issue writes a certificate and its key and gives the certificate's path.
@@ -124,7 +125,7 @@ func asFile(set []string, dataDir string) string {
 // awaitMembership waits until every db names three members.
 func awaitMembership(t *testing.T, members []cluster.Member) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for range wait.Attempts() {
 		ready := 0
 		for _, m := range members {
 			d := discovery{members: []*member{{dataDir: m.DataDir, wal: m.WALDir}}}
@@ -216,8 +217,10 @@ func TestDiscoverTellsEmbeddedEtcdFromProgramsWithItsFlags(t *testing.T) {
 	found, err := Discover(t.Context(), o)
 	// An embedder is known by the files that it holds open, and it opens its
 	// port before them.
-	for end := time.Now().Add(20 * time.Second); errors.Is(err, ErrNothing) && time.Now().Before(end); {
-		time.Sleep(50 * time.Millisecond)
+	for range wait.Attempts() {
+		if !errors.Is(err, ErrNothing) {
+			break
+		}
 		found, err = Discover(t.Context(), o)
 	}
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdmain"
 
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestMain lets this test binary be a real etcd, under the name etcd or as a
@@ -114,7 +115,7 @@ func kill(t *testing.T, c *exec.Cmd) {
 // awaitPort waits until something listens.
 func awaitPort(t *testing.T, address, log string) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for range wait.Attempts() {
 		if c, err := net.DialTimeout("tcp", address, time.Second); err == nil {
 			c.Close()
 			return

@@ -17,6 +17,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/pkg/v3/featuregate"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // build writes one member and repeats it in every state that an interruption
@@ -81,8 +83,7 @@ func TestThreeMembers(t *testing.T) {
 	root := t.TempDir()
 	old := newMembers(t, root, 3)
 	start(t, old...)
-	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	workload(t, old[0].client, 40)
 	rev := must(old[1].client.Get(ctx, "leased"))(t).Header.Revision
 	must(old[1].client.Compact(ctx, rev-20, clientv3.WithCompactPhysical()))(t)
@@ -157,7 +158,7 @@ func inspectUnderLoad(ctx context.Context, t *testing.T, m *member) {
 	}()
 	seen := map[int64]bool{}
 	// A busy machine takes longer to commit three times.
-	for start := time.Now(); time.Since(start) < time.Second || len(seen) < 3 && time.Since(start) < 30*time.Second; time.Sleep(10 * time.Millisecond) {
+	for start := time.Now(); time.Since(start) < time.Second || len(seen) < 3 && time.Since(start) < wait.StallLimit; time.Sleep(10 * time.Millisecond) {
 		d := must(datadir.Inspect(t.Context(), m.dir, ""))(t)
 		if !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 || len(d.DB.Value.Members) != 3 {
 			t.Errorf("under load: %+v", d)

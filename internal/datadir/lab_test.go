@@ -1,7 +1,6 @@
 package datadir_test
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -21,6 +20,8 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -84,7 +85,7 @@ func start(t *testing.T, ms ...*member) {
 	for _, m := range ms {
 		select {
 		case <-m.etcd.Server.ReadyNotify():
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.StallLimit):
 			t.Fatalf("%s does not become ready", m.name)
 		}
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{m.cfg.ListenClientUrls[0].String()}, Logger: zap.NewNop()})
@@ -228,8 +229,7 @@ func copyFile(t *testing.T, from, to string) {
 // guards the key "leased".
 func workload(t *testing.T, c *clientv3.Client, rounds int) clientv3.LeaseID {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	pad := strings.Repeat("x", 900)
 	lease := must(c.Grant(ctx, 3600))(t).ID
 	short := must(c.Grant(ctx, 3600))(t).ID

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// memoryKeysEnv says how many keys TestMemory gives to each task; a release is
+// memoryKeysEnv says how many keys TestIntegrationMemory gives to each task; a release is
 // tried with 20,000,000.
 const memoryKeysEnv = "SALVOR_MEMORY_KEYS"
 
@@ -33,7 +33,7 @@ const memoryChildEnv = "SALVOR_MEMORY_CHILD"
 // memory that this test has not.
 const memoryBound = 196 << 20
 
-// memoryTasks are what TestMemory measures, each in a process of its own.
+// memoryTasks are what TestIntegrationMemory measures, each in a process of its own.
 func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 	restore := func(ctx context.Context, dir, name string, compact bool) error {
 		_, err := Restore(ctx, RestoreOptions{
@@ -79,20 +79,20 @@ func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 	}
 }
 
-// TestMemoryChild is the process that TestMemory watches.
+// TestMemoryChild is the process that TestIntegrationMemory watches.
 func TestMemoryChild(t *testing.T) {
 	what := os.Getenv(memoryChildEnv)
 	if what == "" {
-		t.Skip("runs as a child of TestMemory only")
+		t.Skip("runs as a child of TestIntegrationMemory only")
 	}
 	if err := memoryTasks()[what](t.Context(), os.Getenv("SALVOR_MEMORY_DIR")); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestMemory: checking, restoring and replaying need no more memory for a db of
+// TestIntegrationMemory: checking, restoring and replaying need no more memory for a db of
 // many tiny keys than for any other.
-func TestMemory(t *testing.T) {
+func TestIntegrationMemory(t *testing.T) {
 	n, tasks := 2_000_000, []string{"check", "objects", "salvage"}
 	if s := os.Getenv(memoryKeysEnv); s != "" {
 		tasks = slices.Sorted(maps.Keys(memoryTasks()))

@@ -1,7 +1,6 @@
 package datadir_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // served restores in every way and asks a real etcd what it makes of it.
@@ -46,8 +47,7 @@ func (c crashed) serve(t *testing.T, compact bool, bump int64) {
 		t.Errorf("content %+v, want %+v", got, c.live)
 	}
 	if compact || bump > 0 {
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
+		ctx := wait.Context(t)
 		// A watch at the compacted revision itself is allowed; below it is not.
 		if w := <-m.client.Watch(ctx, "leased", clientv3.WithRev(c.live.Revision-1)); !errors.Is(w.Err(), rpctypes.ErrCompacted) {
 			t.Errorf("a watch from before: %v", w.Err())

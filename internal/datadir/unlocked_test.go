@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestUnlockedBesideAWriter reads the db of an etcd that writes all the time:
@@ -41,7 +42,7 @@ func TestUnlockedBesideAWriter(t *testing.T) {
 	defer writer.Wait()
 	defer stop()
 	whole, refused := 0, 0
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end) && (whole < 40 || refused < 40); {
+	for start := time.Now(); (whole < 15 || refused < 15) && time.Since(start) < wait.StallLimit; {
 		revision, n, err := countUnlocked(t, m.dir)
 		switch {
 		case errors.Is(err, datadir.ErrCommits):

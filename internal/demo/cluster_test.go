@@ -14,6 +14,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // small starts a cluster without objects.
@@ -64,9 +66,7 @@ func TestBooksOfALivingCluster(t *testing.T) {
 		t.Errorf("planted %d lost writes: %+v, %v", want, got, err)
 	}
 	w.Resume() // the writer meets the losses itself and writes on top of them
-	for deadline := time.Now().Add(5 * time.Second); w.Stats().Lost < want && time.Now().Before(deadline); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	wait.For(t, "the writer to notice the lost writes", func() bool { return w.Stats().Lost >= want })
 	if err := w.Stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -187,13 +187,13 @@ func TestMembersEndWithTheDemoAndAreFoundWhoeverStartedThem(t *testing.T) {
 	if err := c.Close(); err != nil { // the demo dies
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		one, _ := c.PIDs("m1")
 		three, _ := c.PIDs("m3")
 		if len(one)+len(three) == 0 {
 			break
 		}
-		if time.Now().After(deadline) {
+		if last {
 			t.Fatalf("orphans: %v %v", one, three)
 		}
 	}

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
+
+	"go.etcd.io/etcd/server/v3/storage/wal"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestMain lets this test binary be a member: the processes are real.
 func TestMain(m *testing.M) {
+	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
 		if err := RunMember(context.Background(), os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -31,7 +35,7 @@ func selfCommand(t *testing.T) []string {
 
 func soon(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.StallLimit)
 	t.Cleanup(cancel)
 	return ctx
 }

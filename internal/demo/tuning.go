@@ -19,7 +19,7 @@ type Tuning struct {
 	BatchLimit    int
 	// SnapshotCount is --snapshot-count; a snapshot flushes the db as well.
 	SnapshotCount uint64
-	// NoFsync gives up durability. Only for making a template.
+	// NoFsync gives up durability. It is for templates and tests.
 	NoFsync bool
 }
 

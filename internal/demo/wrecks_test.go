@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // run is one wrecked cluster.
@@ -260,8 +261,11 @@ func checkAllLost(t *testing.T, r run) {
 	if got := r.compare(t); got.Lost != r.after.Newer || got.Mismatched != 0 {
 		t.Errorf("%d writes came after the snapshot, found %d lost, %d of them by the writer; %d mismatched", r.after.Newer, got.Lost, r.w.Stats().Lost, got.Mismatched)
 	}
-	for deadline := time.Now().Add(5 * time.Second); r.watch.Account().Outcome != WatchCompacted; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	for last := range wait.Attempts() {
+		if r.watch.Account().Outcome == WatchCompacted {
+			break
+		}
+		if last {
 			t.Fatalf("the old watch was not told: %+v", r.watch.Account())
 		}
 	}

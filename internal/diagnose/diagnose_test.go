@@ -67,16 +67,16 @@ func TestUnknownIsNeverHealthy(t *testing.T) {
 		"db":      func(m *cluster.MemberFacts) { m.Disk.Value.DB = cluster.Unknown[cluster.DB]("taken") },
 		"log":     func(m *cluster.MemberFacts) { m.Disk.Value.Log = cluster.Unknown[cluster.Log]("taken") },
 	}
-	for name := range stories.All() {
+	for name, story := range stories.All() {
+		before := diagnose.Diagnose(story.World.Facts)
 		for what, away := range take {
-			for _, m := range stories.All()[name].World.Facts.Config.Members {
+			for _, m := range story.World.Facts.Config.Members {
 				n := m.Name
-				if len(stories.All()[name].World.Facts.Hosts[n[1]-'1'].Members) == 0 {
+				if len(story.World.Facts.Hosts[n[1]-'1'].Members) == 0 {
 					continue // nothing is known of this member anyway
 				}
 				t.Run(fmt.Sprintf("%s/%s/%s", name, what, n), func(t *testing.T) {
-					before := diagnose.Diagnose(stories.All()[name].World.Facts)
-					s := stories.All()[name]
+					s := stories.Named(name)
 					s.World.Snapshot(70)
 					away(s.World.M(n))
 					after := diagnose.Diagnose(s.World.Facts)

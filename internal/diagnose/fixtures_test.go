@@ -3,7 +3,6 @@ package diagnose_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 func find(d diagnose.Diagnosis, c diagnose.Code) (diagnose.Finding, bool) {
@@ -147,7 +147,7 @@ func worlds(t *testing.T) []world {
 		}})
 	}
 	for name := range stories.All() {
-		out = append(out, world{"story " + name, "", func() *stories.World { return stories.All()[name].World }})
+		out = append(out, world{"story " + name, "", func() *stories.World { return stories.Named(name).World }})
 	}
 	for name, build := range seeds() {
 		out = append(out, world{"seed " + name, "", build})
@@ -177,7 +177,7 @@ func TestTakenFacts(t *testing.T) {
 	switch {
 	case testing.Short():
 		every = 10
-	case os.Getenv("SALVOR_EXHAUSTIVE") != "":
+	case sample.Exhaustive():
 		every = 1
 	}
 	list := worlds(t)

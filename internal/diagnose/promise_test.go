@@ -3,12 +3,12 @@ package diagnose_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // acknowledged is the last entry that a client was told of, in every wreck that is thrown.
@@ -134,7 +134,7 @@ func (x wreck) gives(c diagnose.Candidate) uint64 {
 func TestNoPromiseIsFalse(t *testing.T) {
 	t.Parallel()
 	wrecks, promises, failures := uint64(1500), uint64(0), 0
-	if os.Getenv("SALVOR_EXHAUSTIVE") != "" {
+	if sample.Exhaustive() {
 		wrecks = 30_000
 	}
 	for seed := range wrecks {

@@ -45,4 +45,4 @@ func TestWhoVotes(t *testing.T) {
 	}
 }
 
-func removedLive() *stories.World { return stories.All()["removed"].World }
+func removedLive() *stories.World { return stories.Named("removed").World }

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // node is a real etcd member in this process.
@@ -89,7 +90,7 @@ func run(t *testing.T, n int) []*node {
 	for _, m := range all {
 		select {
 		case <-m.server.Server.ReadyNotify():
-		case <-time.After(20 * time.Second):
+		case <-time.After(wait.StallLimit):
 			t.Fatalf("%s is not ready", m.Name)
 		}
 	}

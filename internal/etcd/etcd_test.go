@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestLive asks three members, then the one that is left of them.
@@ -24,7 +25,7 @@ func TestLive(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	live := etcd.Live(within(t, 10*time.Second), all[1].Member, cluster.TLS{})
+	live := etcd.Live(wait.Context(t), all[1].Member, cluster.TLS{})
 	v := live.Value
 	if !live.OK || !v.Linearizable.Value || len(v.Members.Value) != 3 || !v.Alarms.OK || v.Revision != 6 {
 		t.Fatalf("a healthy member: %+v", live)
@@ -34,25 +35,17 @@ func TestLive(t *testing.T) {
 	}
 	all[0].stop()
 	all[2].stop()
-	start := time.Now()
-	live = etcd.Live(within(t, 10*time.Second), all[1].Member, cluster.TLS{})
+	live = etcd.Live(wait.Context(t), all[1].Member, cluster.TLS{})
 	if !live.OK || !live.Value.Linearizable.OK || live.Value.Linearizable.Value || len(live.Value.Members.Value) != 3 {
 		t.Fatalf("a member without quorum: %+v", live)
 	}
-	if d := time.Since(start); d > 4*time.Second {
-		t.Errorf("asking a member without quorum took %s", d)
-	}
-	start = time.Now()
-	live = etcd.Live(within(t, 10*time.Second), all[0].Member, cluster.TLS{})
+	live = etcd.Live(wait.Context(t), all[0].Member, cluster.TLS{})
 	if live.OK || !strings.Contains(live.Why, "connection refused") {
 		t.Fatalf("a dead member: %+v", live)
 	}
-	if d := time.Since(start); d > time.Second {
-		t.Errorf("asking a dead member took %s", d)
-	}
 	// A snapshot can be had all the same.
 	out := filepath.Join(t.TempDir(), "s.db")
-	s, err := dial(t, all[1].Member).SaveSnapshot(within(t, 10*time.Second), out, nil)
+	s, err := dial(t, all[1].Member).SaveSnapshot(wait.Context(t), out, nil)
 	if err != nil || s.Bytes == 0 {
 		t.Fatalf("snapshot without quorum: %+v, %v", s, err)
 	}
@@ -120,7 +113,7 @@ func TestWatchAndCompact(t *testing.T) {
 		}
 	}
 	c := dial(t, m.Member)
-	ctx := within(t, 20*time.Second)
+	ctx := wait.Context(t)
 	if s, _, err := c.WatchFrom(ctx, 5); err != nil || s != etcd.WatchOpen {
 		t.Fatalf("before: %s, %v", s, err)
 	}

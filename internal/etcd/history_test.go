@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestHistory reads what was deleted, and what was written, back to a compaction.
@@ -40,7 +40,7 @@ func TestHistory(t *testing.T) {
 	remove("/r/b")        // 11
 
 	c := dial(t, m.Member)
-	ctx := within(t, 20*time.Second)
+	ctx := wait.Context(t)
 	read := func(since int64, deletions bool) (out []string) {
 		t.Helper()
 		reach, err := c.History(ctx, "/r/", since, deletions, func(x etcd.Change) error {

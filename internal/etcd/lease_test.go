@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestTurn(t *testing.T) {
@@ -52,11 +53,11 @@ func TestTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	var third *etcd.Turn
-	for deadline := time.Now().Add(10 * ttl); ; time.Sleep(50 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if third, err = a.Take(t.Context(), key, "third", ttl); err == nil {
 			break
 		}
-		if !errors.Is(err, etcd.ErrTaken) || time.Now().After(deadline) {
+		if !errors.Is(err, etcd.ErrTaken) || last {
 			t.Fatal(err)
 		}
 	}

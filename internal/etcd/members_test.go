@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestReplace takes a member out of a living cluster that has just started,
@@ -25,7 +26,7 @@ func TestReplace(t *testing.T) {
 		}
 	}
 	<-all[0].server.Server.ReadyNotify()
-	ctx := within(t, 60*time.Second)
+	ctx := wait.Context(t)
 	c := dial(t, all[0].Member)
 	gone := cluster.ID(all[2].server.Server.MemberID())
 	all[2].stop()
@@ -86,7 +87,7 @@ func moveLeader(t *testing.T, all []*node) {
 		if s.Leader != s.MemberID {
 			continue
 		}
-		if err := c.MoveLeader(within(t, 10*time.Second), to); err != nil {
+		if err := c.MoveLeader(wait.Context(t), to); err != nil {
 			t.Fatal(err)
 		}
 		if s, err = c.Status(t.Context()); err != nil || s.Leader != to {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestPasswords asks an etcd that has users: with one, with the wrong one, with none,
@@ -23,7 +24,7 @@ func TestPasswords(t *testing.T) {
 		return cluster.TLS{User: "root", PasswordFile: path}
 	}
 	live := func(files cluster.TLS) cluster.Known[cluster.LiveMember] {
-		return etcd.Live(within(t, 10*time.Second), all[1].Member, files)
+		return etcd.Live(wait.Context(t), all[1].Member, files)
 	}
 	if l := live(as("secret")); !l.Value.Linearizable.Value {
 		t.Fatalf("a user where none is wanted: %+v", l)
@@ -58,7 +59,7 @@ func TestPasswords(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if s, err := c.SaveSnapshot(within(t, 10*time.Second), filepath.Join(t.TempDir(), "s.db"), nil); err != nil || s.Bytes == 0 {
+	if s, err := c.SaveSnapshot(wait.Context(t), filepath.Join(t.TempDir(), "s.db"), nil); err != nil || s.Bytes == 0 {
 		t.Errorf("a snapshot: %+v, %v", s, err)
 	}
 	for name, files := range map[string]cluster.TLS{"no file": {User: "root", PasswordFile: "/nowhere"}, "an empty one": as("")} {
@@ -82,7 +83,7 @@ func TestALearnerWithPasswords(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-all[0].server.Server.ReadyNotify()
-	ctx, raw := within(t, time.Minute), plainClient(t, members[0])
+	ctx, raw := wait.Context(t), plainClient(t, members[0])
 	files := cluster.TLS{User: "root", PasswordFile: filepath.Join(t.TempDir(), "password")}
 	for _, do := range []func() error{
 		func() error { _, err := dial(t, members[0]).AddLearner(ctx, members[1].PeerURLs); return err },

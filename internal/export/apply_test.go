@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-// TestAnAPIServerTakesIt: what is exported can be made on another cluster as it is, in the
+// TestIntegrationAnAPIServerTakesIt: what is exported can be made on another cluster as it is, in the
 // order of the parts.
-func TestAnAPIServerTakesIt(t *testing.T) {
+func TestIntegrationAnAPIServerTakesIt(t *testing.T) {
 	w := objectstest.New(t)
 	s, err := objects.Open(t.Context(), w.Snapshot(), w.Options())
 	if err != nil {

@@ -8,10 +8,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestAuditedByAnAPIServer reads what a real one has written down.
-func TestAuditedByAnAPIServer(t *testing.T) {
+// TestIntegrationAuditedByAnAPIServer reads what a real one has written down.
+func TestIntegrationAuditedByAnAPIServer(t *testing.T) {
 	root := t.TempDir()
 	log, policy, manifests := filepath.Join(root, "audit.log"), filepath.Join(root, "policy.yaml"), filepath.Join(root, "etc/kubernetes/manifests")
 	for path, text := range map[string]string{
@@ -42,7 +43,7 @@ spec: {containers: [{name: kube-apiserver, command: [kube-apiserver, --audit-log
 	if err := c.Delete(t.Context(), maps+"/a", uid, version); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		r, err := Audited(root, begun)
 		if err != nil {
 			t.Fatal(err)
@@ -52,7 +53,7 @@ spec: {containers: [{name: kube-apiserver, command: [kube-apiserver, --audit-log
 				return
 			}
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatalf("the deletion is not in the log: %+v", r)
 		}
 	}

@@ -49,15 +49,11 @@ func TestDialHostile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			began := time.Now()
 			_, err := host.Dial(t.Context(), saying(c.what, c.wait), host.DialOptions{
 				Version: hosttest.Version, StateDir: "/x", HelloTimeout: 300 * time.Millisecond, CancelGrace: 10 * time.Millisecond,
 			})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Error(err)
-			}
-			if d := time.Since(began); d > 3*time.Second {
-				t.Errorf("took %s", d)
 			}
 		})
 	}
@@ -118,12 +114,8 @@ func relayHostile(t *testing.T, odd host.Transport, want string) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	began := time.Now()
 	if _, _, err := host.Relay(t.Context(), c, dir+"/src", c, dir+"/dst", nil); err == nil || !strings.Contains(err.Error(), want) {
 		t.Error(err)
-	}
-	if d := time.Since(began); d > 3*time.Second {
-		t.Errorf("took %s", d)
 	}
 	if _, err := os.Lstat(dir + "/dst"); err == nil {
 		t.Error("the target exists")

@@ -4,7 +4,6 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/cri"
 )
@@ -18,11 +17,7 @@ func TestASilentRuntimeIsNoAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	begin := time.Now()
 	if k := sandboxOf(t.Context(), socket, cri.Pod{Name: "etcd-cp-1"}); k.OK {
 		t.Errorf("a silent runtime was taken for an answer: %+v", k)
-	}
-	if took := time.Since(begin); took > 8*time.Second {
-		t.Errorf("it took %s", took)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -22,11 +23,7 @@ func run(t *testing.T, m cluster.Member) (cluster.ProcessFacts, error) {
 	if err := exec.Command(m.Run.Process.Command[0], m.Run.Process.Command[1:]...).Start(); err != nil {
 		return cluster.ProcessFacts{}, err
 	}
-	for end := time.Now().Add(20 * time.Second); !Accepts(t.Context(), m); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s does not start", m.Name)
-		}
-	}
+	wait.For(t, "the member to start", func() bool { return Accepts(t.Context(), m) })
 	return Process(m)
 }
 
@@ -95,9 +92,7 @@ func TestNeighboursWithOneCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() })
-	for end := time.Now().Add(20 * time.Second); !Accepts(t.Context(), running) && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	wait.For(t, "the member to start", func() bool { return Accepts(t.Context(), running) })
 	for env, want := range map[string]bool{"ETCD_NAME=a": true, "ETCD_NAME=b": false, "ETCD_CONFIG_FILE=/b.yaml": false, "ETCD_DATA_DIR=data": false} {
 		m := cluster.Member{Name: "b", DataDir: filepath.Join(t.TempDir(), "data")}
 		m.Run.Process = &cluster.Process{Command: running.Run.Process.Command, Env: []string{env}}

@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // control is one machine with a real etcd and a real kube-apiserver.
@@ -138,13 +139,13 @@ func (c *control) api() cluster.APIServer {
 func (c *control) until(what string, ok func(cluster.APIServer) bool) cluster.APIServer {
 	c.t.Helper()
 	var a cluster.APIServer
-	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+	for range wait.Attempts() {
 		if a = c.api(); ok(a) {
 			return a
 		}
 	}
 	log, _ := os.ReadFile(filepath.Join(c.root, "var/log/pods/kube-system_kube-apiserver-cp-1_0/kube-apiserver/0.log"))
-	c.t.Fatalf("%s: not within 90 s: %+v\n%s", what, a, log[max(0, len(log)-2000):])
+	c.t.Fatalf("waiting for %s: %+v\n%s", what, a, log[max(0, len(log)-2000):])
 	return a
 }
 
@@ -252,9 +253,9 @@ func (c *control) leases() {
 	}
 }
 
-// TestRealAPIServer breaks a real API server over a real etcd and wants each
+// TestIntegrationRealAPIServer breaks a real API server over a real etcd and wants each
 // fault told apart: flag, etcd, key, certificate.
-func TestRealAPIServer(t *testing.T) {
+func TestIntegrationRealAPIServer(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")

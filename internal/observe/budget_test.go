@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -46,8 +47,9 @@ func (t *traveller) Observe(ctx context.Context, _ cluster.Config) (cluster.Host
 
 // TestTheWayThereIsNoLook: what the way of salvor itself to a new machine takes is not
 // taken from the look, unless it gets stuck.
-func TestTheWayThereIsNoLook(t *testing.T) {
-	t.Parallel()
+func TestTheWayThereIsNoLook(t *testing.T) { synctest.Test(t, testTheWayThereIsNoLook) }
+
+func testTheWayThereIsNoLook(t *testing.T) {
 	look := func(m *traveller, budget time.Duration) cluster.HostFacts {
 		return Gather(t.Context(), cluster.Config{}, []Reached{{Host: cluster.Host{Name: "new"}, Asker: m}}, time.Now(), budget, HashNone).Hosts[0]
 	}

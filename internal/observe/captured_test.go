@@ -110,9 +110,9 @@ func codesOf(d diagnose.Diagnosis) []string {
 	return out
 }
 
-// TestRealHazards writes objects through a real API server that hurt when they
+// TestIntegrationRealHazards writes objects through a real API server that hurt when they
 // are put back, takes a snapshot, and loses everything else.
-func TestRealHazards(t *testing.T) {
+func TestIntegrationRealHazards(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/test/captured"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // schedulerToken is that of a real kube-scheduler.
@@ -101,7 +102,7 @@ func (c *control) tokenConfig(token string) string {
 func (c *control) inLog(log, text string, times int) {
 	c.t.Helper()
 	var b []byte
-	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		var err error
 		if b, err = os.ReadFile(filepath.Join(c.root, schedulerLogs+log)); err != nil {
 			c.t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestServedByComponents reads what the scheduler's port shows: a certificate that
@@ -66,7 +67,10 @@ func TestRunningCommand(t *testing.T) {
 	}
 	defer func() { _ = in.Close(); _ = cmd.Wait() }()
 	var seen cluster.Seen
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && len(seen.Command) < 2; time.Sleep(20 * time.Millisecond) {
+	for range wait.Attempts() {
+		if len(seen.Command) >= 2 {
+			break
+		}
 		all, err := machine{}.running()
 		if err != nil {
 			t.Fatal(err)

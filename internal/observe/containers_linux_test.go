@@ -22,12 +22,14 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/integration"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestContainersOfARuntime asks a real containerd how real containers ended: by an
+// TestIntegrationContainersOfARuntime asks a real containerd how real containers ended: by an
 // exit code after a time, by the kernel for want of memory, and one that runs again
 // after it has ended; and for images that it has and has not.
-func TestContainersOfARuntime(t *testing.T) {
+func TestIntegrationContainersOfARuntime(t *testing.T) {
 	c := startContainerd(t)
 	pod := c.sandbox("etcd-h1")
 	scheduler := c.sandbox("kube-scheduler-h1")
@@ -74,19 +76,14 @@ type containerd struct {
 	configs            map[string]*cri.PodSandboxConfig
 }
 
-// programs are the lab's containerd and a runc; the test is skipped without them.
+// programs returns the directory of containerd and the path of runc.
 func programs(t *testing.T) (bin, runc string) {
 	t.Helper()
-	cache, err := os.UserCacheDir()
-	if err != nil || os.Getuid() != 0 {
+	ctr := integration.Program(t, "ctr")
+	if os.Getuid() != 0 {
 		t.Skip("only root may run a container runtime")
 	}
-	found, _ := filepath.Glob(filepath.Join(cache, "salvor", "lab", "bin", "containerd-*", "*", "ctr"))
-	roots, _ := filepath.Glob(filepath.Join(cache, "salvor", "lab", "root-*", "usr", "sbin", "runc"))
-	if len(found) == 0 || len(roots) == 0 || exec.Command(roots[0], "--version").Run() != nil {
-		t.Skip("there is no containerd of the lab here")
-	}
-	return filepath.Dir(found[0]), roots[0]
+	return filepath.Dir(ctr), integration.Installed(t, "/usr/sbin/runc")
 }
 
 func startContainerd(t *testing.T) *containerd {
@@ -167,11 +164,7 @@ func (c *containerd) importImage(ctr string) {
 	if err := os.WriteFile(archive, c.tar(map[string][]byte{sum(config) + ".json": config, "manifest.json": []byte(manifest), "layer.tar": layer}), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
-	for end := time.Now().Add(20 * time.Second); exec.Command(ctr, "-a", c.socket, "version").Run() != nil; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatal("containerd does not answer")
-		}
-	}
+	wait.For(c.t, "containerd to answer", func() bool { return exec.Command(ctr, "-a", c.socket, "version").Run() == nil })
 	c.must(exec.Command(ctr, "-a", c.socket, "-n", "k8s.io", "images", "import", "--local", "--snapshotter", "native", "--label", "io.cri-containerd.image=managed", archive))
 }
 
@@ -204,8 +197,8 @@ func (c *containerd) tar(files map[string][]byte) []byte {
 
 // limit bounds one question to the runtime, also of the cleaning up.
 func (c *containerd) limit() context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	time.AfterFunc(31*time.Second, cancel)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
+	time.AfterFunc(wait.StallLimit, cancel)
 	return ctx
 }
 
@@ -245,12 +238,12 @@ func (c *containerd) run(pod, name string, attempt uint32, memory int64, arg str
 
 func (c *containerd) await(id string) {
 	c.t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		r, err := c.runtime.ContainerStatus(c.limit(), &cri.ContainerStatusRequest{ContainerId: id})
 		if err == nil && r.Status.State == cri.ContainerState_CONTAINER_EXITED {
 			return
 		}
-		if err != nil || time.Now().After(end) {
+		if err != nil || last {
 			c.t.Fatalf("container %s does not end: %v", id, err)
 		}
 	}
@@ -273,9 +266,9 @@ func (c *containerd) removeAll() {
 	}
 }
 
-// TestARuntimeWithoutCRI: containerd lives on with a damaged database, as it does with the
+// TestIntegrationARuntimeWithoutCRI: containerd lives on with a damaged database, as it does with the
 // configuration that Docker's package brings.
-func TestARuntimeWithoutCRI(t *testing.T) {
+func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
 	bin, _ := programs(t)
 	for name, config := range map[string]string{"switched off": "disabled_plugins = ['io.containerd.grpc.v1.cri']\n", "damaged": ""} {
 		m := machine{root: t.TempDir(), host: "cp-1"}
@@ -294,8 +287,11 @@ func TestARuntimeWithoutCRI(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 		answers := func() cluster.Known[bool] { return m.speaksCRI(t.Context(), m.at("/s")) }
-		for end := time.Now().Add(30 * time.Second); !answers().Value; time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(end) {
+		for last := range wait.Attempts() {
+			if answers().Value {
+				break
+			}
+			if last {
 				t.Fatalf("%s, and no kubelet needs it: %+v", name, answers())
 			}
 		}

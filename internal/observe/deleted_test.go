@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/captured"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // deleted takes a namespace and a custom resource definition away that a backup
@@ -52,9 +52,7 @@ func (c *control) deleted() {
 		c.body(http.MethodPut, namespaces+"/"+name+"/finalize", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+name+`"},"spec":{"finalizers":[]}}`)
 	}
 	c.body(http.MethodDelete, definitions+"/orders.example.com", "")
-	for end := time.Now().Add(30 * time.Second); c.ask(http.MethodGet, definitions+"/orders.example.com", "") == nil && time.Now().Before(end); {
-		time.Sleep(100 * time.Millisecond)
-	}
+	wait.For(c.t, "the CRD to be deleted", func() bool { return c.ask(http.MethodGet, definitions+"/orders.example.com", "") != nil })
 	f := c.whole(place)
 	d := diagnose.Diagnose(f)
 	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "the namespace shop;", diagnose.DefinitionDeleted: "the custom resource definition orders.example.com;"} {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestReadingMakesWay: what reads much has a lower priority than an etcd, and what
@@ -32,7 +34,7 @@ func TestReadingMakesWay(t *testing.T) {
 		if n := nice(); n != before {
 			t.Errorf("nice %d from the first moment, %d before", n, before)
 		}
-		for end := time.Now().Add(30 * time.Second); nice() == before && time.Now().Before(end); {
+		for end := time.Now().Add(wait.StallLimit); nice() == before && time.Now().Before(end); {
 		}
 		return nice()
 	}

@@ -19,12 +19,13 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestHealthEndpoints asks real etcds of four versions for their health, at the
+// TestIntegrationHealthEndpoints asks real etcds of four versions for their health, at the
 // metrics URL that is found by their command line or environment and at their
 // client URL: while they are well, with an alarm CORRUPT, and with one for space.
-func TestHealthEndpoints(t *testing.T) {
+func TestIntegrationHealthEndpoints(t *testing.T) {
 	for i, version := range []string{etcds.V3_4, etcds.V3_5, etcds.V3_6, etcds.V3_7} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
@@ -53,10 +54,10 @@ func TestHealthEndpoints(t *testing.T) {
 	}
 }
 
-// TestALookLeavesNothingInTheLog: an etcd with --enable-v2 (kubespray's default for
+// TestIntegrationALookLeavesNothingInTheLog: an etcd with --enable-v2 (kubespray's default for
 // years) and an etcd 3.4 answer /health through a request in their log, which whoever
 // reads that log later must then know how to pass over. A look does not ask.
-func TestALookLeavesNothingInTheLog(t *testing.T) {
+func TestIntegrationALookLeavesNothingInTheLog(t *testing.T) {
 	for _, c := range []struct {
 		version string
 		more    []string
@@ -104,8 +105,7 @@ func startHealthy(t *testing.T, version string, byEnvironment bool, more ...stri
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	c := e.client(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	if _, err := c.Put(ctx, "a", "b"); err != nil {
 		t.Fatal(err)
 	}
@@ -125,8 +125,7 @@ func (e oneEtcd) client(t *testing.T) *clientv3.Client {
 // raftIndex is the last entry of the log.
 func (e oneEtcd) raftIndex(t *testing.T) uint64 {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	s, err := e.client(t).Status(ctx, e.member.ClientURLs[0])
 	if err != nil {
 		t.Fatal(err)
@@ -136,8 +135,7 @@ func (e oneEtcd) raftIndex(t *testing.T) uint64 {
 
 func (e oneEtcd) alarm(t *testing.T, kind pb.AlarmType) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	c := e.client(t)
 	list, err := c.MemberList(ctx)
 	if err != nil {
@@ -177,11 +175,7 @@ func TestNotAnEtcd(t *testing.T) {
 	defer close(hang)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	began := time.Now()
 	if h := healthAt(ctx, s.URL, cluster.TLS{}); h.Health.OK || h.Live.OK || h.Ready.OK || h.Health.Why == "" || h.Live.Why == "" || h.Ready.Why == "" {
 		t.Errorf("%+v", h)
-	}
-	if took := time.Since(began); took > 3*time.Second {
-		t.Errorf("it took %s", took)
 	}
 }

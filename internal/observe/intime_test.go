@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // hanging makes a file of which nobody can open an end until the test is over,
@@ -47,7 +48,7 @@ func inSomeTime(t *testing.T, look func(ctx context.Context) (wrong []string)) {
 		}()
 		select {
 		case wrong = <-done:
-		case <-time.After(budget + 30*time.Second):
+		case <-time.After(budget + wait.StallLimit):
 			t.Fatal("the answer hangs with the disk")
 		}
 		cancel()

@@ -7,17 +7,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestRealFullRuntime fills the file system below a machine's containers: no API
+// TestIntegrationRealFullRuntime fills the file system below a machine's containers: no API
 // server is started there.
-func TestRealFullRuntime(t *testing.T) {
+func TestIntegrationRealFullRuntime(t *testing.T) {
 	t.Parallel()
 	c := newControl(t)
 	c.manifest("kube-apiserver", "kube-apiserver", "--secure-port="+strconv.Itoa(c.port))
@@ -34,9 +34,9 @@ func TestRealFullRuntime(t *testing.T) {
 	c.keepAs(captured.Fixture{Code: diagnose.NodeDiskFull, Cause: diagnose.NodeDiskFull, Also: []diagnose.Code{diagnose.APIDown}, Facts: c.whole("")})
 }
 
-// TestRealAddress starts an etcd at an address that the machine does not have any
+// TestIntegrationRealAddress starts an etcd at an address that the machine does not have any
 // more.
-func TestRealAddress(t *testing.T) {
+func TestIntegrationRealAddress(t *testing.T) {
 	t.Parallel()
 	c := newControl(t)
 	c.manifest("kube-apiserver", "kube-apiserver", "--secure-port="+strconv.Itoa(c.port))
@@ -59,10 +59,10 @@ func TestRealAddress(t *testing.T) {
 func (c *control) whenEtcd(ok func(cluster.MemberFacts) bool) {
 	c.t.Helper()
 	var m cluster.MemberFacts
-	for end := time.Now().Add(40 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		if m = c.whole("").Hosts[0].Members[0]; ok(m) {
 			return
 		}
 	}
-	c.t.Fatalf("not within 40 s: %+v", m)
+	c.t.Fatalf("the member is still %+v", m)
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestNeighbours reads the table of a network of its own, in which one neighbour
@@ -43,11 +44,11 @@ func TestNeighbours(t *testing.T) {
 	defer func() { _ = other.Process.Kill(); _ = other.Wait() }()
 	mine, _ := os.Readlink("/proc/thread-self/ns/net")
 	pid := "/proc/" + strconv.Itoa(other.Process.Pid)
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if theirs, err := os.Readlink(pid + "/ns/net"); err == nil && theirs != mine {
 			break
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatal("the other namespace is not made")
 		}
 	}

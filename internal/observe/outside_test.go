@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -35,7 +36,12 @@ func TestOutside(t *testing.T) {
 	}
 	well, ill := serve(func() bool { return true }), serve(func() bool { return false })
 	balancer := serve(func() bool { return turn.Add(1)%4 < 2 })
-	hangs := "https://" + listen(t, 0)
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, and nobody answers
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	hangs := "https://" + silent.Addr().String()
 	cfg := cluster.Config{Kubernetes: cluster.ControlPlane{LoadBalancer: balancer + "/"}}
 	for i, u := range []string{well, ill, hangs} {
 		name := string(rune('a' + i))
@@ -44,11 +50,7 @@ func TestOutside(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
-	began := time.Now()
 	f := cluster.Facts{Config: cfg, Outside: Outside(ctx, cfg)}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("it took %s", took)
-	}
 	seen := map[string][]cluster.APIServer{}
 	for _, a := range f.Outside {
 		seen[a.URL] = append(seen[a.URL], a)

@@ -45,9 +45,9 @@ func (c *control) hold() net.Conn {
 	return conn
 }
 
-// TestRealOverload has a client take the only place of a real API server, and a
+// TestIntegrationRealOverload has a client take the only place of a real API server, and a
 // real scheduler and Salvor be turned away.
-func TestRealOverload(t *testing.T) {
+func TestIntegrationRealOverload(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")

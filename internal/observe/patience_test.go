@@ -3,32 +3,25 @@ package observe
 import (
 	"context"
 	"errors"
-	"net"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
 
-// caller reaches a machine by waiting for the first byte that it says.
-type caller struct {
-	address string
-	takes   time.Duration
-}
+// caller is a host that takes some time to reach, and some more to answer.
+type caller struct{ reach, takes time.Duration }
 
 func (c caller) Reach(ctx context.Context) error {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.address)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	_, err = conn.Read(make([]byte, 1))
-	if ctx.Err() != nil {
+	select {
+	case <-ctx.Done():
 		return context.Cause(ctx)
+	case <-time.After(c.reach):
+		return nil
 	}
-	return err
 }
 
 func (c caller) Observe(ctx context.Context, _ cluster.Config) (cluster.HostFacts, error) {
@@ -56,70 +49,40 @@ func (caller) HashAt(context.Context, cluster.Config, string, int64) (cluster.Ha
 	return cluster.HashKV{}, errors.New("no member")
 }
 
-// listen accepts connections and says something after a while; never when the
-// while is 0.
-func listen(t *testing.T, after time.Duration) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		var held []net.Conn // one that nobody holds is closed by the collector
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				for _, c := range held {
-					_ = c.Close()
-				}
-				return
-			}
-			held = append(held, conn)
-			if after > 0 {
-				time.AfterFunc(after, func() { _, _ = conn.Write([]byte{1}) })
-			}
-		}
-	}()
-	return l.Addr().String()
-}
-
-// TestPatience: a machine that accepts connections and says nothing is given up
-// soon after all others have answered, and not before; one that is only slower
-// than they are is waited for.
+// TestPatience: a host that accepts connections and says nothing is given up soon
+// after all others have answered, and not before. One that is only slower than the
+// others is waited for.
 func TestPatience(t *testing.T) {
-	t.Parallel()
-	silent := listen(t, 0)
+	const budget, quick = 6 * time.Second, time.Millisecond
+	silent := caller{reach: time.Hour}
 	for name, c := range map[string]struct {
-		others      []caller
-		reached     int
-		least, most time.Duration
+		others []caller
+		want   time.Duration
 	}{
-		"others answered at once":    {[]caller{{listen(t, time.Millisecond), 0}, {listen(t, time.Millisecond), 0}}, 2, patienceLeast, patienceLeast + 1500*time.Millisecond},
-		"another one answers later":  {[]caller{{listen(t, time.Millisecond), 3 * time.Second}}, 1, 3 * time.Second, 4500 * time.Millisecond},
-		"all ways are slow":          {[]caller{{listen(t, 700*time.Millisecond), 0}}, 1, patienceTimes * 700 * time.Millisecond, 5500 * time.Millisecond},
-		"one is slow, and not dead":  {[]caller{{listen(t, time.Millisecond), 0}, {listen(t, 1200*time.Millisecond), 0}}, 2, patienceLeast, 8 * time.Second},
-		"nobody else, until the end": {nil, 0, 6 * time.Second, 7 * time.Second},
+		"others answered at once":    {[]caller{{reach: quick}, {reach: quick}}, patienceLeast},
+		"another one answers later":  {[]caller{{reach: quick, takes: 3 * time.Second}}, quick + 3*time.Second},
+		"all connections are slow":   {[]caller{{reach: 700 * time.Millisecond}}, patienceTimes * 700 * time.Millisecond},
+		"one is slow, and not dead":  {[]caller{{reach: quick}, {reach: 1200 * time.Millisecond}}, patienceLeast},
+		"nobody else, until the end": {nil, budget},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
 			var hosts []Reached
-			for _, o := range append([]caller{{silent, 0}}, c.others...) {
-				hosts = append(hosts, Reached{Host: cluster.Host{Name: o.address}, Asker: o})
+			for i, o := range append([]caller{silent}, c.others...) {
+				hosts = append(hosts, Reached{Host: cluster.Host{Name: fmt.Sprint("host-", i)}, Asker: o})
 			}
 			began := time.Now()
-			f := Gather(t.Context(), cluster.Config{}, hosts, began, 6*time.Second, HashNone)
+			f := Gather(t.Context(), cluster.Config{}, hosts, began, budget, HashNone)
 			took, reached := time.Since(began), 0
 			for _, h := range f.Hosts {
 				if h.Reached.OK {
 					reached++
 				}
 			}
-			if took < c.least || took > c.most || reached != c.reached {
-				t.Errorf("%s, %d reached: %v", took, reached, f.Hosts)
+			if (took-c.want).Abs() > 100*time.Millisecond || reached != len(c.others) {
+				t.Errorf("%s: reached %d hosts in %s, want %d in %s: %v", name, reached, took, len(c.others), c.want, f.Hosts)
 			}
 			if why := f.Hosts[0].Reached.Why; len(c.others) > 0 && !strings.Contains(why, "all others had answered") {
-				t.Errorf("the silent one: %s", why)
+				t.Errorf("%s: the silent host: %s", name, why)
 			}
 		})
 	}
@@ -133,10 +96,11 @@ func (talker) Spoke() bool { return true }
 // TestPatienceWithATalker: salvor travels to one machine for the first time,
 // while all others have it already.
 func TestPatienceWithATalker(t *testing.T) {
-	t.Parallel()
-	hosts := []Reached{{Asker: caller{listen(t, time.Millisecond), 0}}, {Asker: talker{caller{listen(t, patienceLeast+time.Second), 0}}}}
-	f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 6*time.Second, HashNone)
-	if !f.Hosts[0].Reached.OK || !f.Hosts[1].Reached.OK {
-		t.Errorf("given up: %v", f.Hosts)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		hosts := []Reached{{Asker: caller{reach: time.Millisecond}}, {Asker: talker{caller{reach: patienceLeast + time.Second}}}}
+		f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 6*time.Second, HashNone)
+		if !f.Hosts[0].Reached.OK || !f.Hosts[1].Reached.OK {
+			t.Errorf("given up: %v", f.Hosts)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // quarantineForgotten has a wave held for a minute, and another for a day.
@@ -19,7 +20,10 @@ func (c *control) quarantineForgotten() {
 		defer c.body(http.MethodDelete, path+"/"+wave, "")
 	}
 	var got []string
-	for end := time.Now().Add(time.Minute); len(got) == 0 && time.Now().Before(end); {
+	for range wait.Attempts() {
+		if len(got) != 0 {
+			break
+		}
 		got = c.node(c.t.Context()).Objects.Value.Quarantine.Value.First
 	}
 	if !slices.Equal(got, []string{"webhooks"}) {

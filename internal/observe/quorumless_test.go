@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // trio is a cluster of three etcd processes, each on a host of its own.
@@ -85,15 +86,14 @@ func TestRunningWithoutQuorum(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	const objects = 30
 	for i := range objects {
 		if _, err := client.Put(ctx, fmt.Sprintf("/registry/configmaps/default/c%d", i), `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"c"}}`); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) { // the last batch comes to the disk
+	for last := range wait.Attempts() { // the last batch comes to the disk
 		f := c.look()
 		if !f.Live.OK || !f.Disk.OK || !f.Disk.Value.DB.OK {
 			t.Fatalf("live %+v, disk %+v", f.Live, f.Disk)
@@ -103,7 +103,7 @@ func TestRunningWithoutQuorum(t *testing.T) {
 		} else if db.Revision == 1+objects {
 			break
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatal("what was acknowledged does not come to the disk")
 		}
 	}
@@ -130,11 +130,7 @@ func TestRunningWithoutQuorum(t *testing.T) {
 	want("runs on without a quorum", true)
 	c.kill(2)
 	c.start(2)
-	for end := time.Now().Add(20 * time.Second); !process(ctx, c.cfg.Members[2]).Value.Running || !held(c.cfg.Members[2].DB()); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("it is not started")
-		}
-	}
+	wait.For(t, "the member to start", func() bool { return process(ctx, c.cfg.Members[2]).Value.Running && held(c.cfg.Members[2].DB()) })
 	want("was started without a quorum", false)
 }
 
@@ -155,7 +151,7 @@ func (c *trio) thaw(i int)   { _ = c.procs[i].Process.Signal(syscall.SIGCONT) }
 // ready waits until every member serves.
 func (c *trio) ready() {
 	c.t.Helper()
-	for end := time.Now().Add(60 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		all := true
 		for _, m := range c.cfg.Members {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -166,7 +162,7 @@ func (c *trio) ready() {
 		if all {
 			return
 		}
-		if time.Now().After(end) {
+		if last {
 			c.t.Fatal("no three members serve")
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // saver is a single etcd of which snapshots are saved.
@@ -59,8 +60,7 @@ func newSaver(t *testing.T) *saver {
 // save writes once and saves a snapshot, whose time is that of its age.
 func (s *saver) save(path string, age time.Duration) string {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 60*time.Second)
-	defer cancel()
+	ctx := wait.Context(s.t)
 	if _, err := s.client.Put(ctx, "/registry/configmaps/default/c", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"c"}}`); err != nil {
 		s.t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/test/captured"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // object is one thing to be stored: where it is posted, and what.
@@ -89,10 +90,10 @@ func trusted() string {
 	return string(b)
 }
 
-// TestRealStoredHazards lets a real API server store what hurts after a restore and
+// TestIntegrationRealStoredHazards lets a real API server store what hurts after a restore and
 // finds it in the db of its etcd at rest, and, while both live, what the API
 // itself tells.
-func TestRealStoredHazards(t *testing.T) {
+func TestIntegrationRealStoredHazards(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")
@@ -106,8 +107,8 @@ func TestRealStoredHazards(t *testing.T) {
 	c.until("an API server that is ready", isReady)
 	for _, o := range hazardousObjects() {
 		var err error
-		for end := time.Now().Add(30 * time.Second); ; time.Sleep(200 * time.Millisecond) { // a definition is served after a moment
-			if err = c.post(o.path, o.body); err == nil || time.Now().After(end) {
+		for last := range wait.Attempts() { // a definition is served after a moment
+			if err = c.post(o.path, o.body); err == nil || last {
 				break
 			}
 		}
@@ -244,7 +245,7 @@ func (c *control) remember(serving cluster.NodeFacts, h cluster.Known[cluster.Ha
 func (c *control) live() {
 	c.t.Helper()
 	var o cluster.APIObjects
-	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
+	for range wait.Attempts() {
 		n := c.node(context.Background())
 		if !n.Objects.OK {
 			continue

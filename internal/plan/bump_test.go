@@ -19,7 +19,7 @@ func TestBumpFollowsWhatWasSeen(t *testing.T) {
 	for _, c := range []struct {
 		seen, index int64
 	}{{0, 0}, {0, 5_000_000_000}, {plan.DefaultBump * 3, 0}} {
-		w := stories.All()["all-lost"].World
+		w := stories.Named("all-lost").World
 		source := int64(0)
 		for i := range w.Facts.Hosts {
 			h := &w.Facts.Hosts[i]
@@ -68,7 +68,7 @@ func TestQuotaIsLookedAt(t *testing.T) {
 		{100 << 20, "", false}, {3 << 30, "", true}, {3 << 30, "--quota-backend-bytes=8589934592", false},
 		{9 << 30, "--quota-backend-bytes=8589934592", true}, {3 << 30, "--quota-backend-bytes=0", true}, {90 << 30, "--quota-backend-bytes=-1", false},
 	} {
-		w := stories.All()["majority-lost"].World
+		w := stories.Named("majority-lost").World
 		for _, m := range []string{"m1", "m2", "m3"} {
 			if d := &w.M(m).Disk; d.OK && d.Value.DB.OK {
 				d.Value.DB.Value.InUse = c.size

@@ -19,7 +19,7 @@ func choices() plan.Choices { return plan.Choices{Case: "case-1", Token: "token-
 
 func build(t *testing.T, name string) (plan.Plan, error) {
 	t.Helper()
-	f := stories.All()[name].World.Facts
+	f := stories.Named(name).World.Facts
 	return plan.Build(f, diagnose.Diagnose(f), choices())
 }
 
@@ -154,7 +154,7 @@ func TestRemainsBesideUnreadPlaces(t *testing.T) {
 // TestNoDefragmentationWithoutRoom: it writes a second db, and would take a serving
 // member's last room.
 func TestNoDefragmentationWithoutRoom(t *testing.T) {
-	w := stories.All()["no-space"].World
+	w := stories.Named("no-space").World
 	w.M("m2").Space = cluster.Is(cluster.Space{Path: "/", TotalBytes: 8 << 30, FreeBytes: 4096})
 	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) {
 		t.Fatalf("got %v, want a refusal", err)
@@ -162,7 +162,7 @@ func TestNoDefragmentationWithoutRoom(t *testing.T) {
 }
 
 func TestIntactDataIsNeverRestoredOver(t *testing.T) {
-	f := stories.All()["stopped"].World.Snapshot(10).Facts
+	f := stories.Named("stopped").World.Snapshot(10).Facts
 	c := choices()
 	c.Source = "snapshot:hm1:/b/s.db"
 	if _, err := plan.Build(f, diagnose.Diagnose(f), c); !errors.Is(err, plan.ErrRefused) {
@@ -171,7 +171,7 @@ func TestIntactDataIsNeverRestoredOver(t *testing.T) {
 }
 
 func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
-	f := stories.All()["majority-lost"].World.Facts
+	f := stories.Named("majority-lost").World.Facts
 	p, err := plan.Build(f, diagnose.Diagnose(f), choices())
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +189,7 @@ func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
 	if diff := cmp.Diff(strings.Fields(want), got); diff != "" {
 		t.Error(diff)
 	}
-	f = stories.All()["member-lost"].World.Facts
+	f = stories.Named("member-lost").World.Facts
 	if p, err = plan.Build(f, diagnose.Diagnose(f), choices()); err != nil {
 		t.Fatal(err)
 	}

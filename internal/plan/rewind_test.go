@@ -13,7 +13,7 @@ const theSnapshot = "snapshot:hm1:/b/s.db"
 
 func TestGoingBackInTime(t *testing.T) {
 	for story, says := range map[string]string{"healthy": "", "stopped": "", "given-up-spare": "", "certs-expired": "refuses", "disk-full": "refuses"} {
-		p, err := from(stories.All()[story].World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
+		p, err := from(stories.Named(story).World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
 		refused(t, story, err, says)
 		if err == nil && (!warns(p, "warning.rewind") || p.Loss.Revisions.OK != (story == "stopped") || p.TakesOver()) {
 			t.Errorf("%s: it loses %+v: %v", story, p.Loss.Revisions, p.Warnings)

@@ -43,7 +43,7 @@ func TestTarget(t *testing.T) {
 		{"older programs were put in", "majority-lost", "3.6.0", []string{"3.5.21", "3.5.21", "3.5.21"}, "3.5"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := stories.All()[c.story].World
+			w := stories.Named(c.story).World
 			recorded(w, c.recorded)
 			program(w, c.programs...)
 			p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
@@ -68,7 +68,7 @@ func TestTarget(t *testing.T) {
 
 // TestASnapshotThatNamesNoVersion is not taken for one of the version of a member's db.
 func TestASnapshotThatNamesNoVersion(t *testing.T) {
-	w := stories.All()["majority-lost"].World
+	w := stories.Named("majority-lost").World
 	w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.6.0"
 	p, err := from(w, theSnapshot)
 	if s, _ := p.Step("build-member@m1"); err != nil || s.Action.(action.BuildMember).Target != "" {

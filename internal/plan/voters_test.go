@@ -82,7 +82,7 @@ func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
 			t.Errorf("%d of %d answer: %q, %v; want %q", x.answering, x.voters, got, b.err, x.want)
 		}
 	}
-	b := builderOf(forcedPod(stories.All()["no-space"].World.Dead("m3")))
+	b := builderOf(forcedPod(stories.Named("no-space").World.Dead("m3")))
 	b.voters, b.answering = 0, 0
 	if b.makeRoom(); b.err == nil {
 		t.Errorf("a plan against the quota stops one of the last two voters: %s", stepsOf(b.plan))

@@ -3,14 +3,14 @@ package recreate
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestTry asks a real API server about objects that cannot come back as they were.
-func TestTry(t *testing.T) {
+// TestIntegrationTry asks a real API server about objects that cannot come back as they were.
+func TestIntegrationTry(t *testing.T) {
 	c := apiserver.Start(t).Client(t)
 	make := func(group, resource, written string) Object {
 		t.Helper()
@@ -24,11 +24,11 @@ func TestTry(t *testing.T) {
 	make("", "services", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"thief","namespace":"default"},"spec":{"type":"NodePort","clusterIP":"10.96.5.5","ports":[{"port":80,"nodePort":30555}]}}`)
 	definition := make("apiextensions.k8s.io", "customresourcedefinitions", `{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"widgets.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
 		"names":{"plural":"widgets","singular":"widget","kind":"Widget","listKind":"WidgetList"},"versions":[{"name":"v2","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}`)
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if all, err := c.Served(t.Context(), "/apis/example.com/v2"); err == nil && len(all) > 0 {
 			break
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatalf("%s is not served", definition)
 		}
 	}

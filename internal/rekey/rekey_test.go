@@ -123,7 +123,7 @@ func (d disks) talk(t *testing.T, now time.Time) {
 	}
 }
 
-func TestKeysChange(t *testing.T) {
+func TestIntegrationKeysChange(t *testing.T) {
 	all, now := machines(t), time.Now()
 	d := disksOf(all)
 	d["a"], d["b"] = map[string][]byte{}, map[string][]byte{}

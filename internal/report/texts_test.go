@@ -52,10 +52,10 @@ func TestNoTextHasAHole(t *testing.T) {
 	}
 	look("ghost", ghost)
 	for name := range stories.All() {
-		look(name, stories.All()[name].World)
+		look(name, stories.Named(name).World)
 		for _, n := range stories.Needs() {
 			for host := range 3 {
-				if w := stories.All()[name].World; host < len(w.Facts.Hosts) && w.Take(n, host) {
+				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.Take(n, host) {
 					look(fmt.Sprintf("%s without %s of %d", name, n, host), w)
 				}
 			}

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // two are two hosts, each with a folder that a plan sets aside, one after the
@@ -325,13 +326,13 @@ func (x *two) serves() string {
 	ended := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(ended) }()
 	x.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if log, err := os.ReadFile(x.at("a", "etcd.log")); bytes.Contains(log, []byte("ready to serve client requests")) {
-			return dir
-		} else if time.Now().After(end) {
-			x.Fatalf("etcd does not serve: %v\n%s", err, log)
+	wait.Until(x, "etcd to serve", func() error {
+		if log, err := os.ReadFile(x.at("a", "etcd.log")); !bytes.Contains(log, []byte("ready to serve client requests")) {
+			return errors.Join(err, errors.New(string(log)))
 		}
-	}
+		return nil
+	})
+	return dir
 }
 
 // TestAMemberThatCameBackIsStoppedAgain on a resume, unless its files were read

@@ -20,12 +20,17 @@ func Add(key, en, zh string, names ...string) {
 	if Has(key) {
 		panic("say: the catalogue has " + key + " already")
 	}
-	pairs := []string{"%", "%%"}
+	added[key] = entry{numbered(en, names), numbered(zh, names)}
+}
+
+// numbered turns a text with {name} placeholders into a format string. It avoids
+// strings.Replacer, whose construction for each text would slow every start of salvor.
+func numbered(text string, names []string) string {
+	text = strings.ReplaceAll(text, "%", "%%")
 	for i, name := range names {
-		pairs = append(pairs, "{"+name+"}", fmt.Sprintf("%%[%d]s", i+1))
+		text = strings.ReplaceAll(text, "{"+name+"}", fmt.Sprintf("%%[%d]s", i+1))
 	}
-	numbered := strings.NewReplacer(pairs...)
-	added[key] = entry{numbered.Replace(en), numbered.Replace(zh)}
+	return text
 }
 
 // find looks a key up in the tables, one table a file.

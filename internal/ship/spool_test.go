@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func check(t *testing.T, err error) {
@@ -43,10 +44,10 @@ func writeAndPurge(t *testing.T, s spool) (last error) {
 		check(t, w.Save(&raftpb.HardState{Term: new(uint64(1)), Commit: &i}, []*raftpb.Entry{{Term: new(uint64(1)), Index: &i, Data: make([]byte, 200<<10)}}))
 		last = s.keep(1)
 		check(t, w.ReleaseLockTo(i+1))
-		for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+		for last := range wait.Attempts() {
 			if files, _ := datadir.LogFiles(s.wal); len(files) <= 3 {
 				break
-			} else if time.Now().After(end) {
+			} else if last {
 				t.Fatalf("etcd cannot purge: %v", files)
 			}
 		}

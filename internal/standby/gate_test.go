@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestGate asks a real API server, whose data is the first one's or its own by the UID that is wanted.
-func TestGate(t *testing.T) {
+// TestIntegrationGate asks a real API server, whose data is the first one's or its own by the UID that is wanted.
+func TestIntegrationGate(t *testing.T) {
 	server, silent := apiserver.Start(t), fmt.Sprint("https://127.0.0.1:", ports.Free(t))
 	g := Gate{APIs: []string{silent, server.URL}, Kubeconfig: server.Kubeconfig, KubeSystemUID: "the first one's"}
 	waits := func(limit time.Duration, heard func()) (said []string, err error) {
@@ -47,8 +47,8 @@ func TestGate(t *testing.T) {
 	}
 }
 
-// TestAGateThatCannotAskFails, and does not blame the standby.
-func TestAGateThatCannotAskFails(t *testing.T) {
+// TestIntegrationAGateThatCannotAskFails, and does not blame the standby.
+func TestIntegrationAGateThatCannotAskFails(t *testing.T) {
 	server := apiserver.Start(t)
 	dir := filepath.Dir(server.Kubeconfig) // it names files beside it
 	good, err := os.ReadFile(server.Kubeconfig)

@@ -1,13 +1,11 @@
 package startup
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdmain"
 
@@ -15,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestMain lets this test binary be an etcd where it is called so.
@@ -46,8 +45,7 @@ func etcd(t *testing.T) string {
 // join the cluster that the override names: nobody answers there.
 func joins(t *testing.T, what string, argv, env []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Env, cmd.Dir = append([]string{"PATH=/usr/bin:/bin"}, env...), t.TempDir()
 	out, _ := cmd.CombinedOutput()

@@ -6,16 +6,17 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/test/nut"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestRead(t *testing.T) {
+func TestIntegrationRead(t *testing.T) {
 	u := nut.Start(t)
 	for status, want := range map[string]Reading{"OL CHRG": {false, false, time.Minute}, "OB DISCHRG": {true, false, time.Hour}, "OB LB": {true, true, 0}, "OB CAL": {false, false, time.Second}} {
 		u.Set(status, int(want.Runtime.Seconds()))
-		for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		for last := range wait.Attempts() {
 			if got, err := Read(t.Context(), u.Name); got == want && err == nil {
 				break
-			} else if time.Now().After(end) {
+			} else if last {
 				t.Fatalf("%s: %+v, %v", status, got, err)
 			}
 		}

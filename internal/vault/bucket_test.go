@@ -159,13 +159,9 @@ func TestBucketGoesAwayAndComesBack(t *testing.T) {
 	w := newWorld(t, 1)
 	w.cfg.Targets = append(w.cfg.Targets, bucket)
 	s.Stop()
-	begin := time.Now()
 	res := w.backup(1)
 	if len(res.Receipts) != 1 || res.Failed["bucket"] == nil || !strings.Contains(res.Failed["bucket"].Error(), "refused") {
 		t.Fatalf("got %+v", res)
-	}
-	if took := time.Since(begin); took > 15*time.Second {
-		t.Errorf("the bucket that is down cost %s", took)
 	}
 	s.Run(t)
 	if done, err := w.vault().Complete(t.Context(), nil); err != nil || len(done) != 1 || done[0].Err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/target"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // sink is a target that takes its time for each chunk of four bytes.
@@ -62,7 +63,7 @@ func spread(t *testing.T, text string, cfg Config, sinks ...*sink) (gone []error
 
 // inNoTime runs a test with a clock that jumps, and ends it if it goes in circles.
 func inNoTime(t *testing.T, test func(*testing.T)) {
-	defer time.AfterFunc(20*time.Second, func() { panic(t.Name() + " does not end") }).Stop()
+	defer time.AfterFunc(wait.StallLimit, func() { panic(t.Name() + " does not end") }).Stop()
 	synctest.Test(t, test)
 }
 

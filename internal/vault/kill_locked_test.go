@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestKillLocked kills a process that backs up and prunes on a bucket with object
+// TestIntegrationKillLocked kills a process that backs up and prunes on a bucket with object
 // lock, by a clock that is far ahead: it believes that all locks have ended, and
 // the bucket does not. Whatever was whole stays whole there, and what was not
 // begins to exist never.
-func TestKillLocked(t *testing.T) {
+func TestIntegrationKillLocked(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)

@@ -26,6 +26,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // childEnv makes this test binary the process that is killed.
@@ -256,7 +257,7 @@ func TestKill(t *testing.T) {
 	w.cfg.Targets = append(w.cfg.Targets, bucket)
 	seed, said := uint64(1), map[string]bool{}
 	const seeds = 0x5a17
-	kills := 50
+	kills := sample.Size(16, 50)
 	if n, err := strconv.Atoi(os.Getenv("SALVOR_KILLS")); err == nil {
 		kills = 2 * n // so many in backups, and in prunes
 	}
@@ -293,7 +294,7 @@ func TestKill(t *testing.T) {
 		w.mu.Unlock()
 		w.nothingLost(said, i%10 == 9)
 	}
-	if len(said) < 15 {
+	if len(said) < 3+kills/5 {
 		t.Errorf("only %d backups were made: the kills came too early to say anything", len(said))
 	}
 	w.pass(48 * time.Hour)

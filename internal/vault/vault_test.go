@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
+	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
@@ -162,14 +163,11 @@ func TestSealing(t *testing.T) {
 	})
 }
 
-// TestWithoutSalvor does what README.txt says, with the programs of the
+// TestIntegrationWithoutSalvor does what README.txt says, with the programs of the
 // distribution.
-func TestWithoutSalvor(t *testing.T) {
-	for _, program := range []string{"age", "zstd"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("needs the programs age and zstd: %v", err)
-		}
-	}
+func TestIntegrationWithoutSalvor(t *testing.T) {
+	integration.Installed(t, "age")
+	integration.Installed(t, "zstd")
 	w := newWorld(t, 1)
 	w.backup(1)
 	readme, err := os.ReadFile(filepath.Join(w.folders["disk1"], "README.txt"))

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-// TestThroughARealAPIServer on host b; that of a is dead.
-func TestThroughARealAPIServer(t *testing.T) {
+// TestIntegrationThroughARealAPIServer on host b; that of a is dead.
+func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	t.Parallel()
 	const dead = "https://127.0.0.1:1"
 	s, unit := apiserver.Start(t), cluster.Component{Systemd: "kube-apiserver"}

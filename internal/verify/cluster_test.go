@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // compactedAt is the revision up to which the members have forgotten.
@@ -97,7 +98,7 @@ func start(t *testing.T, name string) cluster.Member {
 	t.Cleanup(e.Close)
 	select {
 	case <-e.Server.ReadyNotify():
-	case <-time.After(time.Minute):
+	case <-time.After(wait.StallLimit):
 		t.Fatalf("%s is not ready", name)
 	}
 	return cluster.Member{Name: name, Host: "h", DataDir: c.Dir, ClientURLs: []string{client.String()}, PeerURLs: []string{peer.String()}}

@@ -44,7 +44,7 @@ func TestPrepare(t *testing.T) {
 // TestWhatARenewalMayStart: nothing, where a diagnosis finds more than certificates wrong.
 func TestWhatARenewalMayStart(t *testing.T) {
 	for scenario, want := range map[string]plan.Restarts{"certs-expired": plan.Together, "majority-lost": plan.None, "all-lost": plan.None, "stopped": plan.None} {
-		if got := restarts(nil, diagnose.Diagnose(stories.All()[scenario].World.Facts)); got != want {
+		if got := restarts(nil, diagnose.Diagnose(stories.Named(scenario).World.Facts)); got != want {
 			t.Errorf("%s: %v, want %v", scenario, got, want)
 		}
 	}

@@ -19,13 +19,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/test/integration"
 )
 
-// TestARefusedChangeOfThePoolIsNotForgotten: HAProxy's file is broken while the webhook is down.
-func TestARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
-	if _, err := os.Stat("/usr/sbin/haproxy"); err != nil {
-		t.Skip("install haproxy")
-	}
+// TestIntegrationARefusedChangeOfThePoolIsNotForgotten: HAProxy's file is broken while the webhook is down.
+func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
+	integration.Installed(t, "/usr/sbin/haproxy")
 	dir, heard := t.TempDir(), make(chan string, 9)
 	var up atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -1,6 +1,6 @@
-// Package build makes what the lab's machines consist of: programs from pinned
-// Go modules, a root file system from Debian's packages, container images and
-// containerd's store. Everything is kept in a cache outside the tree, in
+// Package build makes what the tests and the lab's machines run: programs from
+// pinned Go modules, a root file system from Debian's packages, container images
+// and containerd's store. Everything is kept in a cache outside the tree, in
 // folders whose names say the versions, and made once.
 package build
 

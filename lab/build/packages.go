@@ -6,45 +6,85 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// Packages installs what is missing on this machine of Debian's packages.
+// Package is a Debian package, and a program that shows whether it is installed.
+type Package struct{ Name, Program string }
+
+// Packages installs the Debian packages that the lab needs on this machine.
 func (b *Builder) Packages(ctx context.Context) error {
-	need := [][2]string{ // a program and the package that holds it
-		{"debootstrap", "debootstrap"}, {"systemd-nspawn", "systemd-container"}, {"ip", "iproute2"},
-		{"haproxy", "haproxy"}, {"ebtables", "iptables"}, {"ssh", "openssh-client"},
-		{"nsenter", "util-linux"}, {"losetup", "mount"}, {"mkfs.ext4", "e2fsprogs"},
-	}
+	return b.Install(ctx, []Package{
+		{"debootstrap", "debootstrap"}, {"systemd-container", "systemd-nspawn"}, {"iproute2", "ip"},
+		{"haproxy", "haproxy"}, {"iptables", "ebtables"}, {"openssh-client", "ssh"}, {"openssl", "openssl"},
+		{"util-linux", "nsenter"}, {"mount", "losetup"}, {"e2fsprogs", "mkfs.ext4"},
+		{"postgresql", "pg_ctlcluster"}, {"nut-server", "/lib/nut/upsd"},
+	})
+}
+
+// Install installs those of the packages that are missing.
+func (b *Builder) Install(ctx context.Context, packages []Package) error {
 	var missing []string
-	for _, n := range need {
-		if _, err := exec.LookPath(n[0]); err != nil {
-			missing = append(missing, n[1])
+	for _, p := range packages {
+		if _, err := exec.LookPath(p.Program); err != nil {
+			missing = append(missing, p.Name)
 		}
 	}
 	if len(missing) == 0 {
 		return nil
 	}
+	list := strings.Join(missing, " ")
 	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("this machine lacks %s, and apt-get to install them: the lab needs Debian 12 or its like", strings.Join(missing, ", "))
+		return fmt.Errorf("this machine has no apt-get: install the equivalents of the Debian packages %s", list)
 	}
-	done := b.Tell.Step("install %s", strings.Join(missing, ", "))
-	defer done()
-	env := []string{"DEBIAN_FRONTEND=noninteractive"}
-	install := proc.Cmd{Args: append([]string{"apt-get", "install", "-y", "-q", "--no-install-recommends"}, missing...), Env: env}
-	if _, err := install.Output(ctx); err == nil {
-		return nil
-	}
-	if err := proc.Run(ctx, "apt-get", "update", "-q"); err != nil {
-		return fmt.Errorf("update the package lists: %w", err)
-	}
-	if _, err := install.Output(ctx); err != nil {
-		return fmt.Errorf("install packages: %w", err)
+	defer b.Tell.Step("install %s", list)()
+	for _, args := range [][]string{{"update"}, append([]string{"install", "-y", "--no-install-recommends"}, missing...)} {
+		if err := aptGet(ctx, args...); err != nil {
+			return fmt.Errorf("%w\nrun \"sudo apt-get install %s\" and try again", err, list)
+		}
 	}
 	return nil
+}
+
+// aptGet runs apt-get as root, through sudo for other users.
+func aptGet(ctx context.Context, args ...string) error {
+	line := append([]string{"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q"}, args...)
+	if os.Geteuid() != 0 {
+		line = append([]string{"sudo"}, line...)
+	}
+	return proc.Run(ctx, line...)
+}
+
+// ErrNotPackaged means that this machine's distribution does not have etcd 3.4.
+var ErrNotPackaged = errors.New("etcd " + EtcdDebian + " is only packaged for Debian 12")
+
+// debianEtcd extracts the server from Debian's package without installing it.
+func (b *Builder) debianEtcd(ctx context.Context) (string, error) {
+	path := filepath.Join(b.Cache, "etcds", EtcdDebian, "debian-"+runtime.GOARCH, "etcd")
+	if release, _ := os.ReadFile("/etc/os-release"); !strings.Contains(string(release), "VERSION_CODENAME="+suite) {
+		return "", ErrNotPackaged
+	}
+	return path, b.once(ctx, path, "extract etcd "+EtcdDebian, func(ctx context.Context, part string) error {
+		work, err := os.MkdirTemp(filepath.Dir(path), "unpack-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(work)
+		extract := proc.Cmd{Dir: work, Args: []string{"sh", "-ec", "apt-get download etcd-server; dpkg-deb -x etcd-server_" + EtcdDebian + "-*.deb ."}}
+		if _, err := extract.Output(ctx); err != nil { // the package lists may be missing or out of date
+			if err := aptGet(ctx, "update"); err != nil {
+				return err
+			}
+			if _, err := extract.Output(ctx); err != nil {
+				return err
+			}
+		}
+		return os.Rename(filepath.Join(work, "usr", "bin", "etcd"), part)
+	})
 }
 
 // Privileged says whether the lab may work here at all: on Linux, as root.

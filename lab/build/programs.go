@@ -12,14 +12,16 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// The pinned versions; the modules that hold them are in lab/modules and
-// test/etcds.
+// The pinned versions; the modules that hold them are in lab/modules,
+// test/etcds and test/s3server.
 const (
 	Kubernetes = "1.36.3"
 	Containerd = "2.4.2"
 	CoreDNS    = "1.14.7"
 	Etcd       = "3.7.3" // of the kubeadm layout, unless told otherwise
 	EtcdOld    = "3.5.21"
+	EtcdDebian = "3.4.23"
+	versitygw  = "1.8.0"
 	own        = "1" // of the lab's own programs; count up to have them built again
 )
 
@@ -38,9 +40,10 @@ func programs() map[string]program {
 	minor := strings.Split(Kubernetes, ".")[1]
 	kube := fmt.Sprintf("-s -w -X %[1]s.gitVersion=v%[2]s -X %[1]s.gitMajor=1 -X %[1]s.gitMinor=%[3]s -X %[1]s.gitTreeState=clean", meta, Kubernetes, minor)
 	all := map[string]program{
-		"coredns": {cache: "coredns-" + CoreDNS, dir: "lab/modules/coredns", pkg: "github.com/coredns/coredns", ldflags: "-s -w"},
-		"pause":   {cache: "own-" + own, dir: ".", pkg: "./lab/build/pause", ldflags: "-s -w"},
-		"web":     {cache: "own-" + own, dir: ".", pkg: "./lab/build/web", ldflags: "-s -w"},
+		"coredns":   {cache: "coredns-" + CoreDNS, dir: "lab/modules/coredns", pkg: "github.com/coredns/coredns", ldflags: "-s -w"},
+		"versitygw": {cache: "versitygw-" + versitygw, dir: "test/s3server/versitygw", pkg: "github.com/versity/versitygw/cmd/versitygw", ldflags: "-s -w"},
+		"pause":     {cache: "own-" + own, dir: ".", pkg: "./lab/build/pause", ldflags: "-s -w"},
+		"web":       {cache: "own-" + own, dir: ".", pkg: "./lab/build/web", ldflags: "-s -w"},
 	}
 	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubeadm", "kubectl", "kubelet"} {
 		all[name] = program{cache: "kubernetes-" + Kubernetes, dir: "lab/modules/kubernetes", pkg: "k8s.io/kubernetes/cmd/" + name, ldflags: kube}
@@ -63,21 +66,17 @@ func (b *Builder) Program(ctx context.Context, name string) (string, error) {
 	return path, b.compile(ctx, p, name, path)
 }
 
-// EtcdProgram is Program for etcd, etcdctl and etcdutl of a version. The old
-// versions share modules and cache with the tests' oracles (test/etcds).
+// EtcdProgram is Program for etcd, etcdctl and etcdutl of a version.
 func (b *Builder) EtcdProgram(ctx context.Context, version, name string) (string, error) {
 	pkg := map[string]string{"etcd": "server", "etcdctl": "etcdctl", "etcdutl": "etcdutl"}[name]
 	if pkg == "" {
 		return "", fmt.Errorf("%q is no program of etcd", name)
 	}
-	p := program{pkg: "go.etcd.io/etcd/" + pkg + "/v3"}
-	path := filepath.Join(b.Cache, "etcds", version, runtime.Version(), name)
-	if version == Etcd {
-		p.dir, p.ldflags = "lab/modules/etcd-3.7", "-s -w"
-		path = filepath.Join(b.Cache, "lab", "bin", "etcd-"+version, runtime.Version(), name)
-	} else {
-		p.dir = filepath.Join("test", "etcds", "v"+version)
+	if version == EtcdDebian && name == "etcd" {
+		return b.debianEtcd(ctx)
 	}
+	p := program{dir: filepath.Join("test", "etcds", "v"+version), pkg: "go.etcd.io/etcd/" + pkg + "/v3", ldflags: "-s -w"}
+	path := filepath.Join(b.Cache, "etcds", version, runtime.Version(), name)
 	if _, err := os.Stat(filepath.Join(b.Tree, p.dir, "go.mod")); err != nil {
 		return "", fmt.Errorf("etcd %s has no module: take one of %s", version, strings.Join(b.EtcdVersions(), ", "))
 	}
@@ -87,7 +86,7 @@ func (b *Builder) EtcdProgram(ctx context.Context, version, name string) (string
 // EtcdVersions are the versions that can be built, oldest first.
 func (b *Builder) EtcdVersions() []string {
 	found, _ := filepath.Glob(filepath.Join(b.Tree, "test", "etcds", "v*", "go.mod"))
-	all := []string{Etcd}
+	var all []string
 	for _, path := range found {
 		all = append(all, strings.TrimPrefix(filepath.Base(filepath.Dir(path)), "v"))
 	}

@@ -1,23 +1,15 @@
-// Package apiserver finds the real kube-apiserver that tests start.
+// Package apiserver starts a real kube-apiserver for integration tests.
 package apiserver
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/integration"
 )
 
-// Program gives the path of the kube-apiserver that the lab has built, of the
-// last version in order of names; without one the test is skipped.
+// Program returns the path of kube-apiserver. The other Kubernetes programs are
+// built into the same directory.
 func Program(t testing.TB) string {
 	t.Helper()
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	found, err := filepath.Glob(filepath.Join(cache, "salvor", "lab", "bin", "kubernetes-*", "*", "kube-apiserver"))
-	if err != nil || len(found) == 0 {
-		t.Skip("no kube-apiserver: the lab builds it (go run ./lab up)")
-	}
-	return found[len(found)-1]
+	return integration.Program(t, "kube-apiserver")
 }

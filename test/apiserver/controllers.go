@@ -3,8 +3,9 @@ package apiserver
 import (
 	"bytes"
 	"os"
-	"path/filepath"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/integration"
 )
 
 // Controllers runs some of a real controller manager until the test ends. They share one
@@ -17,6 +18,6 @@ func (s Server) Controllers(t testing.TB, names string) {
 	}
 	own := s.Kubeconfig + ".controllers"
 	write(t, own, bytes.Replace(text, []byte("secret-of-the-test"), []byte("controllers"), 1))
-	run(t, own+".log", filepath.Join(filepath.Dir(Program(t)), "kube-controller-manager"), "--kubeconfig="+own, "--controllers="+names,
+	run(t, own+".log", integration.Program(t, "kube-controller-manager"), "--kubeconfig="+own, "--controllers="+names,
 		"--leader-elect=false", "--secure-port=0", "--pvclaimbinder-sync-period=1s", "--horizontal-pod-autoscaler-sync-period=1s")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // Server is a real kube-apiserver with a real etcd of its own. Nothing else of a control
@@ -81,12 +82,12 @@ func (s Server) Client(t testing.TB) *kube.Client {
 func (s Server) await(t testing.TB, log string) {
 	t.Helper()
 	c := s.Client(t)
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		err := c.Ready(t.Context())
 		if err == nil {
 			return
 		}
-		if time.Now().After(end) {
+		if last {
 			said, _ := os.ReadFile(log)
 			t.Fatalf("the API server is not ready: %v\n%s", err, said[max(0, len(said)-3000):])
 		}

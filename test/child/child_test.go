@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestLivesAsLongAsTheTest(t *testing.T) {
@@ -32,7 +34,7 @@ func TestLivesAsLongAsTheTest(t *testing.T) {
 	for i := 0; i < cap(ended) && !t.Failed(); i++ {
 		select {
 		case <-ended:
-		case <-time.After(10 * time.Second):
+		case <-time.After(wait.StallLimit):
 			t.Fatal("a program outlives its test")
 		}
 	}

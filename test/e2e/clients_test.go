@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestWrongClientFiles: a cluster in good health that Salvor cannot ask,
+// TestIntegrationWrongClientFiles: a cluster in good health that Salvor cannot ask,
 // because its own certificate, key or authority is wrong, is left alone.
-func TestWrongClientFiles(t *testing.T) {
+func TestIntegrationWrongClientFiles(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	other := newLab(t, t.TempDir(), 1, ports.Several(t, 2))
@@ -56,9 +56,9 @@ func unsaid(other *lab) func(*cluster.Config) {
 	}
 }
 
-// TestWrongClientFilesOfTheDead: before anything is done to dead members it
+// TestIntegrationWrongClientFilesOfTheDead: before anything is done to dead members it
 // must be clear that they can be asked afterwards.
-func TestWrongClientFilesOfTheDead(t *testing.T) {
+func TestIntegrationWrongClientFilesOfTheDead(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -69,8 +69,8 @@ func TestWrongClientFilesOfTheDead(t *testing.T) {
 	unchanged(t, before, l.kept())
 }
 
-// TestBadSnapshots: nothing is left but a snapshot that is none.
-func TestBadSnapshots(t *testing.T) {
+// TestIntegrationBadSnapshots: nothing is left but a snapshot that is none.
+func TestIntegrationBadSnapshots(t *testing.T) {
 	t.Parallel()
 	good := snapshot(t, 3)
 	flipped := bytes.Clone(good)
@@ -99,9 +99,9 @@ func TestBadSnapshots(t *testing.T) {
 	}
 }
 
-// TestPackedSnapshot: nothing is left but a snapshot that has to be unpacked first. That
+// TestIntegrationPackedSnapshot: nothing is left but a snapshot that has to be unpacked first. That
 // is said, and not that all is lost.
-func TestPackedSnapshot(t *testing.T) {
+func TestIntegrationPackedSnapshot(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m1", "m2", "m3")
@@ -119,9 +119,9 @@ func TestPackedSnapshot(t *testing.T) {
 	unchanged(t, before, l.kept())
 }
 
-// TestSnapshotOfAnotherCluster: it is sound, but none of its members is ours.
+// TestIntegrationSnapshotOfAnotherCluster: it is sound, but none of its members is ours.
 // That it loses so and so many revisions cannot be said.
-func TestSnapshotOfAnotherCluster(t *testing.T) {
+func TestIntegrationSnapshotOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	for name, lost := range map[string][]string{"nothing left": {"m1", "m2", "m3"}, "a survivor left": {"m2", "m3"}} {
 		t.Run(name, func(t *testing.T) {

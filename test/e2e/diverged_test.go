@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestOutvotedMember: one member serves a value that the others do not have, and etcd says
+// TestIntegrationOutvotedMember: one member serves a value that the others do not have, and etcd says
 // nothing. It is replaced only when the operator says that the quorum counts.
-func TestOutvotedMember(t *testing.T) {
+func TestIntegrationOutvotedMember(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"go.etcd.io/etcd/server/v3/storage/wal"
+
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
@@ -21,6 +23,7 @@ var program string
 // TestMain builds the program once. This binary itself is what every etcd
 // member runs in.
 func TestMain(m *testing.M) {
+	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
 		if err := demo.RunMember(context.Background(), os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -22,8 +22,8 @@ func (l *lab) sameBytes(before map[string]string) {
 	unchanged(l.t, before, now)
 }
 
-// TestForeignFolder: where a data dir ought to be lies something else.
-func TestForeignFolder(t *testing.T) {
+// TestIntegrationForeignFolder: where a data dir ought to be lies something else.
+func TestIntegrationForeignFolder(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -36,9 +36,9 @@ func TestForeignFolder(t *testing.T) {
 	unchanged(t, before, l.kept())
 }
 
-// TestLinkedDataDir: a data dir is a symbolic link. The new data has to lie on
+// TestIntegrationLinkedDataDir: a data dir is a symbolic link. The new data has to lie on
 // the disk to which it leads.
-func TestLinkedDataDir(t *testing.T) {
+func TestIntegrationLinkedDataDir(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -74,8 +74,8 @@ func separateWAL(t *testing.T) *lab {
 	return l
 }
 
-// TestSeparateWAL: log and data dir are swapped together, and back.
-func TestSeparateWAL(t *testing.T) {
+// TestIntegrationSeparateWAL: log and data dir are swapped together, and back.
+func TestIntegrationSeparateWAL(t *testing.T) {
 	t.Parallel()
 	l := separateWAL(t)
 	n := l.node("m1")
@@ -93,8 +93,8 @@ func TestSeparateWAL(t *testing.T) {
 	}
 }
 
-// TestStateDirIsAFile: Salvor has nowhere to keep its lock and its case.
-func TestStateDirIsAFile(t *testing.T) {
+// TestIntegrationStateDirIsAFile: Salvor has nowhere to keep its lock and its case.
+func TestIntegrationStateDirIsAFile(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")

@@ -22,6 +22,7 @@ import (
 
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // raw is etcd's own client of a member, for what Salvor does not do.
@@ -40,17 +41,17 @@ func (l *lab) raw(name string) *clientv3.Client {
 	return c
 }
 
-// TestAVoteForNobody: a voter was added and never started, and then another member
+// TestIntegrationAVoteForNobody: a voter was added and never started, and then another member
 // lost its disk. Two of four are no quorum, and what they hold is everything.
-func TestAVoteForNobody(t *testing.T) {
+func TestIntegrationAVoteForNobody(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
 	c, why := l.raw("m1"), ""
-	l.eventually(30*time.Second, func() bool { // etcd wants its members to have known one another for 5 s
-		_, err := c.MemberAdd(within(t, 5*time.Second), []string{local(ports.Free(t))})
+	l.eventually(func() bool { // etcd wants its members to have known one another for 5 s
+		_, err := c.MemberAdd(wait.Context(t), []string{local(ports.Free(t))})
 		why = fmt.Sprint(err)
 		return err == nil
 	}, func() string { return "no member could be added: " + why })
@@ -70,15 +71,15 @@ func TestAVoteForNobody(t *testing.T) {
 	}
 }
 
-// TestEtcdWithPasswords: Salvor says what it lacks, and with it a cluster that has
+// TestIntegrationEtcdWithPasswords: Salvor says what it lacks, and with it a cluster that has
 // users is recovered like any other.
-func TestEtcdWithPasswords(t *testing.T) {
+func TestIntegrationEtcdWithPasswords(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
-	c, ctx := l.raw("m1"), within(t, 20*time.Second)
+	c, ctx := l.raw("m1"), wait.Context(t)
 	for _, do := range []func() error{
 		func() error { _, err := c.RoleAdd(ctx, "root"); return err },
 		func() error { _, err := c.UserAdd(ctx, "root", "open sesame"); return err },
@@ -110,17 +111,17 @@ func TestEtcdWithPasswords(t *testing.T) {
 	}
 }
 
-// busyLooks names how often TestNobodyIsAccused looks; a few times without it.
+// busyLooks names how often TestIntegrationNobodyIsAccused looks; a few times without it.
 const busyLooks = "SALVOR_BUSY_LOOKS"
 
 // busyWrites is how many writes a second have to be acknowledged meanwhile, if busyLooks
 // is set: other tests beside it take the time that is needed for that.
 const busyWrites = 500
 
-// TestNobodyIsAccused looks again and again at three healthy members that take 500
+// TestIntegrationNobodyIsAccused looks again and again at three healthy members that take 500
 // writes a second while every processor is busy with something else. That the machine
 // is starved may be said; nothing else is wrong, and nothing is to be done.
-func TestNobodyIsAccused(t *testing.T) {
+func TestIntegrationNobodyIsAccused(t *testing.T) {
 	looks, full := 3, false
 	if n, err := strconv.Atoi(os.Getenv(busyLooks)); err == nil {
 		looks, full = n, true

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestWhatARestoreHasUndone: somebody insists on a snapshot although a disk has more. The
+// TestIntegrationWhatARestoreHasUndone: somebody insists on a snapshot although a disk has more. The
 // report names the command that lists the rest, and the command does.
-func TestWhatARestoreHasUndone(t *testing.T) {
+func TestIntegrationWhatARestoreHasUndone(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // start runs members, as an init system would.
@@ -61,11 +62,7 @@ func (l *lab) kill(names ...string) {
 		}
 	}
 	for _, name := range names {
-		for end := time.Now().Add(10 * time.Second); len(l.pids(name)) > 0; time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(end) {
-				l.t.Fatalf("%s does not end", name)
-			}
-		}
+		wait.For(l.t, "the member to end", func() bool { return len(l.pids(name)) == 0 })
 	}
 }
 
@@ -89,7 +86,7 @@ func (l *lab) ready(names ...string) {
 	for _, name := range names {
 		c := l.dial(name)
 		why := ""
-		l.eventually(30*time.Second, func() bool {
+		l.eventually(func() bool {
 			ctx, cancel := context.WithTimeout(l.t.Context(), 2*time.Second)
 			defer cancel()
 			k := c.Linearizable(ctx)
@@ -99,10 +96,13 @@ func (l *lab) ready(names ...string) {
 	}
 }
 
-func (l *lab) eventually(d time.Duration, ok func() bool, why func() string) {
+func (l *lab) eventually(ok func() bool, why func() string) {
 	l.t.Helper()
-	for end := time.Now().Add(d); !ok(); time.Sleep(30 * time.Millisecond) {
-		if time.Now().After(end) {
+	for last := range wait.Attempts() {
+		if ok() {
+			break
+		}
+		if last {
 			l.t.Fatal(why())
 		}
 	}
@@ -117,7 +117,7 @@ func (l *lab) tail(name string) string {
 func (l *lab) put(name, prefix string, n int) int64 {
 	l.t.Helper()
 	c := l.dial(name)
-	ctx := within(l.t, 30*time.Second)
+	ctx := wait.Context(l.t)
 	rev := int64(0)
 	for i := range n {
 		r, err := c.PutSeen(ctx, fmt.Sprintf("/registry/configmaps/default/%s-%03d", prefix, i), prefix, time.Hour)
@@ -129,14 +129,14 @@ func (l *lab) put(name, prefix string, n int) int64 {
 
 func (l *lab) has(name, prefix string, i int) bool {
 	l.t.Helper()
-	_, found, err := l.dial(name).Read(within(l.t, 10*time.Second), fmt.Sprintf("/registry/configmaps/default/%s-%03d", prefix, i))
+	_, found, err := l.dial(name).Read(wait.Context(l.t), fmt.Sprintf("/registry/configmaps/default/%s-%03d", prefix, i))
 	must(l.t, err)
 	return found
 }
 
 func (l *lab) status(name string) cluster.LiveMember {
 	l.t.Helper()
-	s, err := l.dial(name).Status(within(l.t, 10*time.Second))
+	s, err := l.dial(name).Status(wait.Context(l.t))
 	if err != nil {
 		l.t.Fatalf("ask %s: %v\n%s", name, err, l.tail(name))
 	}
@@ -147,7 +147,7 @@ func (l *lab) status(name string) cluster.LiveMember {
 func (l *lab) leader(names ...string) cluster.ID {
 	l.t.Helper()
 	var id cluster.ID
-	l.eventually(20*time.Second, func() bool {
+	l.eventually(func() bool {
 		id = l.status(names[0]).Leader
 		for _, n := range names {
 			if s := l.status(n); s.Leader != id {

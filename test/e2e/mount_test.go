@@ -50,9 +50,9 @@ func (l *lab) holdsAll() {
 	}
 }
 
-// TestFullDisk: the disk of one member is full, or becomes full while its new
+// TestIntegrationFullDisk: the disk of one member is full, or becomes full while its new
 // data dir is built.
-func TestFullDisk(t *testing.T) {
+func TestIntegrationFullDisk(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
@@ -71,8 +71,8 @@ func TestFullDisk(t *testing.T) {
 	l.resumes()
 }
 
-// TestFullStateDir: there is no room for the case's mirror.
-func TestFullStateDir(t *testing.T) {
+// TestIntegrationFullStateDir: there is no room for the case's mirror.
+func TestIntegrationFullStateDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
@@ -86,8 +86,8 @@ func TestFullStateDir(t *testing.T) {
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 }
 
-// TestReadOnlyFolder: the disk of a lost data dir cannot be written.
-func TestReadOnlyFolder(t *testing.T) {
+// TestIntegrationReadOnlyFolder: the disk of a lost data dir cannot be written.
+func TestIntegrationReadOnlyFolder(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
@@ -104,9 +104,9 @@ func TestReadOnlyFolder(t *testing.T) {
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 }
 
-// TestMountedDataDir: data dirs are mount points and cannot be renamed; what is
+// TestIntegrationMountedDataDir: data dirs are mount points and cannot be renamed; what is
 // in them is swapped.
-func TestMountedDataDir(t *testing.T) {
+func TestIntegrationMountedDataDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)
@@ -139,9 +139,9 @@ func same(t *testing.T, was map[string]string, from, to string) {
 	unchanged(t, moved, now)
 }
 
-// TestMountedWALDir: a WAL dir that is a mount point or a link stays what it is; the
+// TestIntegrationMountedWALDir: a WAL dir that is a mount point or a link stays what it is; the
 // files in it are swapped, and back.
-func TestMountedWALDir(t *testing.T) {
+func TestIntegrationMountedWALDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := separateWAL(t)

@@ -7,11 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMovedWhileRunning: two data dirs are moved away under their processes,
+// TestIntegrationMovedWhileRunning: two data dirs are moved away under their processes,
 // which go on serving from files that nobody finds any more.
-func TestMovedWhileRunning(t *testing.T) {
+func TestIntegrationMovedWhileRunning(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
@@ -31,10 +33,10 @@ func TestMovedWhileRunning(t *testing.T) {
 	l.salvor("diagnose").want(t, 0)
 }
 
-// TestMovedAndDying: etcd notices within half a minute that its files are gone
+// TestIntegrationMovedAndDying: etcd notices within half a minute that its files are gone
 // and ends; here just when the other one has been taken out. The run is broken off,
 // and a new recovery starts from the only disk that is left.
-func TestMovedAndDying(t *testing.T) {
+func TestIntegrationMovedAndDying(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
@@ -58,7 +60,7 @@ func TestMovedAndDying(t *testing.T) {
 func (l *lab) whenDone(step string, do func(salvor *os.Process), args ...string) result {
 	l.t.Helper()
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(within(l.t, 2*time.Minute), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
+	cmd := exec.CommandContext(wait.Context(l.t), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	must(l.t, cmd.Start())
 	ended := make(chan error, 1)

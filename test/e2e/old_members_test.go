@@ -75,7 +75,7 @@ func rebuilt(t *testing.T) (*lab, map[string]string) {
 func (l *lab) powerless(names ...string) {
 	l.t.Helper()
 	for _, name := range names {
-		l.eventually(10*time.Second, func() bool { return strings.Contains(l.tail(name), "cluster ID mismatch") || len(l.pids(name)) == 0 },
+		l.eventually(func() bool { return strings.Contains(l.tail(name), "cluster ID mismatch") || len(l.pids(name)) == 0 },
 			func() string { return name + " was never refused by the new members:\n" + l.tail(name) })
 	}
 	for end := time.Now().Add(severalElections); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
@@ -118,9 +118,9 @@ func (l *lab) sameAs(was identity, rev int64, names ...string) {
 	}
 }
 
-// TestOldMembersStayOut: all old disks come back, more than a quorum of the old
+// TestIntegrationOldMembersStayOut: all old disks come back, more than a quorum of the old
 // cluster, while the new members run. They join nothing and take no client.
-func TestOldMembersStayOut(t *testing.T) {
+func TestIntegrationOldMembersStayOut(t *testing.T) {
 	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)
@@ -136,9 +136,9 @@ func TestOldMembersStayOut(t *testing.T) {
 	l.salvor("diagnose").want(t, 0, "healthy")
 }
 
-// TestOldMemberStartsFirst: the old member is there before any new one, on its
+// TestIntegrationOldMemberStartsFirst: the old member is there before any new one, on its
 // own ports. This is how a reused token let it become the leader of them all.
-func TestOldMemberStartsFirst(t *testing.T) {
+func TestIntegrationOldMemberStartsFirst(t *testing.T) {
 	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)

@@ -47,10 +47,10 @@ func filled(t *testing.T) *lab {
 	return l
 }
 
-// TestPageRecoveryOfBrokenDBs: every db is broken in its tree, every log is gone, and
+// TestIntegrationPageRecoveryOfBrokenDBs: every db is broken in its tree, every log is gone, and
 // there is no snapshot. Nothing is taken by itself; named, what the pages still
 // hold comes back, with its doubt spelled out.
-func TestPageRecoveryOfBrokenDBs(t *testing.T) {
+func TestIntegrationPageRecoveryOfBrokenDBs(t *testing.T) {
 	t.Parallel()
 	l := filled(t)
 	l.withoutTree(false)
@@ -64,8 +64,8 @@ func TestPageRecoveryOfBrokenDBs(t *testing.T) {
 	l.comesBack()
 }
 
-// TestPageRecoveryWithoutLogs: the dbs hold, but every log is gone.
-func TestPageRecoveryWithoutLogs(t *testing.T) {
+// TestIntegrationPageRecoveryWithoutLogs: the dbs hold, but every log is gone.
+func TestIntegrationPageRecoveryWithoutLogs(t *testing.T) {
 	t.Parallel()
 	l := filled(t)
 	l.withoutTree(true)

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // releasedRoot is the folder that everything of released/keep.sh lies in: plans
@@ -41,7 +41,7 @@ func eachReleased(t *testing.T, test func(t *testing.T, archive string)) {
 // unpackReleased lays out what a released version has left; one test at a time can.
 func unpackReleased(t *testing.T, archive string) {
 	t.Helper()
-	lock, err := os.OpenFile(releasedRoot+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := os.Open(filepath.Dir(releasedRoot)) // a lock file would belong to the first user who ran the tests
 	must(t, err)
 	must(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
 	t.Cleanup(func() {
@@ -62,18 +62,17 @@ func unpackReleased(t *testing.T, archive string) {
 func stopReleased() {
 	pattern := []string{"-f", "--", "--data-dir=" + releasedRoot + "/"}
 	_ = exec.Command("pkill", append([]string{"-9"}, pattern...)...).Run()
-	for range 100 {
+	for range wait.Attempts() {
 		if exec.Command("pgrep", pattern...).Run() != nil {
 			return
 		}
-		time.Sleep(50 * time.Millisecond)
 	}
 }
 
 // onReleased runs a command on what a released version has left.
 func onReleased(t *testing.T, args ...string) result {
 	t.Helper()
-	cmd := exec.CommandContext(within(t, 3*time.Minute), program,
+	cmd := exec.CommandContext(wait.Context(t), program,
 		append(args, "--config", filepath.Join(releasedRoot, "salvor.yaml"), "--cases", filepath.Join(releasedRoot, "cases"))...)
 	cmd.Env = append(os.Environ(), "HOME="+releasedRoot)
 	var out, errs bytes.Buffer
@@ -107,7 +106,7 @@ func TestReleasedCommands(t *testing.T) {
 			must(t, err)
 			usage := usageOf.FindStringSubmatch(string(old))
 			command := strings.Fields(usage[1])
-			help, err := exec.CommandContext(within(t, time.Minute), program, append(command, "--help")...).Output()
+			help, err := exec.CommandContext(wait.Context(t), program, append(command, "--help")...).Output()
 			if err != nil {
 				t.Errorf("salvor%s is gone: %v", usage[1], err)
 				continue

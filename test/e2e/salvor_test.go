@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // result is what one salvor command said.
@@ -29,7 +31,7 @@ type result struct {
 // salvor runs the program with the lab's configuration.
 func (l *lab) salvor(args ...string) result {
 	l.t.Helper()
-	cmd := exec.CommandContext(within(l.t, 90*time.Second), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
+	cmd := exec.CommandContext(wait.Context(l.t), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err := cmd.Run()

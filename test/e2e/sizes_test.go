@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestFiveMembersThreeLost: the majority of five is rebuilt from the two that
+// TestIntegrationFiveMembersThreeLost: the majority of five is rebuilt from the two that
 // are left.
-func TestFiveMembersThreeLost(t *testing.T) {
+func TestIntegrationFiveMembersThreeLost(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 5)
 	l.lose("m3", "m4", "m5")
@@ -23,9 +23,9 @@ func TestFiveMembersThreeLost(t *testing.T) {
 	}
 }
 
-// TestFiveMembersTwoLost: a quorum of three lives on; the two are replaced one
+// TestIntegrationFiveMembersTwoLost: a quorum of three lives on; the two are replaced one
 // after the other, and the cluster stays the one it is.
-func TestFiveMembersTwoLost(t *testing.T) {
+func TestIntegrationFiveMembersTwoLost(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 5)
 	l.lose("m4", "m5")
@@ -47,9 +47,9 @@ func TestFiveMembersTwoLost(t *testing.T) {
 	}
 }
 
-// TestOneMemberDamagedLog: a cluster of one has nobody to ask. What its log
+// TestIntegrationOneMemberDamagedLog: a cluster of one has nobody to ask. What its log
 // holds behind the damage may be lost, and that is said.
-func TestOneMemberDamagedLog(t *testing.T) {
+func TestIntegrationOneMemberDamagedLog(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 1)
 	l.write()

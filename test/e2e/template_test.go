@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/loopback"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // templates is the folder of the clusters that labs are copied from.
@@ -44,10 +45,10 @@ func templateOf(t *testing.T, n int) template {
 	l.start(l.names()...)
 	l.ready(l.names()...)
 	l.put("m1", "before", keys-lateKeys)
-	_, err = l.dial("m1").SaveSnapshot(within(t, 20*time.Second), filepath.Join(l.snapshots(), "good.db"), nil)
+	_, err = l.dial("m1").SaveSnapshot(wait.Context(t), filepath.Join(l.snapshots(), "good.db"), nil)
 	must(t, err)
 	for i := keys - lateKeys; i < keys; i++ {
-		_, err := l.dial("m1").PutSeen(within(t, 10*time.Second), fmt.Sprintf("/registry/configmaps/default/before-%03d", i), "before", time.Hour)
+		_, err := l.dial("m1").PutSeen(wait.Context(t), fmt.Sprintf("/registry/configmaps/default/before-%03d", i), "before", time.Hour)
 		must(t, err)
 	}
 	l.kill(l.names()...)

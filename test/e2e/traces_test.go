@@ -14,10 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// TestDiagnoseLeavesOnlyItsProgram: a diagnosis of machines over SSH writes
+// TestIntegrationDiagnoseLeavesOnlyItsProgram: a diagnosis of machines over SSH writes
 // nothing there but the program that it runs, and the next one nothing at all;
 // whether the data is whole, broken, or gone.
-func TestDiagnoseLeavesOnlyItsProgram(t *testing.T) {
+func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 	t.Parallel()
 	machine := sshtest.Start(t)
 	l := labOf(t, 3)

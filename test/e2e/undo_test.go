@@ -5,12 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestRollbackAndCleanup: a rollback gives back what was there, also where
+// TestIntegrationRollbackAndCleanup: a rollback gives back what was there, also where
 // nothing was; a clean-up refuses a case whose cluster is no longer the one
 // that was proven, and otherwise leaves nothing behind.
-func TestRollbackAndCleanup(t *testing.T) {
+func TestIntegrationRollbackAndCleanup(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -52,7 +54,7 @@ func TestRollbackAndCleanup(t *testing.T) {
 func (l *lab) compact(name string) {
 	l.t.Helper()
 	l.put(name, "later", 5)
-	must(l.t, l.dial(name).Compact(within(l.t, 10e9), l.status(name).Revision))
+	must(l.t, l.dial(name).Compact(wait.Context(l.t), l.status(name).Revision))
 }
 
 // TestHealthy: where nothing is wrong, recover does nothing and says so.

@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/test/etcds"
 )
 
-// TestVersions: every server is the version that it was asked for.
-func TestVersions(t *testing.T) {
+// TestIntegrationVersions: every server is the version that it was asked for.
+func TestIntegrationVersions(t *testing.T) {
 	for _, v := range etcds.All() {
 		t.Run(v, func(t *testing.T) {
 			out, err := exec.Command(etcds.Path(t, v), "--version").Output()

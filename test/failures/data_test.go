@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestRewound: everything was restored from an older snapshot, and a newer one
@@ -132,12 +133,12 @@ func TestCorruptAlarm(t *testing.T) {
 	}
 	l.kill("m1", "m2", "m3")
 	l.start("m1", "--data-dir="+l.member("m1").DataDir+"-other", "--name=default", "--force-new-cluster")
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		out, err := l.ctl("m1", "put", "key", "another value")
 		if err == nil {
 			break
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatal(out)
 		}
 	}

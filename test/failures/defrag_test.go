@@ -4,11 +4,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestDefragmentation looks while a member rewrites its db: it is named for what
@@ -36,7 +36,10 @@ func TestDefragmentation(t *testing.T) {
 		done <- struct{}{}
 	}()
 	facts, ok := cluster.Facts{}, false
-	for end := time.Now().Add(60 * time.Second); !ok && time.Now().Before(end); {
+	for range wait.Attempts() {
+		if ok {
+			break
+		}
 		facts = l.facts()
 		ok = found(diagnose.Diagnose(facts), diagnose.Defragmenting)
 	}

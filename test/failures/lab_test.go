@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"os/exec"
@@ -24,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // lab is three etcd members on loopback, without TLS.
@@ -129,7 +129,7 @@ func (l *lab) kill(names ...string) {
 // ended waits until a member has ended by itself.
 func (l *lab) ended(n string) {
 	l.t.Helper()
-	if !l.ends(n, 30*time.Second) {
+	if !l.ends(n, wait.StallLimit) {
 		l.t.Fatalf("%s still runs", n)
 	}
 }
@@ -171,7 +171,7 @@ func (l *lab) up(flags ...string) *lab {
 // ctl runs etcdctl against a member.
 func (l *lab) ctl(n string, args ...string) (string, error) {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, etcds.Program(l.t, etcds.V3_7, "etcdctl"), append([]string{"--endpoints=" + l.member(n).ClientURLs[0], "--command-timeout=3s"}, args...)...).CombinedOutput()
 	return string(out), err
@@ -182,7 +182,7 @@ func (l *lab) await(n string) {
 	l.t.Helper()
 	var out string
 	var err error
-	for end := time.Now().Add(40 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for range wait.Attempts() {
 		if out, err = l.ctl(n, "put", "k", "v"); err == nil {
 			return
 		}
@@ -192,10 +192,11 @@ func (l *lab) await(n string) {
 
 func (l *lab) put(n string, count int) {
 	l.t.Helper()
+	c, err := etcd.Dial(wait.Context(l.t), l.member(n).ClientURLs, l.cfg.Client)
+	l.must(err)
+	defer c.Close()
 	for i := range count {
-		if out, err := l.ctl(n, "put", fmt.Sprintf("key-%d", i), strings.Repeat("x", 200)); err != nil {
-			l.t.Fatalf("%v: %s", err, out)
-		}
+		l.must(c.Put(wait.Context(l.t), fmt.Sprintf("key-%d", i), strings.Repeat("x", 200)))
 	}
 }
 
@@ -331,31 +332,11 @@ func grave(d diagnose.Diagnosis) []diagnose.Finding {
 	return out
 }
 
-// copyOf copies a folder.
+// copyOf copies a directory. The copy is sparse: most of a WAL file is only reserved.
 func copyOf(t *testing.T, from, to string) {
 	t.Helper()
-	err := filepath.WalkDir(from, func(path string, d os.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		rel, _ := filepath.Rel(from, path)
-		if d.IsDir() {
-			return os.MkdirAll(filepath.Join(to, rel), 0o700)
-		}
-		in, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer in.Close()
-		out, err := os.Create(filepath.Join(to, rel))
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(out, in)
-		return errors.Join(err, out.Close())
-	})
-	if err != nil {
-		t.Fatal(err)
+	if out, err := exec.Command("sh", "-c", `mkdir -p -m 700 "$2" && cp -R --sparse=always "$1/." "$2"`, "sh", from, to).CombinedOutput(); err != nil {
+		t.Fatalf("copy %s: %v: %s", from, err, out)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // alone leaves a lab one member.
@@ -43,7 +44,7 @@ func (l *lab) everywhere(args ...string) string {
 // leader is the member that leads.
 func (l *lab) leader() string {
 	l.t.Helper()
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for range wait.Attempts() {
 		for _, h := range l.facts().Hosts {
 			for _, m := range h.Members {
 				if m.Live.OK && m.Live.Value.Leader != 0 && m.Live.Value.Leader == m.Live.Value.MemberID {
@@ -187,8 +188,8 @@ func TestUnreachable(t *testing.T) {
 	l.shows(diagnose.HostGivenUp, diagnose.HostUnreachable)
 }
 
-// TestOlderProgram: data of a newer etcd, and no program that could read it.
-func TestOlderProgram(t *testing.T) {
+// TestIntegrationOlderProgram: data of a newer etcd, and no program that could read it.
+func TestIntegrationOlderProgram(t *testing.T) {
 	l := newLab(t).alone().up()
 	l.put("m1", 3)
 	l.snapshotAndLose()
@@ -213,9 +214,9 @@ func TestShortData(t *testing.T) {
 	l.under(diagnose.DataDirLost).shows(diagnose.HazardRevision)
 }
 
-// TestOldStore: data of the second kind of etcd's API, which no etcd of today
+// TestIntegrationOldStore: data of the second kind of etcd's API, which no etcd of today
 // reads.
-func TestOldStore(t *testing.T) {
+func TestIntegrationOldStore(t *testing.T) {
 	l := newLab(t).alone().of(etcds.V3_5, "m1")
 	flags := []string{"--enable-v2", "--snapshot-count=10"}
 	l.up(flags...)

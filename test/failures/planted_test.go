@@ -1,18 +1,18 @@
 package failures
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // update writes keys as Kubernetes does, each after an attempt that its guard stops, and
@@ -22,8 +22,7 @@ func (l *lab) update(value string, count int) int64 {
 	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
 	l.must(err)
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
-	defer cancel()
+	ctx := wait.Context(l.t)
 	write := func(key string, guard int64) {
 		_, err := c.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", guard)).Then(clientv3.OpPut(key, fmt.Sprint(value, guard))).Commit()
 		l.must(err)

@@ -19,6 +19,8 @@ import (
 	"github.com/salvor-project/salvor/internal/run/action"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // life is a cluster whose files were kept at two moments, "early" and "last", with a snapshot
@@ -233,7 +235,7 @@ func (l life) judge(owed, atHand int64) (planned bool, err error) {
 func TestRandomWrecks(t *testing.T) {
 	t.Parallel()
 	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
-	for seed := uint64(1000); os.Getenv("SALVOR_EXHAUSTIVE") != "" && seed < 1200; seed++ {
+	for seed := uint64(1000); sample.Exhaustive() && seed < 1200; seed++ {
 		seeds = append(seeds, seed)
 	}
 	for name, restored := range map[string]bool{"born empty": false, "restored": true} {

@@ -3,16 +3,16 @@ package failures
 import (
 	"os"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // eventually is shows for what needs a moment.
 func (l *lab) eventually(want diagnose.Code, not ...diagnose.Code) {
 	l.t.Helper()
-	for end := time.Now().Add(40 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		if found(l.diagnose(), want) {
 			break
 		}

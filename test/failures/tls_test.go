@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // newTLSLab is a lab whose members speak TLS with one authority.
@@ -59,7 +60,7 @@ func (l *lab) tls(n string) []string {
 func (l *lab) serving(count int) diagnose.Diagnosis {
 	l.t.Helper()
 	var d diagnose.Diagnosis
-	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		d = l.diagnose()
 		n := 0
 		for _, m := range d.Members {
@@ -81,7 +82,7 @@ func (l *lab) serving(count int) diagnose.Diagnosis {
 func (l *lab) healthy() {
 	l.t.Helper()
 	var d diagnose.Diagnosis
-	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		if d = l.diagnose(); d.Scenario == diagnose.Healthy && len(grave(d)) == 0 {
 			return
 		}

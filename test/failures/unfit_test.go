@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestADataDirCopiedToAnotherMember is no second vote and no second proof, and it is not
@@ -83,11 +83,11 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 	}
 }
 
-// TestAVersionIsSkipped: starting them again and again leads nowhere, a rebuild does.
-func TestAVersionIsSkipped(t *testing.T) {
+// TestIntegrationAVersionIsSkipped: starting them again and again leads nowhere, a rebuild does.
+func TestIntegrationAVersionIsSkipped(t *testing.T) {
 	l := newLab(t).of(etcds.V3_4, "m1", "m2", "m3").up()
 	l.put("m1", 5)
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for range wait.Attempts() {
 		if !slices.ContainsFunc(l.facts().Hosts, func(h cluster.HostFacts) bool { return h.Members[0].Disk.Value.DB.Value.ClusterVersion != "3.4.0" }) {
 			break // they have agreed on their version
 		}

@@ -4,14 +4,14 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestVersions: releases that are dangerous, and releases that are mixed.
-func TestVersions(t *testing.T) {
+// TestIntegrationVersions: releases that are dangerous, and releases that are mixed.
+func TestIntegrationVersions(t *testing.T) {
 	l := newLab(t).of(etcds.V3_5_4, "m1", "m2", "m3").up()
 	l.eventually(diagnose.VersionHazard)
 	l.kill("m1", "m2", "m3")
@@ -26,9 +26,7 @@ func TestVersions(t *testing.T) {
 		l.of(etcds.V3_6, n).start(n)
 	}
 	l.serving(3)
-	for end := time.Now().Add(30 * time.Second); !strings.Contains(l.mustCtl("m1", "endpoint", "status"), "3.6.0") && time.Now().Before(end); {
-		time.Sleep(200 * time.Millisecond) // all of them have to agree on the new version first
-	}
+	wait.For(t, "the cluster version 3.6", func() bool { return strings.Contains(l.mustCtl("m1", "endpoint", "status"), "3.6.0") })
 	l.kill("m3")
 	l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 	l.of(etcds.V3_5_21, "m3").start("m3")

@@ -3,13 +3,13 @@ package nut
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -24,9 +24,10 @@ type UPS struct {
 // Start runs one, on mains, until the test ends.
 func Start(t testing.TB) UPS {
 	t.Helper()
+	integration.Installed(t, "/lib/nut/upsd")
 	me, err := user.Current()
-	if _, absent := os.Stat("/lib/nut/upsd"); absent != nil || err != nil {
-		t.Skip("install nut-server")
+	if err != nil {
+		t.Fatal(err)
 	}
 	port := ports.Free(t)
 	u := UPS{fmt.Sprint("ups@127.0.0.1:", port), t, t.TempDir()}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/salvor-project/salvor/test/integration"
 )
 
 type object = map[string]any
@@ -29,9 +31,7 @@ func read(t *testing.T, path string, into any) string {
 
 func promtool(t *testing.T, verb string, file object) {
 	t.Helper()
-	if _, err := exec.LookPath("promtool"); err != nil {
-		t.Skip("there is no promtool: install prometheus")
-	}
+	integration.Installed(t, "promtool")
 	path := filepath.Join(t.TempDir(), "rules.yaml")
 	b, err := yaml.Marshal(file)
 	if err = errors.Join(err, os.WriteFile(path, b, 0o600)); err != nil {
@@ -42,7 +42,7 @@ func promtool(t *testing.T, verb string, file object) {
 	}
 }
 
-func TestEveryAlertBothWays(t *testing.T) {
+func TestIntegrationEveryAlertBothWays(t *testing.T) {
 	var shipped struct {
 		Groups []struct {
 			Rules []struct {
@@ -83,7 +83,7 @@ func leads(t *testing.T, link string) {
 	}
 }
 
-func TestQueriesOfTheDashboard(t *testing.T) {
+func TestIntegrationQueriesOfTheDashboard(t *testing.T) {
 	var board struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}

@@ -1,28 +1,23 @@
 // Package s3server gives tests a real S3 server: versitygw over a folder. It is
 // built from source, from the Go module in the folder beside this file, which
-// pins its dependencies apart from Salvor's own, and kept outside the tree, in
-// ${XDG_CACHE_HOME:-~/.cache}/salvor/s3server/VERSION/TOOLCHAIN, made when a
-// test first asks for it.
+// pins its dependencies apart from Salvor's own.
 package s3server
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"runtime"
 	"strconv"
-	"strings"
-	"syscall"
 	"testing"
-	"time"
 
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/tell"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // The keys of the server's owner.
@@ -31,9 +26,8 @@ const (
 	SecretKey = "salvor-test-secret"
 )
 
-// requiredEnv set to 1 makes a server that is not available a failure instead of a
-// skipped test, for machines that must run everything.
-const requiredEnv = "SALVOR_S3SERVER_REQUIRED"
+// Program is the server's name for build.Builder.
+const Program = "versitygw"
 
 // Server is a running S3 server.
 type Server struct {
@@ -65,13 +59,13 @@ func StartIn(t testing.TB, region string) *Server {
 
 func start(t testing.TB, address, region string) *Server {
 	t.Helper()
-	path, err := program()
-	switch {
-	case err == nil:
-	case os.Getenv(requiredEnv) == "1":
-		t.Fatalf("S3 server: %v", err)
-	default:
-		t.Skipf("S3 server is not available here: %v", err)
+	b, err := build.New(tell.New(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, err := b.Program(t.Context(), Program)
+	if err != nil {
+		t.Fatal(err)
 	}
 	dir := t.TempDir()
 	s := &Server{Root: filepath.Join(dir, "root"), program: path}
@@ -97,13 +91,13 @@ func (s *Server) Run(t testing.TB) {
 	if err := child.Start(t, s.cmd); err != nil {
 		t.Fatalf("start S3 server: %v", err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		c, err := net.Dial("tcp", s.Endpoint)
 		if err == nil {
 			c.Close()
 			return
 		}
-		if time.Now().After(deadline) {
+		if last {
 			s.Stop()
 			t.Fatalf("S3 server does not answer: %v\n%s", err, s.said)
 		}
@@ -137,75 +131,4 @@ func (s *Server) Stop() {
 		_ = s.cmd.Wait()
 		s.cmd = nil
 	}
-}
-
-const module = "github.com/versity/versitygw"
-
-func program() (string, error) {
-	here, err := source()
-	if err != nil {
-		return "", err
-	}
-	mod, err := os.ReadFile(filepath.Join(here, "go.mod"))
-	if err != nil {
-		return "", err
-	}
-	version := regexp.MustCompile(regexp.QuoteMeta(module) + ` (v\S+)`).FindSubmatch(mod)
-	if version == nil {
-		return "", fmt.Errorf("%s/go.mod does not pin %s", here, module)
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Join(cache, "salvor", "s3server", string(version[1]), runtime.Version())
-	path := filepath.Join(dir, "versitygw")
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	lock, err := os.OpenFile(filepath.Join(dir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644)
-	if err != nil {
-		return "", err
-	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", fmt.Errorf("lock %s: %w", dir, err)
-	}
-	if _, err := os.Stat(path); err == nil {
-		return path, nil // another test process made it meanwhile
-	}
-	return path, build(here, path)
-}
-
-// source is the folder of the server's module: go test runs in the folder of
-// the test, somewhere in Salvor's module.
-func source() (string, error) {
-	dir, err := os.Getwd()
-	for ; err == nil; dir = filepath.Dir(dir) {
-		here := filepath.Join(dir, "test", "s3server", "versitygw")
-		if _, err := os.Stat(filepath.Join(here, "go.mod")); err == nil {
-			return here, nil
-		}
-		if dir == filepath.Dir(dir) {
-			return "", errors.New("the folder test/s3server is not above the working directory")
-		}
-	}
-	return "", err
-}
-
-// build compiles the server into a file beside path and renames it.
-func build(here, path string) error {
-	part := path + ".part"
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", part, module+"/cmd/versitygw")
-	cmd.Dir = here
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		return fmt.Errorf("build %s: %w: %s", module, err, strings.Join(lines[max(0, len(lines)-3):], " / "))
-	}
-	return os.Rename(part, path)
 }

@@ -21,10 +21,9 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
-)
 
-// patience is how long a server of a busy machine may take for anything.
-const patience = 60 * time.Second
+	"github.com/salvor-project/salvor/test/wait"
+)
 
 // server is one etcd process.
 type server struct {
@@ -112,7 +111,7 @@ func (s *server) asked(t *testing.T) {
 }
 
 func (s *server) health(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, wait.StallLimit)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.client+"/health", nil)
 	if err != nil {
@@ -142,7 +141,7 @@ func (s *server) wait(t *testing.T) {
 		s.api = c
 		t.Cleanup(func() { c.Close() })
 	}
-	for end := time.Now().Add(patience); ; {
+	for last := range wait.Attempts() {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		_, err := s.api.Get(ctx, "x")
 		cancel()
@@ -155,7 +154,7 @@ func (s *server) wait(t *testing.T) {
 			t.Fatalf("etcd %s %s ended: %v\n%s", s.version, s.name, why, tail(s.log()))
 		case <-time.After(50 * time.Millisecond):
 		}
-		if time.Now().After(end) {
+		if last {
 			t.Fatalf("etcd %s %s does not serve: %v\n%s", s.version, s.name, err, tail(s.log()))
 		}
 	}
@@ -196,7 +195,7 @@ func (s *server) stop(t *testing.T) {
 	select {
 	case <-s.done:
 		s.cmd = nil
-	case <-time.After(patience):
+	case <-time.After(wait.StallLimit):
 		s.kill()
 		t.Errorf("etcd %s %s does not stop", s.version, s.name)
 	}
@@ -230,8 +229,7 @@ func must[T any](v T, err error) func(t *testing.T) T {
 // liveContent computes the fingerprint over the API, page by page.
 func liveContent(t *testing.T, c *clientv3.Client, revision int64) cluster.Content {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(t)
 	h := content.NewHasher()
 	for key := "\x00"; ; {
 		r := must(c.Get(ctx, key, clientv3.WithFromKey(), clientv3.WithLimit(50), clientv3.WithRev(revision)))(t)
@@ -254,7 +252,7 @@ func liveContent(t *testing.T, c *clientv3.Client, revision int64) cluster.Conte
 func (s *server) hashKV(t *testing.T, revision int64) cluster.HashKV {
 	t.Helper()
 	var last error
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for range wait.Attempts() {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		r, err := s.api.HashKV(ctx, s.client, revision)
 		cancel()

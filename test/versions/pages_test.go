@@ -12,9 +12,9 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// TestLargePages reads and restores a snapshot with the 16 KiB pages of some
+// TestIntegrationLargePages reads and restores a snapshot with the 16 KiB pages of some
 // arm64 and ppc64 machines.
-func TestLargePages(t *testing.T) {
+func TestIntegrationLargePages(t *testing.T) {
 	t.Parallel()
 	s := newSource(t, etcds.V3_6)
 	before := must(datadir.StatusOf(t.Context(), s.image))(t)

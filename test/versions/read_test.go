@@ -19,8 +19,8 @@ func versions() []string {
 	return etcds.All()
 }
 
-// TestVersions reads what each version wrote, and restores it for each minor.
-func TestVersions(t *testing.T) {
+// TestIntegrationVersions reads what each version wrote, and restores it for each minor.
+func TestIntegrationVersions(t *testing.T) {
 	for i, v := range versions() {
 		t.Run("from-"+v, func(t *testing.T) {
 			t.Parallel()

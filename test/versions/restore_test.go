@@ -1,7 +1,6 @@
 package versions_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,6 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/test/etcds"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func sprint(v any) string { return fmt.Sprint(v) }
@@ -66,8 +67,7 @@ func (s *source) restored(t *testing.T, version string, compacted bool) {
 // watchers: a watch from before is told to start anew.
 func (s *source) watchers(t *testing.T, m *server) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(t)
 	r := <-m.api.Watch(ctx, "leased", clientv3.WithRev(s.content.Revision))
 	if r.CompactRevision <= s.content.Revision {
 		t.Errorf("a watch from revision %d is told %+v, %v", s.content.Revision, r, r.Err())
@@ -101,8 +101,7 @@ func (s *source) sameOn(t *testing.T, list []*server, want cluster.Content) {
 
 // writes: writing, restarting and reading work, and the lease is alive.
 func (s *source) writes(t *testing.T, list []*server, revision int64) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(t)
 	r := must(list[0].api.Put(ctx, "after", "restore"))(t)
 	if r.Header.Revision != revision+1 {
 		t.Errorf("the first write has revision %d, it was restored at %d", r.Header.Revision, revision)

@@ -12,6 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // source is a data dir that a real server left when it was killed, and what the
@@ -67,8 +69,7 @@ func (s *source) inUse(t *testing.T) {
 // fill writes everything that a log can hold, over more than one segment.
 func (s *source) fill(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(t)
 	c := s.api
 	s.lease = must(c.Grant(ctx, 36000))(t).ID
 	short := must(c.Grant(ctx, 36000))(t).ID
@@ -90,8 +91,7 @@ func (s *source) fill(t *testing.T) {
 // killed: it writes its db every 100 ms.
 func (s *source) late(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(t)
 	s.asked(t)
 	small(ctx, t, s.api, 200)
 	s.asked(t)

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"testing"
 	"time"
 )
@@ -37,6 +38,26 @@ func For(t testing.TB, what string, condition func() bool) {
 		return nil
 	})
 }
+
+// Attempts is the loop of For, for a test that reports its own failure. It pauses
+// between iterations, and yields true for the last one, after StallLimit.
+func Attempts() iter.Seq[bool] {
+	return func(yield func(last bool) bool) {
+		start := time.Now()
+		for pause := firstPause; ; pause = longer(pause) {
+			last := time.Since(start) >= StallLimit
+			if !yield(last) || last {
+				return
+			}
+			time.Sleep(pause)
+		}
+	}
+}
+
+// Pauses start short and grow, so that short waits end promptly and long ones cost little.
+const firstPause = 5 * time.Millisecond
+
+func longer(pause time.Duration) time.Duration { return min(pause*5/4, 200*time.Millisecond) }
 
 // Receive returns the next value of a channel, or fails the test after StallLimit.
 func Receive[T any](t testing.TB, what string, c <-chan T) T {
@@ -83,8 +104,7 @@ func WhileProgressing(parent context.Context, progress func() int) (ctx context.
 
 // Poller is Until with other settings. The zero value has Until's.
 type Poller struct {
-	// Interval is the pause between two checks. By default it starts at 5 ms and
-	// grows to 200 ms, so that short waits end promptly and long ones cost little.
+	// Interval is the shortest pause between two checks.
 	Interval time.Duration
 	// StallLimit replaces the package's limit, for a condition that also waits for
 	// long timers of the programs under test.
@@ -115,7 +135,7 @@ func (p Poller) Poll(ctx context.Context, check func() error) error {
 	limit := cmp.Or(p.StallLimit, StallLimit)
 	seen := map[string]bool{}
 	var lastProgress time.Time
-	for pause := 5 * time.Millisecond; ; pause = min(pause*5/4, 200*time.Millisecond) {
+	for pause := firstPause; ; pause = longer(pause) {
 		err := check()
 		switch {
 		case err == nil:

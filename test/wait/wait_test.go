@@ -62,6 +62,23 @@ func TestUntil(t *testing.T) {
 	}
 }
 
+func TestAttempts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start, lasts := time.Now(), 0
+		for last := range Attempts() {
+			if last != (time.Since(start) >= StallLimit) {
+				t.Fatalf("after %s: last = %v", time.Since(start), last)
+			}
+			if last {
+				lasts++
+			}
+		}
+		if lasts != 1 {
+			t.Errorf("%d attempts were the last one", lasts)
+		}
+	})
+}
+
 func TestReceive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := make(chan int, 1)

@@ -59,7 +59,7 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 		flags += " -short"
 	}
 	cmd.Env = append(os.Environ(), realGo+"="+command, notes+"="+filepath.Dir(src), "PATH="+filepath.Join(filepath.Dir(src), "bin")+string(os.PathListSeparator)+os.Getenv("PATH"),
-		"GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+flags))
+		"SALVOR_INTEGRATION=1", "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+flags))
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	said := &progress{dir: s.dir}
 	cmd.Stdout, cmd.Stderr = said, said

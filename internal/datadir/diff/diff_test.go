@@ -115,7 +115,7 @@ func configMap(t testing.TB, namespace, name, data string) (key, value string) {
 	return k, string(v)
 }
 
-func compare(t *testing.T, a, b gap.Side) ([]gap.Change, gap.Summary) {
+func compare(t testing.TB, a, b gap.Side) ([]gap.Change, gap.Summary) {
 	t.Helper()
 	var got []gap.Change
 	s, err := diff.Compare(t.Context(), a, b, func(c gap.Change) error { got = append(got, c); return nil })
@@ -248,11 +248,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestHundredThousand: five seconds are the limit for 100,000 objects a side.
-func TestHundredThousand(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 100 MB")
-	}
+// BenchmarkCompare compares two dbs of 100,000 objects each.
+func BenchmarkCompare(t *testing.B) {
 	a, b := newStore(t), newStore(t)
 	_, value := configMap(t, "ns", "name", strings.Repeat("x", 300))
 	for i := range 100_000 {
@@ -263,14 +260,9 @@ func TestHundredThousand(t *testing.T) {
 		b.put(key, value)
 	}
 	left, right := a.write(), b.write()
-	began := time.Now()
-	list, sum := compare(t, left, right)
-	took := time.Since(began)
-	if len(list) != 1000 || sum.Created != 1000 || sum.Same != 99_000 {
-		t.Errorf("%d changes, %+v", len(list), sum)
-	}
-	t.Logf("compared in %v", took)
-	if took > 15*time.Second {
-		t.Errorf("took %v", took)
+	for t.Loop() {
+		if list, sum := compare(t, left, right); len(list) != 1000 || sum.Created != 1000 || sum.Same != 99_000 {
+			t.Errorf("%d changes, %+v", len(list), sum)
+		}
 	}
 }

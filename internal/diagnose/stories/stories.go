@@ -202,64 +202,147 @@ type Story struct {
 
 // All gives every story, built anew.
 func All() map[string]Story {
-	impostor := Serving()
-	impostor.M("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: other, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(entries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
-	impostor.M("m3").Disk.Value.ClusterID = cluster.Is(other)
-	nospace := Serving()
-	for _, n := range []string{"m1", "m2", "m3"} {
-		nospace.M(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
+	all := map[string]Story{}
+	for name, build := range builders() {
+		all[name] = build()
 	}
-	expired := Serving().Dead("m1", "m2", "m3").Certs(at().Add(-time.Hour), at().Add(-time.Minute))
-	for _, n := range []string{"m1", "m2", "m3"} {
-		expired.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+	return all
+}
+
+// Named builds one of the stories of All.
+func Named(name string) Story { return builders()[name]() }
+
+func builders() map[string]func() Story {
+	return map[string]func() Story{
+		"healthy": func() Story { return Story{Serving(), diagnose.Healthy, "T0 D0", "quorum", ""} },
+		"stopped": func() Story {
+			return Story{Serving().Dead("m1", "m2", "m3"), diagnose.Stopped, "T3 D0", "disks", diagnose.MemberStopped}
+		},
+		"one-stopped": func() Story {
+			return Story{Serving().Dead("m2"), diagnose.Stopped, "T1 D0", "quorum", diagnose.MemberStopped}
+		},
+		"member-lost": func() Story {
+			return Story{Serving().Gone("m3"), diagnose.MemberLost, "T1 D0", "quorum", diagnose.DataDirLost}
+		},
+		"majority-lost": func() Story {
+			return Story{Serving().Gone("m2", "m3").Alone("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+		},
+		"power-cut": func() Story {
+			return Story{powerCut(), diagnose.DataDamaged, "T3 D1", "survivor:m3", diagnose.WALDamaged}
+		},
+		"torn-tail": func() Story {
+			return Story{Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageTornTail), diagnose.Stopped, "T3 D0", "disks", diagnose.WALTornTail}
+		},
+		"all-lost": func() Story {
+			return Story{Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99), diagnose.AllLost, "T3 D2", "snapshot:hm1:/b/s.db", diagnose.DataDirLost}
+		},
+		"nothing-left": func() Story {
+			return Story{Serving().Gone("m1", "m2", "m3"), diagnose.AllLost, "T3 D3", "", diagnose.DataDirLost}
+		},
+		"no-space": func() Story { return Story{noSpace(), diagnose.NoSpace, "T1 D0", "quorum", diagnose.NoSpaceAlarm} },
+		"certs-expired": func() Story {
+			return Story{expiredCerts(), diagnose.CertsExpired, "T3 D0", "disks", diagnose.CertExpired}
+		},
+		"one-barred": func() Story {
+			return Story{oneBarred(), diagnose.CertsExpired, "T1 D0", "quorum", diagnose.CertExpired}
+		},
+		"not-configured": func() Story {
+			return Story{notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.VoterNotConfigured}
+		},
+		"never-started": func() Story {
+			return Story{Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+		},
+		"grown-alone": func() Story {
+			return Story{grownAlone(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.VoterUnstarted}
+		},
+		"promised": func() Story {
+			return Story{Serving().Promised(), diagnose.Healthy, "T0 D0", "quorum", diagnose.VoterUnstarted}
+		},
+		"rewound": func() Story {
+			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", diagnose.HistoryRewound}
+		},
+		"twin": func() Story { return Story{twin(), diagnose.Degraded, "T1 D0", "quorum", diagnose.MembersDisagree} },
+		"survivor-behind": func() Story {
+			return Story{Serving().Gone("m2", "m3").Alone("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+		},
+		"removed": func() Story { return Story{removed(), diagnose.MemberLost, "T1 D0", "quorum", diagnose.MemberRemoved} },
+		"no-vote": func() Story {
+			return Story{noVote(), diagnose.MajorityLost, "T3 D1", "survivor:m2", diagnose.DataDirLost}
+		},
+		"auth": func() Story { return Story{auth(), diagnose.Degraded, "T? D0", "disks", ""} },
+		"impostor": func() Story {
+			return Story{impostor(), diagnose.OtherCluster, "T1 D0", "quorum", diagnose.SingleMemberBoot}
+		},
+		"disk-full": func() Story { return Story{fullDisks(), diagnose.Blocked, "T3 D0", "disks", diagnose.DiskFull} },
+		"two-unreached": func() Story {
+			return Story{Serving().Unreached("m2", "m3").Alone("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+		},
+		"all-unreached": func() Story {
+			return Story{Serving().Unreached("m1", "m2", "m3"), diagnose.Unreachable, "T? D?", "", diagnose.HostUnreachable}
+		},
+		"diverged": func() Story { return Story{diverged(), diagnose.Degraded, "T1 D?", "quorum", diagnose.Diverged} },
+		"two-given-up": func() Story {
+			return Story{Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.HostGivenUp}
+		},
+		"given-up-spare": func() Story {
+			return Story{Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", diagnose.HostGivenUp}
+		},
+		"given-up-heard": func() Story {
+			return Story{heard(Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+		},
+		"given-up-alive": func() Story { return Story{Serving().GivenUp("m3"), diagnose.Healthy, "T0 D0", "quorum", ""} },
+		"partition": func() Story {
+			return Story{Serving().Alone("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", diagnose.NoQuorumThoughLive}
+		},
 	}
-	cut := Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageDB)
-	cut.M("m1").Disk.Value.DB.Value.Revision = 95 // the largest db, the shortest log
-	cut.M("m1").Disk.Value.Log.Value.LastIndex = 50
-	cut.M("m3").Disk.Value.Log.Value.LastIndex = 130
-	cut.M("m2").Disk.Value.Log.Value.LastIndex = 120
-	full := Serving().Dead("m1", "m2", "m3")
+}
+
+func impostor() *World {
+	w := Serving()
+	w.M("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: other, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(entries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
+	w.M("m3").Disk.Value.ClusterID = cluster.Is(other)
+	return w
+}
+
+func noSpace() *World {
+	w := Serving()
 	for _, n := range []string{"m1", "m2", "m3"} {
-		full.M(n).Space.Value.FreeBytes = 1000
+		w.M(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
 	}
-	diverged := Serving()
+	return w
+}
+
+func expiredCerts() *World {
+	w := Serving().Dead("m1", "m2", "m3").Certs(at().Add(-time.Hour), at().Add(-time.Minute))
+	for _, n := range []string{"m1", "m2", "m3"} {
+		w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+	}
+	return w
+}
+
+func powerCut() *World {
+	w := Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageDB)
+	w.M("m1").Disk.Value.DB.Value.Revision = 95 // the largest db, the shortest log
+	w.M("m1").Disk.Value.Log.Value.LastIndex = 50
+	w.M("m3").Disk.Value.Log.Value.LastIndex = 130
+	w.M("m2").Disk.Value.Log.Value.LastIndex = 120
+	return w
+}
+
+func fullDisks() *World {
+	w := Serving().Dead("m1", "m2", "m3")
+	for _, n := range []string{"m1", "m2", "m3"} {
+		w.M(n).Space.Value.FreeBytes = 1000
+	}
+	return w
+}
+
+func diverged() *World {
+	w := Serving()
 	for i, n := range []string{"m1", "m2", "m3"} {
-		diverged.M(n).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i / 2)})
+		w.M(n).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i / 2)})
 	}
-	return map[string]Story{
-		"healthy":         {Serving(), diagnose.Healthy, "T0 D0", "quorum", ""},
-		"stopped":         {Serving().Dead("m1", "m2", "m3"), diagnose.Stopped, "T3 D0", "disks", diagnose.MemberStopped},
-		"one-stopped":     {Serving().Dead("m2"), diagnose.Stopped, "T1 D0", "quorum", diagnose.MemberStopped},
-		"member-lost":     {Serving().Gone("m3"), diagnose.MemberLost, "T1 D0", "quorum", diagnose.DataDirLost},
-		"majority-lost":   {Serving().Gone("m2", "m3").Alone("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost},
-		"power-cut":       {cut, diagnose.DataDamaged, "T3 D1", "survivor:m3", diagnose.WALDamaged},
-		"torn-tail":       {Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageTornTail), diagnose.Stopped, "T3 D0", "disks", diagnose.WALTornTail},
-		"all-lost":        {Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99), diagnose.AllLost, "T3 D2", "snapshot:hm1:/b/s.db", diagnose.DataDirLost},
-		"nothing-left":    {Serving().Gone("m1", "m2", "m3"), diagnose.AllLost, "T3 D3", "", diagnose.DataDirLost},
-		"no-space":        {nospace, diagnose.NoSpace, "T1 D0", "quorum", diagnose.NoSpaceAlarm},
-		"certs-expired":   {expired, diagnose.CertsExpired, "T3 D0", "disks", diagnose.CertExpired},
-		"one-barred":      {oneBarred(), diagnose.CertsExpired, "T1 D0", "quorum", diagnose.CertExpired},
-		"not-configured":  {notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.VoterNotConfigured},
-		"never-started":   {Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost},
-		"grown-alone":     {grownAlone(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.VoterUnstarted},
-		"promised":        {Serving().Promised(), diagnose.Healthy, "T0 D0", "quorum", diagnose.VoterUnstarted},
-		"rewound":         {Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", diagnose.HistoryRewound},
-		"twin":            {twin(), diagnose.Degraded, "T1 D0", "quorum", diagnose.MembersDisagree},
-		"survivor-behind": {Serving().Gone("m2", "m3").Alone("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost},
-		"removed":         {removed(), diagnose.MemberLost, "T1 D0", "quorum", diagnose.MemberRemoved},
-		"no-vote":         {noVote(), diagnose.MajorityLost, "T3 D1", "survivor:m2", diagnose.DataDirLost},
-		"auth":            {auth(), diagnose.Degraded, "T? D0", "disks", ""},
-		"impostor":        {impostor, diagnose.OtherCluster, "T1 D0", "quorum", diagnose.SingleMemberBoot},
-		"disk-full":       {full, diagnose.Blocked, "T3 D0", "disks", diagnose.DiskFull},
-		"two-unreached":   {Serving().Unreached("m2", "m3").Alone("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable},
-		"all-unreached":   {Serving().Unreached("m1", "m2", "m3"), diagnose.Unreachable, "T? D?", "", diagnose.HostUnreachable},
-		"diverged":        {diverged, diagnose.Degraded, "T1 D?", "quorum", diagnose.Diverged},
-		"two-given-up":    {Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.HostGivenUp},
-		"given-up-spare":  {Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", diagnose.HostGivenUp},
-		"given-up-heard":  {heard(Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable},
-		"given-up-alive":  {Serving().GivenUp("m3"), diagnose.Healthy, "T0 D0", "quorum", ""},
-		"partition":       {Serving().Alone("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", diagnose.NoQuorumThoughLive},
-	}
+	return w
 }
 
 // oneBarred has one member that cannot speak for its expired certificate.

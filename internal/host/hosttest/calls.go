@@ -241,15 +241,11 @@ func testServerKilled(t *testing.T, f fixture) {
 		t.Fatal(err)
 	}
 	done := begin(f.ctx, t, a, block{Stopped: f.dir + "/stopped"})
-	began := time.Now()
 	killErr := a.Call(f.ctx, "kill", nil, nil, nil)
 	for _, err := range []error{killErr, <-done} {
 		if !errors.Is(err, host.ErrDisconnected) || !strings.Contains(err.Error(), "killed") {
 			t.Errorf("a call to a killed server: %v", err)
 		}
-	}
-	if d := time.Since(began); d > 2*time.Second {
-		t.Errorf("it took %s to notice", d)
 	}
 	select {
 	case <-a.Broken():

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // Version is the version of Command.
@@ -58,7 +59,7 @@ func Run(t *testing.T, open func(t *testing.T) host.Transport) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			checkGoroutines(t)
-			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
 			t.Cleanup(cancel)
 			c.test(t, fixture{ctx: ctx, open: open(t), dir: t.TempDir()})
 		})

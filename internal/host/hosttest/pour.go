@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // pourWish is the parameter of the springs.
@@ -106,11 +106,11 @@ func testPourStops(t *testing.T, f fixture) {
 		t.Fatal(err)
 	}
 	_ = p.Close() // the spring's end is an error there
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		if _, err := os.Stat(stopped); err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if last {
 			t.Fatal("the spring goes on after its reader has left")
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // names gives what lies in a folder.
@@ -119,11 +119,11 @@ func TestPlacementResumes(t *testing.T) {
 
 	part := filepath.Join(o.folder(), "salvor-"+sha[:12]+".part")
 	var st fs.FileInfo
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) { // the far side learns of it a moment later
+	for last := range wait.Attempts() { // the far side learns of it a moment later
 		if st, err = os.Stat(part); err == nil {
 			break
 		}
-		if time.Since(began) > 5*time.Second {
+		if last {
 			t.Fatalf("no part is left: %v; %s", err, names(t, o.folder()))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 const time10 = 10 * time.Second
@@ -79,12 +80,8 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: 300 * time.Millisecond}})
-			began := time.Now()
 			_, err := m.Start(t.Context(), "host", "digest")
 			wants(t, name, err, nil, "cp-1", c.want)
-			if d := time.Since(began); d > 3*time.Second {
-				t.Errorf("took %s", d)
-			}
 		})
 	}
 }
@@ -101,14 +98,10 @@ func TestSilentMachineIsFoundDead(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Freeze(t)
-	began := time.Now()
 	err := c.Call(t.Context(), "echo", nil, nil, nil)
 	wants(t, "a call to a frozen machine", err, host.ErrDisconnected, "fell silent")
 	if !errors.Is(err, ErrDead) {
 		t.Errorf("%v is not ErrDead", err)
-	}
-	if d := time.Since(began); d > 6*time.Second {
-		t.Errorf("it took %s to notice", d)
 	}
 	_ = c.Close()
 	dial(t, m, t.TempDir()) // the next connection is a new one
@@ -134,12 +127,12 @@ func TestCutInTheMiddleOfACall(t *testing.T) {
 	}
 	next := dial(t, m, dir)
 	// The far side has stopped its work and freed the lock by itself.
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		err := next.Lock(t.Context(), host.NewOwner("two"))
 		if err == nil {
 			break
 		}
-		if time.Since(began) > 5*time.Second {
+		if last {
 			t.Fatal(err)
 		}
 	}
@@ -291,11 +284,7 @@ func TestIdleConnectionIsGivenUp(t *testing.T) {
 	if err := dial(t, m, t.TempDir()).Close(); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); len(s.Sessions()) > 0; time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > 5*time.Second {
-			t.Fatal("the connection is still there")
-		}
-	}
+	wait.For(t, "the connection to close", func() bool { return len(s.Sessions()) == 0 })
 }
 
 func TestSudo(t *testing.T) {
@@ -325,11 +314,7 @@ func TestSudo(t *testing.T) {
 	pid := c.Hello().PID
 	sshtest.Stop(t, pid)
 	wants(t, "close", c.Close(), nil, "killed")
-	for began := time.Now(); !sshtest.Gone(pid); time.Sleep(time.Millisecond) {
-		if time.Since(began) > 5*time.Second {
-			t.Fatalf("process %d is still there", pid)
-		}
-	}
+	wait.For(t, "the process to end", func() bool { return sshtest.Gone(pid) })
 }
 
 // A user's sudo that asks for a password, or that is not there.

@@ -23,6 +23,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // server is a real kube-apiserver over a real etcd, with all APIs that it has.
@@ -147,17 +148,17 @@ func (s *server) make(o map[string]any) error {
 
 // resource finds the resource of a kind, which a definition may just have made.
 func (s *server) resource(apiVersion, kind string) (served, error) {
-	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		all, err := s.resources()
+	var err error
+	for range wait.Attempts() {
+		var all []served
+		all, err = s.resources()
 		for _, r := range all {
 			if r.kind == kind && strings.TrimPrefix(r.group+"/"+r.version, "/") == apiVersion {
 				return r, nil
 			}
 		}
-		if time.Now().After(end) {
-			return served{}, errors.Join(fmt.Errorf("%s %s is not served", apiVersion, kind), err)
-		}
 	}
+	return served{}, errors.Join(fmt.Errorf("%s %s is not served", apiVersion, kind), err)
 }
 
 // certified fills in what has to be signed.

@@ -14,7 +14,7 @@ import (
 
 // A real API server decides what is right: whole tables are compared, of every resource
 // in every version that it serves.
-func TestTablesOfRealServer(t *testing.T) {
+func TestIntegrationTablesOfRealServer(t *testing.T) {
 	s := newServer(t)
 	for _, file := range []string{"core", "workloads", "cluster"} {
 		s.create(filepath.Join("testdata", file+".yaml"))

@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/objects"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // World is a cluster whose data lies in a real etcd.
@@ -69,7 +70,7 @@ func (w *World) start() {
 	w.Cleanup(e.Close)
 	select {
 	case <-e.Server.ReadyNotify():
-	case <-time.After(time.Minute):
+	case <-time.After(wait.StallLimit):
 		w.Fatal("etcd is not ready")
 	}
 	w.Config = cluster.Config{Cluster: "demo", Hosts: []cluster.Host{{Name: "h", Via: cluster.ViaLocal, StateDir: filepath.Join(w.dir, "state")}},

@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// TestThroughAnAPIServer has all that needs nothing but a real one.
-func TestThroughAnAPIServer(t *testing.T) {
+// TestIntegrationThroughAnAPIServer has all that needs nothing but a real one.
+func TestIntegrationThroughAnAPIServer(t *testing.T) {
 	t.Parallel()
 	share(t, apiserver.Start(t), map[string]func(realAPI){
 		"write":        realAPI.aWriteIsProven,
@@ -49,8 +49,8 @@ const (
 	lostAddress = "10.0.9.9"
 )
 
-// TestOnANodeOfItsOwn has what needs units, addresses or well-known ports besides.
-func TestOnANodeOfItsOwn(t *testing.T) {
+// TestIntegrationOnANodeOfItsOwn has what needs units, addresses or well-known ports besides.
+func TestIntegrationOnANodeOfItsOwn(t *testing.T) {
 	apiserver.Program(t) // a skip inside would not be seen
 	if !systemd.Inside(t) {
 		return

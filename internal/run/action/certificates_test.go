@@ -29,6 +29,7 @@ import (
 	"github.com/salvor-project/salvor/internal/putback"
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/run/internal/place"
+	"github.com/salvor-project/salvor/test/integration"
 )
 
 // expired is a machine with a CA, and with certificates that ended yesterday: a file with
@@ -301,17 +302,10 @@ func TestCertificatesFromAnotherMachine(t *testing.T) {
 	}
 }
 
-// TestKubeadmAgrees renews what kubeadm has made, and asks kubeadm what it sees.
-func TestKubeadmAgrees(t *testing.T) {
+// TestIntegrationKubeadmAgrees renews what kubeadm has made, and asks kubeadm what it sees.
+func TestIntegrationKubeadmAgrees(t *testing.T) {
 	t.Parallel()
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	found, err := filepath.Glob(filepath.Join(cache, "salvor", "lab", "bin", "kubernetes-*", "*", "kubeadm"))
-	if err != nil || len(found) == 0 {
-		t.Skip("no kubeadm: the lab builds it (go run ./lab up)")
-	}
+	program := integration.Program(t, "kubeadm")
 	dir := t.TempDir()
 	config := filepath.Join(dir, "kubeadm.yaml")
 	if err := os.WriteFile(config, []byte(`apiVersion: kubeadm.k8s.io/v1beta4
@@ -329,7 +323,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	}
 	kubeadm := func(args ...string) string {
 		t.Helper()
-		out, err := exec.CommandContext(t.Context(), found[len(found)-1], append(args, "--config", config)...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), program, append(args, "--config", config)...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("kubeadm %v: %v: %s", args, err, out)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // machine is one host on which actions are carried out.
@@ -50,9 +51,6 @@ func (m machine) is(a Action, want State) any {
 	return result
 }
 
-// patience is how long an action may take that has nothing to wait for, on a busy machine.
-const patience = 45 * time.Second
-
 func (m machine) try(a Action, limit time.Duration) (any, error) {
 	ctx, cancel := context.WithTimeout(m.Context(), limit)
 	defer cancel()
@@ -62,7 +60,7 @@ func (m machine) try(a Action, limit time.Duration) (any, error) {
 // do carries an action out; it has to give the journal a result.
 func (m machine) do(a Action) any {
 	m.Helper()
-	result, err := m.try(a, patience)
+	result, err := m.try(a, wait.StallLimit)
 	if err != nil || result == nil {
 		m.Fatalf("%s %+v: %v, %v", a.Kind(), a, result, err)
 	}
@@ -72,7 +70,7 @@ func (m machine) do(a Action) any {
 // passes carries an action out that need have no result.
 func (m machine) passes(a Action) {
 	m.Helper()
-	if _, err := m.try(a, patience); err != nil {
+	if _, err := m.try(a, wait.StallLimit); err != nil {
 		m.Fatalf("%s %+v: %v", a.Kind(), a, err)
 	}
 }
@@ -80,8 +78,7 @@ func (m machine) passes(a Action) {
 // counts carries an action out and wants its progress to be told as this.
 func (m machine) counts(a Action, want string) any {
 	m.Helper()
-	ctx, cancel := context.WithTimeout(m.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(m)
 	var told []string
 	result, err := a.do(ctx, m.env, func(done, total int64, unit string) { told = append(told, fmt.Sprintf("%d/%d %s", done, total, unit)) })
 	m.must(err)
@@ -109,11 +106,7 @@ func (m machine) shell(command string) string {
 // soon waits for a condition.
 func (m machine) soon(what string, holds func() bool) {
 	m.Helper()
-	for end := time.Now().Add(patience); !holds(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			m.Fatalf("not after %s: %s", patience, what)
-		}
-	}
+	wait.For(m, what, holds)
 }
 
 // listens gives a port of the test's own that accepts connections.
@@ -138,7 +131,7 @@ func (m machine) once(a Action) any {
 
 func (m machine) refuses(a Action, words string) {
 	m.Helper()
-	if _, err := m.try(a, patience); err == nil || !strings.Contains(err.Error(), words) {
+	if _, err := m.try(a, wait.StallLimit); err == nil || !strings.Contains(err.Error(), words) {
 		m.Fatalf("%s %+v: got %v, want an error with %q", a.Kind(), a, err, words)
 	}
 }
@@ -166,7 +159,7 @@ func (m machine) waitsFor(a Action, reason string) {
 			m.Fatalf("%s %+v did not wait for %q: %+v, %v", a.Kind(), a, reason, result, err)
 		case strings.Contains(err.Error(), reason):
 			return
-		case limit > patience/4:
+		case limit > wait.StallLimit/4:
 			m.Fatalf("%s %+v: got %v, want it to wait with %q", a.Kind(), a, err, reason)
 		}
 	}
@@ -174,7 +167,7 @@ func (m machine) waitsFor(a Action, reason string) {
 
 func (m machine) becomesDone(a Action) {
 	m.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+	for range wait.Attempts() {
 		if state, _, err := a.done(m.Context(), m.env); state != No || err != nil {
 			break
 		}

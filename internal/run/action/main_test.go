@@ -13,14 +13,18 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/server/v3/storage/wal"
+
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestMain lets this test binary be an etcd member: the processes are real.
 func TestMain(m *testing.M) {
+	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
 		if err := demo.RunMember(context.Background(), os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -61,8 +65,7 @@ func newStory(t *testing.T) story {
 			t.Fatal(err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // 25 s on a machine with nothing else to do
-	t.Cleanup(cancel)
+	ctx := t.Context() // every action has a timeout of its own
 	if err := c.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -118,20 +121,17 @@ func (s story) do(host string, a Action) json.RawMessage {
 	return raw
 }
 
-// patiently asks again where etcd had no time to answer, for a minute: on a busy
-// machine that says nothing of what is tested. Every other error is an answer.
-func (s story) patiently(ask func() error) error {
-	for end := time.Now().Add(time.Minute); ; {
-		err := ask()
-		if err == nil || time.Now().After(end) || s.ctx.Err() != nil {
-			return err
-		}
-		late := slices.ContainsFunc([]string{"no answer in time", "request timed out", "leader changed", "no leader"},
-			func(sign string) bool { return strings.Contains(err.Error(), sign) })
-		if !late {
-			return err
+// patiently retries when etcd timed out, which on a busy machine says nothing about
+// the code under test. Any other error is returned at once.
+func (s story) patiently(ask func() error) (err error) {
+	for range wait.Attempts() {
+		err = ask()
+		if err == nil || !slices.ContainsFunc([]string{"no answer in time", "request timed out", "leader changed", "no leader"},
+			func(sign string) bool { return strings.Contains(err.Error(), sign) }) {
+			break
 		}
 	}
+	return err
 }
 
 // all carries one action out on every member's host at the same time.

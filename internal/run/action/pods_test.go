@@ -1,7 +1,6 @@
 package action
 
 import (
-	"context"
 	"net/http"
 	"os/exec"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // readiness is what a kubelet says of a pod's containers, and of the pod.
@@ -33,8 +33,7 @@ func (r realAPI) heldUpPods() {
 
 	held := r.pod("held", r.name, "", readiness("True", "False"))
 	r.waitsFor(RestartKubelet{HeldUp: true}, "ask for the pods of "+r.name+": their containers are ready, and they are not: "+r.name+"/held")
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(r)
 	looks := 0
 	got, err := r.env.restartHeldUp(ctx, -time.Second, func(done, total int64, _ string) {
 		r.same("pods that are not held up, and all", []int64{done, total}, []int64{3, 4})

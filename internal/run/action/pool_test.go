@@ -13,19 +13,13 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-func needHAProxy(t *testing.T) {
-	t.Helper()
-	if _, err := os.Stat("/usr/sbin/haproxy"); err != nil {
-		t.Skip("install haproxy")
-	}
-}
-
-func TestOnlyASilentServerIsDisabled(t *testing.T) {
-	needHAProxy(t)
+func TestIntegrationOnlyASilentServerIsDisabled(t *testing.T) {
+	integration.Installed(t, "/usr/sbin/haproxy")
 	m, dir := machineOf(t, cluster.Node{}), t.TempDir()
 	file, loaded := filepath.Join(dir, "haproxy.cfg"), filepath.Join(dir, "loaded")
 	m.env.Config.Balancer = cluster.Balancer{Backend: "api", File: file, Reload: []string{"cp", file, loaded}}
@@ -53,9 +47,9 @@ func TestOnlyASilentServerIsDisabled(t *testing.T) {
 	}
 }
 
-// TestAPoolIsSetInARunningHAProxy, which systemd reloads, and set back.
-func TestAPoolIsSetInARunningHAProxy(t *testing.T) {
-	if needHAProxy(t); !systemd.Inside(t) {
+// TestIntegrationAPoolIsSetInARunningHAProxy, which systemd reloads, and set back.
+func TestIntegrationAPoolIsSetInARunningHAProxy(t *testing.T) {
+	if integration.Installed(t, "/usr/sbin/haproxy"); !systemd.Inside(t) {
 		return
 	}
 	m := machineOf(t, cluster.Node{})
@@ -85,8 +79,8 @@ func TestAPoolIsSetInARunningHAProxy(t *testing.T) {
 	holds(t, file, before)
 }
 
-func TestAPoolThatCannotBeSetStaysAsItWas(t *testing.T) {
-	needHAProxy(t)
+func TestIntegrationAPoolThatCannotBeSetStaysAsItWas(t *testing.T) {
+	integration.Installed(t, "/usr/sbin/haproxy")
 	m, dir := machineOf(t, cluster.Node{}), t.TempDir()
 	a := SetPool{From: []string{"  server a " + m.closedPort()}, To: []string{"  server b " + m.closedPort()}}
 	before := "listen api\n  bind " + m.closedPort() + "\n" + a.From[0] + "\n"

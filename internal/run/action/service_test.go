@@ -1,7 +1,6 @@
 package action
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestWhoseFaultANodeIs: what was broken before is told apart from what is not
@@ -101,8 +101,7 @@ func (r realAPI) aWholeService() {
 func (r realAPI) nodesAreAwaited() {
 	r.node("w-new", "True", time.Now(), time.Now().Add(-10*time.Second))
 	a := AwaitNodes{Nodes: []string{"cp-1", "w-new"}, APIServers: 3, URLs: []string{r.server.URL}}
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
-	defer cancel()
+	ctx := wait.Context(r)
 	var told []string
 	got, err := a.do(ctx, r.env, func(done, total int64, _ string) {
 		told = append(told, fmt.Sprint(done, " of ", total))

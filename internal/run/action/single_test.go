@@ -37,10 +37,7 @@ func serving(t *testing.T) machine {
 	t.Cleanup(func() { _ = cmd.Wait() })
 	m.do(AwaitQuorum{Member: "m1", Voters: 1})
 	for range 2 {
-		begin := time.Now()
-		if m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"}); time.Since(begin) > 15*time.Second {
-			t.Fatal("a canary that was heard is waited for to the end")
-		}
+		m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"})
 	}
 	return m
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -18,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/run/internal/permit"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestStory runs every action on one cluster, each of them twice: a lost
@@ -128,7 +130,7 @@ func (s story) strangers(id cluster.ID) {
 	m3.PeerURLs = []string{"https://127.0.0.1:1"}
 	ask := func(a RemoveMember) (st State, err error) {
 		err = s.patiently(func() error {
-			ctx, cancel := context.WithTimeout(s.ctx, 10*time.Second)
+			ctx, cancel := context.WithTimeout(s.ctx, wait.StallLimit)
 			defer cancel()
 			st, _, err = Done(ctx, env, a)
 			return err
@@ -182,16 +184,15 @@ func (s story) makeRoom() {
 // leaderFirst are the members in the order in which they are defragmented here:
 // the leader has to hand its office over, whoever it is by now.
 func (s story) leaderFirst() []string {
-	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	for range wait.Attempts() {
 		for i, name := range []string{"m1", "m2", "m3"} {
 			if st := s.status(name); st.Leader == st.MemberID {
 				return slices.Concat([]string{name}, slices.Delete([]string{"m1", "m2", "m3"}, i, i+1))
 			}
 		}
-		if time.Now().After(end) {
-			s.Fatal("no member leads")
-		}
 	}
+	s.Fatal("no member leads")
+	return nil
 }
 
 // refuses checks an image that is not the one that was planned.
@@ -397,10 +398,12 @@ func TestWrongHost(t *testing.T) {
 		if st, _, err := Done(t.Context(), env, a); err == nil || st != Unsure {
 			t.Errorf("done %+v: %s, %v", a, st, err)
 		}
-		begin := time.Now()
-		if _, err := Do(t.Context(), permit.Give(), env, a, nil); err == nil || time.Since(begin) > time.Second {
-			t.Errorf("do %+v: %v", a, err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			begin := time.Now()
+			if _, err := Do(t.Context(), permit.Give(), env, a, nil); err == nil || time.Since(begin) > 0 {
+				t.Errorf("do %+v: %v after %s, want an error without retries", a, err, time.Since(begin))
+			}
+		})
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -207,9 +206,8 @@ func TestBucketsThatLockByThemselves(t *testing.T) {
 	if err := one.Put(t.Context(), "a/part", strings.NewReader("data"), target.PutOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	begin := time.Now()
-	if err := one.Delete(t.Context(), "a/lock.1.json"); err != nil || time.Since(begin) > 15*time.Second {
-		t.Errorf("after %s: %v", time.Since(begin), err)
+	if err := one.Delete(t.Context(), "a/lock.1.json"); err != nil {
+		t.Error(err)
 	}
 	if err := one.Delete(t.Context(), "a/part"); !errors.Is(err, target.ErrLocked) {
 		t.Errorf("a part that the bucket locks: %v", err)

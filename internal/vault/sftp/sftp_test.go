@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/sys/unix"
@@ -23,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // server is a real sshd that serves SFTP and nothing else.
@@ -106,13 +106,13 @@ func (s *server) run(t *testing.T, program, conf string) {
 		t.Skipf("sshd does not start here: %v", err)
 	}
 	t.Cleanup(func() { _ = s.cmd.Process.Kill(); _ = s.cmd.Wait() })
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for last := range wait.Attempts() {
 		c, err := net.Dial("tcp", s.addr)
 		if err == nil {
 			c.Close()
 			return
 		}
-		if time.Now().After(deadline) {
+		if last {
 			t.Fatalf("sshd does not answer: %v\n%s", err, said.String())
 		}
 	}

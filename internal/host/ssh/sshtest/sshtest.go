@@ -19,10 +19,11 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // Server is an sshd that runs until the test ends.
@@ -108,7 +109,7 @@ func Start(t testing.TB, lines ...string) *Server {
 // await waits until it listens.
 func (s *Server) await(t testing.TB) {
 	t.Helper()
-	for began := time.Now(); time.Since(began) < 10*time.Second; time.Sleep(5 * time.Millisecond) {
+	for range wait.Attempts() {
 		if strings.Contains(s.Log(), "Server listening") {
 			return
 		}
@@ -179,7 +180,7 @@ func Stop(t testing.TB, pid int) {
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); ; time.Sleep(time.Millisecond) {
+	for last := range wait.Attempts() {
 		tasks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 		standing := len(tasks) > 0
 		for _, f := range tasks {
@@ -189,7 +190,7 @@ func Stop(t testing.TB, pid int) {
 		if standing {
 			return
 		}
-		if time.Since(began) > 10*time.Second {
+		if last {
 			t.Fatalf("process %d does not stop", pid)
 		}
 	}

@@ -1,4 +1,4 @@
-# Objects that a real API server takes, for TestTablesOfRealServer. What stands under
+# Objects that a real API server takes, for TestIntegrationTablesOfRealServer. What stands under
 # "status" is sent to the status subresource; "after: delete" deletes the object, whose
 # finalizer keeps it.
 apiVersion: v1

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
@@ -70,7 +71,7 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 		return
 	}
 	c := podMember(t, "test -e $manifest && $etcd")
-	p, err := Enable(within(t, 45*time.Second), c, Override{})
+	p, err := Enable(wait.Context(t), c, Override{})
 	if err != nil || !node.Alive(p) || time.Since(p.Since) < startSettle {
 		t.Fatalf("enabled %+v, %v", p, err)
 	}
@@ -88,7 +89,7 @@ func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
 	}
 	c := podMember(t, "mkdir /run/once || $etcd")
 	begin := time.Now()
-	p, err := Enable(within(t, 45*time.Second), c, Override{})
+	p, err := Enable(wait.Context(t), c, Override{})
 	if err != nil || !p.Running || time.Since(begin) < enableKick {
 		t.Errorf("enabled %+v after %s, %v", p, time.Since(begin), err)
 	}
@@ -100,7 +101,7 @@ func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
 	}
 	c := podMember(t, "while :; do $etcd & sleep 0.5; kill $!; wait; done")
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
-	_, err := Enable(within(t, 45*time.Second), c, Override{})
+	_, err := Enable(wait.Context(t), c, Override{})
 	says(t, err, "again and again")
 }
 
@@ -113,8 +114,8 @@ func TestAStaticPodThatRefusesItsDataIsNotWaitedFor(t *testing.T) {
 	must(t, syscall.Mount("none", "/var/log", "tmpfs", 0, ""))
 	nodetest.Write(t, "/var/log/pods/kube-system_etcd-cp-1_0/etcd/1.log",
 		`2026-01-01T00:00:00Z stderr F {"level":"fatal","msg":"discovery failed","error":"96bd2d8a2865fd42 found data inconsistency with peers"}`+"\n")
-	must(t, StartKubelet(within(t, 30*time.Second), c.Node))
-	_, err := awaitPod(within(t, 30*time.Second), c, cri.Pod{Namespace: "kube-system", Name: "etcd-cp-1"})
+	must(t, StartKubelet(wait.Context(t), c.Node))
+	_, err := awaitPod(wait.Context(t), c, cri.Pod{Namespace: "kube-system", Name: "etcd-cp-1"})
 	says(t, err, "it has ended: discovery failed")
 }
 

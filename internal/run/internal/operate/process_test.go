@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestStartStop runs a member twice over.
@@ -160,12 +161,7 @@ func TestNanny(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nanny.Process.Kill(); _ = nanny.Wait() })
-	for end := time.Now().Add(10 * time.Second); !node.Accepts(t.Context(), m); {
-		if time.Now().After(end) {
-			t.Fatal("the nanny does not start it")
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	wait.For(t, "the supervisor to restart the member", func() bool { return node.Accepts(t.Context(), m) })
 	err := Stop(t.Context(), m)
 	if err == nil || !strings.Contains(err.Error(), "does not stay down") || !strings.Contains(err.Error(), " nanny ") {
 		t.Errorf("error: %v", err)

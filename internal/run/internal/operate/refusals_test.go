@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
@@ -56,7 +57,7 @@ func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
 	t.Parallel()
 	p, err := Start(t.Context(), nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes"), Override{})
 	must(t, err)
-	if err := end(within(t, killLimit/2), p, look); err != nil || node.Alive(p) {
+	if err := end(wait.Context(t), p, look); err != nil || node.Alive(p) {
 		t.Errorf("it lives: %v, %v", node.Alive(p), err)
 	}
 }

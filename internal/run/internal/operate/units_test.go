@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func must(t *testing.T, err error) {
@@ -81,7 +82,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 		systemd.Service(t, "etcd", unit)
 		_, err := Start(t.Context(), m, Override{})
 		says(t, err, state+" (")
-		_, err = Enable(within(t, 45*time.Second), c, Override{})
+		_, err = Enable(wait.Context(t), c, Override{})
 		says(t, err, state+" (")
 		must(t, stopUnit(t.Context(), "etcd", time.Second))
 	}
@@ -116,7 +117,7 @@ func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	systemd.Service(t, "scheduler", "ExecStart="+strings.Join(nodetest.Program(t, "kube-scheduler"), " "))
 	c := node.OfNode(cluster.Node{Scheduler: cluster.Component{Systemd: "scheduler"}}, cluster.RoleScheduler)
 	must(t, disableUnit(t.Context(), "scheduler"))
-	p, err := Enable(within(t, 45*time.Second), c, Override{})
+	p, err := Enable(wait.Context(t), c, Override{})
 	if err != nil || !node.Alive(p) || time.Since(p.Since) < startSettle {
 		t.Fatalf("enabled %+v, %v", p, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/internal/startup"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestAnyAnswerOnAPeerPortCounts, a refusal too; a port that is merely open does not.
@@ -38,7 +39,7 @@ func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 		t.Error("a running member whose port is closed is not waited for")
 	}
 	silent := cluster.Member{DataDir: t.TempDir(), PeerURLs: []string{m.ClientURLs[0], strings.Replace(m.ClientURLs[0], "http", "https", 1)}}
-	if ctx := within(t, 30*time.Second); AwaitPeers(ctx, silent, time.Hour) || ctx.Err() != nil {
+	if ctx := wait.Context(t); AwaitPeers(ctx, silent, time.Hour) || ctx.Err() != nil {
 		t.Error("a port that nobody reads counts, or a member without a process is waited for")
 	}
 }

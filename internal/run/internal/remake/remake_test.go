@@ -75,9 +75,9 @@ func definition() (recreate.Ref, fields) {
 			"versions": []any{fields{"name": "v1", "served": true, "storage": true, "schema": fields{"openAPIV3Schema": fields{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}}}}
 }
 
-// TestMakeAndTakeBack makes a definition, a namespace, an owner and what it owns, and changes
+// TestIntegrationMakeAndTakeBack makes a definition, a namespace, an owner and what it owns, and changes
 // what is there; it is interrupted and goes on; and takes back what nobody has changed.
-func TestMakeAndTakeBack(t *testing.T) {
+func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -167,8 +167,8 @@ func TestMakeAndTakeBack(t *testing.T) {
 	}
 }
 
-// TestRefused: what the API server refuses is named, and all else is made.
-func TestRefused(t *testing.T) {
+// TestIntegrationRefused: what the API server refuses is named, and all else is made.
+func TestIntegrationRefused(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -200,9 +200,9 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestAdopted: an object that was changed after an interruption, before anything was noted
+// TestIntegrationAdopted: an object that was changed after an interruption, before anything was noted
 // of it, is not taken back.
-func TestAdopted(t *testing.T) {
+func TestIntegrationAdopted(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -225,9 +225,9 @@ func TestAdopted(t *testing.T) {
 	}
 }
 
-// TestWrittenDataStays: a claim that is taken back leaves its volume, which may hold more
+// TestIntegrationWrittenDataStays: a claim that is taken back leaves its volume, which may hold more
 // than it did.
-func TestWrittenDataStays(t *testing.T) {
+func TestIntegrationWrittenDataStays(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -250,8 +250,8 @@ func TestWrittenDataStays(t *testing.T) {
 	}
 }
 
-// TestUnchangedIsNotDone: an object that was there before proves nothing.
-func TestUnchangedIsNotDone(t *testing.T) {
+// TestIntegrationUnchangedIsNotDone: an object that was there before proves nothing.
+func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -275,9 +275,9 @@ func TestUnchangedIsNotDone(t *testing.T) {
 	}
 }
 
-// TestWhatIsRefusedHoldsOthersBack: a stateful set would make an empty claim in the place of
+// TestIntegrationWhatIsRefusedHoldsOthersBack: a stateful set would make an empty claim in the place of
 // its own, and an object would lose its owner for good.
-func TestWhatIsRefusedHoldsOthersBack(t *testing.T) {
+func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/demo"
+)
+
+// templates are the filled clusters that tests copy. A copy has its template's ports, so
+// a template serves one test at a time, and there are as many as tests run in parallel.
+var templates struct {
+	sync.Mutex
+	free []*demo.Template
+	dirs []string
+}
+
+// takeTemplate returns a template that is the test's until it ends.
+func takeTemplate(t testing.TB) *demo.Template {
+	t.Helper()
+	template := freeTemplate()
+	if template == nil {
+		template = newTemplate(t)
+	}
+	t.Cleanup(func() {
+		templates.Lock()
+		defer templates.Unlock()
+		templates.free = append(templates.free, template)
+	})
+	return template
+}
+
+func freeTemplate() (template *demo.Template) {
+	templates.Lock()
+	defer templates.Unlock()
+	if len(templates.free) > 0 {
+		template, templates.free = templates.free[0], templates.free[1:]
+	}
+	return template
+}
+
+func newTemplate(t testing.TB) *demo.Template {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "salvor-test-")
+	check(t, err)
+	templates.Lock()
+	templates.dirs = append(templates.dirs, dir)
+	templates.Unlock()
+	self, err := os.Executable()
+	check(t, err)
+	template, err := demo.NewTemplate(context.Background(), filepath.Join(dir, "template"), []string{self, "demo-member"}, 200, 400)
+	check(t, err)
+	return template
+}
+
+func removeTemplates() {
+	for _, dir := range templates.dirs {
+		_ = os.RemoveAll(dir)
+	}
+}
+
+// copyTemplate makes a cluster whose members do without fsync. Tests kill processes,
+// which loses nothing that was written.
+func copyTemplate(template *demo.Template, dir string) (*demo.Cluster, error) {
+	c, err := template.Copy(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range demo.Names() {
+		err = errors.Join(err, c.Tune(name, demo.Tuning{NoFsync: true}))
+	}
+	return c, err
+}

@@ -1,0 +1,60 @@
+// Package integration separates the tests that need Kubernetes, a database, an old
+// etcd or another server that Go alone does not provide. Their names start with
+// TestIntegration. `make test-integration` installs what they need and runs them;
+// `make test` runs all other tests.
+package integration
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/tell"
+)
+
+// Require is called by every fixture that only integration tests may use. It skips
+// the test unless SALVOR_INTEGRATION=1, so that a plain `go test ./...` needs only
+// Go. It fails a test without the prefix, which neither make target would run.
+func Require(t testing.TB) {
+	t.Helper()
+	if os.Getenv("SALVOR_LAB") == "1" {
+		return // lab tests have a runner of their own
+	}
+	if name := t.Name(); strings.HasPrefix(name, "Test") && !strings.HasPrefix(name, "TestIntegration") {
+		t.Fatalf("%s uses an integration fixture: rename it to start with TestIntegration", name)
+	}
+	if os.Getenv("SALVOR_INTEGRATION") != "1" {
+		t.Skip("integration test: run it with make test-integration")
+	}
+}
+
+// Installed returns the path of a program from a Debian package. A name that is not
+// an absolute path is looked up in PATH.
+func Installed(t testing.TB, name string) string {
+	t.Helper()
+	Require(t)
+	path, err := exec.LookPath(name)
+	if err != nil {
+		t.Fatalf("%v: make test-integration installs it", err)
+	}
+	return path
+}
+
+// Program returns the path of a Kubernetes or containerd program that is built from
+// the lab's pinned modules. It builds the program if it is not in the cache.
+func Program(t testing.TB, name string) string {
+	t.Helper()
+	Require(t)
+	b, err := build.New(tell.New(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, err := b.Program(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,60 @@
+// Command setup builds the servers that the tests run, so that no test waits for a
+// compiler. With -integration it also builds Kubernetes and the old etcds, and
+// installs Debian packages. What is already there is not built again.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+
+	"github.com/salvor-project/salvor/lab/build"
+	"github.com/salvor-project/salvor/lab/tell"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/s3server"
+)
+
+func main() {
+	integration := flag.Bool("integration", false, "also set up the integration tests")
+	flag.Parse()
+	if err := setUp(context.Background(), *integration); err != nil {
+		fmt.Fprintln(os.Stderr, "set up the tests:", err)
+		os.Exit(1)
+	}
+}
+
+func setUp(ctx context.Context, integration bool) error {
+	b, err := build.New(tell.New(os.Stderr))
+	if err != nil {
+		return err
+	}
+	if err := etcds.Prepare(ctx, b, etcds.V3_7); err != nil {
+		return err
+	}
+	if _, err := b.Program(ctx, s3server.Program); err != nil || !integration {
+		return err
+	}
+	err = b.Install(ctx, []build.Package{
+		{Name: "age", Program: "age"},
+		{Name: "haproxy", Program: "/usr/sbin/haproxy"},
+		{Name: "mariadb-server", Program: "/usr/sbin/mariadbd"},
+		{Name: "nut-server", Program: "/lib/nut/upsd"},
+		{Name: "postgresql", Program: "pg_ctlcluster"},
+		{Name: "prometheus", Program: "promtool"},
+		{Name: "runc", Program: "/usr/sbin/runc"},
+		{Name: "zstd", Program: "zstd"},
+	})
+	if err != nil {
+		return err
+	}
+	if err := etcds.Prepare(ctx, b, etcds.All()...); err != nil {
+		return err
+	}
+	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "kubeadm", "containerd", "containerd-shim-runc-v2", "ctr"} {
+		if _, err := b.Program(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
