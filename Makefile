@@ -18,9 +18,10 @@ LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*
 TEST_TIMEOUT ?= 2h
 # Tests wait for real servers about as much as they compute, so more run than there are processors.
 CPUS         := $(shell getconf _NPROCESSORS_ONLN)
-TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 1) -parallel 5
+TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 2) -parallel 3
 # The slowest packages start first.
-PKGS         ?= ./internal/cli ./test/e2e ./test/failures ./...
+SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/datadir ./internal/observe ./internal/run/action
+PKGS         ?= $(SLOW_PKGS) ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
 # -sample 0 tries every mutation, -base REF names what a change is compared with.
@@ -56,10 +57,10 @@ test: ## Run the tests that need only Go (PKGS=./internal/plan for some)
 	$(GO) run ./test/setup
 	$(GO_TEST) -skip '^TestIntegration' $(PKGS)
 
-INTEGRATION_PKGS = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestIntegration' ./internal ./test)))
+INTEGRATION_PKGS = $(SLOW_PKGS) $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestIntegration' ./internal ./test)))
 
 .PHONY: test-integration
-test-integration: setup-integration ## Run the tests that need Kubernetes, databases or old etcds
+test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or old etcds
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
 .PHONY: setup-integration
@@ -103,8 +104,8 @@ lint: linter ## Run the linters
 	$(LINTER) run ./...
 
 .PHONY: exhaustive
-exhaustive: ## Run make test with all cases of the tests that take a sample
-	SALVOR_EXHAUSTIVE=1 $(MAKE) --no-print-directory test
+exhaustive: ## Run both, with all cases of the tests that take a sample
+	SALVOR_EXHAUSTIVE=1 $(MAKE) --no-print-directory test test-integration
 
 # One lab at a time, as root. A run skips the tests that have passed at this commit.
 .PHONY: lab-test

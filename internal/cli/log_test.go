@@ -52,9 +52,9 @@ func (s *shipping) quiet() {
 	})
 }
 
-// TestAnyMoment finds the moment before a mistake, names it in every way, and puts a
+// TestIntegrationAnyMoment finds the moment before a mistake, names it in every way, and puts a
 // healthy cluster back to it; then it takes that back, and loses everything.
-func TestAnyMoment(t *testing.T) {
+func TestIntegrationAnyMoment(t *testing.T) {
 	s := newShipping(newKeeping(t))
 	s.must(codeNoCandidate, "recover", "--at", "1m").says(t, "holds no backup")
 	s.run(0)

@@ -119,9 +119,9 @@ func (r run) serves(t *testing.T, name string) bool {
 	return r.c.readyThrough(ctx, name) == nil
 }
 
-// TestWrecks makes every wreck on a copy of one template and checks that it is
+// TestIntegrationWrecks makes every wreck on a copy of one template and checks that it is
 // what it claims to be.
-func TestWrecks(t *testing.T) {
+func TestIntegrationWrecks(t *testing.T) {
 	began := time.Now()
 	template, err := NewTemplate(soon(t), filepath.Join(t.TempDir(), "template"), selfCommand(t), 800, 2500)
 	if err != nil {

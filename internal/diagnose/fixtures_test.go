@@ -173,13 +173,7 @@ func TestTakenFacts(t *testing.T) {
 			}
 		})
 	}
-	every := 5
-	switch {
-	case testing.Short():
-		every = 10
-	case sample.Exhaustive():
-		every = 1
-	}
+	every := sample.Size(10, 1)
 	list := worlds(t)
 	slices.SortFunc(list, func(a, b world) int { return strings.Compare(a.name, b.name) })
 	for i, x := range list {

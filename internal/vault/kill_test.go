@@ -128,9 +128,9 @@ func care(ctx context.Context, v *vault.Vault) error {
 	return err
 }
 
-// TestKillCare takes copies away, damages others, and kills a process that
+// TestIntegrationKillCare takes copies away, damages others, and kills a process that
 // makes them good again, at random moments.
-func TestKillCare(t *testing.T) {
+func TestIntegrationKillCare(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)

@@ -192,7 +192,9 @@ func (s Site) Identify(m Machine, all []Machine, balancer string) error {
 	for _, other := range all {
 		hosts += other.Addr + " " + other.Name + "\n"
 	}
-	routes := "#!/bin/sh\n"
+	// Until kube-proxy has started, a pod's connection to a Service fails at once.
+	// Otherwise CoreDNS would wait 30 seconds for the API server after every boot.
+	routes := "#!/bin/sh\nip rule add iif cni0 to 10.96.0.0/12 unreachable 2>/dev/null\n"
 	for _, other := range all {
 		if other.Name != m.Name {
 			routes += fmt.Sprintf("ip route replace %s via %s\n", other.Pods(), other.Addr)

@@ -86,9 +86,9 @@ func TestStands(t *testing.T) {
 	l.serving(3)
 }
 
-// TestFullOfData fills the quota with what is in use. The quota is large enough
+// TestIntegrationFullOfData fills the quota with what is in use. The quota is large enough
 // that the pages which a write has just left do not matter.
-func TestFullOfData(t *testing.T) {
+func TestIntegrationFullOfData(t *testing.T) {
 	l := newLab(t).up("--quota-backend-bytes=16777216")
 	value := strings.Repeat("x", 100<<10)
 	for i := range 200 {

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestDefragmentation looks while a member rewrites its db: it is named for what
+// TestIntegrationDefragmentation looks while a member rewrites its db: it is named for what
 // it is, nothing is to be replaced for it, and afterwards nothing is left of it.
-func TestDefragmentation(t *testing.T) {
+func TestIntegrationDefragmentation(t *testing.T) {
 	l := newLab(t).up()
 	value := strings.Repeat("x", 1<<20)
 	for i := range 40 {

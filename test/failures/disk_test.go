@@ -72,9 +72,9 @@ func (l *lab) disk(at string, size int64) {
 	l.must(syscall.Mount(fstab, "/etc/fstab", "", syscall.MS_BIND, ""))
 }
 
-// TestOwnDisk gives a member a disk of its own, which fills, stands still, and
+// TestIntegrationOwnDisk gives a member a disk of its own, which fills, stands still, and
 // is not mounted any more.
-func TestOwnDisk(t *testing.T) {
+func TestIntegrationOwnDisk(t *testing.T) {
 	if !apartFromMounts(t) {
 		return
 	}

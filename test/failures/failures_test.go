@@ -145,8 +145,8 @@ func TestWipedMember(t *testing.T) {
 	}
 }
 
-// TestMembership: learners, removals.
-func TestMembership(t *testing.T) {
+// TestIntegrationMembership: learners, removals.
+func TestIntegrationMembership(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up("--max-learners=2")
 	time.Sleep(6 * time.Second) // etcd refuses changes until its members have known one another for 5 s

@@ -57,8 +57,8 @@ func (l *lab) leader() string {
 	return ""
 }
 
-// TestUnsteady: a cluster that serves, and not well.
-func TestUnsteady(t *testing.T) {
+// TestIntegrationUnsteady: a cluster that serves, and not well.
+func TestIntegrationUnsteady(t *testing.T) {
 	l := newLab(t).up()
 	// Two names that lead to one member.
 	own := l.cfg.Members[1].ClientURLs
@@ -103,9 +103,9 @@ func (l *lab) unprivileged(n string) {
 	l.begin(n, exec.Command(args[0], args[1:]...))
 }
 
-// TestFewFiles: a member that may open too few files to start, and one whose
+// TestIntegrationFewFiles: a member that may open too few files to start, and one whose
 // files are taken up by connections.
-func TestFewFiles(t *testing.T) {
+func TestIntegrationFewFiles(t *testing.T) {
 	l := newLab(t).up()
 	again := func(limit string) {
 		l.kill("m3")
@@ -132,8 +132,8 @@ func TestFewFiles(t *testing.T) {
 	l.eventually(diagnose.TooManyOpenFiles)
 }
 
-// TestIsolated cuts one member off from its peers, and then all.
-func TestIsolated(t *testing.T) {
+// TestIntegrationIsolated cuts one member off from its peers, and then all.
+func TestIntegrationIsolated(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	between := l.apart()
@@ -146,8 +146,8 @@ func TestIsolated(t *testing.T) {
 	l.with(diagnose.QuorumLost).eventually(diagnose.NoQuorumThoughLive)
 }
 
-// TestAir: a db that is mostly air after what filled it was deleted.
-func TestAir(t *testing.T) {
+// TestIntegrationAir: a db that is mostly air after what filled it was deleted.
+func TestIntegrationAir(t *testing.T) {
 	l := newLab(t).alone().up("--max-request-bytes=33554432")
 	value := strings.Repeat("x", 4<<20)
 	for i := range 28 {

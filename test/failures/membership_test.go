@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
 
-// TestLists: what a list of members says and the configuration does not.
-func TestLists(t *testing.T) {
+// TestIntegrationLists: what a list of members says and the configuration does not.
+func TestIntegrationLists(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	all := l.cfg
@@ -33,8 +33,8 @@ func TestLists(t *testing.T) {
 	l.shows(diagnose.VoterUnstarted)
 }
 
-// TestForeignCluster: a member that was given another cluster's identity.
-func TestForeignCluster(t *testing.T) {
+// TestIntegrationForeignCluster: a member that was given another cluster's identity.
+func TestIntegrationForeignCluster(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 3)

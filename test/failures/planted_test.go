@@ -48,9 +48,9 @@ func (l *lab) update(value string, count int) int64 {
 	return gone.Header.Revision
 }
 
-// TestSnapshotOverDB copies snapshots over the db of a cluster that was restored: the one
+// TestIntegrationSnapshotOverDB copies snapshots over the db of a cluster that was restored: the one
 // that it came from is of another life, whether the log has passed its index or not.
-func TestSnapshotOverDB(t *testing.T) {
+func TestIntegrationSnapshotOverDB(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct{ before, after int }{"the log is further": {8, 20}, "the snapshot is further": {60, 4}} {
 		t.Run(name, func(t *testing.T) {

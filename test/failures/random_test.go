@@ -230,9 +230,9 @@ func (l life) judge(owed, atHand int64) (planned bool, err error) {
 	return true, nil
 }
 
-// TestRandomWrecks mixes what people and disks do to real files. What Salvor would rebuild from
+// TestIntegrationRandomWrecks mixes what people and disks do to real files. What Salvor would rebuild from
 // must be a state that the cluster has had, not older than a sound db, and as promised.
-func TestRandomWrecks(t *testing.T) {
+func TestIntegrationRandomWrecks(t *testing.T) {
 	t.Parallel()
 	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
 	for seed := uint64(1000); sample.Exhaustive() && seed < 1200; seed++ {

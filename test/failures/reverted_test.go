@@ -31,9 +31,9 @@ func (l *lab) copies(name string) string {
 	return to
 }
 
-// TestDisksPutBackInTime: members whose disks come from snapshots of volumes are
+// TestIntegrationDisksPutBackInTime: members whose disks come from snapshots of volumes are
 // sound one by one, and together they have forgotten writes.
-func TestDisksPutBackInTime(t *testing.T) {
+func TestIntegrationDisksPutBackInTime(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

@@ -90,9 +90,9 @@ func (l *lab) healthy() {
 	l.t.Fatalf("not healthy: %s %v %v %v", d.Scenario, d.Unknown, d.Unjudged, codesOf(d))
 }
 
-// TestCertificates lets certificates end, and begin too late, under real
+// TestIntegrationCertificates lets certificates end, and begin too late, under real
 // members: one of three first, then all.
-func TestCertificates(t *testing.T) {
+func TestIntegrationCertificates(t *testing.T) {
 	t.Parallel()
 	l, ca := newTLSLab(t)
 	for _, m := range l.cfg.Members {
@@ -197,9 +197,9 @@ func (l *lab) foreign(n string, ca *pki.Authority) {
 	l.start(n, append(l.tls(n), "--trusted-ca-file="+l.file(n+"-ca.crt"), "--peer-trusted-ca-file="+l.file(n+"-ca.crt"))...)
 }
 
-// TestCertificateNames: members that speak to one another at an address which
+// TestIntegrationCertificateNames: members that speak to one another at an address which
 // their certificates do not name.
-func TestCertificateNames(t *testing.T) {
+func TestIntegrationCertificateNames(t *testing.T) {
 	t.Parallel()
 	own := address(t)
 	l, _ := newTLSLab(t)

@@ -1,7 +1,7 @@
-// Package integration separates the tests that need Kubernetes, a database, an old
-// etcd or another server that Go alone does not provide. Their names start with
-// TestIntegration. `make test-integration` installs what they need and runs them;
-// `make test` runs all other tests.
+// Package integration guards the fixtures that Go alone does not provide: Kubernetes,
+// databases, old etcds and other servers. Only a test whose name starts with
+// TestIntegration may use them. `make test-integration` installs the servers and runs
+// those tests; `make test` runs all others.
 package integration
 
 import (
