@@ -188,8 +188,8 @@ linters:
       - path: _test\.go
         linters: [errcheck]
         text: ^Error return value is not checked$
-      # Programs of their own beside the product: the lab and the benchmark.
-      - path: ^(lab|internal/measure|internal/datadir/bench|internal/backup/bench)/
+      # Programs of their own beside the product: the lab, the tests' set-up and the benchmarks.
+      - path: ^(lab|test/setup|internal/measure|internal/datadir/bench|internal/backup/bench)/
         linters: [forbidigo, depguard]
       # A deferred Close ends a reading; what was written is synced and closed
       # in a statement of its own, whose error counts.
@@ -214,6 +214,9 @@ linters:
       - path: ^internal/diagnose/rules_[a-z_]*\.go$
         linters: [funlen]
         text: Rules' is too long
+      - path: ^internal/diagnose/stories/stories\.go$
+        linters: [funlen]
+        text: builders' is too long
       - path: ^internal/kube/api/
         linters: [gochecknoglobals]
         text: ^(types|builtin|published|preferred) is a global variable # Kubernetes' types, resources and documents; made on first use, or embedded

@@ -18,7 +18,7 @@ LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*
 TEST_TIMEOUT ?= 2h
 # Tests wait for real servers about as much as they compute, so more run than there are processors.
 CPUS         := $(shell getconf _NPROCESSORS_ONLN)
-TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 2) -parallel 3
+TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
 SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/datadir ./internal/observe ./internal/run/action
 PKGS         ?= $(SLOW_PKGS) ./...
@@ -89,7 +89,7 @@ format: ## Fail if a file is not formatted
 
 .PHONY: vet
 vet: ## Run go vet
-	$(GO) vet $(PKGS)
+	$(GO) vet ./...
 	$(GO) vet -C tools ./...
 	$(GO) vet -C tools/mutants ./...
 

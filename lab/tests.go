@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/labtest"
+	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/lab/suite"
 	"github.com/salvor-project/salvor/lab/tell"
 )
@@ -73,6 +74,11 @@ func runTests(ctx context.Context, args []string, stdout, stderr io.Writer) erro
 	if err := build.Privileged(); err != nil {
 		return err
 	}
+	unlock, err := state.LockForTests()
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	pending := s.tests
 	if !*again {
 		pending = s.results.Pending(s.tests, s.commit)

@@ -284,16 +284,12 @@ func get(url string) (string, error) {
 	return string(b), err
 }
 
-// eventually waits for a condition for half a minute.
 func (k *keeping) eventually(ok func() error) {
 	k.t.Helper()
 	for last := range wait.Attempts() {
-		err := ok()
-		if err == nil {
+		if err := ok(); err == nil || last {
+			check(k.t, err)
 			return
-		}
-		if last {
-			k.t.Fatal(err)
 		}
 	}
 }

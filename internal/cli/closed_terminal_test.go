@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -41,7 +42,9 @@ func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 			check(t, err)
 			self, err := os.Executable()
 			check(t, err)
-			cmd := exec.Command(self, append(s.recovery(), "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))...)
+			ctx, stop := wait.WhileProgressing(t.Context(), s.journalSize)
+			defer stop()
+			cmd := exec.CommandContext(ctx, self, append(s.recovery(), "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))...)
 			cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
 			cmd.Stderr = writer
 			if !c.full {
@@ -49,7 +52,6 @@ func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 			}
 			check(t, cmd.Start())
 			check(t, writer.Close())
-			defer time.AfterFunc(wait.StallLimit, func() { _ = cmd.Process.Kill() }).Stop()
 			ended := make(chan error, 1)
 			go func() { ended <- cmd.Wait() }()
 			for !exists(o.Waiting) {
@@ -71,6 +73,16 @@ func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 			}
 		})
 	}
+}
+
+// journalSize shows the progress of a run whose output nobody reads.
+func (s *scene) journalSize() (size int) {
+	journals, _ := filepath.Glob(s.path("cases", "*", "journal.jsonl"))
+	for _, path := range journals {
+		text, _ := os.ReadFile(path)
+		size += len(text)
+	}
+	return size
 }
 
 // fill fills a pipe, so that the next write to it waits for a reader.

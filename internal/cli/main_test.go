@@ -61,7 +61,7 @@ func salvor(o orders) int {
 	case o.Marks != "":
 		a.at = newReaper(o).at
 	case o.WaitAt != "":
-		a.at = (&gate{orders: o}).at
+		a.at = (&gate{orders: o, interrupted: ctx}).at
 	}
 	return execute(ctx, a, os.Args[1:])
 }

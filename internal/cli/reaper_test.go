@@ -32,7 +32,7 @@ type orders struct {
 	// resume begins or after the last one has ended.
 	Early int
 	// WaitAt names the beginning of a step: the coordinator makes Waiting when
-	// it gets there, and goes on when that file is gone.
+	// it gets there, and goes on when that file is gone or it is interrupted.
 	WaitAt, Waiting string
 	// HostMarks is a file of actions during which a host side has died, one a
 	// line. A host side kills itself during each action that is not in it.
@@ -194,7 +194,9 @@ func children() []int {
 // gate stops a run at a step until a test lets it go on.
 type gate struct {
 	orders
-	once sync.Once
+	// interrupted also opens the gate.
+	interrupted context.Context
+	once        sync.Once
 }
 
 func (g *gate) at(_ run.Point, id plan.StepID) {
@@ -205,7 +207,7 @@ func (g *gate) at(_ run.Point, id plan.StepID) {
 		if err := os.WriteFile(g.Waiting, nil, 0o600); err != nil {
 			panic(err)
 		}
-		for exists(g.Waiting) {
+		for exists(g.Waiting) && g.interrupted.Err() == nil {
 			time.Sleep(2 * time.Millisecond)
 		}
 	})

@@ -130,8 +130,6 @@ func TestSecondRun(t *testing.T) {
 	was := s.originals(s.load())
 
 	check(t, first.Signal(os.Interrupt))
-	time.Sleep(50 * time.Millisecond) // until the signal is in the context
-	check(t, os.Remove(o.Waiting))
 	e = finish()
 	e.must(t, codeCancelled)
 	e.says(t, "salvor resume "+s.folder().Dir)

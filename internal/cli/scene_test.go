@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -136,26 +135,6 @@ type ended struct {
 	spent time.Duration
 }
 
-// output collects what a process prints, and can be read while it runs.
-type output struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
-}
-
-func (o *output) Len() int { return len(o.String()) }
-
 // start starts salvor with orders, and returns a function that waits for its end.
 // The process is ended if it stops printing progress.
 func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
@@ -165,17 +144,12 @@ func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 	text, err := json.Marshal(o)
 	check(s.t, err)
 	args = append(args, "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))
-	var out, stderr output
-	ctx, stop := wait.WhileProgressing(context.Background(), func() int { return out.Len() + stderr.Len() })
-	cmd := exec.CommandContext(ctx, self, args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // prints where it hangs
+	cmd, out, stderr := child.Command(s.t, self, args...)
 	cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
-	cmd.Stdout, cmd.Stderr = &out, &stderr
 	cmd.WaitDelay = time.Second
 	check(s.t, cmd.Start())
 	return cmd.Process, func() ended {
 		err := cmd.Wait()
-		stop()
 		var exit *exec.ExitError
 		if err != nil && !errors.As(err, &exit) {
 			s.t.Fatal(err)

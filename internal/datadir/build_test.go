@@ -205,11 +205,10 @@ func checkRebuilt(ctx context.Context, t *testing.T, fresh []*member, live clust
 // waitFor waits until a member has applied a revision.
 func waitFor(t *testing.T, c *clientv3.Client, revision int64) {
 	t.Helper()
-	for range 500 {
+	for range wait.Attempts() {
 		if must(c.Get(t.Context(), "x", clientv3.WithSerializable()))(t).Header.Revision >= revision {
 			return
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
 	t.Fatalf("revision %d is not reached", revision)
 }

@@ -14,8 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"github.com/salvor-project/salvor/test/sample"
 )
 
 // damagesEnv says how many random damages are tried; the default keeps the
@@ -27,7 +25,7 @@ const damagesEnv = "SALVOR_DAMAGES"
 // acknowledged, what is missing must be told as damage, and every entry before
 // the damage must be in the result.
 func TestRandomDamage(t *testing.T) {
-	n := sample.Size(120, 250)
+	n := 250
 	if s := os.Getenv(damagesEnv); s != "" {
 		n = must(strconv.Atoi(s))(t)
 	}

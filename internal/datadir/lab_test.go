@@ -101,12 +101,11 @@ func start(t *testing.T, ms ...*member) {
 // that it flushes its db of its own accord.
 func settle(t *testing.T, m *member) {
 	t.Helper()
-	for range 1000 {
+	for range wait.Attempts() {
 		s := must(m.client.Status(t.Context(), m.cfg.ListenClientUrls[0].String()))(t)
 		if s.StorageVersion != "" {
 			return
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
 	t.Fatalf("%s writes no storage version", m.name)
 }

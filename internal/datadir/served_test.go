@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/salvor-project/salvor/internal/datadir"
@@ -71,11 +70,10 @@ func rewrite(t *testing.T, m *member, revision int64) {
 	}
 	buckets(t, dbOf(m.dir))
 	start(t, m)
-	for range 500 {
+	for range wait.Attempts() {
 		if got := liveContent(t, m.client); got == before {
 			return
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
 	t.Errorf("the content changed over a restart")
 }

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"net"
@@ -151,8 +150,7 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 		t.Fatal(err)
 	}
 	watch.done = make(chan struct{})
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	watch.run(ctx) // the same watch, which slept through the compaction
 	if a := watch.Account(); a.Outcome != WatchCompacted || a.CompactRevision != revision {
 		t.Errorf("after the compaction at %d: %+v", revision, a)

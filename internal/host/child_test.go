@@ -15,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/hosttest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // coordinate is a coordinator in a process of its own: it locks the state
@@ -54,8 +55,7 @@ func TestCoordinatorKilled(t *testing.T) {
 	if err = errors.Join(err, killErr, numErr); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
+	ctx := wait.Context(t)
 	c, err := host.Dial(ctx, host.Local{Run: hosttest.Command().Run}, host.DialOptions{Version: hosttest.Version, StateDir: dir})
 	if err != nil {
 		t.Fatal(err)

@@ -20,6 +20,9 @@ import (
 	"github.com/salvor-project/salvor/internal/objects/objectstest"
 )
 
+// testsStarted is earlier than every backup that the tests make.
+var testsStarted = time.Now().Add(-time.Second)
+
 // all is what a source shows of the test's cluster.
 var all = []string{
 	"apiextensions.k8s.io/v1beta1 customresourcedefinitions /widgets.example.com CustomResourceDefinition",
@@ -101,7 +104,7 @@ func suite(t *testing.T, s *objects.Source, w *objectstest.World, velero bool) {
 		t.Errorf("the beginning of a name: %v, %v", found, err)
 	}
 	m := s.Moment()
-	if !velero && m.Revision != w.Newest || m.What == "" || m.At.IsZero() || m.Estimated && !m.At.Equal(objectstest.Renewed()) || !m.Estimated && time.Since(m.At) > time.Minute {
+	if !velero && m.Revision != w.Newest || m.What == "" || m.At.IsZero() || m.Estimated && !m.At.Equal(objectstest.Renewed()) || !m.Estimated && m.At.Before(testsStarted) {
 		t.Errorf("moment %+v", m)
 	}
 	stop := errors.New("stop")

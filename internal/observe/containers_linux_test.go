@@ -30,7 +30,7 @@ import (
 // exit code after a time, by the kernel for want of memory, and one that runs again
 // after it has ended; and for images that it has and has not.
 func TestIntegrationContainersOfARuntime(t *testing.T) {
-	c := startContainerd(t)
+	c, start := startContainerd(t), time.Now()
 	pod := c.sandbox("etcd-h1")
 	scheduler := c.sandbox("kube-scheduler-h1")
 	ends := []string{c.run(pod, "etcd", 0, 0, "1"), c.run(pod, "etcd", 1, 0, "2"), c.run(c.sandbox("kube-apiserver-h1"), "kube-apiserver", 4, 12<<20, "eat"),
@@ -56,7 +56,7 @@ func TestIntegrationContainersOfARuntime(t *testing.T) {
 		r := got[i]
 		e := r.Last.Value
 		if r.Component != want.component || r.Source != want.source || r.State != want.state || r.Restarts != want.restarts || !r.Last.OK ||
-			e.Exit != want.exit || e.Reason != want.reason || e.Seconds < want.least || e.Seconds > 30 || time.Since(e.Ended) > time.Minute || !e.Ended.After(e.Started) {
+			e.Exit != want.exit || e.Reason != want.reason || e.Seconds < want.least || e.Seconds > time.Since(start).Seconds() || e.Ended.Before(start) || !e.Ended.After(e.Started) {
 			t.Errorf("%+v, not %+v", r, want)
 		}
 	}
@@ -83,7 +83,7 @@ func programs(t *testing.T) (bin, runc string) {
 	if os.Getuid() != 0 {
 		t.Skip("only root may run a container runtime")
 	}
-	return filepath.Dir(ctr), integration.Installed(t, "/usr/sbin/runc")
+	return filepath.Dir(ctr), integration.Installed(t, "runc")
 }
 
 func startContainerd(t *testing.T) *containerd {

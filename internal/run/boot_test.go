@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/casefile"
@@ -78,15 +79,17 @@ func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 			t.Errorf("%s: %v, moved %q", task, err, x.moved())
 		}
 	}
-	x := twoHosts(t)
-	x.p.Task = plan.TaskPowerOn
-	if err := x.runner().Fleet.Lock(t.Context(), host.NewOwner("case-2")); err != nil {
-		t.Fatal(err)
-	}
-	begin := time.Now()
-	if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, host.ErrLocked) || time.Since(begin) >= orphanLimit {
-		t.Errorf("another case's lock is refused at once: %v after %s", err, time.Since(begin))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		x := twoHosts(t)
+		x.p.Task = plan.TaskPowerOn
+		if err := x.runner().Fleet.Lock(t.Context(), host.NewOwner("case-2")); err != nil {
+			t.Fatal(err)
+		}
+		begin := time.Now()
+		if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, host.ErrLocked) || time.Since(begin) >= orphanLimit {
+			t.Errorf("another case's lock is refused at once: %v after %s", err, time.Since(begin))
+		}
+	})
 }
 
 func TestAStoppedTaskNamesItsOwnWayBack(t *testing.T) {

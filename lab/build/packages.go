@@ -30,7 +30,7 @@ func (b *Builder) Packages(ctx context.Context) error {
 func (b *Builder) Install(ctx context.Context, packages []Package) error {
 	var missing []string
 	for _, p := range packages {
-		if _, err := exec.LookPath(p.Program); err != nil {
+		if _, err := LookPath(p.Program); err != nil {
 			missing = append(missing, p.Name)
 		}
 	}
@@ -42,12 +42,24 @@ func (b *Builder) Install(ctx context.Context, packages []Package) error {
 		return fmt.Errorf("this machine has no apt-get: install the equivalents of the Debian packages %s", list)
 	}
 	defer b.Tell.Step("install %s", list)()
-	for _, args := range [][]string{{"update"}, append([]string{"install", "-y", "--no-install-recommends"}, missing...)} {
+	for _, args := range [][]string{{"update"}, append([]string{"install", "-y", "--no-remove", "--no-install-recommends"}, missing...)} {
 		if err := aptGet(ctx, args...); err != nil {
 			return fmt.Errorf("%w\nrun \"sudo apt-get install %s\" and try again", err, list)
 		}
 	}
 	return nil
+}
+
+// LookPath is exec.LookPath that also tries /usr/sbin, which Debian leaves out of
+// an ordinary user's PATH.
+func LookPath(program string) (string, error) {
+	path, err := exec.LookPath(program)
+	if err != nil {
+		if sbin, sbinErr := exec.LookPath(filepath.Join("/usr/sbin", program)); sbinErr == nil {
+			return sbin, nil
+		}
+	}
+	return path, err
 }
 
 // aptGet runs apt-get as root, through sudo for other users.

@@ -1,12 +1,12 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestLastSecond has the agents ship the log from their pods. A namespace comes back
@@ -23,42 +23,41 @@ func TestLastSecond(t *testing.T) {
 		return nil
 	}
 	b.until("the log is current", current)
-	v.undoMistake(current)
+	v.undoMistake()
 
 	old := b.ledger.acknowledged()
-	time.Sleep(2 * time.Second)
+	v.deletionShipped("marker") // and with it every earlier write
 	b.loses(b.planes()...)
 	b.ledger.close()
 	v.offers("vault:newest@end", nil)
 	b.recover()
 	lost, err := b.ledger.lost()
 	if err != nil || len(old) == 0 || slices.ContainsFunc(lost, func(name string) bool { return slices.Contains(old, name) }) {
-		t.Errorf("of %d objects that were two seconds old some are lost: %v, %v", len(old), lost, err)
+		t.Errorf("of %d objects that had been shipped some are lost: %v, %v", len(old), lost, err)
 	}
-	t.Logf("%d of %d objects are lost", len(lost), len(b.ledger.names))
+	b.figure("%d of %d objects are lost", len(lost), len(b.ledger.names))
 	b.until("the new timeline is current", current)
 }
 
-// undoMistake deletes a namespace that no backup holds, and brings it back from the log.
-func (v *safe) undoMistake(current func() error) {
-	name := fmt.Sprint("mistake-", time.Now().Unix())
-	path := "/api/v1/namespaces/" + name
-	named := map[string]any{"metadata": map[string]any{"name": name}}
-	for _, err := range []error{v.api(http.MethodPost, "/api/v1/namespaces", named, nil), v.api(http.MethodPost, path+"/configmaps", named, nil), v.api(http.MethodDelete, path, nil, nil)} {
-		if err != nil {
-			v.Fatal(err)
+// deletionShipped creates a namespace with a ConfigMap of the same name, deletes it, and
+// waits until the timeline of the shipped log shows that.
+func (v *safe) deletionShipped(name string) {
+	v.kubectl("create namespace " + name)
+	v.kubectl("-n " + name + " create configmap " + name)
+	v.kubectl("delete namespace " + name + " --timeout=6m")
+	v.until("the deletion in the timeline", func() error {
+		if out, _, err := v.try("salvor", "timeline"); err != nil || !strings.Contains(out, "delete/namespaces/"+name) {
+			return errors.Join(errors.New("it is not there"), err)
 		}
-	}
-	v.until("the namespace is gone", func() error {
-		if err := v.api(http.MethodGet, path, nil, nil); err == nil || !missing(err) {
-			return fmt.Errorf("not yet: %w", err)
-		}
-		return current()
+		return nil
 	})
-	out := v.run("salvor", "timeline")
-	if v.Logf("%s", out); !strings.Contains(out, "delete/namespaces/"+name) {
-		v.Error("the timeline does not show the deletion")
-	}
+}
+
+// undoMistake deletes a namespace that no backup holds, and brings it back from the log.
+func (v *safe) undoMistake() {
+	const name = "mistake"
+	const path = "/api/v1/namespaces/" + name
+	v.deletionShipped(name)
 	v.run("salvor", "undelete", "--from", "vault:newest@delete/namespaces/"+name, "--all-in", name, "--yes")
 	if err := v.api(http.MethodGet, path+"/configmaps/"+name, nil, nil); err != nil {
 		v.Errorf("what the namespace held is not back: %v", err)

@@ -88,14 +88,22 @@ func (l *Lab) Save() error {
 
 // Lock lets one command at a time change the lab.
 func Lock() (unlock func(), err error) {
-	path := Dir() + ".lock"
+	return lock(Dir()+".lock", "another command is changing it")
+}
+
+// LockForTests reserves the lab for one run of tests, whose commands each take Lock.
+func LockForTests() (unlock func(), err error) {
+	return lock(Dir()+".tests.lock", "another run of lab tests is using it")
+}
+
+func lock(path, ifHeld string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("lock the lab: another command is changing it: %w", err)
+		return nil, fmt.Errorf("lock the lab: %s: %w", ifHeld, err)
 	}
 	return func() { _ = f.Close() }, nil
 }

@@ -120,7 +120,7 @@ func (s Suite) Commit(ctx context.Context) (string, error) {
 	return commit, err
 }
 
-// hangLimit ends a test that hangs outside a wait. The longest test takes half an hour.
+// hangLimit ends a test that hangs outside a wait.
 const hangLimit = "90m"
 
 // Run runs one test and records its result. An interrupted test is not recorded.

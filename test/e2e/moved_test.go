@@ -3,12 +3,11 @@ package e2e
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/test/wait"
+	"github.com/salvor-project/salvor/test/child"
 )
 
 // TestIntegrationMovedWhileRunning: two data dirs are moved away under their processes,
@@ -59,9 +58,7 @@ func TestIntegrationMovedAndDying(t *testing.T) {
 // as done.
 func (l *lab) whenDone(step string, do func(salvor *os.Process), args ...string) result {
 	l.t.Helper()
-	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(wait.Context(l.t), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	must(l.t, cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // withoutTree wrecks every member: the branch pages of its db are gone, so that
@@ -42,7 +44,13 @@ func filled(t *testing.T) *lab {
 	l.start("m1", "m2", "m3")
 	l.ready("m1", "m2", "m3")
 	l.put("m1", "many", 250)
-	time.Sleep(time.Second) // etcd flushes its db every 100 ms
+	revision := l.status("m1").Revision
+	for _, n := range l.nodes {
+		wait.For(t, n.name+" to flush its db", func() bool {
+			d, err := datadir.Glance(t.Context(), n.dataDir, n.walDir)
+			return err == nil && d.DB.Value.Revision >= revision
+		})
+	}
 	l.kill("m1", "m2", "m3")
 	return l
 }

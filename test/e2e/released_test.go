@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -72,11 +72,9 @@ func stopReleased() {
 // onReleased runs a command on what a released version has left.
 func onReleased(t *testing.T, args ...string) result {
 	t.Helper()
-	cmd := exec.CommandContext(wait.Context(t), program,
+	cmd, out, errs := child.Command(t, program,
 		append(args, "--config", filepath.Join(releasedRoot, "salvor.yaml"), "--cases", filepath.Join(releasedRoot, "cases"))...)
 	cmd.Env = append(os.Environ(), "HOME="+releasedRoot)
-	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
 	_ = cmd.Run()
 	return result{cmd.ProcessState.ExitCode(), out.String(), errs.String()}
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -19,7 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/test/wait"
+	"github.com/salvor-project/salvor/test/child"
 )
 
 // result is what one salvor command said.
@@ -31,9 +30,7 @@ type result struct {
 // salvor runs the program with the lab's configuration.
 func (l *lab) salvor(args ...string) result {
 	l.t.Helper()
-	cmd := exec.CommandContext(wait.Context(l.t), program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
-	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {

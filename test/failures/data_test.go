@@ -134,7 +134,7 @@ func TestCorruptAlarm(t *testing.T) {
 	l.kill("m1", "m2", "m3")
 	l.start("m1", "--data-dir="+l.member("m1").DataDir+"-other", "--name=default", "--force-new-cluster")
 	for last := range wait.Attempts() {
-		out, err := l.ctl("m1", "put", "key", "another value")
+		out, err := l.ctl("m1", "put", "key", "another value", "--dial-timeout=2s", "--command-timeout=3s")
 		if err == nil {
 			break
 		}

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestAtRest breaks the files of one stopped cluster in every way; each way has
@@ -157,7 +159,10 @@ func TestIntegrationMembership(t *testing.T) {
 	// One learner more than a member is told to accept.
 	l.mustCtl("m1", "member", "add", "m5", "--learner", "--peer-urls=http://127.0.0.1:2")
 	l.await("m3")
-	time.Sleep(300 * time.Millisecond) // until m3 has written it into its db
+	wait.For(t, "m3 to write the learners into its db", func() bool {
+		d, err := datadir.Glance(t.Context(), l.member("m3").DataDir, "")
+		return err == nil && len(d.DB.Value.Members) == 5
+	})
 	l.kill("m3")
 	l.start("m3", "--max-learners=1")
 	l.ended("m3")

@@ -173,7 +173,7 @@ func (l *lab) ctl(n string, args ...string) (string, error) {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, etcds.Program(l.t, etcds.V3_7, "etcdctl"), append([]string{"--endpoints=" + l.member(n).ClientURLs[0], "--command-timeout=3s"}, args...)...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, etcds.Program(l.t, etcds.V3_7, "etcdctl"), append([]string{"--endpoints=" + l.member(n).ClientURLs[0], "--dial-timeout=1m", "--command-timeout=1m"}, args...)...).CombinedOutput()
 	return string(out), err
 }
 
@@ -183,13 +183,14 @@ func (l *lab) await(n string) {
 	var out string
 	var err error
 	for range wait.Attempts() {
-		if out, err = l.ctl(n, "put", "k", "v"); err == nil {
+		if out, err = l.ctl(n, "put", "k", "v", "--dial-timeout=2s", "--command-timeout=3s"); err == nil {
 			return
 		}
 	}
 	l.t.Fatalf("%s takes no writes: %v %s", n, err, out)
 }
 
+// put writes keys through a member, and waits until the running members have flushed them.
 func (l *lab) put(n string, count int) {
 	l.t.Helper()
 	c, err := etcd.Dial(wait.Context(l.t), l.member(n).ClientURLs, l.cfg.Client)
@@ -197,6 +198,25 @@ func (l *lab) put(n string, count int) {
 	defer c.Close()
 	for i := range count {
 		l.must(c.Put(wait.Context(l.t), fmt.Sprintf("key-%d", i), strings.Repeat("x", 200)))
+	}
+	l.awaitFlush(n) // first, which gives the others time to apply the writes
+	for name := range l.run {
+		l.awaitFlush(name)
+	}
+}
+
+// awaitFlush waits until a member's db file holds all that it has applied. etcd
+// flushes every 100 ms. A member that does not answer is not waited for.
+func (l *lab) awaitFlush(n string) {
+	l.t.Helper()
+	m := l.member(n)
+	ctx, cancel := context.WithTimeout(l.t.Context(), 10*time.Second)
+	defer cancel()
+	if live := etcd.Live(ctx, m, l.cfg.Client); live.OK {
+		wait.For(l.t, n+" to flush its db", func() bool {
+			d, err := datadir.Glance(l.t.Context(), m.DataDir, m.WALDir)
+			return err == nil && d.DB.Value.Revision >= live.Value.Revision
+		})
 	}
 }
 

@@ -32,7 +32,7 @@ func found(d diagnose.Diagnosis, c diagnose.Code) bool {
 // mustCtl is ctl for a command that must do.
 func (l *lab) mustCtl(n string, args ...string) string {
 	l.t.Helper()
-	out, err := l.ctl(n, append(args, "--command-timeout=12s")...)
+	out, err := l.ctl(n, args...)
 	if err != nil {
 		l.t.Fatalf("etcdctl %v: %v: %s", args, err, out)
 	}

@@ -7,7 +7,6 @@ package integration
 import (
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -36,7 +35,7 @@ func Require(t testing.TB) {
 func Installed(t testing.TB, name string) string {
 	t.Helper()
 	Require(t)
-	path, err := exec.LookPath(name)
+	path, err := build.LookPath(name)
 	if err != nil {
 		t.Fatalf("%v: make test-integration installs it", err)
 	}

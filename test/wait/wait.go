@@ -1,6 +1,6 @@
 // Package wait lets a test wait for a condition without assuming how fast the
-// machine is. A wait fails only when progress has stopped: the observed state has
-// not changed for a long time.
+// machine is. Until and WhileProgressing wait for as long as the observed state keeps
+// changing. The other functions wait for a single step, for up to StallLimit.
 package wait
 
 import (
@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 )
@@ -115,8 +117,8 @@ type Poller struct {
 func (p Poller) Until(t testing.TB, what string, check func() error) {
 	t.Helper()
 	ctx := context.Background() // not the test's, which ends before its cleanups
-	// An error that holds a timestamp looks like endless progress. Failing just before
-	// go test's -timeout reports that error and runs the cleanups; its panic does not.
+	// Failing just before go test's -timeout reports the last error and runs the
+	// cleanups. The timeout's panic does neither.
 	if test, ok := t.(*testing.T); ok {
 		if deadline, ok := test.Deadline(); ok {
 			var cancel context.CancelFunc
@@ -137,16 +139,27 @@ func (p Poller) Poll(ctx context.Context, check func() error) error {
 	var lastProgress time.Time
 	for pause := firstPause; ; pause = longer(pause) {
 		err := check()
-		switch {
-		case err == nil:
+		if err == nil {
 			return nil
+		}
+		switch state := stateOf(err); {
 		case ctx.Err() != nil:
 			return fmt.Errorf("%w: %w", ctx.Err(), err)
-		case !seen[err.Error()]:
-			seen[err.Error()], lastProgress = true, time.Now()
+		case !seen[state]:
+			seen[state], lastProgress = true, time.Now()
 		case time.Since(lastProgress) >= limit:
 			return fmt.Errorf("%w for %s: %w", ErrStalled, limit, err)
 		}
 		time.Sleep(max(pause, p.Interval))
 	}
+}
+
+// incidental matches what differs between two reports of the same state: times of day
+// (with the process ID that follows in a klog line), durations, ages and ports.
+var incidental = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+( +\d+)?)?|\b(\d[\d.]* ?(ms|[smhd]))+\b|:\d{4,5}\b`)
+
+// stateOf returns an error's text without what changes by itself. It ignores the width
+// of columns, which follows their content.
+func stateOf(err error) string {
+	return strings.Join(strings.Fields(incidental.ReplaceAllString(err.Error(), "")), " ")
 }

@@ -41,7 +41,10 @@ func TestUntil(t *testing.T) {
 	}{
 		"slow progress": {state: func(m int) string { return strings.Repeat("x", max(0, 60-m)) }},
 		"stuck":         {state: func(m int) string { return fmt.Sprint(min(m, 5), " of 9") }, want: "no progress for 3m0s: 5 of 9"},
-		"flapping":      {state: func(m int) string { return fmt.Sprint("state ", m%2) }, want: "no progress"},
+		"only the clock moves": {state: func(m int) string {
+			return fmt.Sprintf("E1226 12:%02d:05.123 %d dial 127.0.0.1:%d: pod Pending %*dm3s", m, 70+m, 40000+m, m, m)
+		}, want: "no progress"},
+		"flapping": {state: func(m int) string { return fmt.Sprint("state ", m%2) }, want: "no progress"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -54,6 +57,9 @@ func TestUntil(t *testing.T) {
 						return nil
 					})
 				})
+				if c.want != "" && time.Since(start) > 3*StallLimit {
+					t.Errorf("failed only after %s", time.Since(start))
+				}
 				if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 					t.Errorf("failure %q, want %q", got, c.want)
 				}

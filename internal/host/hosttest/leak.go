@@ -3,7 +3,8 @@ package hosttest
 import (
 	"runtime"
 	"testing"
-	"time"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // checkGoroutines fails the test when, after everything else has been cleaned
@@ -12,11 +13,10 @@ func checkGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {
 		after := 0
-		for range 200 {
+		for range wait.Attempts() {
 			if after = runtime.NumGoroutine(); after <= before {
 				return
 			}
-			time.Sleep(10 * time.Millisecond)
 		}
 		buf := make([]byte, 1<<16)
 		t.Errorf("%d goroutines before, %d after:\n%s", before, after, buf[:runtime.Stack(buf, true)])

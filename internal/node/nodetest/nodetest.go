@@ -19,7 +19,11 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
+
+// orphanLife ends a fake process whose test was killed before it could do so.
+const orphanLife = 2 * wait.StallLimit
 
 // Main lets a test binary be the processes that are looked after; TestMain calls it first:
 //
@@ -35,13 +39,13 @@ func Main() {
 		fmt.Fprintln(os.Stderr, beMember(os.Args[2:]))
 		os.Exit(1)
 	case "nanny":
-		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+		for end := time.Now().Add(orphanLife); time.Now().Before(end); {
 			_ = exec.Command(os.Args[2], os.Args[3:]...).Run()
 		}
 		os.Exit(0)
 	case "wrapper":
 		_ = exec.Command(os.Args[0], append([]string{"member"}, os.Args[2:]...)...).Run()
-		time.Sleep(time.Minute)
+		time.Sleep(orphanLife)
 		os.Exit(0)
 	}
 }
@@ -82,7 +86,7 @@ func beMember(args []string) error {
 		return err
 	}
 	say("files", len(fds), "env", len(os.Environ()), os.Environ())
-	time.Sleep(time.Minute)
+	time.Sleep(orphanLife)
 	return nil
 }
 

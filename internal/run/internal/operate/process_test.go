@@ -24,6 +24,7 @@ func TestStartStop(t *testing.T) {
 	if f, err := node.Find(t.Context(), m); err != nil || f.Running {
 		t.Fatalf("before: %+v, %v", f, err)
 	}
+	before := time.Now().Add(-2 * time.Second) // the kernel reports its boot time in whole seconds
 	first, err := Start(t.Context(), m, Override{})
 	if err != nil {
 		t.Fatal(err)
@@ -32,8 +33,8 @@ func TestStartStop(t *testing.T) {
 	if err != nil || again.PID != first.PID {
 		t.Fatalf("started twice: %+v and %+v, %v", first, again, err)
 	}
-	if d := time.Since(first.Since); d < 0 || d > time.Minute {
-		t.Errorf("it has run for %s", d)
+	if first.Since.Before(before) || first.Since.After(time.Now()) {
+		t.Errorf("its start time is %s, want one between %s and now", first.Since, before)
 	}
 	if got := nodetest.Log(t, m); !strings.Contains(got, "env 2") || !strings.Contains(got, "ONE=1") {
 		t.Errorf("environment: %s", got)

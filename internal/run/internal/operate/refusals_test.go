@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"os/user"
@@ -11,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/node"
 	"github.com/salvor-project/salvor/internal/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
-	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
@@ -57,7 +57,23 @@ func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
 	t.Parallel()
 	p, err := Start(t.Context(), nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes"), Override{})
 	must(t, err)
-	if err := end(wait.Context(t), p, look); err != nil || node.Alive(p) {
+	ctx := &pollCounter{Context: t.Context()}
+	if err := end(ctx, p, look); err != nil || node.Alive(p) {
 		t.Errorf("it lives: %v, %v", node.Alive(p), err)
 	}
+	if ctx.polls > int(killLimit/look)/2 {
+		t.Errorf("it was polled %d times after a grace period of one poll", ctx.polls)
+	}
+}
+
+// pollCounter counts how often the code under test has paused. Unlike the time that
+// has passed, that number does not grow on a busy machine.
+type pollCounter struct {
+	context.Context
+	polls int
+}
+
+func (c *pollCounter) Done() <-chan struct{} {
+	c.polls++
+	return c.Context.Done()
 }
