@@ -76,7 +76,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		{"flags", bin + " " + own + cmdline.Quote(data) + " --discovery-srv cluster.invalid --discovery-srv-name x", "", ""},
 		{"environment", bin, "", "ETCD_DISCOVERY_SRV=cluster.invalid\nETCD_FORCE_NEW_CLUSTER=true\n"},
 		{"a variable with flags", bin + " $ARGS " + cmdline.Quote(data), "", "ARGS=" + own + "--discovery-endpoints=http://127.0.0.1:3 --discovery-token=t\n"},
-		{"a shell", `/bin/sh -c "exec ` + bin + ` $ARGS --data-dir=$DIR/data --initial-cluster-state new"`, "", "DIR=/tmp/x\nARGS=" + own + "--discovery-srv=cluster.invalid --force-new-cluster\n"},
+		{"a shell", `/bin/sh -c "exec ` + bin + ` $ARGS --data-dir=$DIR/data --initial-cluster-state new"`, "", "DIR=" + t.TempDir() + "\nARGS=" + own + "--discovery-srv=cluster.invalid --force-new-cluster\n"},
 		{"a shell that gets its flags by the environment", "/bin/sh -ec 'exec " + bin + "'", "", "ETCD_DISCOVERY_SRV=cluster.invalid\n"},
 		{"a file, behind a launcher", "/usr/bin/nice -n 5 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},
 		{"a file, behind taskset", "/usr/bin/taskset -c 0-63 " + bin + " --config-file=" + cmdline.Quote(conf), "", ""},

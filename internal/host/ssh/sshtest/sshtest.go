@@ -152,16 +152,24 @@ func (s *Server) Log() string { return s.log.String() }
 // Sessions gives the processes that serve its connections now.
 func (s *Server) Sessions() []int { return children(s.cmd.Process.Pid) }
 
+// sessionDaemons returns the sshd processes that serve its connections. For a user
+// other than root, the work is done by an unprivileged child of each session.
+func (s *Server) sessionDaemons() (pids []int) {
+	for _, session := range s.Sessions() {
+		for _, pid := range append(children(session), session) {
+			if comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err == nil && strings.HasPrefix(string(comm), "sshd") {
+				pids = append(pids, pid)
+			}
+		}
+	}
+	return pids
+}
+
 // KillSessions kills what serves its connections, but not itself.
 func (s *Server) KillSessions(t testing.TB) {
-	for _, pid := range s.Sessions() {
-		for _, p := range append(children(pid), pid) { // a user's session has a child of its own
-			if comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", p)); err != nil || !strings.HasPrefix(string(comm), "sshd") {
-				continue
-			}
-			if err := syscall.Kill(p, syscall.SIGKILL); err != nil && err != syscall.ESRCH {
-				t.Error(err)
-			}
+	for _, pid := range s.sessionDaemons() {
+		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && err != syscall.ESRCH {
+			t.Error(err)
 		}
 	}
 }
@@ -169,7 +177,7 @@ func (s *Server) KillSessions(t testing.TB) {
 // Freeze stops what serves its connections, as if the machine hung.
 func (s *Server) Freeze(t testing.TB) {
 	t.Helper()
-	for _, pid := range s.Sessions() {
+	for _, pid := range s.sessionDaemons() {
 		Stop(t, pid)
 	}
 }
