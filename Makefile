@@ -17,8 +17,10 @@ LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*
 # Only a backstop: a test that waits fails by itself when it stops making progress.
 TEST_TIMEOUT ?= 2h
 # Tests wait for real servers about as much as they compute, so more run than there are processors.
+# make test has many small packages; make test-integration has a few long ones.
 CPUS         := $(shell getconf _NPROCESSORS_ONLN)
-TEST_FLAGS   ?= -p $(shell expr $(CPUS) + 1) -parallel 4
+test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
+test-integration: TEST_FLAGS ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
 SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/datadir ./internal/observe ./internal/run/action
 PKGS         ?= $(SLOW_PKGS) ./...
@@ -47,9 +49,11 @@ release-test: release ## Install each file of a release and run the demo from it
 
 # With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
 # was skipped for a reason that is not in .ci/skips.txt.
-GO_TEST = $(GO) test -vet=off -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
+GO_TEST_FLAGS = -vet=off -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
 ifeq ($(CI),true)
-GO_TEST := $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO_TEST) -count=1 -json
+GO_TEST = $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -count=1 -json $(GO_TEST_FLAGS)
+else
+GO_TEST = $(GO) test $(GO_TEST_FLAGS)
 endif
 
 .PHONY: test

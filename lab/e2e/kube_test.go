@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -31,11 +30,6 @@ func (b *bench) api(method, path string, body, out any) error {
 	defer cancel()
 	_, err = c.Do(ctx, method, path, body, out)
 	return err
-}
-
-func missing(err error) bool {
-	var s *kube.StatusError
-	return errors.As(err, &s) && s.Code == http.StatusNotFound
 }
 
 // nodesReady waits until all machines are Ready nodes.

@@ -14,7 +14,7 @@ import (
 
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
-	_ "github.com/salvor-project/salvor/internal/cli" // so that a change of salvor invalidates cached test results
+	_ "github.com/salvor-project/salvor/internal/cli" //nolint:depguard // so that a change of salvor invalidates cached test results
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
