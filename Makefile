@@ -108,7 +108,7 @@ lint: linter ## Run the linters
 	$(LINTER) run ./...
 
 .PHONY: exhaustive
-exhaustive: ## Run both, with all cases of the tests that take a sample
+exhaustive: ## Run test and test-integration with all seeds and crash points instead of a sample
 	SALVOR_EXHAUSTIVE=1 $(MAKE) --no-print-directory test test-integration
 
 # One lab at a time, as root. A run skips the tests that have passed at this commit.
