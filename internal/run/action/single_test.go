@@ -3,6 +3,8 @@ package action
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -110,6 +112,34 @@ func TestUpkeepOfOneMember(t *testing.T) {
 		}
 		return nil
 	}))
+}
+
+// A read that succeeds must end the retries, or every recovery would wait out the limit.
+func TestCanaryIsReadOnce(t *testing.T) {
+	t.Parallel()
+	m := serving(t)
+	before := m.rangeRequests()
+	m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"})
+	// A slow machine can time out twice before the limit.
+	if n := m.rangeRequests() - before; n < 1 || n > 3 {
+		t.Errorf("etcd served %d reads of the canary, want 1", n)
+	}
+}
+
+// rangeRequests returns the number of reads that the machine's etcd has served to clients.
+func (m machine) rangeRequests() (n int) {
+	m.Helper()
+	req, err := http.NewRequestWithContext(m.Context(), http.MethodGet, m.env.Config.Members[0].ClientURLs[0]+"/metrics", nil)
+	m.must(err)
+	resp, err := http.DefaultClient.Do(req)
+	m.must(err)
+	defer resp.Body.Close()
+	metrics, err := io.ReadAll(resp.Body)
+	m.must(err)
+	_, value, _ := strings.Cut(string(metrics), `grpc_server_started_total{grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"}`)
+	_, err = fmt.Sscan(value, &n)
+	m.must(err)
+	return n
 }
 
 func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {

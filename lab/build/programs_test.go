@@ -1,0 +1,28 @@
+package build
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The cache is keyed by the version constants. If a go.mod were updated without its
+// constant, tests would keep running the old program.
+func TestVersionsMatchTheModules(t *testing.T) {
+	for _, pin := range []struct{ program, module, version string }{
+		{"kubelet", "k8s.io/kubernetes", Kubernetes},
+		{"containerd", "github.com/containerd/containerd/v2", Containerd},
+		{"coredns", "github.com/coredns/coredns", CoreDNS},
+		{"versitygw", "github.com/versity/versitygw", versitygw},
+	} {
+		path := filepath.Join("..", "..", programs()[pin.program].dir, "go.mod")
+		goMod, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(goMod), "\t"+pin.module+" v"+pin.version+" ") {
+			t.Errorf("%s does not require %s v%s: update the constant in programs.go", path, pin.module, pin.version)
+		}
+	}
+}
