@@ -1,8 +1,10 @@
 package recreate
 
 import (
+	"encoding/base64"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Why is a reason for which an object is left alone.
@@ -16,6 +18,8 @@ const (
 	WhyNode Why = "node"
 	// WhyToken: a service account's token is signed for an account that is gone.
 	WhyToken Why = "token"
+	// WhyExpired: a bootstrap token has expired, and the cluster would delete it again.
+	WhyExpired Why = "expired"
 	// WhyChild: its controller makes it.
 	WhyChild Why = "child"
 	// WhyMade: the control plane makes it in every namespace, or for itself.
@@ -54,6 +58,8 @@ func Left(o Object, withChildren bool) Why {
 		return WhyNode
 	case o.is("/Secret") && text(o.Body, "type") == "kubernetes.io/service-account-token":
 		return WhyToken
+	case expiredBootstrapToken(o):
+		return WhyExpired
 	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), givenAccount(o) && plain(o.Body),
 		field(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
 		return WhyMade
@@ -83,6 +89,20 @@ func byHand(endpoints map[string]any) bool {
 	writers := list(endpoints, "metadata", "managedFields")
 	return len(writers) > 0 && len(list(endpoints, "subsets")) > 0 &&
 		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(text(w, "manager"), "kube-") })
+}
+
+// expiredBootstrapToken reports whether o is a kubeadm join token that has expired.
+// kube-controller-manager deletes such tokens as soon as it sees them.
+func expiredBootstrapToken(o Object) bool {
+	if !o.is("/Secret") || text(o.Body, "type") != "bootstrap.kubernetes.io/token" {
+		return false
+	}
+	value, err := base64.StdEncoding.DecodeString(text(o.Body, "data", "expiration"))
+	if err != nil {
+		return false
+	}
+	expiration, err := time.Parse(time.RFC3339, string(value))
+	return err == nil && expiration.Before(time.Now())
 }
 
 func ended(o Object) bool {

@@ -1,6 +1,7 @@
 package recreate
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -64,6 +65,10 @@ func TestClean(t *testing.T) {
 func TestLeft(t *testing.T) {
 	const owned = `"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","uid":"u","controller":true}]`
 	const byOperator = `"ownerReferences":[{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"u","controller":true}]`
+	bootstrapToken := func(expiration string) string {
+		return `{"kind":"Secret","metadata":{"name":"bootstrap-token-abcdef"},"type":"bootstrap.kubernetes.io/token",` +
+			`"data":{"expiration":"` + base64.StdEncoding.EncodeToString([]byte(expiration)) + `"}}`
+	}
 	for _, x := range []struct {
 		group, text string
 		children    bool
@@ -82,6 +87,9 @@ func TestLeft(t *testing.T) {
 		{"batch", `{"kind":"Job","metadata":{"name":"once"},"status":{"conditions":[{"type":"Complete","status":"True"}]}}`, false, WhyFinished},
 		{"batch", `{"kind":"Job","metadata":{"name":"runs"},"status":{"active":1}}`, false, ""},
 		{"", `{"kind":"Secret","metadata":{"name":"t"},"type":"kubernetes.io/service-account-token"}`, false, WhyToken},
+		{"", bootstrapToken("2020-01-01T00:00:00Z"), false, WhyExpired},
+		{"", bootstrapToken("2999-01-01T00:00:00Z"), false, ""},
+		{"", bootstrapToken(""), false, ""},
 		{"", `{"kind":"Endpoints","metadata":{"name":"web","managedFields":[{"manager":"kube-controller-manager"}]},"subsets":[{}]}`, false, WhyPassing},
 		{"", `{"kind":"Endpoints","metadata":{"name":"outside","managedFields":[{"manager":"kubectl-create"}]},"subsets":[{}]}`, false, ""},
 		{"", `{"kind":"Event","metadata":{"name":"e"}}`, false, WhyPassing},

@@ -32,6 +32,7 @@ var undeletes = map[string]entry{
 	"undelete.why.passing":     {"whoever they are about makes them", "由相关组件自动生成"},
 	"undelete.why.node":        {"they belong to a machine, whose kubelet makes them", "属于某台机器，由其 kubelet 生成"},
 	"undelete.why.token":       {"a token of a service account that is gone; a new one: kubectl create token", "所属的 ServiceAccount 已不存在，token 已失效；新 token：kubectl create token"},
+	"undelete.why.expired":     {"expired bootstrap tokens; create a new one with: kubeadm token create", "引导令牌已过期；如需新令牌，请运行：kubeadm token create"},
 	"undelete.why.child":       {"their controllers make them again", "由各自的控制器自动重建"},
 	"undelete.why.made":        {"the control plane makes them by itself", "由控制面自动生成"},
 	"undelete.why.finished":    {"they had ended, and would run once more; name one to bring it back", "已运行结束，恢复后会再次运行；如确需恢复，请指定其名称"},
