@@ -207,6 +207,12 @@ func down(ctx context.Context, args []string, _, stderr io.Writer) error {
 	if err := build.Privileged(); err != nil {
 		return err
 	}
+	// A test holds the lab's own lock only while one of its commands runs.
+	unlockTests, err := state.LockForTests()
+	if err != nil {
+		return err
+	}
+	defer unlockTests()
 	unlock, err := state.Lock()
 	if err != nil {
 		return err
