@@ -15,10 +15,6 @@ import (
 	"time"
 )
 
-// StallLimit is how long a state may stay the same before it counts as stuck. It is
-// far longer than anything that a test waits for takes on a slow, busy machine.
-const StallLimit = 3 * time.Minute
-
 // ErrStalled reports that a wait was given up because nothing changed.
 var ErrStalled = errors.New("no progress")
 

@@ -53,8 +53,8 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 		return trial{}, err
 	}
 	// What vet says of a changed line is no test, and a linker is faster that leaves
-	// out what only debuggers want.
-	flags := " -trimpath -vet=off -ldflags=-w"
+	// out what only debuggers want. The tag makes a stuck test fail before its round's limit.
+	flags := " -trimpath -vet=off -ldflags=-w -tags=mutants"
 	if !s.long {
 		flags += " -short"
 	}
