@@ -30,7 +30,7 @@ func Clean(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	if err := unmountBelow(ctx, dir); err != nil {
+	if err := UnmountBelow(ctx, dir); err != nil {
 		return err
 	}
 	removeGroups()
@@ -64,7 +64,7 @@ func forget(ctx context.Context, m Machine) error {
 	if _, err := os.Stat(dir); err != nil {
 		return nil //nolint:nilerr // nothing was left
 	}
-	if err := unmountBelow(ctx, dir); err != nil {
+	if err := UnmountBelow(ctx, dir); err != nil {
 		return err
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -73,8 +73,8 @@ func forget(ctx context.Context, m Machine) error {
 	return nil
 }
 
-// unmountBelow takes away all mounts at and below a folder, the last first.
-func unmountBelow(ctx context.Context, dir string) error {
+// UnmountBelow unmounts everything at and below a directory, the innermost first.
+func UnmountBelow(ctx context.Context, dir string) error {
 	all, err := mounts(dir)
 	if err != nil {
 		return err

@@ -166,7 +166,7 @@ func (s Site) Mount(ctx context.Context, m Machine) error {
 }
 
 // Unmount takes root and disk of a machine that is off away again.
-func (s Site) Unmount(ctx context.Context, m Machine) error { return unmountBelow(ctx, s.folder(m)) }
+func (s Site) Unmount(ctx context.Context, m Machine) error { return UnmountBelow(ctx, s.folder(m)) }
 
 // Write puts a file into a machine, running or not.
 func (s Site) Write(m Machine, path, text string, mode os.FileMode) error {

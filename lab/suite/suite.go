@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
@@ -131,7 +132,13 @@ func (s Suite) Run(ctx context.Context, test Test) (Result, error) {
 	}
 	r := Result{Layout: test.Layout, Name: test.Name, Commit: commit, Started: time.Now().UTC(),
 		Log: filepath.Join(s.Dir, "logs", commit, test.Layout+"-"+test.Name+".log")}
-	if r.Status, err = s.execute(ctx, test, r.Log); err != nil {
+	// A killed test cannot run its cleanups, so its temporary files are removed from here.
+	scratch, err := os.MkdirTemp("", "lab")
+	if err != nil {
+		return r, err
+	}
+	r.Status, err = s.execute(ctx, test, r.Log, scratch)
+	if err := errors.Join(err, removeScratch(context.WithoutCancel(ctx), scratch)); err != nil {
 		return r, err
 	}
 	r.Seconds = int(time.Since(r.Started).Seconds())
@@ -142,8 +149,15 @@ func (s Suite) Run(ctx context.Context, test Test) (Result, error) {
 	return r, s.record(r)
 }
 
-// execute runs go test with its output in a file.
-func (s Suite) execute(ctx context.Context, test Test, logFile string) (Status, error) {
+func removeScratch(ctx context.Context, dir string) error {
+	if err := machine.UnmountBelow(ctx, dir); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
+}
+
+// execute runs go test with its output in logFile and its temporary directories in scratch.
+func (s Suite) execute(ctx context.Context, test Test, logFile, scratch string) (Status, error) {
 	if err := os.MkdirAll(filepath.Dir(logFile), 0o700); err != nil {
 		return "", err
 	}
@@ -154,7 +168,7 @@ func (s Suite) execute(ctx context.Context, test Test, logFile string) (Status, 
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "go", "test", "-trimpath", "-vet=off", "-count=1", "-v", "-timeout", hangLimit, "-run", "^"+test.function+"$", ".")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(s.Tree, test.pkg), log, log
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout)
 	// An interrupt has to end the test binary and its children too, not only the go command.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -30,7 +30,7 @@ func TestOnlyExternal(t *testing.T) {
 
 func TestFlaky(t *testing.T) {
 	if os.Getenv("FLAKY") == "hang" {
-		t.Log("hanging")
+		t.Log("hanging in", t.TempDir())
 		time.Sleep(time.Hour)
 	}
 	if os.Getenv("FLAKY") != "" {
@@ -142,13 +142,23 @@ func TestInterruptedTestRunsAgain(t *testing.T) {
 		_, err := s.Run(ctx, tests[0])
 		ended <- err
 	}()
+	var tempDir string
 	wait.For(t, "the test to start", func() bool {
 		logs, _ := filepath.Glob(filepath.Join(s.Dir, "logs", "*", "*.log"))
-		return len(logs) == 1 && proc.Run(ctx, "grep", "-q", "hanging", logs[0]) == nil
+		if len(logs) == 0 {
+			return false
+		}
+		log, _ := os.ReadFile(logs[0])
+		_, rest, started := strings.Cut(string(log), "hanging in ")
+		tempDir = strings.TrimSpace(rest)
+		return started
 	})
 	interrupt()
 	if err := wait.Receive(t, "the run to end", ended); err == nil || !strings.Contains(err.Error(), "resume") {
 		t.Errorf("interrupted run: %v", err)
+	}
+	if _, err := os.Stat(tempDir); !os.IsNotExist(err) {
+		t.Errorf("the interrupted test has left %s behind: %v", tempDir, err)
 	}
 	t.Setenv("FLAKY", "")
 	resume(t, s, tests[:1], "flaky")
