@@ -26,7 +26,7 @@ func TestPlanAmongManySources(t *testing.T) {
 func BenchmarkPlan(b *testing.B) {
 	for name, among := range map[string]func(testing.TB, int) func() ended{"snapshots": amongSnapshots, "backups": amongBackups} {
 		for _, n := range []int{500, 5000} {
-			b.Run(fmt.Sprint(name, "=", n), func(b *testing.B) {
+			b.Run(fmt.Sprint(name, "-", n), func(b *testing.B) {
 				plan, cpu := among(b, n), time.Duration(0)
 				for b.Loop() {
 					cpu += plan().spent
