@@ -12,7 +12,7 @@ var undeletes = map[string]entry{
 	"undelete.none":     {"Nothing that people make was deleted since about %[1]s. Further back reaches a backup: salvor undelete --from vault:newest KIND/NAME", "自约 %[1]s 以来，没有人工创建的对象被删除。更早的对象可从备份中找回：salvor undelete --from vault:newest KIND/NAME"},
 	"undelete.reach":    {"etcd's own history reaches back to about %[1]s. It is compacted every few minutes: bring back soon what you need.", "etcd 自身的历史可追溯到约 %[1]s，每隔几分钟就会被 compact：需要的对象请尽快恢复。"},
 	"undelete.times":    {"Times that begin with \"about\" are estimated: etcd stores none.", "带“约”的时间为估计值：etcd 不保存时间。"},
-	"undelete.children": {"%[1]s more are not shown: their controllers make them again. --with-children shows them.", "另有 %[1]s 个未显示：由各自的控制器自动重建。加 --with-children 可显示。"},
+	"undelete.children": {"%[1]s more are not shown: controllers recreate them, or they are obsolete. --with-children shows them.", "另有 %[1]s 个未显示：它们由控制器自动重建，或已失效。加 --with-children 可显示。"},
 	"undelete.no-audit": {"Who deleted them is not known: no API server writes an audit log.", "无法得知操作者：没有 API server 写审计日志。"},
 	"undelete.unasked":  {"The audit log could not be read: %[1]s", "无法读取审计日志：%[1]s"},
 	"undelete.next":     {"Next: salvor undelete %[1]s", "下一步：salvor undelete %[1]s"},

@@ -149,8 +149,8 @@ func asked(all []history.Request, d Deleted) *history.Request {
 	return nil
 }
 
-// Child tells whether a controller makes the object by itself, so that nobody needs to
-// bring it back.
+// Child reports whether undelete leaves the object alone by default, mostly because a
+// controller recreates it.
 func (d Deleted) Child() bool {
 	return d.Unreadable == "" && recreate.Left(d.object(), false) != ""
 }
