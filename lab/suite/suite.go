@@ -138,15 +138,16 @@ func (s Suite) Run(ctx context.Context, test Test) (Result, error) {
 		return r, err
 	}
 	r.Status, err = s.execute(ctx, test, r.Log, scratch)
-	if err := errors.Join(err, removeScratch(context.WithoutCancel(ctx), scratch)); err != nil {
-		return r, err
+	cleanupErr := removeScratch(context.WithoutCancel(ctx), scratch)
+	if err != nil {
+		return r, errors.Join(err, cleanupErr)
 	}
 	r.Seconds = int(time.Since(r.Started).Seconds())
 	// Tests read the working tree while they run, so an edit made meanwhile taints the result.
 	if now, err := s.Commit(ctx); err != nil || now != commit {
 		r.Commit = strings.TrimSuffix(commit, dirty) + dirty
 	}
-	return r, s.record(r)
+	return r, errors.Join(s.record(r), cleanupErr)
 }
 
 func removeScratch(ctx context.Context, dir string) error {
