@@ -1,3 +1,5 @@
+//go:build !mutants
+
 package wait
 
 import (
