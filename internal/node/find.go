@@ -30,8 +30,8 @@ type fileID struct{ dev, ino uint64 }
 // Find tells whether a process runs the member, whoever started it: one that
 // holds files in <data dir>/member open for writing, or else one whose command
 // line or environment names exactly this data dir, or that is the member's own
-// command and not a neighbour's. It changes nothing. Where the process table does not say enough (a
-// foreign etcd whose files may not be looked at), that is an error, not "no".
+// command and not a neighbour's. It changes nothing. If another user's etcd may be
+// using the data dir and its open files cannot be read, Find returns an error.
 func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	facts, err := Process(m)
 	if m.Run.Systemd == "" {
@@ -131,7 +131,7 @@ func (k marks) match(table []process) ([]process, error) {
 		}
 	}
 	all := append(holders, named...)
-	if len(all) == 0 && hidden != 0 {
+	if len(all) == 0 && hidden != 0 && !unusedByOthers(k.dirs[0], os.Geteuid()) {
 		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden, fs.ErrPermission)
 	}
 	return all, nil
