@@ -74,6 +74,7 @@ func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 
 // marks are what a member's process can be known by.
 type marks struct {
+	member cluster.Member
 	// dirs are the data dir as configured and as the kernel names it.
 	dirs []string
 	// db is the db file, for a process that sees it under another path: in a
@@ -85,7 +86,7 @@ type marks struct {
 }
 
 func newMarks(m cluster.Member) marks {
-	k := marks{dirs: []string{filepath.Clean(m.DataDir)}}
+	k := marks{member: m, dirs: []string{filepath.Clean(m.DataDir)}}
 	if real := Resolve(m.DataDir); real != k.dirs[0] {
 		k.dirs = append(k.dirs, real)
 	}
@@ -117,8 +118,7 @@ func Resolve(path string) string {
 // match finds the member's processes: who writes its files before who only
 // looks like it.
 func (k marks) match(table []process) ([]process, error) {
-	hidden := 0
-	var holders, named []process
+	var holders, named, hidden []process
 	for _, p := range table {
 		writes, err := writesAny(p.pid, k.holds)
 		switch {
@@ -127,14 +127,20 @@ func (k marks) match(table []process) ([]process, error) {
 		case k.named(p):
 			named = append(named, p)
 		case err != nil && len(p.command) > 0 && filepath.Base(p.command[0]) == "etcd":
-			hidden = p.pid
+			hidden = append(hidden, p)
 		}
 	}
 	all := append(holders, named...)
-	if len(all) == 0 && hidden != 0 && !unusedByOthers(k.dirs[0], os.Geteuid()) {
-		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden, fs.ErrPermission)
+	if len(all) > 0 || len(hidden) == 0 {
+		return all, nil
 	}
-	return all, nil
+	if unusedByOthers(k.member, os.Geteuid()) {
+		hidden = slices.DeleteFunc(hidden, func(p process) bool { return ofAnotherUser(p.pid) })
+	}
+	if len(hidden) > 0 {
+		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)
+	}
+	return nil, nil
 }
 
 // holds tells whether a path that a process has open is the member's. The

@@ -2,21 +2,33 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/cluster"
 )
 
-// unusedByOthers reports whether another user's etcd, whose open files are hidden from
-// uid, can be ruled out as the process of dataDir. That is so if the directory belongs
-// to uid and its db is not locked, as it is while etcd runs. Without this, any etcd on
-// a developer's machine would make every stopped member's state unknown.
-func unusedByOthers(dataDir string, uid int) bool {
-	if uid == 0 || !ownedBy(dataDir, uid) {
+// ofAnotherUser reports whether a process belongs to a user other than this one.
+func ofAnotherUser(pid int) bool { return errors.Is(syscall.Kill(pid, 0), syscall.EPERM) }
+
+// unusedByOthers reports whether the etcds of other users, whose open files uid cannot
+// see, can be ruled out as the member's process. Without this, any etcd on a developer's
+// machine would make every stopped member's state unknown.
+//
+// The data dir must belong to uid, and its db must not be locked. The db may have been
+// deleted under a running etcd, so no other user may listen on the member's ports either.
+func unusedByOthers(m cluster.Member, uid int) bool {
+	if uid == 0 || !ownedBy(m.DataDir, uid) || othersMayListen(slices.Concat(m.ClientURLs, m.PeerURLs), uid) {
 		return false
 	}
-	db, err := os.Open(filepath.Join(dataDir, "member", "snap", "db"))
+	db, err := os.Open(filepath.Join(m.DataDir, "member", "snap", "db"))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)
 	}
@@ -35,4 +47,36 @@ func ownedBy(path string, uid int) bool {
 	}
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && int(stat.Uid) == uid
+}
+
+// othersMayListen reports whether a user other than uid listens on the TCP port of one
+// of the URLs. It also returns true if that cannot be determined.
+func othersMayListen(urls []string, uid int) bool {
+	ipv4, err := os.ReadFile("/proc/net/tcp")
+	if err != nil {
+		return true
+	}
+	ipv6, _ := os.ReadFile("/proc/net/tcp6") // missing when IPv6 is disabled
+	sockets := string(ipv4) + string(ipv6)
+	return slices.ContainsFunc(urls, func(rawURL string) bool {
+		u, err := url.Parse(rawURL)
+		if err != nil || strings.HasPrefix(u.Scheme, "unix") {
+			return true
+		}
+		port, err := strconv.Atoi(u.Port())
+		return err != nil || hasOtherListener(sockets, port, uid)
+	})
+}
+
+// hasOtherListener searches a socket table in the format of /proc/net/tcp.
+func hasOtherListener(sockets string, port, uid int) bool {
+	const addressColumn, stateColumn, uidColumn, listening = 1, 3, 7, "0A"
+	portSuffix := fmt.Sprintf(":%04X", port)
+	for line := range strings.Lines(sockets) {
+		row := strings.Fields(line)
+		if len(row) > uidColumn && row[stateColumn] == listening && strings.HasSuffix(row[addressColumn], portSuffix) && row[uidColumn] != strconv.Itoa(uid) {
+			return true
+		}
+	}
+	return false
 }

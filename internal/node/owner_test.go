@@ -1,18 +1,23 @@
 package node
 
 import (
+	"errors"
+	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/salvor-project/salvor/internal/cluster"
 )
 
 func TestUnusedByOthers(t *testing.T) {
 	dataDir, uid := t.TempDir(), os.Geteuid()
 	check := func(what, dir string, uid int, want bool) {
 		t.Helper()
-		if got := unusedByOthers(dir, uid); got != want {
+		if got := unusedByOthers(cluster.Member{DataDir: dir}, uid); got != want {
 			t.Errorf("%s: got %v, want %v", what, got, want)
 		}
 	}
@@ -39,4 +44,58 @@ func TestUnusedByOthers(t *testing.T) {
 	check("a db that is open", dataDir, uid, false)
 	must(db.Close())
 	check("a db that is closed", dataDir, uid, true)
+}
+
+func TestOthersMayListen(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	urls, uid := []string{"https://" + listener.Addr().String()}, os.Geteuid()
+	if othersMayListen(urls, uid) {
+		t.Error("the user's own listener counts as another user's")
+	}
+	if !othersMayListen(urls, uid+1) {
+		t.Error("another user's listener was not found")
+	}
+	if othersMayListen([]string{"https://127.0.0.1:0"}, uid+1) {
+		t.Error("a listener was found on an unused port")
+	}
+	for _, uncheckable := range []string{"unix://etcd:0", "https://127.0.0.1", "://"} {
+		if !othersMayListen([]string{uncheckable}, uid) {
+			t.Errorf("%s cannot be checked, but was ruled out", uncheckable)
+		}
+	}
+}
+
+// A hidden etcd whose data dir was deleted must not count as stopped.
+func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
+	uid := os.Geteuid()
+	m := cluster.Member{DataDir: filepath.Join(t.TempDir(), "deleted")}
+	if uid == 0 {
+		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		if err == nil {
+			defer listener.Close()
+			err = os.Chown(filepath.Dir(m.DataDir), 65534, -1)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m.PeerURLs = []string{"https://" + listener.Addr().String()}; unusedByOthers(m, 65534) {
+			t.Error("root listens on the peer port, but was ruled out")
+		}
+		return
+	}
+	if !ofAnotherUser(1) {
+		t.Skip("init belongs to this user")
+	}
+	table := []process{{pid: 1, command: []string{"etcd"}}} // init stands in: its open files are hidden too
+	if found, err := newMarks(m).match(table); len(found) > 0 || err != nil {
+		t.Errorf("an unrelated etcd: found %v, %v", found, err)
+	}
+	m.PeerURLs = []string{"unix://etcd:0"}
+	if _, err := newMarks(m).match(table); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("an etcd that may be the member: got %v, want a permission error", err)
+	}
 }
