@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net"
+	"net/http"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -85,6 +88,37 @@ func TestKeysExpireInTheMiddle(t *testing.T) {
 	w.cfg.Targets = []target.Target{with("agent-2")}
 	if cat := w.list(); len(cat.Entries) != 1 {
 		t.Errorf("%d backups", len(cat.Entries))
+	}
+}
+
+// The server's response to a part with an expired key can be lost in a connection reset.
+func TestExpiredKeyIsNamedAfterAConnectionReset(t *testing.T) {
+	s := s3server.Start(t)
+	w := newWorld(t, 1)
+	w.bucket(s)
+	var expired atomic.Bool
+	o := bucketOptions(s.Between(t, func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Query().Has("partNumber") {
+			expired.Store(true)
+			if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+				_, _ = conn.(*net.TCPConn).SetLinger(0), conn.Close()
+			}
+			return true
+		}
+		if !expired.Load() {
+			return false
+		}
+		s3server.Refuse(w, http.StatusForbidden, "InvalidAccessKeyId", "unknown key")
+		return true
+	}))
+	o.Bucket = filepath.Base(w.folders["bucket"])
+	bucket, err := s3.New("bucket", o, target.Properties{Media: "object"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = bucket.Put(t.Context(), "large", bytes.NewReader(make([]byte, 2*o.PartSize)), target.PutOptions{})
+	if !errors.Is(err, target.ErrDenied) || !strings.Contains(err.Error(), "has expired: replace it") {
+		t.Errorf("got %v, want to hear that the key has expired", err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 
@@ -219,6 +220,7 @@ func (s *sender) send(n int, b []byte) {
 		md, sha := sums(*bytes.NewReader(b))
 		part, err := s.t.core.PutObjectPart(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, n,
 			bytes.NewReader(b), int64(len(b)), minio.PutObjectPartOptions{Md5Base64: md, Sha256Hex: sha})
+		err = s.explainReset(err)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if err != nil {
@@ -227,6 +229,21 @@ func (s *sender) send(n int, b []byte) {
 		}
 		s.done[n] = minio.CompletePart{PartNumber: n, ETag: part.ETag}
 	}()
+}
+
+// explainReset returns the server's reason for a closed connection, if there is one. A
+// server that rejects the key closes the connection while the part is still being sent,
+// and its response can be lost. A request without a body receives that response.
+func (s *sender) explainReset(err error) error {
+	if broken, ok := errors.AsType[*url.Error](err); !ok || broken.Timeout() {
+		return err
+	}
+	_, listErr := s.t.core.ListObjectParts(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, 0, 1)
+	// AccessDenied may only mean that the key is not allowed to list parts.
+	if response := minio.ToErrorResponse(listErr); response.Code != "" && response.Code != minio.AccessDenied {
+		return listErr
+	}
+	return err
 }
 
 // readPart reads size bytes; fewer with io.EOF, and with io.EOF only at the
