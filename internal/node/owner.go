@@ -16,7 +16,13 @@ import (
 )
 
 // ofAnotherUser reports whether a process belongs to a user other than this one.
-func ofAnotherUser(pid int) bool { return errors.Is(syscall.Kill(pid, 0), syscall.EPERM) }
+func ofAnotherUser(pid int) bool {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	_, ids, _ := strings.Cut(string(status), "\nUid:")
+	var realUID, effectiveUID int
+	_, err := fmt.Sscan(ids, &realUID, &effectiveUID)
+	return err == nil && effectiveUID != os.Geteuid()
+}
 
 // unusedByOthers reports whether the etcds of other users, whose open files uid cannot
 // see, can be ruled out as the member's process. Without this, any etcd on a developer's
