@@ -43,13 +43,16 @@ func unpackReleased(t *testing.T, archive string) {
 	t.Helper()
 	lock, err := os.Open(filepath.Dir(releasedRoot)) // a lock file would belong to the first user who ran the tests
 	must(t, err)
+	t.Cleanup(func() { must(t, lock.Close()) })
 	must(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
+	stopReleased() // of a run that was killed
+	if err := os.RemoveAll(releasedRoot); err != nil {
+		t.Fatalf("%v: a killed test run of another user has left this directory; remove it as root", err)
+	}
 	t.Cleanup(func() {
 		stopReleased()
 		must(t, os.RemoveAll(releasedRoot))
-		must(t, lock.Close())
 	})
-	must(t, os.RemoveAll(releasedRoot))
 	must(t, os.MkdirAll(filepath.Join(releasedRoot, "bin"), 0o700))
 	if out, err := exec.Command("tar", "-C", releasedRoot, "-xzf", archive).CombinedOutput(); err != nil {
 		t.Fatalf("unpack %s: %v\n%s", archive, err, out)
