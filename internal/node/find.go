@@ -134,9 +134,10 @@ func (k marks) match(table []process) ([]process, error) {
 	if len(all) > 0 || len(hidden) == 0 {
 		return all, nil
 	}
-	if unusedByOthers(k.member, os.Geteuid()) {
-		hidden = slices.DeleteFunc(hidden, func(p process) bool { return ofAnotherUser(p.pid) })
-	}
+	unused := unusedByOthers(k.member, os.Geteuid())
+	hidden = slices.DeleteFunc(hidden, func(p process) bool {
+		return unused && ofAnotherUser(p.pid) && !mayServeFromContainer(p.pid, k.member) || exiting(p.pid)
+	})
 	if len(hidden) > 0 {
 		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)
 	}

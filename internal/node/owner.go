@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +23,24 @@ func ofAnotherUser(pid int) bool {
 	var realUID, effectiveUID int
 	_, err := fmt.Sscan(ids, &realUID, &effectiveUID)
 	return err == nil && effectiveUID != os.Geteuid()
+}
+
+// exiting reports whether a process has ended or has released its memory. From then on
+// Linux hides its open files even from its own user.
+func exiting(pid int) bool {
+	command, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return len(command) == 0 && !errors.Is(err, fs.ErrPermission)
+}
+
+// mayServeFromContainer reports whether a process is in another network namespace, where
+// othersMayListen does not look, while the member's address accepts connections.
+func mayServeFromContainer(pid int, m cluster.Member) bool {
+	ours, ourErr := os.Stat("/proc/net/tcp")
+	theirs, theirErr := os.Stat(fmt.Sprintf("/proc/%d/net/tcp", pid))
+	if ourErr == nil && theirErr == nil && os.SameFile(ours, theirs) {
+		return false
+	}
+	return Accepts(context.Background(), m)
 }
 
 // unusedByOthers reports whether the etcds of other users, whose open files uid cannot

@@ -99,3 +99,22 @@ func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
 		t.Errorf("an etcd that may be the member: got %v, want a permission error", err)
 	}
 }
+
+func TestExitingAndNetworkNamespace(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	m := cluster.Member{ClientURLs: []string{"http://" + listener.Addr().String()}}
+	const noProcess = 1<<22 + 1 // above Linux's highest PID
+	if exiting(os.Getppid()) || !exiting(noProcess) {
+		t.Error("a running process and an ended one are not told apart")
+	}
+	if mayServeFromContainer(os.Getppid(), m) {
+		t.Error("a process in this network namespace counts as a container")
+	}
+	if !mayServeFromContainer(noProcess, m) || mayServeFromContainer(noProcess, cluster.Member{}) {
+		t.Error("with an unknown namespace, the member's address has to decide")
+	}
+}
