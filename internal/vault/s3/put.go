@@ -240,7 +240,7 @@ func (s *sender) explainReset(err error) error {
 	}
 	_, listErr := s.t.core.ListObjectParts(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, 0, 1)
 	// AccessDenied may only mean that the key is not allowed to list parts.
-	if response := minio.ToErrorResponse(listErr); response.Code != "" && response.Code != minio.AccessDenied {
+	if minio.ToErrorResponse(listErr).Code != minio.AccessDenied && errors.Is(s.t.wrap("list", s.u.key, listErr), target.ErrDenied) {
 		return listErr
 	}
 	return err
