@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,7 +64,7 @@ func unpackReleased(t *testing.T, archive string) {
 // stopReleased kills the members that a test has started, and waits until their
 // files are free.
 func stopReleased() {
-	pattern := []string{"-f", "--", "--data-dir=" + releasedRoot + "/"}
+	pattern := []string{"-u", strconv.Itoa(os.Geteuid()), "-f", "--", "--data-dir=" + releasedRoot + "/"}
 	_ = exec.Command("pkill", append([]string{"-9"}, pattern...)...).Run()
 	for range wait.Attempts() {
 		if exec.Command("pgrep", pattern...).Run() != nil {
