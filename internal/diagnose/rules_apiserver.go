@@ -81,9 +81,12 @@ func apiServerRules() []rule {
 	}
 }
 
-// etcdCauses are what keeps an API server from its etcd.
+// etcdCauses returns the findings that explain why an API server cannot reach etcd.
+// MemberStopped covers only a member with intact files, so the other reasons for a
+// member to be down are listed too.
 func etcdCauses() []Code {
-	return []Code{QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive, CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting}
+	return append(startCauses(), DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
+		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
 }
 
 // findAPIBadFlag finds API servers, controller managers and schedulers that

@@ -1,0 +1,31 @@
+package diagnose_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+)
+
+// With stacked etcd, an API server uses only the member on its own host.
+func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
+	for cause, breakM2 := range map[diagnose.Code]func(*stories.World){
+		diagnose.DataDirLost: func(w *stories.World) { w.Gone("m2") },
+		diagnose.WALDamaged:  func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) },
+		diagnose.DataDirUnmounted: func(w *stories.World) {
+			mount := &w.Gone("m2").M("m2").Mount.Value
+			mount.Expected, mount.ExpectedBy = "/d", "/etc/fstab"
+		},
+	} {
+		for host, explained := range map[string]bool{"m2": true, "m3": false} {
+			w := unready(stories.Control(), host).Said(host, "kube-apiserver", cluster.SaidEtcdUnreachable, 3)
+			breakM2(w)
+			f, found := find(diagnose.Diagnose(w.Facts), diagnose.APIEtcdUnreachable)
+			if !found || slices.Contains(f.CausedBy, cause) != explained {
+				t.Errorf("%s on m2, API server on %s: found %t, caused by %v, want explained %t", cause, host, found, f.CausedBy, explained)
+			}
+		}
+	}
+}
