@@ -1,17 +1,22 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
+
+const nobody = 65534
 
 func TestUnusedByOthers(t *testing.T) {
 	dataDir, uid := t.TempDir(), os.Geteuid()
@@ -29,7 +34,7 @@ func TestUnusedByOthers(t *testing.T) {
 	}
 	if uid == 0 {
 		check("root, from whom nothing should be hidden", dataDir, 0, false)
-		uid = 65534
+		uid = nobody
 		must(os.Chown(dataDir, uid, -1))
 	}
 	check("an empty data dir", dataDir, uid, true)
@@ -71,25 +76,14 @@ func TestOthersMayListen(t *testing.T) {
 
 // A hidden etcd whose data dir was deleted must not count as stopped.
 func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
-	uid := os.Geteuid()
-	m := cluster.Member{DataDir: filepath.Join(t.TempDir(), "deleted")}
-	if uid == 0 {
-		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-		if err == nil {
-			defer listener.Close()
-			err = os.Chown(filepath.Dir(m.DataDir), 65534, -1)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if m.PeerURLs = []string{"https://" + listener.Addr().String()}; unusedByOthers(m, 65534) {
-			t.Error("root listens on the peer port, but was ruled out")
-		}
+	if os.Geteuid() == 0 { // nothing is hidden from root
+		rerunAsNobody(t)
 		return
 	}
 	if !ofAnotherUser(1) {
 		t.Skip("init belongs to this user")
 	}
+	m := cluster.Member{DataDir: filepath.Join(t.TempDir(), "deleted")}
 	table := []process{{pid: 1, command: []string{"etcd"}}} // init stands in: its open files are hidden too
 	if found, err := newMarks(m).match(table); len(found) > 0 || err != nil {
 		t.Errorf("an unrelated etcd: found %v, %v", found, err)
@@ -97,6 +91,19 @@ func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
 	m.PeerURLs = []string{"unix://etcd:0"}
 	if _, err := newMarks(m).match(table); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("an etcd that may be the member: got %v, want a permission error", err)
+	}
+}
+
+// rerunAsNobody runs the current test in a new process without privileges.
+func rerunAsNobody(t *testing.T) {
+	t.Helper()
+	// The test binary's own directory is closed to other users.
+	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.v", "-test.run=^"+t.Name()+"$")
+	cmd.Env = []string{}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	out, err := cmd.CombinedOutput()
+	if err != nil || !bytes.Contains(out, []byte("--- PASS: "+t.Name())) {
+		t.Errorf("the test did not pass as an ordinary user: %v\n%s", err, out)
 	}
 }
 
