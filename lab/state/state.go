@@ -103,7 +103,10 @@ func lock(path, ifHeld string) (unlock func(), err error) {
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("lock the lab: %s: %w", ifHeld, err)
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			return nil, fmt.Errorf("the lab is busy: %s; wait until that ends, or interrupt it", ifHeld)
+		}
+		return nil, fmt.Errorf("lock the lab: %w", err)
 	}
 	return func() { _ = f.Close() }, nil
 }
