@@ -85,7 +85,9 @@ func apiServerRules() []rule {
 // MemberStopped covers only a member with intact files, so the other reasons for a
 // member to be down are listed too.
 func etcdCauses() []Code {
-	return append(startCauses(), DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
+	// Any component's log raises TooManyOpenFiles, also while etcd is serving.
+	memberDown := slices.DeleteFunc(startCauses(), func(c Code) bool { return c == TooManyOpenFiles })
+	return append(memberDown, DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
 		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
 }
 

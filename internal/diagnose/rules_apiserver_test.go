@@ -29,3 +29,13 @@ func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
 		}
 	}
 }
+
+// A finding without a cause stops automatic repairs, so a warning must not explain it away.
+func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
+	w := unready(stories.Control(), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", "kubelet", cluster.SaidTooManyFiles, 5)
+	d := diagnose.Diagnose(w.Facts)
+	f, found := find(d, diagnose.APIEtcdUnreachable)
+	if !has(d.Findings, diagnose.TooManyOpenFiles) || !found || len(f.CausedBy) > 0 {
+		t.Errorf("want both findings, and no cause for the etcd errors: %+v", d.Findings)
+	}
+}
