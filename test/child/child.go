@@ -2,6 +2,7 @@
 package child
 
 import (
+	"cmp"
 	"os/exec"
 	"runtime"
 	"syscall"
@@ -14,7 +15,8 @@ import (
 // PR_SET_PDEATHSIG), and Go ends a thread whenever a goroutine ends locked to it, as
 // those of a look at a machine do. So the program gets a thread that runs nothing else.
 func Start(t testing.TB, cmd *exec.Cmd) error {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, new(syscall.SysProcAttr))
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	started, ended := make(chan error), make(chan struct{})
 	t.Cleanup(func() { close(ended) })
 	go func() {

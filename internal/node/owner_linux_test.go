@@ -8,12 +8,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/child"
 )
 
 const nobody = 65534
@@ -94,16 +96,55 @@ func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
 	}
 }
 
+// An etcd in a container is not in the host's socket table, so the member's address decides.
+func TestHiddenEtcdInContainer(t *testing.T) {
+	const pidVariable = "SALVOR_TEST_CONTAINER_PID"
+	if os.Geteuid() == 0 {
+		container := exec.CommandContext(t.Context(), "sleep", "infinity")
+		container.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+		if err := child.Start(t, container); err != nil {
+			t.Skipf("a network namespace cannot be made here: %v", err)
+		}
+		t.Cleanup(func() { _ = container.Wait() }) // it was killed
+		rerunAsNobody(t, pidVariable+"="+strconv.Itoa(container.Process.Pid))
+		return
+	}
+	pid, err := strconv.Atoi(os.Getenv(pidVariable))
+	if err != nil {
+		t.Skip("only root may make a network namespace")
+	}
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	m := cluster.Member{DataDir: t.TempDir()}
+	table := []process{{pid: pid, command: []string{"etcd"}}}
+	if found, err := newMarks(m).match(table); len(found) > 0 || err != nil {
+		t.Errorf("nothing answers for the member: found %v, %v", found, err)
+	}
+	m.ClientURLs = []string{"http://" + listener.Addr().String()}
+	if _, err := newMarks(m).match(table); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("the member's address answers: got %v, want a permission error", err)
+	}
+}
+
 // rerunAsNobody runs the current test in a new process without privileges.
-func rerunAsNobody(t *testing.T) {
+func rerunAsNobody(t *testing.T, env ...string) {
 	t.Helper()
-	// The test binary's own directory is closed to other users.
-	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.v", "-test.run=^"+t.Name()+"$")
-	cmd.Env = []string{}
+	const self = "/proc/self/exe" // the test binary's own directory is closed to other users
+	if err := os.Chmod(self, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), self, "-test.v", "-test.run=^"+t.Name()+"$")
+	cmd.Env = append([]string{"TMPDIR=/tmp"}, env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	out, err := cmd.CombinedOutput()
-	if err != nil || !bytes.Contains(out, []byte("--- PASS: "+t.Name())) {
-		t.Errorf("the test did not pass as an ordinary user: %v\n%s", err, out)
+	switch {
+	case err != nil:
+		t.Errorf("the test failed as an ordinary user: %v\n%s", err, out)
+	case !bytes.Contains(out, []byte("--- PASS: "+t.Name())):
+		t.Skipf("the test did not run as an ordinary user:\n%s", out)
 	}
 }
 
