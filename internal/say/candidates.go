@@ -3,8 +3,8 @@ package say
 // candidates say why data was or was not chosen as the source.
 var candidates = map[string]entry{
 	"candidate.chosen.quorum": {
-		"chosen: the running quorum has everything that was acknowledged",
-		"已选：运行中的 quorum 有全部已确认的写入"},
+		"chosen: etcd has quorum and is serving this data",
+		"已选：etcd 有 quorum，正在用这份数据提供服务"},
 	"candidate.chosen.disks": {
 		"chosen: enough members' disks are intact; started together they have everything that was acknowledged",
 		"已选：完好的成员磁盘足以形成 quorum；一起启动，就有全部已确认的写入"},
