@@ -94,7 +94,9 @@ func TestMajorityLost(t *testing.T) {
 func TestPowerCut(t *testing.T) {
 	b := newBench(t)
 	p := b.planes()
-	b.silence(p...)
+	// A real power cut tears only a record that was not yet synced. tear-wal destroys a
+	// synced one, so its member stops first and the other two hold every acknowledged write.
+	b.silence(p[1], p[0], p[2])
 	b.ledger.close()
 	b.breaks("power-cut", p...)
 	b.breaks("tear-wal", p[1])
