@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
@@ -8,8 +10,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 func (a *app) applyCommand() *cobra.Command {
@@ -50,27 +52,18 @@ it does nothing and exits with 12.
 			return err
 		}
 		defer fleet.Close()
-		if err := fleet.Lock(c.Context(), host.NewOwner(folder.Name())); err != nil {
-			return err
-		}
-		if p.Task == "" { // the steps of a task look for themselves
-			if err := a.workflow().StillHolds(c.Context(), fleet, folder, p); err != nil {
-				return err
-			}
-		}
-		if a.output == "text" {
-			if err := report.Plan(a.out, p, a.style()); err != nil {
-				return err
-			}
-		}
-		if err := a.workflow().Later(p); err != nil {
-			return err
-		}
-		accepted, err := a.agree(c.Context(), p, k)
-		if err != nil {
-			return err
-		}
-		return a.carryOut(c.Context(), fleet, folder, p, accepted)
+		_, err = a.runCase(c.Context(), fleet, workflow.Case{
+			Name: folder.Name(),
+			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
+				if p.Task != "" { // its steps check the hosts themselves
+					return p, a.workflow().Later(p)
+				}
+				return p, cmp.Or(a.workflow().StillHolds(ctx, fleet, folder, p), a.workflow().Later(p))
+			},
+			Approve: a.approver(a.textOut(), k),
+			Save:    func(plan.Plan) (casefile.Folder, error) { return folder, nil },
+		})
+		return err
 	}
 	return c
 }

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"io"
 
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/run"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -26,45 +27,62 @@ func (a *app) workflow() *workflow.Workflow {
 	}
 }
 
-// carryOut runs a plan while its progress is shown, and says what came of it. On a
-// resume accepted is empty: the journal holds it already.
-func (a *app) carryOut(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, accepted string) error {
-	if err := a.run(ctx, fleet, folder, p, accepted); err != nil || p.Undoes != "" {
-		return err
+// approver shows a plan on out, unless that is nil, and asks for approval.
+func (a *app) approver(out io.Writer, k approval) workflow.Approver {
+	return func(ctx context.Context, p plan.Plan) (string, error) {
+		if out != nil {
+			if err := report.Plan(out, p, a.style()); err != nil {
+				return "", err
+			}
+		}
+		return a.agree(ctx, p, k)
 	}
-	return a.judge(ctx, fleet, folder, p, workflow.Settle)
 }
 
-// run runs a plan while its progress is shown.
-func (a *app) run(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, accepted string) error {
+// textOut returns standard output, or nil if that is reserved for a JSON document.
+func (a *app) textOut() io.Writer {
+	if a.output != "text" {
+		return nil
+	}
+	return a.out
+}
+
+// showProgress displays the steps of a plan. From here on a closed terminal does not stop it.
+func (a *app) showProgress(p plan.Plan) (update func(run.Update), done func()) {
 	a.outlive()
 	show := a.newProgress(p)
-	defer show.end()
-	return a.workflow().CarryOut(ctx, fleet, folder, p, accepted, show.update)
+	return show.update, show.end
 }
 
-// judge verifies and prints the end of the story.
-func (a *app) judge(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) error {
-	v, err := a.workflow().Judge(ctx, fleet, folder, p, patience)
-	if err != nil {
+// runCase runs a case and prints its progress and its result.
+func (a *app) runCase(ctx context.Context, fleet *remote.Fleet, c workflow.Case) (workflow.Result, error) {
+	c.Progress = a.showProgress
+	r, err := a.workflow().RunCase(ctx, fleet, c)
+	return r, errors.Join(a.showResult(r), err)
+}
+
+// showResult prints the verdict of a case that has just run, and what to do next.
+func (a *app) showResult(r workflow.Result) error {
+	if r.Verdict == nil {
+		return nil
+	}
+	if err := a.showVerdict(r.Folder, *r.Verdict); err != nil {
 		return err
 	}
+	if report.Quarantines(r.Plan) {
+		a.remark("%s", a.words("next.quarantine"))
+	}
+	return a.afterRenewal(r.Plan)
+}
+
+func (a *app) showVerdict(folder casefile.Folder, v casefile.Verdict) error {
 	c, err := folder.Load()
 	if err != nil {
 		return err
 	}
 	doc := report.Report(c, a.style())
 	if a.output == "json" {
-		err = report.JSON(a.out, "Report", doc)
-	} else {
-		err = errors.Join(a.say("\n"), report.Verdict(a.out, v, a.style()),
-			a.say("\n%s\n  %s\n", doc.Headline, folder.Path("report.md")))
+		return report.JSON(a.out, "Report", doc)
 	}
-	if err != nil {
-		return err
-	}
-	if report.Quarantines(p) && patience == workflow.Settle {
-		a.remark("%s", a.words("next.quarantine"))
-	}
-	return errors.Join(a.afterRenewal(p), workflow.Outcome(folder, p, v))
+	return errors.Join(a.say("\n"), report.Verdict(a.out, v, a.style()), a.say("\n%s\n  %s\n", doc.Headline, folder.Path("report.md")))
 }

@@ -4,16 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -52,42 +48,21 @@ renewed. No data of etcd is touched.
 			return err
 		}
 		defer fleet.Close()
-		name, err := workflow.NewCase(fleet)
-		if err != nil {
-			return err
-		}
-		if err := fleet.Lock(c.Context(), host.NewOwner(name)); err != nil {
-			return err
-		}
-		return a.renewCerts(c.Context(), fleet, name, d, k)
+		return a.renewCerts(c.Context(), fleet, "", d, k)
 	}
 	return c
 }
 
-// renewCerts looks, decides, asks and renews. A recovery may have opened the case.
+// renewCerts runs a renewal as a case. name is set if a recovery has opened the case.
 func (a *app) renewCerts(ctx context.Context, fleet *remote.Fleet, name string, within time.Duration, k approval) error {
-	p, err := a.workflow().PlanRenewal(ctx, fleet, within, name)
-	if err != nil {
-		return err
-	}
-	if err := report.Plan(a.err, p, a.style()); err != nil {
-		return err
-	}
-	accepted, err := a.agree(ctx, p, k)
-	if err != nil {
-		return err
-	}
-	folder, err := casefile.Open(filepath.Join(a.cases, name))
-	if err != nil {
-		folder, err = casefile.Create(a.cases, name)
-	}
-	if err != nil {
-		return err
-	}
-	if err := folder.Write(casefile.PlanFile, p); err != nil {
-		return err
-	}
-	return a.carryOut(ctx, fleet, folder, p, accepted)
+	_, err := a.runCase(ctx, fleet, workflow.Case{
+		Name: name,
+		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
+			return a.workflow().PlanRenewal(ctx, fleet, within, name)
+		},
+		Approve: a.approver(a.err, k),
+	})
+	return err
 }
 
 // afterRenewal says how people get their new kubeconfig, and workers that were not reached

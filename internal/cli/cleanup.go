@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -50,13 +51,5 @@ func (a *app) forget(ctx context.Context, c workflow.Idle, k approval) error {
 		return err
 	}
 	defer fleet.Close()
-	// Nobody may begin the case between the look and the answer.
-	if err := workflow.Lock(ctx, fleet, c.Name()); err != nil {
-		return err
-	}
-	made, err := w.PlanForget(ctx, fleet, c)
-	if err != nil {
-		return err
-	}
-	return a.follow(ctx, fleet, c.Folder, made, k)
+	return a.follow(ctx, fleet, c.Folder, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
 }

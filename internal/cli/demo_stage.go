@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // stage is where scenarios are played: a filled cluster to copy, and this
@@ -161,11 +162,11 @@ func (p *act) recover(ctx context.Context) error {
 		return err
 	}
 	defer fleet.Close()
-	err = op.recoverWith(ctx, fleet, approval{yes: true}, "")
+	err = op.recoverWith(ctx, fleet, approval{yes: true}, workflow.Recovery{})
 	if errors.Is(err, errDeclined) {
 		// It loses something, and said so. The ledger knows how much was lost:
 		// exactly that much is accepted.
-		err = op.recoverWith(ctx, fleet, approval{acceptLoss: fmt.Sprint(p.after.Newer)}, "")
+		err = op.recoverWith(ctx, fleet, approval{acceptLoss: fmt.Sprint(p.after.Newer)}, workflow.Recovery{})
 	}
 	p.remember(op.cases)
 	return err

@@ -10,7 +10,7 @@ func group(root *cobra.Command) {
 		id, title string
 		commands  []string
 	}{
-		{"disaster", "In a disaster:", []string{"diagnose", "explain", "certs", "timeline", "undelete", "recover", "resume", "rollback", "plan", "apply", "verify", "report", "cleanup", "cases", "evidence"}},
+		{"disaster", "In a disaster:", []string{"diagnose", "explain", "certs", "timeline", "undelete", "recover", "restore", "resume", "rollback", "plan", "apply", "verify", "report", "cleanup", "cases", "evidence"}},
 		{"after", "Once the control plane is back:", []string{"quarantine", "nodes", "volumes", "apps", "balancer"}},
 		{"before", "Before the next one:", []string{"init", "known-hosts", "backup", "vault", "agent", "guard", "audit", "runbook", "drill", "power", "heal", "standby"}},
 		{"objects", "Kubernetes objects, in backups too:", []string{"browse", "export"}},

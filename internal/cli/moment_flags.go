@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // momentFlags say what a recovery starts from: a candidate, or a moment of the shipped log.
@@ -26,34 +26,34 @@ func (m *momentFlags) addFlags(c *cobra.Command) {
 	f.StringVar(&m.before, "before", "", "put it back to just before a deletion: delete/namespaces/NAME, delete/RESOURCE/NAMESPACE/NAME")
 }
 
-// name gives the source that the flags mean; empty is the recommended one.
-func (m momentFlags) name(c *cobra.Command) (string, error) {
+// parse returns the source that the flags name, or the zero Source.
+func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 	given, n := c.Flags().Changed, 0
 	for _, is := range []bool{m.source != "", given("at"), given("revision"), given("before")} {
 		if is {
 			n++
 		}
 	}
-	const newest = workflow.FromVault + "newest@"
+	moment := func(at string) cluster.Source { return cluster.Source{Kind: cluster.SourceVault, Name: "newest@" + at} }
 	switch {
 	case n > 1:
-		return "", usageError{errors.New("--source, --at, --revision and --before exclude each other")}
+		return cluster.Source{}, usageError{errors.New("--source, --at, --revision and --before exclude each other")}
 	case given("revision") && m.revision < 1:
-		return "", usageError{errors.New("--revision: revisions begin with 1")}
+		return cluster.Source{}, usageError{errors.New("--revision: revisions begin with 1")}
 	case given("revision"):
-		return newest + strconv.FormatInt(m.revision, 10), nil
+		return moment(strconv.FormatInt(m.revision, 10)), nil
 	case given("before"):
 		if _, err := replay.ParseDeletion(m.before); err != nil {
-			return "", usageError{fmt.Errorf("--before %w", err)}
+			return cluster.Source{}, usageError{fmt.Errorf("--before %w", err)}
 		}
-		return newest + m.before, nil
+		return moment(m.before), nil
 	case given("at") && m.at == "":
-		return "", usageError{errors.New("--at is empty")}
+		return cluster.Source{}, usageError{errors.New("--at is empty")}
 	case given("at"):
 		t, err := timeFlag("at", m.at)
-		return newest + t.Format(time.RFC3339Nano), err
+		return moment(t.Format(time.RFC3339Nano)), err
 	}
-	return m.source, nil
+	return cluster.ParseSource(m.source), nil
 }
 
 // timeFlag reads the time of a flag; one that was not given is zero.

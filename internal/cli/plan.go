@@ -3,7 +3,6 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -28,7 +27,7 @@ of the vault from which it would recover is fetched to a member's machine.
 		if err := a.formats("text", "json"); err != nil {
 			return err
 		}
-		source, err := from.name(c)
+		source, err := from.parse(c)
 		if err != nil {
 			return err
 		}
@@ -41,26 +40,13 @@ of the vault from which it would recover is fetched to a member's machine.
 			return err
 		}
 		defer fleet.Close()
-		w := a.workflow()
-		name, err := workflow.NewCase(fleet)
+		var brought string
+		r, err := a.workflow().Recover(c.Context(), fleet, workflow.Recovery{Case: workflow.Case{DryRun: true}, Source: source,
+			Diagnosed: func(s workflow.Seen) error { brought = s.Brought; return nil }})
 		if err != nil {
-			return err
+			return a.explainNoPlan(err, source)
 		}
-		s, source, err := w.FetchBackup(c.Context(), fleet, name, w.Look(c.Context(), fleet), source)
-		if err != nil {
-			return err
-		}
-		folder, err := w.BeginCase(c.Context(), fleet, name, s)
-		if err != nil {
-			return err
-		}
-		p, err := w.Plan(c.Context(), fleet, s, folder.Name(), source)
-		if err != nil {
-			return a.refusal(err, s.Diagnosis, folder)
-		}
-		if err := folder.Write(casefile.PlanFile, p); err != nil {
-			return err
-		}
+		p := r.Plan
 		if a.output == "json" {
 			return report.JSON(a.out, "Plan", p)
 		}
@@ -68,10 +54,10 @@ of the vault from which it would recover is fetched to a member's machine.
 			return err
 		}
 		changed := a.word("Nothing was changed.")
-		if s.Brought != "" {
-			changed = worded(a.spoken(), "Nothing was changed but that the backup was fetched to %s.", s.Brought)
+		if brought != "" {
+			changed = worded(a.spoken(), "Nothing was changed but that the backup was fetched to %s.", brought)
 		}
-		return a.say("\n%s To carry it out:\n  salvor apply %s\n", changed, folder.Dir)
+		return a.say("\n%s To carry it out:\n  salvor apply %s\n", changed, r.Folder.Dir)
 	}
 	return c
 }

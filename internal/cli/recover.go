@@ -6,9 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/report"
@@ -48,74 +46,51 @@ Older data than the cluster had comes back in quarantine: ` + "`salvor quarantin
 		if err := k.check(); err != nil {
 			return err
 		}
-		source, err := from.name(c)
+		source, err := from.parse(c)
 		if err != nil {
 			return err
 		}
-		cfg, err := observe.load(a)
-		if err != nil {
-			return err
-		}
-		fleet, err := a.workflow().Fleet(cfg)
-		if err != nil {
-			return err
-		}
-		defer fleet.Close()
-		return a.recoverWith(c.Context(), fleet, k, source)
+		return a.recoverCluster(c.Context(), observe, k, workflow.Recovery{Source: source})
 	}
 	return c
 }
 
-// recoverWith is recover once the machines are at hand; the demo calls it too.
-func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, source string) error {
+// recoverCluster runs a recovery on the hosts of salvor.yaml.
+func (a *app) recoverCluster(ctx context.Context, observe observeFlags, k approval, r workflow.Recovery) error {
+	cfg, err := observe.load(a)
+	if err != nil {
+		return err
+	}
+	fleet, err := a.workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return a.recoverWith(ctx, fleet, k, r)
+}
+
+// recoverWith runs a recovery on a fleet and prints it. The demo calls it too.
+func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, r workflow.Recovery) error {
 	if k.given() {
 		a.outlive()
 	}
-	w := a.workflow()
-	name, err := workflow.NewCase(fleet)
-	if err != nil {
-		return err
-	}
-	// The locks are taken before the look on which everything rests.
-	if err := fleet.Lock(ctx, host.NewOwner(name)); err != nil {
-		return err
-	}
-	s, source, err := w.FetchBackup(ctx, fleet, name, w.Look(ctx, fleet), source)
-	if err != nil {
-		return err
-	}
+	r.Approve, r.Progress = a.approver(a.textOut(), k), a.showProgress
 	if a.output == "text" {
-		if err := report.Diagnosis(a.out, s.Diagnosis, s.Facts, a.style()); err != nil {
+		r.Diagnosed = func(s workflow.Seen) error { return report.Diagnosis(a.out, s.Diagnosis, s.Facts, a.style()) }
+	}
+	result, err := a.workflow().Recover(ctx, fleet, r)
+	var refused *workflow.NoPlanError
+	if !errors.As(err, &refused) {
+		return errors.Join(a.showResult(result), err)
+	}
+	if a.output == "json" { // the diagnosis is the whole answer then
+		if err := report.JSON(a.out, "Diagnosis", refused.Diagnosis); err != nil {
 			return err
 		}
 	}
-	folder, err := w.BeginCase(ctx, fleet, name, s)
-	if err != nil {
-		return err
+	interactive := a.answers() && !k.given() && a.output == "text"
+	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
+		return a.renewCerts(ctx, fleet, refused.Folder.Name(), workflow.RenewWithin, k)
 	}
-	p, err := w.Plan(ctx, fleet, s, folder.Name(), source)
-	if err != nil {
-		if a.output == "json" { // the diagnosis is the whole answer then
-			if werr := report.JSON(a.out, "Diagnosis", s.Diagnosis); werr != nil {
-				return werr
-			}
-		}
-		if s.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) && a.answers() && !k.given() && a.output == "text" {
-			return a.renewCerts(ctx, fleet, name, workflow.RenewWithin, k) // shown, and asked for
-		}
-		return a.refusal(err, s.Diagnosis, folder)
-	}
-	if err := folder.Write(casefile.PlanFile, p); err != nil {
-		return err
-	}
-	if a.output == "text" {
-		if err := report.Plan(a.out, p, a.style()); err != nil {
-			return err
-		}
-	}
-	note, err := a.agree(ctx, p, k)
-	if err != nil {
-		return err
-	}
-	return a.carryOut(ctx, fleet, folder, p, note)
+	return a.explainNoPlan(err, r.Source)
 }

@@ -7,10 +7,24 @@ import (
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
+
+// explainNoPlan adds the next command to the error of a recovery that made no plan.
+func (a *app) explainNoPlan(err error, source cluster.Source) error {
+	var refused *workflow.NoPlanError
+	switch {
+	case !errors.As(err, &refused):
+		return err
+	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
+		return advise.With(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
+	}
+	return a.refusal(err, refused.Diagnosis, refused.Folder)
+}
 
 // refusal is an error of a plan that was not made, with why and what to do now: who
 // reads it has seen a long diagnosis go by.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -60,7 +61,8 @@ hosts keep (salvor.yaml is needed then); --from says which host's.
 		if err := w.Resumable(c.Context(), fleet, folder, p); err != nil {
 			return err
 		}
-		return a.carryOut(c.Context(), fleet, folder, p, "")
+		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, Folder: folder}, "", a.showProgress)
+		return errors.Join(a.showResult(r), err)
 	}
 	return c
 }

@@ -63,35 +63,23 @@ func (a *app) followCase(ctx context.Context, arg string, k approval, make plann
 		return err
 	}
 	defer fleet.Close()
-	// Nobody else may go on with the case between the plan and the answer.
-	if err := workflow.Lock(ctx, fleet, folder.Name()); err != nil {
-		return err
-	}
-	made, err := make(w, ctx, fleet, folder, p)
-	if err != nil {
-		return err
-	}
-	return a.follow(ctx, fleet, folder, made, k)
+	return a.follow(ctx, fleet, folder, folder.Name(), k, func() (plan.Plan, error) { return make(w, ctx, fleet, folder, p) })
 }
 
-// follow shows a plan that follows a case, asks for approval and carries it out.
-func (a *app) follow(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, made plan.Plan, k approval) error {
-	if err := report.Plan(a.err, made, a.style()); err != nil {
-		return err
-	}
-	accepted, err := a.agree(ctx, made, k)
+// follow runs the rollback or the clean-up of a case. The hosts are locked under that case's
+// name, so nobody can resume it in the meantime.
+func (a *app) follow(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
+	r, err := a.runCase(ctx, fleet, workflow.Case{
+		Name:    name,
+		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
+		Approve: a.approver(a.err, k),
+		Save:    func(p plan.Plan) (casefile.Folder, error) { return workflow.KeepPlan(folder, p) },
+	})
 	if err != nil {
-		return err
-	}
-	next, err := workflow.KeepPlan(folder, made)
-	if err != nil {
-		return err
-	}
-	if err := a.carryOut(ctx, fleet, next, made, accepted); err != nil {
 		return err
 	}
 	if a.output == "json" {
-		return report.JSON(a.out, "Plan", made)
+		return report.JSON(a.out, "Plan", r.Plan)
 	}
-	return errors.Join(a.stayed(next), a.say("Done. The journal is in %s\n", next.Dir))
+	return errors.Join(a.stayed(r.Folder), a.say("Done. The journal is in %s\n", r.Folder.Dir))
 }

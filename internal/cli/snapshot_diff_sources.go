@@ -6,10 +6,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/gap"
 	"github.com/salvor-project/salvor/internal/objects"
 )
@@ -20,10 +20,11 @@ func isFile(name string) bool {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return true
 	}
-	return name != "live" && !strings.HasPrefix(name, "vault:") && !isVelero(name)
+	kind := cluster.ParseSource(name).Kind
+	return kind != cluster.SourceLive && kind != cluster.SourceVault && kind != cluster.SourceVelero
 }
 
-func isVelero(name string) bool { return strings.HasPrefix(name, "velero:") }
+func isVelero(name string) bool { return cluster.ParseSource(name).Kind == cluster.SourceVelero }
 
 // source gives the flags of one side.
 func (o diffOptions) source(wal string, revision int64) *sourceFlags {

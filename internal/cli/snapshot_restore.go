@@ -76,8 +76,8 @@ Example:
 		if err := o.check(c); err != nil {
 			return err
 		}
-		if name, ok := strings.CutPrefix(list[0], workflow.FromVault); ok {
-			return a.restoreBackup(c.Context(), name, o)
+		if source := cluster.ParseSource(list[0]); source.Kind == cluster.SourceVault {
+			return a.restoreBackup(c.Context(), source.Name, o)
 		}
 		s, err := newSubject(list[0], "")
 		if err != nil {

@@ -86,59 +86,39 @@ func (a *app) taskWith(ctx context.Context, fleet *remote.Fleet, f taskFlags, li
 	if f.given() {
 		a.outlive()
 	}
-	name, err := workflow.NewCase(fleet)
-	if err == nil && !f.dry {
-		err = workflow.Lock(ctx, fleet, name)
-	}
-	if err != nil {
-		return err
-	}
-	r := &request{Workflow: a.workflow(), fleet: fleet, args: list, name: name}
-	p, err := planner(ctx, r)
+	r := &request{Workflow: a.workflow(), fleet: fleet, args: list}
+	result, err := a.runCase(ctx, fleet, workflow.Case{
+		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
+			r.name = name
+			return planner(ctx, r)
+		},
+		DryRun:  f.dry,
+		Approve: a.approver(a.textOut(), f.approval),
+		Prepare: r.prepare,
+	})
 	switch {
 	case errors.Is(err, plan.ErrNothingToDo):
 		a.complain(err, codeOK)
 		return nil
+	case result.Folder.Dir != "":
+		if err == nil && r.after != nil {
+			err = r.after(result.Folder)
+		}
+		return errors.Join(err, a.stayed(result.Folder))
 	case err != nil:
 		return err
-	case f.dry && a.output == "json":
-		return report.JSON(a.out, "Plan", p)
-	case f.dry:
-		return report.Plan(a.out, p, a.style())
+	case a.output == "json":
+		return report.JSON(a.out, "Plan", result.Plan)
 	}
-	return a.offer(ctx, r, p, f.approval)
+	return report.Plan(a.out, result.Plan, a.style())
 }
 
-// offer shows the plan of a task, asks, and carries it out as a new case.
-func (a *app) offer(ctx context.Context, r *request, p plan.Plan, k approval) error {
-	if a.output == "text" {
-		if err := report.Plan(a.out, p, a.style()); err != nil {
-			return err
-		}
-	}
-	accepted, err := a.agree(ctx, p, k)
-	if err != nil {
+// prepare does what the planner has asked for between the approval and the run.
+func (r *request) prepare(ctx context.Context) error {
+	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil || r.before == nil {
 		return err
 	}
-	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil { // before there is a case to go on with
-		return err
-	}
-	if r.before != nil {
-		if err := r.before(); err != nil {
-			return err
-		}
-	}
-	folder, err := r.CaseFolder(p.Case)
-	if err != nil {
-		return err
-	}
-	if err := folder.Write(casefile.PlanFile, p); err != nil {
-		return err
-	}
-	if err = a.carryOut(ctx, r.fleet, folder, p, accepted); err == nil && r.after != nil {
-		err = r.after(folder)
-	}
-	return errors.Join(err, a.stayed(folder))
+	return r.before()
 }
 
 // table begins one with some columns of the catalogue.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/recreate"
 	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/report"
@@ -114,21 +116,43 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 		return err
 	}
 	defer fleet.Close()
-	name, err := workflow.NewCase(fleet)
-	if err != nil {
-		return err
+	var preview undelete.Preview
+	var files []bundle.File
+	var caseName string
+	_, err = a.runCase(ctx, fleet, workflow.Case{
+		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
+			caseName = name
+			preview, err = undelete.Look(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
+			if err != nil {
+				return p, err
+			}
+			if err := a.previewUndelete(from.Pool, preview, f.dry); err != nil || f.dry {
+				return p, err
+			}
+			if len(preview.Changes) == 0 {
+				return p, cmp.Or(preview.Nothing(), errNoChanges)
+			}
+			p, files, err = undelete.Plan(fleet.Config, preview, name)
+			return p, err
+		},
+		DryRun:  f.dry,
+		Approve: a.approver(a.err, f.approval),
+		Prepare: func(ctx context.Context) error {
+			h, err := fleet.Host(preview.Host)
+			if err != nil {
+				return err
+			}
+			return run.Bring(ctx, h, caseName, files)
+		},
+	})
+	if errors.Is(err, errNoChanges) {
+		return nil
 	}
-	if !f.dry {
-		if err := workflow.Lock(ctx, fleet, name); err != nil {
-			return err
-		}
-	}
-	p, err := undelete.Look(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
-	if err != nil {
-		return err
-	}
-	return a.bringBack(ctx, fleet, from.Pool, p, name, f)
+	return err
 }
+
+// errNoChanges ends an undelete whose objects all exist already.
+var errNoChanges = errors.New("no object needs to be created")
 
 // openPool opens what the objects are to be taken from.
 func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, error) {
@@ -162,44 +186,13 @@ func (a *app) undeleteTarget(f undeleteFlags) (*remote.Fleet, error) {
 	return a.workflow().Fleet(cfg)
 }
 
-// bringBack shows what would be done, asks, and has it done.
-func (a *app) bringBack(ctx context.Context, fleet *remote.Fleet, from undelete.Pool, p undelete.Preview, name string, f undeleteFlags) error {
+// previewUndelete shows what would be done. For a dry run that is the command's result.
+func (a *app) previewUndelete(from undelete.Pool, p undelete.Preview, dry bool) error {
 	switch {
-	case f.dry && a.output == "json":
+	case dry && a.output == "json":
 		return report.JSON(a.out, "Undelete", undeleteDocument(from, p))
-	case f.dry:
+	case dry:
 		return a.showPreview(a.out, from, p)
 	}
-	if err := a.showPreview(a.err, from, p); err != nil {
-		return err
-	}
-	if len(p.Changes) == 0 {
-		return p.Nothing()
-	}
-	made, files, err := undelete.Plan(fleet.Config, p, name)
-	if err != nil {
-		return err
-	}
-	if err := report.Plan(a.err, made, a.style()); err != nil {
-		return err
-	}
-	accepted, err := a.agree(ctx, made, f.approval)
-	if err != nil {
-		return err
-	}
-	h, err := fleet.Host(p.Host)
-	if err != nil {
-		return err
-	}
-	if err := run.Bring(ctx, h, name, files); err != nil { // before there is a case to go on with
-		return err
-	}
-	folder, err := casefile.Create(a.cases, name)
-	if err != nil {
-		return err
-	}
-	if err := folder.Write(casefile.PlanFile, made); err != nil {
-		return err
-	}
-	return a.carryOut(ctx, fleet, folder, made, accepted)
+	return a.showPreview(a.err, from, p)
 }

@@ -160,7 +160,10 @@ func (a *app) putAll(ctx context.Context, fleet *remote.Fleet, lines []*workflow
 	if err != nil {
 		return err
 	}
-	if err := a.run(ctx, fleet, folder, p, "accepted: files of a backup"); err != nil {
+	update, done := a.showProgress(p)
+	err = w.CarryOut(ctx, fleet, folder, p, "accepted: files of a backup", update)
+	done()
+	if err != nil {
 		return err
 	}
 	if err := workflow.ReadPutBack(folder, lines); err != nil {

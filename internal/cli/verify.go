@@ -81,7 +81,11 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 		return err
 	}
 	defer fleet.Close()
-	return a.judge(ctx, fleet, folder, p, workflow.Steady)
+	v, err := a.workflow().Judge(ctx, fleet, folder, p, workflow.Steady)
+	if err != nil {
+		return err
+	}
+	return errors.Join(a.showVerdict(folder, v), a.afterRenewal(p), workflow.Outcome(folder, p, v))
 }
 
 // verifyLiving holds the cluster against the configuration alone.

@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,9 +9,9 @@ import (
 )
 
 // copies gives one candidate for each data dir that somebody has copied, or moved out
-// of the way. Where a quorum lives nobody needs them.
+// of the way. Beside a quorum they are listed only if it has just started empty.
 func (v view) copies(highest cluster.Known[int64]) []Candidate {
-	if v.alive {
+	if v.alive && !v.newborn() {
 		return nil
 	}
 	var out []Candidate
@@ -26,7 +25,7 @@ func (v view) copies(highest cluster.Known[int64]) []Candidate {
 
 func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int64]) Candidate {
 	d := f.Disk.Value
-	c := Candidate{ID: fmt.Sprintf("copy:%s:%s", host, f.Path), Kind: FromCopy, Host: host, Path: f.Path, At: d.Modified, Integrity: Partial}
+	c := Candidate{ID: cluster.Source{Kind: cluster.SourceCopy, Host: host, Name: f.Path}.String(), Kind: FromCopy, Host: host, Path: f.Path, At: d.Modified, Integrity: Partial}
 	if !f.Disk.OK {
 		return c.refuse(say.New("candidate.unread", f.Disk.Why))
 	}

@@ -1,11 +1,11 @@
 package diagnose
 
 import (
-	"fmt"
 	"sort"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -62,6 +62,7 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	case len(s.Damage) > 0:
 		return c.refuse(say.New("candidate.damaged", s.Damage[0].What))
 	case !v.ofThisCluster(s.DB.Value.Members) && !v.standbyCopy(s):
+		c.OtherMembers = s.Trailer == cluster.TrailerGood
 		return c.refuse(say.New("candidate.other-cluster"))
 	case s.Trailer == cluster.TrailerMissing:
 		return c.refuse(v.noTrailer(c))
@@ -149,7 +150,32 @@ func (c Candidate) is(host string, s cluster.SnapshotFacts) bool {
 	return c.Kind == FromSnapshot && c.Host == host && c.Path == s.Path
 }
 
-func snapshotID(host, path string) string { return fmt.Sprintf("snapshot:%s:%s", host, path) }
+func snapshotID(host, path string) string {
+	return cluster.Source{Kind: cluster.SourceSnapshot, Host: host, Name: path}.String()
+}
+
+// dateByData moves a snapshot's time back to the last lease renewal in its data, because
+// copying a file changes its modification time. A replayed log has an exact time already.
+func (v view) dateByData(c *Candidate) {
+	_, replayed := cluster.ReplayedAt(c.Path)
+	if renewed := v.ageOf(*c).renewed; !replayed && later(c.At, renewed) {
+		c.At, c.Loss.Since = renewed, renewed
+	}
+}
+
+// onlyByName returns an intact snapshot that is not recommended only because it lists
+// other members, as it does after a move to new machines.
+func (d Diagnosis) onlyByName() (Candidate, bool) {
+	for _, c := range d.Candidates {
+		if c.OtherMembers {
+			return c, true
+		}
+	}
+	return Candidate{}, false
+}
+
+// RestoreCommand returns the command that puts the whole cluster at a source.
+func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
 
 func (c Candidate) refuse(why say.Text) Candidate {
 	c.Integrity, c.Why = Unusable, why

@@ -12,6 +12,9 @@ func (v view) summary(d Diagnosis) say.Text {
 	if c, ok := d.PageRecovery(); ok && s == AllLost && d.Level.Data == D3 {
 		return say.New("scenario.remains", len(v.members), c.Member, c.ID)
 	}
+	if c, ok := d.onlyByName(); ok && s == AllLost && d.Level.Data == D3 {
+		return say.New("scenario.other-members", len(v.members), c.Path, RestoreCommand(c.ID))
+	}
 	if s == AllLost && d.Level.Data == D3 {
 		return say.New("scenario.nothing-left", len(v.members))
 	}
@@ -138,6 +141,9 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 		}
 		if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
 			return "salvor recover --source " + c.ID
+		}
+		if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
+			return RestoreCommand(c.ID)
 		}
 		return "salvor plan"
 	case CertsExpired:

@@ -136,7 +136,9 @@ func (k marks) match(table []process) ([]process, error) {
 	}
 	unused := unusedByOthers(k.member, os.Geteuid())
 	hidden = slices.DeleteFunc(hidden, func(p process) bool {
-		return unused && ofAnotherUser(p.pid) && !mayServeFromContainer(p.pid, k.member) || exiting(p.pid)
+		// Another user's etcd is not the member if the member's files and ports are unused.
+		unrelated := unused && ofAnotherUser(p.pid) && !mayServeFromContainer(p.pid, k.member)
+		return unrelated || exiting(p.pid)
 	})
 	if len(hidden) > 0 {
 		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)

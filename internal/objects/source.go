@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -63,14 +62,13 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{keys: keys, moment: Moment{Source: name}}
-	kind, rest, _ := strings.Cut(name, ":")
-	switch {
-	case name == "live":
+	switch source := cluster.ParseSource(name); source.Kind {
+	case cluster.SourceLive:
 		err = s.openLive(ctx, o)
-	case kind == "vault" && rest != "":
-		err = s.openBackup(ctx, rest, o)
-	case kind == "velero" && rest != "":
-		err = s.openVelero(ctx, rest, o)
+	case cluster.SourceVault:
+		err = s.openBackup(ctx, source.Name, o)
+	case cluster.SourceVelero:
+		err = s.openVelero(ctx, source.Name, o)
 	default:
 		err = s.openFiles(ctx, name, o)
 	}

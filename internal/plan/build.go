@@ -42,12 +42,15 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+	if !c.SourceTime.IsZero() && c.SourceTime.Before(source.At) {
+		source.At, source.Loss.Since = c.SourceTime, c.SourceTime
+	}
 	if err := unnameable(f, source); err != nil {
 		return Plan{}, err
 	}
 	b := &builder{facts: f, reset: reset, diag: d, choices: c, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
 		Source: source, Loss: lossOf(f, source), Config: f.Config}}
-	if c.Rewind {
+	if c.goesBack(d) {
 		b.rewind()
 	}
 	switch {
@@ -87,8 +90,8 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 
 // refusal says why a scenario has no plan.
 func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
-	if (c.Rewind || c.Takeover != nil) && d.Level.Data == diagnose.D0 {
-		return rewindRefusal(f, d)
+	if c.overrides(d) {
+		return restoreRefusal(f, d)
 	}
 	switch d.Scenario {
 	case diagnose.Healthy:
@@ -111,18 +114,6 @@ func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Unreachable:
 		return fmt.Errorf("%w: %s", ErrUnseen, d.Summary)
-	}
-	if c.Source == "" || c.Source == "quorum" || c.Source == "disks" {
-		return nil
-	}
-	switch d.Level.Data {
-	case diagnose.DUnknown:
-		if d.Scenario == diagnose.AllLost {
-			return nil // what is not known is whether a better backup lies elsewhere; the candidate's doubt says so, and the operator has named it
-		}
-		return fmt.Errorf("%w: the members may hold different histories (D?): find out which one counts before anything is recovered from %s", ErrRefused, c.Source)
-	case diagnose.D0:
-		return fmt.Errorf("%w: the data is intact (D0); recovering from %s would throw acknowledged writes away", ErrRefused, c.Source)
 	}
 	return nil
 }
@@ -193,6 +184,9 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 		}
 		if c.Takeover != nil {
 			s = c.Takeover.adopt(s)
+		}
+		if s.OtherMembers && s.Integrity == diagnose.Unusable {
+			s.Integrity, s.Why = diagnose.Partial, say.New("candidate.named")
 		}
 		if s.Integrity == diagnose.Unusable {
 			return diagnose.Candidate{}, fmt.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)

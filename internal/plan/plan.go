@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -95,6 +96,8 @@ type Choices struct {
 	// Source is the ID of the candidate that the operator wants instead of
 	// the one that the diagnosis recommends; empty follows the diagnosis.
 	Source string
+	// SourceTime is when the data was saved, if Source is a copy that Salvor has just made.
+	SourceTime time.Time
 	// Rewind says that Source is an earlier moment, wanted even though the data is intact.
 	Rewind bool
 	// Takeover tells that Source is the data of the control plane whose standby this is.

@@ -161,15 +161,6 @@ func TestNoDefragmentationWithoutRoom(t *testing.T) {
 	}
 }
 
-func TestIntactDataIsNeverRestoredOver(t *testing.T) {
-	f := stories.Named("stopped").World.Snapshot(10).Facts
-	c := choices()
-	c.Source = "snapshot:hm1:/b/s.db"
-	if _, err := plan.Build(f, diagnose.Diagnose(f), c); !errors.Is(err, plan.ErrRefused) {
-		t.Fatalf("got %v, want a refusal", err)
-	}
-}
-
 func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
 	f := stories.Named("majority-lost").World.Facts
 	p, err := plan.Build(f, diagnose.Diagnose(f), choices())

@@ -108,7 +108,7 @@ func TestWhichOfTwoHistoriesCounts(t *testing.T) {
 		"all serve":            {stories.Serving(), "quorum", "nothing to replace", false},
 		"a quorum serves":      {stories.Serving().Gone("m3"), "quorum", "", true},
 		"nothing was named":    {stories.Serving().Gone("m3"), "", two, false},
-		"a backup beside life": {stories.Serving().Gone("m3"), "snapshot:hm1:/b/s.db", two, false},
+		"a backup beside life": {stories.Serving().Gone("m3"), "snapshot:hm1:/b/s.db", "", false},
 		"the disks":            {stories.Serving().Dead("m1", "m2", "m3"), "disks", "", true},
 		"a backup":             {stories.Serving().Dead("m1", "m2", "m3"), "snapshot:hm1:/b/s.db", "", false},
 	} {

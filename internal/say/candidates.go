@@ -209,6 +209,9 @@ var candidates = map[string]entry{
 	"candidate.damaged": {
 		"unusable: damaged (%[1]s)",
 		"不可用：已损坏（%[1]s）"},
+	"candidate.named": {
+		"named by the operator, although it lists none of the configured members",
+		"由操作者指定，尽管其中没有任何已配置的成员"},
 	"candidate.other-cluster": {
 		"unusable: its member list has no member of this cluster",
 		"不可用：其成员列表中没有本集群的成员"},

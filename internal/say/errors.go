@@ -9,6 +9,10 @@ package say
 var errorTexts = []entry{
 	// what happened
 	{"nothing to recover: the cluster serves with all its members", "无需恢复：集群的所有成员都在正常服务"},
+	{"to discard the current data and go back to that source: `%s`", "如需丢弃当前数据并回到该来源：`%s`"},
+	{"cannot restore etcd from %s: `salvor restore --help` lists the sources", "无法从 %s 恢复 etcd：`salvor restore --help` 列出了可用的来源"},
+	{"name a snapshot file, or a candidate that `salvor diagnose` lists", "请指定快照文件，或 `salvor diagnose` 列出的候选"},
+	{"%s: salvor.yaml has no host %s", "%s：salvor.yaml 中没有主机 %s"},
 	{"nobody has agreed to this plan", "尚无人同意该方案"},
 	{"`salvor rollback %s` makes a new plan", "`salvor rollback %s` 会制定新方案"},
 	{"the plan ends pods that run (%s); to accept that, leave --keep-pods out", "该方案会终止 %s 个运行中的 Pod；如接受，请去掉 --keep-pods"},

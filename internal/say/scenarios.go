@@ -27,11 +27,11 @@ var scenarios = map[string]entry{
 		"The quorum is lost: %[1]s can no longer be part of one. Salvor recovers the best state that the members' logs and dbs still contain.",
 		"quorum 已丢失：%[1]s 已无法参与形成 quorum。Salvor 会用各成员 WAL 和 db 中尚存的内容，恢复出最完整的状态。"},
 	"scenario.left-behind": {
-		"%[1]s holds data of another history, which this cluster may lack. If it does not count: move a copy elsewhere, or have a member replaced with `salvor recover --source quorum` (`disks` where nothing serves). If it does: stop every member, and name it with --source.",
-		"%[1]s 保存着另一段历史的数据，当前集群可能缺少这些数据。若不需要它：副本请移到别处，成员可用 `salvor recover --source quorum`（没有成员在服务时用 `disks`）替换。若应以它为准：停止所有成员，再用 --source 指定它。"},
+		"%[1]s holds data of another history, which this cluster may lack. If it does not count: move a copy elsewhere, or have a member replaced with `salvor recover --source quorum` (`disks` where nothing serves). If it does, name it with `salvor restore SOURCE`.",
+		"%[1]s 保存着另一段历史的数据，当前集群可能缺少这些数据。若不需要它：副本请移到别处，成员可用 `salvor recover --source quorum`（没有成员在服务时用 `disks`）替换。若应以它为准：用 `salvor restore 来源` 指定它。"},
 	"scenario.rewound": {
-		"There is newer data than this cluster's: it was bootstrapped again, or restored from old data. Salvor does not choose between two histories: with every member stopped, name the one that counts with `salvor recover --source CANDIDATE`. If what serves counts: move the other files elsewhere, or have members replaced with `--source quorum`.",
-		"存在比该集群更新的数据：集群曾被重新引导，或由旧数据恢复。存在两段历史时，Salvor 不会替你做选择：先停止所有成员，再用 `salvor recover --source 候选` 指定以哪一段为准。若以正在服务的数据为准：把其他文件移到别处，或用 `--source quorum` 替换成员。"},
+		"There is newer data than this cluster's: it was bootstrapped again, or restored from old data. Salvor does not choose between two histories: name the one that counts with `salvor restore SOURCE`. If what serves counts: move the other files elsewhere, or have members replaced with `--source quorum`.",
+		"存在比该集群更新的数据：集群曾被重新引导，或由旧数据恢复。存在两段历史时，Salvor 不会替你做选择：用 `salvor restore 来源` 指定以哪一段为准。若以正在服务的数据为准：把其他文件移到别处，或用 `--source quorum` 替换成员。"},
 	"scenario.vault-silent": {
 		"No member has usable data left (%[1]s configured), and the vault, or a part of it, does not answer. It may have a newer backup: do not give any data up before you know.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据，而备份库（或其中一部分）没有应答。那里可能有更新的备份：查明之前不要放弃。"},
@@ -50,6 +50,9 @@ var scenarios = map[string]entry{
 	"scenario.remains": {
 		"No member has data that can be recovered as a whole (%[1]s configured), and no usable snapshot was found. Look for backups first. If there are none, `--source %[3]s` takes what is left of the db of %[2]s.",
 		"所有成员（共配置 %[1]s 个）都没有可完整恢复的数据，也没有找到可用的快照。请先找备份。如果没有，可以用 `--source %[3]s` 采用 %[2]s 的 db 中残存的数据。"},
+	"scenario.other-members": {
+		"No member has usable data left (%[1]s configured). The snapshot %[2]s is intact, but lists other member names and addresses. If it is this cluster's, run `%[3]s`.",
+		"所有成员（共配置 %[1]s 个）都没有可用数据。快照 %[2]s 完好，但其中的成员名称和地址不同。若它属于本集群，请执行 `%[3]s`。"},
 	"scenario.nothing-left": {
 		"No member has usable data left (%[1]s configured), and no usable snapshot was found. Look for backups elsewhere: add files to `snapshots` in salvor.yaml, or name a vault with `--target`, and diagnose again.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据，也没有找到可用的快照。请在别处找备份：把文件写入 salvor.yaml 的 `snapshots`，或用 `--target` 指定备份库，然后重新诊断。"},

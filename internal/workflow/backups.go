@@ -23,9 +23,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// FromVault begins the ID of a candidate that lies in the vault.
-const FromVault = "vault:"
-
 // withBackups adds what the vault holds to an observation that has found the
 // data neither alive nor on the members' disks, and diagnoses again.
 func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
@@ -169,54 +166,6 @@ func factsOf(all []backup.Candidate) []cluster.BackupFacts {
 	return out
 }
 
-// FetchBackup fetches the backup that the recovery would start from, if it is one of
-// the vault, to a machine that is reached, and looks again: from there on it is
-// a snapshot like any other, and is checked like one. It gives the source under
-// its new name. The file carries the case's name, so that `salvor cleanup` of the
-// case removes it: it is all of the cluster's secrets.
-func (w *Workflow) FetchBackup(ctx context.Context, fleet *remote.Fleet, caseName string, s Seen, source string) (Seen, string, error) {
-	id := source
-	if c, ok := s.Diagnosis.Chosen(); ok && id == "" && c.Kind == diagnose.FromVault {
-		id = c.ID
-	}
-	id, ok := strings.CutPrefix(id, FromVault)
-	if !ok {
-		return s, source, nil
-	}
-	moment, err := replay.Parse(id, time.Now())
-	if err != nil && replay.Names(id) {
-		return s, source, UsageError{err}
-	}
-	h, err := landing(fleet, s.Facts)
-	if err != nil {
-		return s, source, err
-	}
-	// The case is there before its backup, so that `salvor cleanup` finds both,
-	// however this run ends.
-	if _, err := w.writeSeen(caseName, s); err != nil {
-		return s, source, err
-	}
-	var path string
-	if replay.Names(id) {
-		path, err = w.bringMoment(ctx, fleet, h, caseName, s, moment)
-	} else {
-		path, err = w.bring(ctx, fleet, h, caseName, id)
-	}
-	if err != nil {
-		return s, source, err
-	}
-	place := cluster.SnapshotPlace{Host: h.Name, Path: path}
-	if !slices.Contains(fleet.Config.Snapshots, place) {
-		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
-	}
-	if source != "" {
-		source = fmt.Sprintf("snapshot:%s:%s", h.Name, path)
-	}
-	s = w.lookAfter(ctx, fleet, s)
-	s.Brought, s.Rewind = h.Name+":"+path, !moment.IsEnd()
-	return s, source, nil
-}
-
 // landing chooses the machine to which a backup is fetched: that of the first
 // member which can be worked on.
 func landing(fleet *remote.Fleet, f cluster.Facts) (cluster.Host, error) {
@@ -229,34 +178,34 @@ func landing(fleet *remote.Fleet, f cluster.Facts) (cluster.Host, error) {
 	return cluster.Host{}, advise.With(errors.New("no member's machine can be reached to put a backup on"), "bring one up, then again")
 }
 
-// bring puts a backup's snapshot on a machine and gives its path there. It goes
+// bring puts a backup's snapshot on a machine and gives its path and time. It goes
 // there while it is fetched, and is digested where it is stored: nothing lies
 // here. Then it is checked there, once for all that a recovery asks of it; no
 // later step reads all of it again while nobody touches it.
-func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id string) (path string, err error) {
+func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id string) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
 	}
 	v, err := OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
 	if err != nil {
-		return "", err
+		return "", created, err
 	}
 	defer v.Close()
 	if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {
-			return "", err
+			return "", created, err
 		}
 		id = newest.ID
 	}
 	c, err := w.ChooseBackup(ctx, v, Choice{Name: id, Any: true})
 	if err != nil {
-		return "", err
+		return "", created, err
 	}
 	in, err := v.Incoming(c)
 	if err != nil {
-		return "", err
+		return "", created, err
 	}
 	w.tell("fetching backup %s (%s) from the vault to %s …", id, say.Size(c.Fetch), to.Name)
 	t.Expect(c)
@@ -267,9 +216,9 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 			say.Size(in.Size), backup.Sources(in.Fetched()), say.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", AdviseFetch(fmt.Errorf("put backup %s on %s: %w", id, to.Name, err))
+		return "", created, AdviseFetch(fmt.Errorf("put backup %s on %s: %w", id, to.Name, err))
 	}
-	return path, nil
+	return path, c.Created, nil
 }
 
 // land stores a snapshot on a machine, says so, and has it checked there.

@@ -134,7 +134,7 @@ func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.
 		if doubt := heal.StillJoins(seen.Facts, seen.Diagnosis, need); doubt.Key != "" {
 			return plan.Plan{}, errors.New(doubt.In(h.Lang))
 		}
-		p, err := h.Plan(ctx, fleet, seen, name, "")
+		p, err := h.Plan(ctx, fleet, seen, name, cluster.Source{})
 		return p, cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me))
 	}, nil)
 }

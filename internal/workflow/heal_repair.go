@@ -120,6 +120,6 @@ func (h *healer) plan(ctx context.Context, fleet *remote.Fleet, seen Seen, need 
 	case cluster.JoinMachine:
 		return h.planFiles(ctx, fleet, seen, name)
 	default:
-		return h.Plan(ctx, fleet, seen, name, "")
+		return h.Plan(ctx, fleet, seen, name, cluster.Source{})
 	}
 }

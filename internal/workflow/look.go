@@ -27,6 +27,8 @@ type Seen struct {
 	Diagnosis diagnose.Diagnosis
 	// Brought is where a backup of the vault was put, HOST:PATH; empty: none was.
 	Brought string
+	// BroughtTime is when the data of that copy was saved; zero if the copy itself tells.
+	BroughtTime time.Time
 	// Rewind tells that it is an earlier moment, which the operator has asked for.
 	Rewind bool
 	// Takeover is set for that of a standby.

@@ -113,7 +113,7 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	}
 	var best diagnose.Candidate
 	for _, c := range d.Candidates {
-		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && c.ID != FromVault+replay.Newest && c.Revision.Value > best.Revision.Value {
+		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && cluster.ParseSource(c.ID).Name != replay.Newest && c.Revision.Value > best.Revision.Value {
 			best = c
 		}
 	}

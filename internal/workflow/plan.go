@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
@@ -38,12 +39,15 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,
 // if he did.
-func (w *Workflow) Plan(ctx context.Context, fleet *remote.Fleet, s Seen, caseName, source string) (plan.Plan, error) {
+func (w *Workflow) Plan(ctx context.Context, fleet *remote.Fleet, s Seen, caseName string, source cluster.Source) (plan.Plan, error) {
 	token, err := randomHex(16)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source, Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
+	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
+	if source.Kind != "" {
+		c.SourceTime = s.BroughtTime
+	}
 	p, err := plan.Build(s.Facts, s.Diagnosis, c)
 	if err != nil || !p.Stale() {
 		return p, err

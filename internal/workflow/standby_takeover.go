@@ -178,7 +178,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *remote.Fleet, caseNam
 	if _, err := s.writeSeen(caseName, seen); err != nil {
 		return plan.Plan{}, err
 	}
-	return s.Plan(ctx, fleet, seen, caseName, "snapshot:"+to.Name+":"+path)
+	return s.Plan(ctx, fleet, seen, caseName, cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name, Name: path})
 }
 
 // PlanUnfence makes the plan that lets the first one run again, unless the standby serves its data.

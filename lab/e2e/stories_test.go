@@ -95,7 +95,8 @@ func TestPowerCut(t *testing.T) {
 	b := newBench(t)
 	p := b.planes()
 	// A real power cut tears only a record that was not yet synced. tear-wal destroys a
-	// synced one, so its member stops first and the other two hold every acknowledged write.
+	// synced one, so its member stops first. A write can still be lost if that member was the
+	// leader and a follower lagged.
 	b.silence(p[1], p[0], p[2])
 	b.ledger.close()
 	b.breaks("power-cut", p...)

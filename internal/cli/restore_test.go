@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/etcd"
+)
+
+// marker writes a value, unless it is empty, and returns the value that the cluster has.
+func (k *keeping) marker(value string) string {
+	k.t.Helper()
+	cfg := k.cluster.Config()
+	c, err := etcd.Dial(k.t.Context(), cfg.Members[0].ClientURLs, cfg.Client)
+	check(k.t, err)
+	defer c.Close()
+	if value != "" {
+		check(k.t, c.Put(k.t.Context(), "/marker", value))
+	}
+	value, _, err = c.Read(k.t.Context(), "/marker")
+	check(k.t, err)
+	return value
+}
+
+func TestRestoreAHealthyCluster(t *testing.T) {
+	k := newKeeping(t)
+	want := func(value, after string) {
+		t.Helper()
+		if got := k.marker(""); got != value {
+			t.Fatalf("after %s the marker is %q, want %q", after, got, value)
+		}
+	}
+	k.must(codeOK, "vault", "init")
+	k.marker("last night")
+	id := k.backUp(codeOK)
+	file := k.path("last night.txt")
+	k.must(codeOK, "vault", "get", id, "--snapshot", file)
+	k.marker("today")
+
+	k.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").says(t, "salvor restore vault:"+id)
+	k.must(codeUsage, "restore", "quorum")
+	k.must(codeError, "restore", k.path("missing.db")).says(t, "missing.db")
+	check(t, os.WriteFile(k.path("junk.db"), []byte("not a snapshot"), 0o600))
+	k.must(codeNoCandidate, "restore", k.path("junk.db"), "--accept-loss", "unknown")
+	k.must(codeStopped, "restore", "vault:"+id, "--yes").says(t, "--accept-loss unknown")
+	declined := k.load().Plan
+	if copied, err := os.Stat(declined.Source.Path); err != nil || !declined.Loss.Since.Before(copied.ModTime()) {
+		t.Errorf("the loss begins at %s, not before the backup was fetched (%v)", declined.Loss.Since, err)
+	}
+	want("today", "commands that were refused")
+
+	k.must(codeOK, "restore", file, "--accept-loss", "unknown")
+	want("last night", "the restore")
+	k.must(codeOK, "rollback", filepath.Base(k.folder().Dir), "--accept-loss", "unknown")
+	want("today", "the rollback")
+}

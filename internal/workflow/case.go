@@ -1,0 +1,102 @@
+package workflow
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/run"
+)
+
+// Approver shows a plan and decides whether it may run. It returns the words of the
+// approval, for the journal.
+type Approver func(context.Context, plan.Plan) (string, error)
+
+// Case describes one change to a cluster. Only Plan and Approve are required.
+type Case struct {
+	// Name is the case for which the hosts are locked. By default a new name is made.
+	Name string
+	// Plan makes the plan, while the hosts are locked.
+	Plan func(ctx context.Context, name string) (plan.Plan, error)
+	// DryRun takes no locks and stops after Plan.
+	DryRun  bool
+	Approve Approver
+	// Prepare runs after the approval, before there is a case that could be resumed.
+	Prepare func(context.Context) error
+	// Save stores the approved plan. By default it goes into the case's folder in Cases.
+	Save func(plan.Plan) (casefile.Folder, error)
+	// Progress is called when the plan starts to run. Its done is called when the run ends.
+	Progress func(plan.Plan) (update func(run.Update), done func())
+}
+
+// Result is how far a case got. Folder is set once the plan is approved and stored.
+type Result struct {
+	Plan   plan.Plan
+	Folder casefile.Folder
+	// Verdict is nil if nothing was verified. A rollback and a clean-up have none.
+	Verdict *casefile.Verdict
+}
+
+// RunCase locks the hosts, plans, gets the approval, runs the plan, verifies the result and
+// writes the report. A failed verification is an error, and the result has its verdict.
+func (w *Workflow) RunCase(ctx context.Context, fleet *remote.Fleet, c Case) (r Result, err error) {
+	if c.Name == "" {
+		if c.Name, err = NewCase(fleet); err != nil {
+			return r, err
+		}
+	}
+	if !c.DryRun {
+		if err := Lock(ctx, fleet, c.Name); err != nil {
+			return r, err
+		}
+	}
+	if r.Plan, err = c.Plan(ctx, c.Name); err != nil || c.DryRun {
+		return r, err
+	}
+	approval, err := c.Approve(ctx, r.Plan)
+	if err != nil {
+		return r, err
+	}
+	if c.Prepare != nil {
+		if err := c.Prepare(ctx); err != nil {
+			return r, err
+		}
+	}
+	if c.Save == nil {
+		c.Save = w.savePlan
+	}
+	if r.Folder, err = c.Save(r.Plan); err != nil {
+		return r, err
+	}
+	return w.Finish(ctx, fleet, r, approval, c.Progress)
+}
+
+// Finish runs and verifies a plan that is approved and stored. On a resume approval is
+// empty, because the journal has it. progress may be nil.
+func (w *Workflow) Finish(ctx context.Context, fleet *remote.Fleet, r Result, approval string, progress func(plan.Plan) (func(run.Update), func())) (Result, error) {
+	var update func(run.Update)
+	done := func() {}
+	if progress != nil {
+		update, done = progress(r.Plan)
+	}
+	err := w.CarryOut(ctx, fleet, r.Folder, r.Plan, approval, update)
+	done()
+	if err != nil || r.Plan.Undoes != "" {
+		return r, err
+	}
+	v, err := w.Judge(ctx, fleet, r.Folder, r.Plan, Settle)
+	if err != nil {
+		return r, err
+	}
+	r.Verdict = &v
+	return r, Outcome(r.Folder, r.Plan, v)
+}
+
+func (w *Workflow) savePlan(p plan.Plan) (casefile.Folder, error) {
+	folder, err := w.CaseFolder(p.Case)
+	if err != nil {
+		return folder, err
+	}
+	return folder, folder.Write(casefile.PlanFile, p)
+}

@@ -1,0 +1,60 @@
+package workflow
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/remote"
+)
+
+// Recovery is what the operator asks of Recover.
+type Recovery struct {
+	// Case has the approver and the other settings of the run. Recover sets its Plan.
+	Case
+	// Source is where the data comes from. The zero value takes the recommended candidate.
+	Source cluster.Source
+	// Restore puts the cluster at Source even if it is healthy.
+	Restore bool
+	// Diagnosed is given the diagnosis before the plan is made. It may be nil.
+	Diagnosed func(Seen) error
+}
+
+// NoPlanError reports that a diagnosis led to no plan. The evidence is kept in Folder.
+type NoPlanError struct {
+	error
+	Diagnosis diagnose.Diagnosis
+	Folder    casefile.Folder
+}
+
+func (e *NoPlanError) Unwrap() error { return e.error }
+
+// Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
+// the plan as a case.
+func (w *Workflow) Recover(ctx context.Context, fleet *remote.Fleet, r Recovery) (Result, error) {
+	var folder casefile.Folder
+	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
+		seen, source, err := w.stage(ctx, fleet, name, w.Look(ctx, fleet), r)
+		if err != nil {
+			return p, err
+		}
+		if r.Diagnosed != nil {
+			if err := r.Diagnosed(seen); err != nil {
+				return p, err
+			}
+		}
+		if folder, err = w.BeginCase(ctx, fleet, name, seen); err != nil {
+			return p, err
+		}
+		if p, err = w.Plan(ctx, fleet, seen, name, source); err != nil {
+			return p, &NoPlanError{err, seen.Diagnosis, folder}
+		}
+		return p, folder.Write(casefile.PlanFile, p) // `salvor apply` can run it later
+	}
+	r.Save = func(plan.Plan) (casefile.Folder, error) { return folder, nil }
+	result, err := w.RunCase(ctx, fleet, r.Case)
+	result.Folder = folder
+	return result, err
+}

@@ -1,0 +1,125 @@
+package workflow
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/replay"
+)
+
+// stage makes the source of a recovery a candidate. A backup or a local file is copied to a
+// member's host, where it is checked like any snapshot; stage then returns its new name.
+func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName string, s Seen, r Recovery) (Seen, cluster.Source, error) {
+	source := r.Source
+	if c, ok := s.Diagnosis.Chosen(); ok && source.Kind == "" {
+		source = cluster.ParseSource(c.ID)
+	}
+	var moment replay.Moment
+	if source.Kind == cluster.SourceVault && replay.Names(source.Name) {
+		var err error
+		if moment, err = replay.Parse(source.Name, time.Now()); err != nil {
+			return s, source, UsageError{err}
+		}
+	}
+	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
+		return s, r.Source, nil // no plan will be made
+	}
+	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c diagnose.Candidate) bool { return c.ID == source.String() })
+	switch {
+	case source.Kind == cluster.SourceSnapshot && !listed:
+		if _, ok := fleet.Config.Host(source.Host); !ok {
+			return s, source, UsageError{fmt.Errorf("%s: salvor.yaml has no host %s", source, source.Host)}
+		}
+		return w.lookWith(ctx, fleet, s, source), source, nil
+	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
+		return s, r.Source, nil
+	}
+	staged, at, err := w.copyToHost(ctx, fleet, caseName, s, source, moment)
+	if err != nil {
+		return s, source, err
+	}
+	s = w.lookWith(ctx, fleet, s, staged)
+	s.Brought, s.BroughtTime = staged.Host+":"+staged.Name, at
+	if r.Source.Kind == "" {
+		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
+	}
+	return s, staged, nil
+}
+
+// lookWith observes the cluster again, with one more snapshot file to read.
+func (w *Workflow) lookWith(ctx context.Context, fleet *remote.Fleet, before Seen, snapshot cluster.Source) Seen {
+	place := cluster.SnapshotPlace{Host: snapshot.Host, Path: snapshot.Name}
+	if !slices.Contains(fleet.Config.Snapshots, place) {
+		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
+	}
+	s := w.lookAfter(ctx, fleet, before)
+	s.Rewind = before.Rewind
+	return s
+}
+
+// copyToHost copies a source to a member's host, and returns the copy and when its data was
+// saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
+func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName string, s Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
+	var content host.Content
+	if source.Kind == cluster.SourceFile {
+		if content, at, err = fileContent(source.Name); err != nil {
+			return staged, at, advise.With(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
+		}
+	}
+	to, err := landing(fleet, s.Facts)
+	if err != nil {
+		return staged, at, err
+	}
+	// The case exists before the copy does, so that cleanup finds both however this run ends.
+	if _, err := w.writeSeen(caseName, s); err != nil {
+		return staged, at, err
+	}
+	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
+	switch {
+	case source.Kind == cluster.SourceFile:
+		staged.Name = filepath.Join(to.Fetched(), caseName, "snapshot.db")
+		err = w.land(ctx, fleet, to.Name, content, staged.Name, func() {
+			w.tell("it lies in %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
+		})
+	case replay.Names(source.Name):
+		staged.Name, err = w.bringMoment(ctx, fleet, to, caseName, s, m) // its name has its time
+	default:
+		staged.Name, at, err = w.bring(ctx, fleet, to, caseName, source.Name)
+	}
+	return staged, at, err
+}
+
+// fileContent describes a local file for upload, and returns its modification time.
+func fileContent(path string) (c host.Content, modified time.Time, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return c, modified, fmt.Errorf("read the source: %w", err)
+	}
+	if !info.Mode().IsRegular() {
+		return c, modified, fmt.Errorf("read the source: %s is not a regular file", path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return c, modified, fmt.Errorf("read the source: %w", err)
+	}
+	defer f.Close()
+	sum := sha256.New()
+	if c.Size, err = io.Copy(sum, f); err != nil {
+		return c, modified, fmt.Errorf("read the source: %w", err)
+	}
+	c.SHA256 = hex.EncodeToString(sum.Sum(nil))
+	c.Open = func(context.Context) (io.ReadCloser, error) { return os.Open(path) }
+	return c, info.ModTime(), nil
+}
