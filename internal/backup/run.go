@@ -39,6 +39,8 @@ type Job struct {
 	// error makes it never exist there, and it must exist before the time that
 	// is given. It may be nil.
 	Fence Fence
+	// NewCluster accepts the cluster as the successor of the one backed up under its name.
+	NewCluster bool
 	// Say tells what goes on; it may be nil.
 	Say func(format string, args ...any)
 	Now func() time.Time // nil: time.Now
@@ -94,11 +96,17 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	return Done{}, errors.Join(failed...)
 }
 
-// before gives whose the newest backup of this name is.
+// before returns the cluster that this backup is expected to be of, or zero if any will do.
 func (j Job) before(ctx context.Context) catalog.Cluster {
+	if j.NewCluster {
+		return catalog.Cluster{}
+	}
 	cat, err := j.Vault.List(ctx)
 	if err != nil {
 		j.Say("what is in the vault is not known: %v", err)
+	}
+	if m, ok := acceptedBackup(cat.Entries, j.Fleet.Config.Cluster); ok {
+		return m.Cluster
 	}
 	for _, e := range cat.Entries {
 		if e.Manifest.Cluster.Name == j.Fleet.Config.Cluster {

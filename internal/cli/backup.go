@@ -19,7 +19,7 @@ import (
 )
 
 func (a *app) backupCommand() *cobra.Command {
-	prove := false
+	var prove, newCluster bool
 	var o vaultFlags
 	c := &cobra.Command{
 		Use:   "backup",
@@ -35,13 +35,16 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 		Args: args(cobra.NoArgs),
 	}
 	c.Flags().BoolVar(&prove, "prove", false, "prove the backup afterwards by restoring it")
+	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: from now on, recover this one and not the one backed up before")
 	o.addIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withVault(c.Context(), &o, backup.Options{Seal: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && prove {
 				return fmt.Errorf("the backup could not be proven here: %w", err) // before one is made
 			}
-			done, err := a.workflow().BackUp(ctx, v, cfg, nil)
+			w := a.workflow()
+			w.NewCluster = newCluster
+			done, err := w.BackUp(ctx, v, cfg, nil)
 			if err != nil {
 				return err
 			}

@@ -20,6 +20,9 @@ type Facts struct {
 	// Backups are those of the vault, newest first; absent when it was not
 	// asked, because the data is on disks or no vault is configured.
 	Backups Known[[]BackupFacts] `json:"backups,omitzero"`
+	// Identity is the cluster that the vault's backups under this name belong to. It is absent
+	// if the vault was not asked, and empty if no backup tells.
+	Identity Known[Identity] `json:"identity,omitzero"`
 	// BackupsDown are targets of the vault that did not answer, while others
 	// did.
 	BackupsDown []string `json:"backupsDown,omitempty"`
@@ -142,6 +145,9 @@ type LiveMember struct {
 	// Linearizable tells whether a linearizable read succeeded: the proof
 	// that this member reaches a quorum. Unknown when it was not tried.
 	Linearizable Known[bool] `json:"linearizable"`
+	// KubeSystemUID is the UID of the namespace kube-system in its data, or empty if the
+	// data has no such namespace.
+	KubeSystemUID Known[string] `json:"kubeSystemUID,omitzero"`
 	// Members and Alarms are as this member sees them.
 	Members Known[[]MemberEntry] `json:"members"`
 	Alarms  Known[[]Alarm]       `json:"alarms"`

@@ -183,6 +183,7 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	switch {
 	case d.Scenario == CertsExpired:
 		forbid(ActRestore, "certs")
+	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two ways forward
 	case split(d.Findings), d.Scenario == Rewound:
 		forbid(ActRestore, "split")
 	case d.Level.Data == D0:

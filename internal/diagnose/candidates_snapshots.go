@@ -62,8 +62,11 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	case len(s.Damage) > 0:
 		return c.refuse(say.New("candidate.damaged", s.Damage[0].What))
 	case !v.ofThisCluster(s.DB.Value.Members) && !v.standbyCopy(s):
-		c.OtherMembers = s.Trailer == cluster.TrailerGood
+		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refuse(say.New("candidate.other-cluster"))
+	case v.ofReplacement(s):
+		c.OnlyByName = s.Trailer == cluster.TrailerGood
+		return c.refuse(say.New("candidate.replacement"))
 	case s.Trailer == cluster.TrailerMissing:
 		return c.refuse(v.noTrailer(c))
 	}
@@ -167,7 +170,7 @@ func (v view) dateByData(c *Candidate) {
 // other members, as it does after a move to new machines.
 func (d Diagnosis) onlyByName() (Candidate, bool) {
 	for _, c := range d.Candidates {
-		if c.OtherMembers {
+		if c.OnlyByName {
 			return c, true
 		}
 	}

@@ -61,6 +61,9 @@ func (v view) strangeBackups() map[string]say.Text {
 			ours, newest = keys[b.ID], b
 		}
 	}
+	if id := v.facts.Identity.Value; id.KubeSystemUID != "" && (!v.lineage.OK || len(v.replaced()) > 0) {
+		ours, newest.ID = "kube-system "+id.KubeSystemUID, id.Backup
+	}
 	out := map[string]say.Text{}
 	for _, b := range v.facts.Backups.Value {
 		if keys[b.ID] != ours {

@@ -60,6 +60,8 @@ func (v view) missing(n Need) []miss {
 	if n == NeedVault {
 		if v.vaultSilent() {
 			out = append(out, miss{"vault", v.facts.Backups.Why})
+		} else if why := v.facts.Identity.Why; why != "" {
+			out = append(out, miss{"vault", why})
 		}
 		return out
 	}

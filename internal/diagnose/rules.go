@@ -55,7 +55,7 @@ func rules() []rule {
 		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), caRules(), keyRules(),
 		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(),
 		dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
-		clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
+		replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
 		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
 		startIdentityRules(), startSetupRules(), memberRules(), quorumRules(),
 		apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
@@ -166,7 +166,7 @@ func names(ms []memberView) string {
 // counts if it explains something graver.
 func root(fs []Finding) (Finding, bool) {
 	for _, f := range fs {
-		if f.Code == SameIDOtherHistory && len(f.CausedBy) == 0 {
+		if (f.Code == SameIDOtherHistory || f.Code == ClusterReplaced) && len(f.CausedBy) == 0 {
 			return f, true // no other repair is planned before the operator has chosen a history
 		}
 	}

@@ -17,7 +17,8 @@ func clusterIdentityRules() []rule {
 	return []rule{
 		{
 			code: SingleMemberBoot, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			find: findRebootstrap, gives: []string{"id", "members", "revision", "cluster", "voters", "highest"},
+			causes: []Code{ClusterReplaced},
+			find:   findRebootstrap, gives: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member bootstrapped a new cluster of its own", "成员自己引导出了一个新集群"},
 			finding: text{
 				"{subject} bootstrapped a new cluster of its own: cluster ID {id}, {members} member, revision {revision}. The real cluster is {cluster} with {voters} members, revision {highest} or higher. This member reports itself as healthy and serves the wrong data.",
@@ -36,7 +37,7 @@ func clusterIdentityRules() []rule {
 		},
 		{
 			code: RestoredAlone, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			causes: []Code{SingleMemberBoot},
+			causes: []Code{ClusterReplaced, SingleMemberBoot},
 			find:   findRestoredAlone, gives: []string{"id", "name", "urls"},
 			title: text{"Snapshot restored as a single-member cluster", "快照被恢复成了单成员集群"},
 			finding: text{
@@ -56,7 +57,7 @@ func clusterIdentityRules() []rule {
 		},
 		{
 			code: ClusterIDMismatch, severity: Critical, needs: []Need{NeedDisk, NeedLive},
-			causes: []Code{SingleMemberBoot, RestoredAlone},
+			causes: []Code{ClusterReplaced, SingleMemberBoot, RestoredAlone},
 			find:   findMismatch, gives: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member of another cluster", "成员属于另一个集群"},
 			finding: text{

@@ -10,7 +10,7 @@ import (
 // a restore would not cure comes before everything that a restore could.
 func (v view) scenario(fs []Finding) Scenario {
 	switch {
-	case twoWays(fs):
+	case twoWays(fs), v.replacementInUse():
 		return Rewound
 	case v.alive:
 		return v.aliveScenario(fs)
@@ -18,7 +18,7 @@ func (v view) scenario(fs []Finding) Scenario {
 		return Degraded // it may serve: nothing here may stop it
 	case (has(fs, CertExpired) || has(fs, CertNotYetValid)) && v.certsBlock():
 		return CertsExpired
-	case len(v.behindAPI) > 0:
+	case len(v.behindAPI) > 0 && len(v.replaced()) == 0:
 		return Unreachable // a quorum serves that nobody could ask
 	case v.unmountedDecide(), v.held(fs):
 		return Blocked

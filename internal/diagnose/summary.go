@@ -9,6 +9,9 @@ import (
 
 func (v view) summary(d Diagnosis) say.Text {
 	s := d.Scenario
+	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == ClusterReplaced }); i >= 0 {
+		return d.Findings[i].Text
+	}
 	if c, ok := d.PageRecovery(); ok && s == AllLost && d.Level.Data == D3 {
 		return say.New("scenario.remains", len(v.members), c.Member, c.ID)
 	}
@@ -102,6 +105,9 @@ func explains(fs []Finding, f Finding) bool {
 func (v view) next(d Diagnosis, asRoot bool) string {
 	if has(d.Findings, LeftDisabled) {
 		return "salvor resume" // a case is open: a second one beside it would start from its middle
+	}
+	if c, ok := d.Chosen(); ok && v.replacementInUse() {
+		return RestoreCommand(c.ID)
 	}
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		return "sudo salvor diagnose"

@@ -277,9 +277,9 @@ type Candidate struct {
 	// Scattered says that the db is broken: its records have to be collected
 	// page by page.
 	Scattered bool `json:"scattered,omitempty"`
-	// OtherMembers marks an intact snapshot that lists none of the configured members. It is
+	// OnlyByName marks an intact snapshot that may be another cluster's. It is
 	// never recommended, and is restored only if the operator names it.
-	OtherMembers bool `json:"otherMembers,omitempty"`
+	OnlyByName bool `json:"onlyByName,omitempty"`
 }
 
 // Diagnosis is the answer to the facts.

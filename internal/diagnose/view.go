@@ -56,8 +56,10 @@ type memberView struct {
 	// blind tells that Salvor's own certificate, key or authority is wrong on
 	// the member's host: silence then says nothing about the member.
 	blind bool
-	state State
-	unfit unfit
+	// replaced tells that its data is another Kubernetes cluster's, whatever its cluster ID.
+	replaced bool
+	state    State
+	unfit    unfit
 }
 
 func newView(f cluster.Facts) view {
@@ -66,6 +68,7 @@ func newView(f cluster.Facts) view {
 		v.members = append(v.members, viewMember(f, m))
 	}
 	v.lineage = lineageOf(v.members)
+	v.markReplaced()
 	v.readMembership()
 	for _, m := range v.members {
 		if v.sameLineage(m) && linearizable(m) {
@@ -138,13 +141,14 @@ func identity(m memberView) (cluster.ID, bool) {
 
 func (v view) sameLineage(m memberView) bool {
 	id, ok := identity(m)
-	return ok && v.lineage.OK && id == v.lineage.Value
+	return ok && !m.replaced && v.lineage.OK && id == v.lineage.Value
 }
 
 // foreign tells whether a member shows another identity than the lineage.
 func (v view) foreign(m memberView) bool {
 	id, ok := identity(m)
-	return ok && v.lineage.OK && id != v.lineage.Value
+	differs := ok && v.lineage.OK && id != v.lineage.Value
+	return m.replaced || differs
 }
 
 // readMembership takes the list of the member that has applied most: an older

@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // readLimit bounds the one linearizable read that tells a quorum from none:
@@ -56,8 +57,26 @@ func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...clust
 			live = later
 		}
 	}
+	live.KubeSystemUID = c.kubeSystemUID(ctx)
 	live.Endpoint, live.Linearizable, live.Members = strings.Join(m.ClientURLs, ","), quorum, members
 	return cluster.Is(live)
+}
+
+// kubeSystemUID reads the UID of the namespace kube-system from the member's own data. It
+// is absent if the value cannot be read or is encrypted.
+func (c *Client) kubeSystemUID(ctx context.Context) cluster.Known[string] {
+	ctx, cancel := context.WithTimeout(ctx, readLimit/4)
+	defer cancel()
+	const key = kube.Root + "namespaces/kube-system"
+	value, found, err := c.Get(ctx, key)
+	if err != nil {
+		return cluster.Known[string]{}
+	}
+	if !found {
+		return cluster.Is("")
+	}
+	o, err := kube.Decode(key, value)
+	return cluster.Known[string]{Value: o.UID, OK: err == nil && o.UID != ""}
 }
 
 // Status is what the member says of itself. Linearizable and Members are

@@ -185,7 +185,7 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 		if c.Takeover != nil {
 			s = c.Takeover.adopt(s)
 		}
-		if s.OtherMembers && s.Integrity == diagnose.Unusable {
+		if s.OnlyByName && s.Integrity == diagnose.Unusable {
 			s.Integrity, s.Why = diagnose.Partial, say.New("candidate.named")
 		}
 		if s.Integrity == diagnose.Unusable {

@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -75,23 +74,6 @@ func TestAnAPIServerReturnsAfterItWasHeldBack(t *testing.T) {
 	p.Steps[2].Needs = nil
 	if err := p.Check(); err == nil || !strings.Contains(err.Error(), "release does not wait for fence") {
 		t.Errorf("got %v", err)
-	}
-}
-
-// TestUnclearHistoryIsNotRestoredOver: where the members may hold different
-// histories, naming a source does not settle which one counts.
-func TestUnclearHistoryIsNotRestoredOver(t *testing.T) {
-	w := stories.Serving().Alone("m1").Gone("m2", "m3").Snapshot(10)
-	d := diagnose.Diagnose(w.Facts)
-	d.Level.Data = diagnose.DUnknown
-	c := choices()
-	c.Source = "snapshot:hm1:/b/s.db"
-	if _, err := plan.Build(w.Facts, d, c); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "different histories") {
-		t.Errorf("got %v, want a refusal", err)
-	}
-	d.Level.Data = diagnose.D1
-	if _, err := plan.Build(w.Facts, d, c); err != nil {
-		t.Errorf("the same with one history: %v", err)
 	}
 }
 

@@ -209,9 +209,12 @@ var candidates = map[string]entry{
 	"candidate.damaged": {
 		"unusable: damaged (%[1]s)",
 		"不可用：已损坏（%[1]s）"},
+	"candidate.replacement": {
+		"not recommended: its kube-system UID is not that of the backups in the vault",
+		"不推荐：其 kube-system UID 与备份库中的备份不同"},
 	"candidate.named": {
-		"named by the operator, although it lists none of the configured members",
-		"由操作者指定，尽管其中没有任何已配置的成员"},
+		"named by the operator, although it may be another cluster's",
+		"由操作者指定，尽管它可能属于其他集群"},
 	"candidate.other-cluster": {
 		"unusable: its member list has no member of this cluster",
 		"不可用：其成员列表中没有本集群的成员"},

@@ -17,7 +17,7 @@ var vaults = map[string]entry{
 	"vault.bundle-encryption-bad":   {"The encryption configuration %[2]s of host %[1]s cannot be read: %[3]s.", "主机 %[1]s 的加密配置 %[2]s 无法读取：%[3]s。"},
 	"vault.bundle-data-unread":      {"The bundle could not be held against the data: %s.", "无法用数据核对文件包：%s。"},
 
-	"vault.other-cluster": {"THIS IS ANOTHER CLUSTER than the backups before it under this name (%[1]s, they are of %[2]s): one that was built or bootstrapped anew. If nobody did that on purpose, the data is gone from under it: run `salvor diagnose`, and hold the older backups (`salvor vault hold`).", "这与此前同名的备份不是同一个集群（现为 %[1]s，此前为 %[2]s）：它被重新建立或重新引导过。若无人有意为之，则原有数据已被替换：请运行 `salvor diagnose`，并保留较早的备份（`salvor vault hold`）。"},
+	"vault.other-cluster": {"This is not the cluster that was backed up under this name before (%[1]s, expected %[2]s). Run `salvor diagnose`. If you rebuilt it on purpose, run `salvor backup --new-cluster`.", "这不是此前以该名称备份的集群（现为 %[1]s，应为 %[2]s）。请运行 `salvor diagnose`。若是有意重建，请运行 `salvor backup --new-cluster`。"},
 
 	"vault.proof-fetch":    {"It could not be fetched whole: %s.", "无法完整取回：%s。"},
 	"vault.proof-damage":   {"It fails %s: %s.", "未通过 %s：%s。"},

@@ -32,7 +32,7 @@ func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, 
 	if c, _ := s.Diagnosis.Chosen(); !onlyBackups(s) && c.Kind != diagnose.FromPages {
 		return w.withNewest(ctx, cfg, s, budget/2)
 	}
-	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
+	all, down, err := w.backups(ctx, cfg, s, budget)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
@@ -55,7 +55,7 @@ func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, b
 	if named := cfg.Vault.SigningKey == ""; c.Kind == diagnose.FromDisks && !ships && !named { // flags do not tell of a log
 		budget = min(budget, vaultBeforeStart)
 	}
-	all, down, err := w.backups(ctx, cfg, s.Diagnosis.ClusterID.Value, budget)
+	all, down, err := w.backups(ctx, cfg, s, budget)
 	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
 	if b := lastBackup(all, s); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
@@ -90,7 +90,7 @@ func lastBackup(all []cluster.BackupFacts, s Seen) (last cluster.BackupFacts) {
 // backups lists the vault's backups of this cluster's name, those of others left
 // out, and the targets that do not answer. An error says that nothing is known
 // of the vault, which is not the same as that it is empty.
-func (w *Workflow) backups(ctx context.Context, cfg cluster.Config, remains cluster.ID, budget time.Duration) (found []cluster.BackupFacts, down []string, err error) {
+func (w *Workflow) backups(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) (found []cluster.BackupFacts, down []string, err error) {
 	v, err := OpenVault(cfg, backup.Options{ListWithin: budget})
 	if err != nil {
 		return nil, nil, err
@@ -124,7 +124,12 @@ func (w *Workflow) backups(ctx context.Context, cfg cluster.Config, remains clus
 	if failed != nil {
 		return nil, nil, failed
 	}
-	return append(w.logEnd(ctx, log, ours, remains), factsOf(ours)...), log.Down, err
+	remains := s.Diagnosis.ClusterID
+	if uid := s.Facts.Identity.Value.KubeSystemUID; uid != "" && (!remains.OK || s.Diagnosis.Replaced()) {
+		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
+		remains.Value = 0 // the replacement may have the same cluster ID
+	}
+	return append(w.logEnd(ctx, log, ours, remains.Value), factsOf(ours)...), log.Down, err
 }
 
 // unbelieved names what lies in a vault and would be a backup, were it right.

@@ -119,7 +119,7 @@ func (w *Workflow) BackUp(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 		return backup.Done{}, err
 	}
 	defer fleet.Close()
-	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, Say: w.remark}.Run(ctx)
+	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.remark}.Run(ctx)
 	if err == nil && cfg.Runbook.Keep {
 		w.keepRunbook(ctx, v, fleet)
 	}

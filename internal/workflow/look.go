@@ -56,10 +56,10 @@ func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) 
 		w.tell("looking at %s, for %s at most …", say.Count(len(f.Hosts()), "machine"), budget)
 	})
 	defer notice.Stop()
-	s := Observe(ctx, f, budget, w.Hashes)
+	s := observeWithIdentity(ctx, f, budget, w.Hashes)
 	if cfg, corrected := w.learn(ctx, f, s.Facts); corrected {
 		f.Config = cfg
-		s = Observe(ctx, f, budget, w.Hashes)
+		s = observeWithIdentity(ctx, f, budget, w.Hashes)
 	}
 	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
 		s.Facts.Backups, s.Facts.BackupsDown = before.Facts.Backups, before.Facts.BackupsDown
@@ -71,7 +71,7 @@ func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) 
 
 // onlyBackups tells that the data is neither alive nor on the members' disks.
 func onlyBackups(s Seen) bool {
-	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3
+	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3 || s.Diagnosis.Replaced()
 }
 
 // budget is how long a look may take.

@@ -72,8 +72,15 @@ func (w *agentWork) watch(ctx context.Context, folder string) (text func() strin
 func (x *watcher) run(ctx context.Context, fleet *remote.Fleet) {
 	var certificates string
 	var read time.Time
+	var seen Seen
 	for more := true; more; more = pause(ctx, x.every) {
-		seen := Observe(ctx, fleet, DefaultBudget, observe.HashNone)
+		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
+		if time.Since(read) > slowly || seen.Diagnosis.Replaced() {
+			identity = expectedIdentity(ctx, x.cfg, DefaultBudget/4)
+		}
+		seen.Facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone)
+		seen.Facts.Identity = identity
+		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
 		if time.Since(read) > slowly {
 			certificates, read = metrics.Certificates(fleet.Certificates(ctx, DefaultBudget)), time.Now()
 		}

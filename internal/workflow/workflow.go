@@ -60,6 +60,8 @@ type Workflow struct {
 	Fetching func() func(done, total int64)
 	// NoQuarantine lets everybody act on old data at once; NoCanary sends none after it.
 	NoQuarantine, NoCanary bool
+	// NewCluster makes a backup accept the cluster as the successor of the one backed up before.
+	NewCluster bool
 	// By names who works, for journals and proofs.
 	By string
 

@@ -33,6 +33,12 @@ func memberFixtures() []Fixture {
 			w.Dead("m3").M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
 		}},
 		{Code: diagnose.HistoryRewound, Break: func(w *World) { w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000 }},
+		Fixture{Code: diagnose.ClusterReplaced, Break: func(w *World) {
+			w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b-proven"})
+			for _, n := range []string{"m1", "m2", "m3"} {
+				w.M(n).Live.Value.KubeSystemUID = cluster.Is("another")
+			}
+		}}.uncaptured("needs a vault: the tests of package cli replace a real cluster"),
 		{Code: diagnose.VoterNotConfigured, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.M(n).Live.Value.Members = cluster.Is(append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: "m9", PeerURLs: []string{"https://m9:2380"}}))
