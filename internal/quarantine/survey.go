@@ -3,6 +3,7 @@ package quarantine
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
@@ -24,12 +25,23 @@ type Question struct {
 // that were not asked.
 func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
 	in, db, today := inventory.New(), q.DB, q.Present
+	var prefixes []string
 	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
-		in.Add(string(kv.Key), kv.Value)
+		key := string(kv.Key)
+		in.Add(key, kv.Value)
+		if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok {
+			prefixes = append(prefixes, prefix)
+		}
 		return nil
 	})
-	if err != nil || len(in.All)+len(in.Unread) == 0 {
+	if err != nil {
 		return Proposal{}, err
+	}
+	if len(in.All)+len(in.Unread) == 0 {
+		if len(prefixes) == 0 || today.Free {
+			return Proposal{}, nil
+		}
+		return Proposal{Warnings: []say.Text{say.New("quarantine.prefix", strings.Join(prefixes, ", "))}}, nil
 	}
 	if listen {
 		today.Silent = silent(ctx, in, today)
@@ -68,6 +80,9 @@ func (p *Proposal) try(ctx context.Context, db string) error {
 		}
 		return nil
 	})
+	if len(failed) > 0 && p.Holds {
+		p.Warnings = append(p.Warnings, say.New("quarantine.incomplete", len(failed), len(p.Edits)))
+	}
 	p.Edits = slices.DeleteFunc(p.Edits, func(e edit.Edit) bool { return failed[e.Object] })
 	return err
 }

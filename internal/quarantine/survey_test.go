@@ -1,0 +1,80 @@
+package quarantine
+
+import (
+	"encoding/binary"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/edit"
+)
+
+// writeDB creates an etcd db that holds one key.
+func writeDB(t *testing.T, key, value string) string {
+	t.Helper()
+	const revision = 2
+	kv, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), CreateRevision: revision, ModRevision: revision, Version: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "db")
+	db, err := bolt.Open(path, 0o600, &bolt.Options{NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = db.Update(func(tx *bolt.Tx) error {
+		if _, err := tx.CreateBucket([]byte("meta")); err != nil {
+			return err
+		}
+		keys, err := tx.CreateBucket([]byte("key"))
+		if err != nil {
+			return err
+		}
+		main := append(binary.BigEndian.AppendUint64(nil, revision), '_')
+		return keys.Put(binary.BigEndian.AppendUint64(main, 0), kv)
+	})
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestSurveyWarnsOfAnotherEtcdPrefix(t *testing.T) {
+	for _, c := range []struct {
+		key         string
+		free, warns bool
+	}{
+		{"/kubernetes.io/namespaces/kube-system", false, true},
+		{"/kubernetes.io/namespaces/kube-system", true, false},
+		{"/service/postgres/leader", false, false},
+	} {
+		p, err := Survey(t.Context(), Question{DB: writeDB(t, c.key, "{}"), Present: Present{Free: c.free}}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		warns := len(p.Warnings) > 0
+		if warns != c.warns || warns && !strings.Contains(p.Warnings[0].String(), "--etcd-prefix=/kubernetes.io,") {
+			t.Errorf("%+v: got %v", c, p.Warnings)
+		}
+	}
+}
+
+func TestDroppedEditsMakeTheQuarantineIncomplete(t *testing.T) {
+	volume := edit.Ref{Resource: "persistentvolumes", Name: "data"}
+	p := Proposal{Holds: true, Edits: []edit.Edit{
+		{Op: edit.Change, Object: volume},
+		{Op: edit.Change, Object: edit.Ref{Resource: "persistentvolumes", Name: "other"}},
+	}}
+	if err := p.try(t.Context(), writeDB(t, volume.Key(), "damaged")); err != nil {
+		t.Fatal(err)
+	}
+	// Holds stays set: the remaining edits still have to be lifted.
+	if !p.Holds || len(p.Edits) != 1 || len(p.Warnings) != 2 || !strings.Contains(p.Warnings[1].String(), "INCOMPLETE: 1 of 2 edits") {
+		t.Errorf("got %+v", p)
+	}
+}
