@@ -131,8 +131,8 @@ func read(path string) (map[string]any, error) {
 }
 
 func decode(b []byte) (map[string]any, error) {
-	var out map[string]any
-	if err := json.Unmarshal(b, &out); err != nil {
+	out, err := recreate.Decode(b)
+	if err != nil {
 		return nil, fmt.Errorf("read a kept object: %w", err)
 	}
 	return out, nil

@@ -1,0 +1,30 @@
+package recreate
+
+import (
+	"encoding/json"
+	"testing"
+)
+
+func TestLargeIntegersSurviveTheTripToAHost(t *testing.T) {
+	const id = int64(1234567890123456789)
+	body := map[string]any{"id": id}
+	var got struct {
+		Question
+		Tried Tried
+	}
+	sent := got
+	sent.Objects, sent.Tried = []Object{{Ref: Ref{Name: "r"}, Body: body, Named: true}}, Tried{Ref: Ref{Name: "r"}, Body: body}
+	b, err := json.Marshal(sent)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(b, &got); err != nil {
+		t.Fatal(err)
+	}
+	if o := got.Objects[0]; o.Body["id"] != id || o.Name != "r" || !o.Named {
+		t.Errorf("the object arrived as %+v", o)
+	}
+	if got.Tried.Body["id"] != id || got.Tried.Name != "r" {
+		t.Errorf("the result arrived as %+v", got.Tried)
+	}
+}
