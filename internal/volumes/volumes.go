@@ -72,9 +72,12 @@ func List(in *inventory.Inventory) []Volume {
 // copiesOf finds copies of data by claim. A Backup alone proves none: it may hold objects only.
 func copiesOf(in *inventory.Inventory) map[string][]Copy {
 	out, usable := map[string][]Copy{}, map[string]bool{}
+	// Velero recreates its objects from the bucket in random order after a restore, so their
+	// creationTimestamp does not tell the age of the data. The start of the Backup does.
+	started := map[string]time.Time{}
 	for _, b := range in.Backups {
 		if b.Resource == "backups" && BackupOf(b.Object).Usable() {
-			usable[b.ID()] = true
+			usable[b.ID()], started[b.ID()] = true, BackupOf(b.Object).At
 		}
 	}
 	for _, b := range in.Backups {
@@ -88,6 +91,9 @@ func copiesOf(in *inventory.Inventory) map[string][]Copy {
 			claim = text("spec", "sourceNamespace") + "/" + text("spec", "sourcePVC")
 		case b.Resource == "podvolumebackups":
 			claim = text("spec", "pod", "namespace") + "/" + text("metadata", "annotations", "velero.io/pvc-name")
+		}
+		if at := started[c.Namespace+"/"+c.Name]; c.By == "velero" && !at.IsZero() {
+			c.At = at.UTC()
 		}
 		if claim != "" && !strings.HasSuffix(claim, "/") {
 			out[claim] = append(out[claim], c)
