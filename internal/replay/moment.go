@@ -88,8 +88,9 @@ func ResourceName(path string) string {
 	}
 }
 
-// ParseTime reads a time as people type it: a time of today, a date with a time, or how
-// long ago. The empty string is no time.
+// ParseTime parses a time of day, a date with a time, or a duration before now. A time
+// without a zone is in now's location; the suffix " UTC", which Salvor prints in diagnoses
+// and plans, selects UTC. The empty string returns the zero time.
 func ParseTime(s string, now time.Time) (time.Time, error) {
 	if s == "" {
 		return time.Time{}, nil
@@ -97,8 +98,13 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 	if d, err := time.ParseDuration(s); err == nil && d > 0 {
 		return now.Add(-d), nil
 	}
+	// The layout element MST is avoided: it reads unknown zone abbreviations as UTC.
+	text, utc := strings.CutSuffix(s, " UTC")
+	if utc {
+		now = now.UTC()
+	}
 	for _, form := range []string{time.TimeOnly, "15:04"} {
-		if t, err := time.ParseInLocation(form, s, now.Location()); err == nil {
+		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
 			y, m, d := now.Date()
 			t = time.Date(y, m, d, t.Hour(), t.Minute(), t.Second(), 0, now.Location())
 			if t.After(now) { // shortly after midnight
@@ -107,8 +113,8 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 			return t, nil
 		}
 	}
-	for _, form := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if t, err := time.ParseInLocation(form, s, now.Location()); err == nil {
+	for _, form := range []string{time.RFC3339, "20060102T150405Z0700", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
+		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
 			return t, nil
 		}
 	}

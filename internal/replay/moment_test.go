@@ -47,3 +47,23 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+// TestParseTimeAcceptsPrintedTimes uses a local zone in which the date differs from UTC's.
+func TestParseTimeAcceptsPrintedTimes(t *testing.T) {
+	want := time.Date(2026, 3, 1, 20, 30, 0, 0, time.UTC)
+	now := want.Add(time.Hour).In(time.FixedZone("CST", 8*60*60))
+	for _, text := range []string{
+		"2026-03-01 20:30:00 UTC", "2026-03-01 20:30 UTC", "20:30:00 UTC", "20:30 UTC",
+		"2026-03-01T20:30:00Z", "2026-03-02T04:30:00+08:00", "20260301T203000Z", "20260301T203000.000Z",
+		"2026-03-02 04:30:00", "04:30:00",
+	} {
+		if got, err := ParseTime(text, now); err != nil || !got.Equal(want) {
+			t.Errorf("%q: %s, %v, want %s", text, got, err, want)
+		}
+	}
+	for _, text := range []string{" UTC", "10m UTC", "2026-03-01 20:30:00 PST", "2026-03-01"} {
+		if got, err := ParseTime(text, now); err == nil {
+			t.Errorf("%q was read as %s", text, got)
+		}
+	}
+}
