@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -34,6 +35,11 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 		s.Doubt = say.New("heal.unordered", s.Host)
 	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.Key == "":
 		s.Doubt = say.New(notThereYet, s.Host)
+	}
+	// A healer may finish its own work on the machine. Any other removal was a person's decision.
+	ownWork := ordered || all[s.Host].Value.repairUnfinished()
+	if s.Removed != "" && s.Doubt.Key == "" && !ownWork {
+		s.Doubt = say.New(notRepairable, s.Removed, diagnose.StateRemoved)
 	}
 }
 

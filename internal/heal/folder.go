@@ -28,6 +28,8 @@ type State struct {
 	Last Sight `json:"last,omitzero"`
 	// Repairs are those that it has begun.
 	Repairs []Decision `json:"repairs,omitempty"`
+	// Served is when it last saw its own member serve.
+	Served time.Time `json:"served,omitzero"`
 	// Ordered are the machines that it has ordered and not seen since.
 	Ordered []string `json:"ordered,omitempty"`
 	// Disabled are those that it has still to enable in the load balancer's pool.

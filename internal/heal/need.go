@@ -26,6 +26,8 @@ type Sight struct {
 	Need
 	// Down is the machine of the only member that does not serve.
 	Down string `json:"down,omitempty"`
+	// Removed is the name of that member, if it is no longer in etcd's member list.
+	Removed string `json:"removed,omitempty"`
 	// Term is raft's: it moves with each election.
 	Term uint64 `json:"term,omitempty"`
 	// Doubt says why this is for a person.
@@ -77,6 +79,9 @@ func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	case len(others) == 1:
 		s.Down = others[0].Host
 		s.Need, s.Doubt = needOf(f, others[0], serving[0].Host)
+		if removed(f, others[0].Name, serving) {
+			s.Removed = others[0].Name
+		}
 	case slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.MembersDisagree }):
 		s.Doubt = say.New("heal.disagree")
 	case d.Scenario == diagnose.NoSpace:
@@ -85,6 +90,18 @@ func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 		s.Need = Need{cluster.RenewCertificates, expiring, expiring}
 	}
 	return s
+}
+
+// removed reports whether a member is missing from the member list of a serving member.
+// A member that was added but never started is listed by its peer URLs only.
+func removed(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
+	m, _ := f.Config.Member(name)
+	isMember := func(e cluster.MemberEntry) bool { return e.Name == name || cluster.SharesURL(e.PeerURLs, m.PeerURLs) }
+	return slices.ContainsFunc(serving, func(other diagnose.MemberState) bool {
+		facts, _ := f.Member(other.Name)
+		list := facts.Live.Value.Members
+		return list.OK && !slices.ContainsFunc(list.Value, isMember)
+	})
 }
 
 // secondFault names a finding that is not the fault for which a repair is needed; mostly empty.

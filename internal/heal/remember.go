@@ -23,7 +23,7 @@ func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *S
 		}
 		switch serves := m.State == diagnose.StateServing; {
 		case serves && m.Host == me:
-			st.Mount = cmp.Or(now, was)
+			st.Mount, st.Served = cmp.Or(now, was), f.At
 		case serves:
 			st.Mounts[m.Host] = cmp.Or(now, was)
 			if i := slices.Index(st.Ordered, m.Host); i >= 0 {
@@ -35,6 +35,15 @@ func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *S
 	}
 	st.Last = *s
 	return back
+}
+
+// repairUnfinished reports whether the healer began to replace or join its own member and
+// has not seen it serve since. Such a repair may have removed the member from the member list.
+func (s Status) repairUnfinished() bool {
+	return slices.ContainsFunc(s.Repairs, func(r Decision) bool {
+		replacesMember := r.Repair == cluster.ReplaceMember || r.Repair == cluster.JoinMachine
+		return replacesMember && r.At.After(s.Served)
+	})
 }
 
 // Joined tells whether a healer has worked on a machine since it was last ordered. If none has,
