@@ -96,7 +96,7 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 			func() []cluster.Known[cluster.Certificate] { return certificates(ctx, m, tls) })
 	})
 	wg.Go(func() {
-		f.Space = got(ctx, func() (cluster.Space, error) { return memberSpace(ctx, m.DataDir, state) })
+		f.Space = got(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
 	})
 	wg.Go(func() {
 		f.Start = got(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
@@ -104,7 +104,7 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 	wg.Go(func() { f.Mount = fact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
 	if m.WALDir != "" {
 		wg.Go(func() {
-			f.WALSpace = got(ctx, func() (cluster.Space, error) { return memberSpace(ctx, m.WALDir, state) })
+			f.WALSpace = got(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
 		})
 	}
 	wg.Go(func() {
@@ -121,26 +121,38 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 // that hangs says nothing.
 const syncBudget = 2 * time.Second
 
-// memberSpace measures the file system of a member's folder, and asks it whether
-// it still takes writes, unless the member serves: such an etcd ends by itself when
-// its writes fail, and with a slow disk it must not wait for a look. One without a
-// quorum writes nothing, and would not notice.
-func memberSpace(ctx context.Context, dir string, state *running) (cluster.Space, error) {
+// memberSpace measures the file system of a member's directory.
+func (h machine) memberSpace(ctx context.Context, dir string, state *running) (cluster.Space, error) {
 	s, err := space(dir)
-	if err != nil || s.ReadOnly {
+	if err != nil {
 		return s, err
 	}
-	select {
-	case <-state.known:
-	case <-ctx.Done():
-		return s, nil
+	s.ReadOnly = h.refusesWrites(ctx, s, state)
+	return s, nil
+}
+
+// refusesWrites reports whether etcd cannot write to a file system. One that is mounted
+// read-write is probed with fsync, unless the member serves: such an etcd exits when its
+// writes fail, and the probe would delay it on a slow disk. One without a quorum writes
+// nothing, and would not notice.
+func (h machine) refusesWrites(ctx context.Context, s cluster.Space, state *running) bool {
+	serves := func() bool {
+		select {
+		case <-state.known:
+			return state.serves()
+		case <-ctx.Done():
+			return false
+		}
 	}
-	if !state.serves() {
-		ctx, cancel := context.WithTimeout(ctx, syncBudget)
-		defer cancel()
-		s.ReadOnly = inTime(ctx, false, func() bool { return refusesSync(s.Path) })
+	if s.ReadOnly && h.readOnlyForEtcd(s.Path, serves) {
+		return true
 	}
-	return s, err
+	if serves() || ctx.Err() != nil {
+		return false
+	}
+	probe, cancel := context.WithTimeout(ctx, syncBudget)
+	defer cancel()
+	return inTime(probe, false, func() bool { return refusesSync(s.Path) })
 }
 
 // process finds the member's process. A secret on its command line stays

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,12 +15,20 @@ import (
 )
 
 // mount is one line of the kernel's mount table.
-type mount struct{ point, kind, source string }
+type mount struct {
+	point, kind, source string
+	// readOnly is the flag of this mount. superReadOnly is the flag of the file system
+	// itself, which applies to all its mounts.
+	readOnly, superReadOnly bool
+}
 
 // mountTable reads /proc/self/mountinfo (proc(5)); the last mount on a point
 // is the one that is seen.
-func (m machine) mountTable() ([]mount, error) {
-	b, err := os.ReadFile(m.at("/proc/self/mountinfo"))
+func (m machine) mountTable() ([]mount, error) { return m.mountTableOf("self") }
+
+// mountTableOf reads the mount table of a process, given by its name in /proc.
+func (m machine) mountTableOf(process string) ([]mount, error) {
+	b, err := os.ReadFile(m.at("/proc/" + process + "/mountinfo"))
 	if err != nil {
 		return nil, err
 	}
@@ -28,12 +37,53 @@ func (m machine) mountTable() ([]mount, error) {
 		f := strings.Fields(line)
 		for i := 6; i+2 < len(f); i++ {
 			if f[i] == "-" {
-				out = append(out, mount{point: unescape(f[4]), kind: f[i+1], source: unescape(f[i+2])})
+				out = append(out, mount{point: unescape(f[4]), kind: f[i+1], source: unescape(f[i+2]),
+					readOnly: hasReadOnlyOption(f[5]), superReadOnly: hasReadOnlyOption(f[len(f)-1])})
 				break
 			}
 		}
 	}
 	return out, nil
+}
+
+// hasReadOnlyOption reports whether mount options forbid writes. Recent kernels show
+// emergency_ro instead of ro when ext4 stops writing after an error.
+func hasReadOnlyOption(options string) bool {
+	return slices.ContainsFunc(strings.Split(options, ","), func(o string) bool { return o == "ro" || o == "emergency_ro" })
+}
+
+// mountSeenBy returns the mount that holds path for a process, and whether it is known.
+func (m machine) mountSeenBy(process, path string) (found mount, ok bool) {
+	table, err := m.mountTableOf(process)
+	if err != nil {
+		return mount{}, false
+	}
+	for _, t := range table {
+		if within(path, t.point) && len(t.point) >= len(found.point) {
+			found, ok = t, true
+		}
+	}
+	return found, ok
+}
+
+// readOnlyForEtcd reports whether a directory that is read-only for this process is also
+// read-only for etcd. Salvor's own sandbox (ProtectSystem=strict, or a read-only volume of
+// its pod) mounts writable file systems read-only. Without evidence of that, it returns true.
+func (m machine) readOnlyForEtcd(dir string, serves func() bool) bool {
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = resolved
+	}
+	own, known := m.mountSeenBy("self", dir)
+	if own.superReadOnly {
+		return true
+	}
+	// PID 1 is outside the sandbox of a systemd service.
+	host, hostKnown := m.mountSeenBy("1", dir)
+	sameFileSystem := known && hostKnown && host.kind == own.kind && host.source == own.source
+	if sameFileSystem && own.readOnly && !host.readOnly {
+		return false
+	}
+	return !serves()
 }
 
 // unescape undoes the octal escapes of mountinfo and fstab.
