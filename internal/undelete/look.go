@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -20,6 +21,9 @@ type Preview struct {
 	// Changes are what is to be done, in its order; Left are those that are left alone.
 	Changes []recreate.Tried
 	Left    []recreate.Tried
+
+	// blocked are the objects that were requested by name and cannot be restored.
+	blocked []string
 }
 
 // Nothing is the answer of a preview without changes: no error where all is there as it
@@ -78,16 +82,28 @@ func Look(ctx context.Context, fleet *remote.Fleet, from Pool, p Picked, c Choic
 		return Preview{}, &Missing{fmt.Sprintf("%s is of another cluster: its kube-system is %s, here it is %s", from.What, from.System, system),
 			"if that is what you want, name the cluster that is to get the objects: --to KUBECONFIG"}
 	}
-	out := Preview{Host: h.Name, Left: slices.Clone(p.Left)}
 	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.Manager(c.Case)}
 	for _, o := range p.Objects {
 		q.Coming = append(q.Coming, o.Ref)
 	}
 	a, err := h.Try(ctx, fleet.Config, q)
 	if err != nil {
-		return out, fmt.Errorf("ask the API server of %s: %w", h.Name, err)
+		return Preview{}, fmt.Errorf("ask the API server of %s: %w", h.Name, err)
 	}
-	for _, t := range a.Tried {
+	return preview(h.Name, p, a.Tried), nil
+}
+
+// preview sorts the results of a dry run into changes and objects that are left alone.
+func preview(host string, p Picked, tried []recreate.Tried) Preview {
+	out := Preview{Host: host, Left: slices.Clone(p.Left)}
+	named := map[recreate.Need]bool{}
+	for _, o := range p.Objects {
+		named[o.ID()] = o.Named
+	}
+	for _, t := range tried {
+		if named[t.ID()] && t.Why == recreate.WhyRefused {
+			out.blocked = append(out.blocked, t.String())
+		}
 		switch {
 		case t.Change != "":
 			out.Changes = append(out.Changes, t)
@@ -95,12 +111,19 @@ func Look(ctx context.Context, fleet *remote.Fleet, from Pool, p Picked, c Choic
 			out.Left = append(out.Left, t)
 		}
 	}
-	return out, nil
+	return out
 }
 
 // Plan makes the plan of a preview, and the contents that have to be brought to its host
 // before it is carried out. The plan has their digests only: they may be secrets.
+//
+// Plan fails if the API server refuses an object that was requested by name: restoring only
+// the others would be reported as a success.
 func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.File, error) {
+	if len(p.blocked) > 0 {
+		return plan.Plan{}, nil, fmt.Errorf("%w: the API server refuses %s, so nothing was changed: fix the cause shown above, or name only the other objects",
+			plan.ErrRefused, strings.Join(p.blocked, ", "))
+	}
 	var items []recreate.Item
 	var contents [][]byte
 	for _, t := range p.Changes {
