@@ -73,7 +73,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	go func() { described <- j.describe(ctx) }()
 	sources, err := choose(ctx, j.Fleet)
 	collected, description := <-hosts, <-described
-	before := j.before(ctx)
+	before, unchecked := j.before(ctx)
 	if err != nil {
 		return Done{}, err
 	}
@@ -82,7 +82,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	}
 	var failed []error
 	for _, s := range sources {
-		one := attempt{Job: j, source: s, hosts: collected, api: description, before: before}
+		one := attempt{Job: j, source: s, hosts: collected, api: description, before: before, facts: vault.Facts{Unchecked: unchecked}}
 		res, err := one.run(ctx)
 		if err == nil {
 			return Done{res, j.Now().Sub(begin)}, nil
@@ -97,23 +97,26 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 }
 
 // before returns the cluster that this backup is expected to be of, or zero if any will do.
-func (j Job) before(ctx context.Context) catalog.Cluster {
+// unchecked is true if that may be recorded only on a target that did not answer.
+func (j Job) before(ctx context.Context) (expected catalog.Cluster, unchecked bool) {
 	if j.NewCluster {
-		return catalog.Cluster{}
+		return catalog.Cluster{}, false
 	}
 	cat, err := j.Vault.List(ctx)
 	if err != nil {
 		j.Say("what is in the vault is not known: %v", err)
 	}
-	if m, ok := acceptedBackup(cat.Entries, j.Fleet.Config.Cluster); ok {
-		return m.Cluster
+	if m, ok := acceptedBackup(cat.Entries, j.Fleet.Config.Cluster, j.Now()); ok {
+		return m.Cluster, false
 	}
+	down, _ := Down(cat) // its error only says that all targets are down
+	unchecked = err != nil || len(down) > 0
 	for _, e := range cat.Entries {
 		if e.Manifest.Cluster.Name == j.Fleet.Config.Cluster {
-			return e.Manifest.Cluster
+			return e.Manifest.Cluster, unchecked
 		}
 	}
-	return catalog.Cluster{}
+	return catalog.Cluster{}, unchecked
 }
 
 // strange notes that this is another cluster than before: one that was built or

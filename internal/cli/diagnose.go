@@ -67,7 +67,9 @@ func (a *app) diagnoseCommand() *cobra.Command {
 		if !d.watch {
 			return a.answer(a.workflow().Look(c.Context(), fleet), d)
 		}
-		return a.watchOn(c.Context(), d, func() workflow.Seen { return workflow.Observe(c.Context(), fleet, a.budget, observe.HashNone) })
+		return a.watchOn(c.Context(), d, func() workflow.Seen {
+			return workflow.ObserveWithIdentity(c.Context(), fleet, a.budget, observe.HashNone)
+		})
 	}
 	return c
 }

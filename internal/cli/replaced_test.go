@@ -42,7 +42,8 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	if !d.Replaced() || d.Level.Data != diagnose.D2 {
 		t.Fatalf("level %s: %s", d.Level, d.Summary)
 	}
-	k.must(codeStopped, "recover", "--yes")
+	k.must(codeStopped, "recover", "--accept-loss", "1000000")
+	k.must(codeStopped, "restore", "vault:newest").says(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
 	k.must(codeOK, "recover", "--accept-loss", "unknown")
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)

@@ -51,6 +51,8 @@ type Identity struct {
 	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
 	// Backup is the newest backup of that cluster.
 	Backup string `json:"backup,omitempty"`
+	// Partial is true if a target did not answer. It may hold backups of a successor.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // CopyFacts is a data dir that is no member's: somebody has copied it, or moved it

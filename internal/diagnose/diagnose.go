@@ -24,9 +24,10 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Unjudged = v.unjudged()
 	d.Candidates = v.candidates()
 	v.doubtOtherLog(d.Candidates)
-	if _, two := v.twoHistories(); two || split(d.Findings) || d.Replaced() {
+	if _, two := v.twoHistories(); two || split(d.Findings) {
 		doubtAll(d.Candidates)
 	}
+	v.loseReplacement(d.Candidates)
 	v.loseOtherLives(d.Candidates, d.Findings)
 	if twoWays(d.Findings) {
 		d.Candidates = v.offerBothWays(d.Candidates, d.Findings)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // ClusterReplaced is the code of members that hold another cluster than the backups do.
@@ -68,10 +69,28 @@ func (v view) replaced() []memberView {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !m.replaced })
 }
 
-// replacementInUse reports whether the replacement has so many writes that people may
-// depend on it. Only the operator can then decide to discard it.
-func (v view) replacementInUse() bool {
-	return slices.ContainsFunc(v.replaced(), func(m memberView) bool { return revisionOf(m).Value >= cluster.Young })
+// replacementMayCount reports whether only the operator can decide to discard the replacement:
+// it has so many writes that people may depend on it, or it may have been accepted on a
+// target that does not answer.
+func (v view) replacementMayCount() bool {
+	return slices.ContainsFunc(v.replaced(), func(m memberView) bool {
+		return revisionOf(m).Value >= cluster.Young || v.facts.Identity.Value.Partial
+	})
+}
+
+// loseReplacement makes the loss of every candidate unknown. The replacement's writes are
+// discarded too, and revisions of two clusters cannot be subtracted.
+func (v view) loseReplacement(cs []Candidate) {
+	members := v.replaced()
+	if len(members) == 0 {
+		return
+	}
+	doubt := say.New("candidate.discards-replacement", names(members), revisionOf(members[0]).Value)
+	unknown := cluster.Unknown[int64]("the cluster was replaced")
+	for i := range cs {
+		l := &cs[i].Loss
+		l.Revisions, l.Objects, l.Sample, l.Proven, l.Doubt = unknown, unknown, nil, false, cmp.Or(l.Doubt, &doubt)
+	}
 }
 
 // ofReplacement reports whether a snapshot was saved from the replacement, as a cron job

@@ -106,7 +106,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if has(d.Findings, LeftDisabled) {
 		return "salvor resume" // a case is open: a second one beside it would start from its middle
 	}
-	if c, ok := d.Chosen(); ok && v.replacementInUse() {
+	if c, ok := d.Chosen(); ok && v.replacementMayCount() {
 		return RestoreCommand(c.ID)
 	}
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {

@@ -35,6 +35,7 @@ func (b *builder) rebuild() {
 	b.plan.Expect.BuiltBy = builds[0]
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
 	b.warn("watchers-relist")
+	b.warnOfOtherIdentity()
 	b.quotas(members)
 	b.aftercare()
 	if src.Loss.Doubt != nil && !src.Loss.Proven {

@@ -68,3 +68,14 @@ func (b *builder) rewind() {
 		l.Objects, l.Proven = cluster.Unknown[int64]("the cluster still takes writes"), false
 	}
 }
+
+// warnOfOtherIdentity warns if the source is a snapshot of another cluster than the vault expects.
+func (b *builder) warnOfOtherIdentity() {
+	expected := b.facts.Identity.Value.KubeSystemUID
+	h, _ := b.facts.Host(b.plan.Source.Host)
+	for _, s := range h.Snapshots {
+		if uid := s.Hazards.Value.System; s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
+			b.warn("other-identity")
+		}
+	}
+}

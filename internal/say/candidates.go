@@ -212,6 +212,9 @@ var candidates = map[string]entry{
 	"candidate.replacement": {
 		"not recommended: its kube-system UID is not that of the backups in the vault",
 		"不推荐：其 kube-system UID 与备份库中的备份不同"},
+	"candidate.discards-replacement": {
+		"What was written to the other cluster on %[1]s, up to revision %[2]s, is discarded too.",
+		"写入 %[1]s 上另一个集群的内容（到 revision %[2]s 为止）也会被丢弃。"},
 	"candidate.named": {
 		"named by the operator, although it may be another cluster's",
 		"由操作者指定，尽管它可能属于其他集群"},

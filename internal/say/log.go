@@ -32,6 +32,9 @@ var logs = map[string]entry{
 	"scenario.log-ahead": {
 		"The quorum is lost for good, and the log in the vault goes further than every surviving disk.",
 		"仲裁已永久丢失，且备份库中的日志比所有幸存磁盘上的都新。"},
+	"warning.other-identity": {
+		"This data is of another cluster than the newest backups. After the restore run `salvor backup --new-cluster`, or a later recovery will choose those backups.",
+		"这份数据与最新的备份不属于同一个集群。恢复后请运行 `salvor backup --new-cluster`，否则以后的恢复会选用那些备份。"},
 	"warning.rewind": {
 		"The whole cluster goes back to %[1]s: every write since is undone, in all namespaces. `salvor undelete` brings single objects back and undoes nothing.",
 		"整个集群将回到 %[1]s：此后所有命名空间的写入都会被撤销。若只需找回个别对象，请用 `salvor undelete`，它不会撤销任何写入。"},

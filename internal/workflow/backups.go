@@ -187,7 +187,7 @@ func landing(fleet *remote.Fleet, f cluster.Facts) (cluster.Host, error) {
 // there while it is fetched, and is digested where it is stored: nothing lies
 // here. Then it is checked there, once for all that a recovery asks of it; no
 // later step reads all of it again while nobody touches it.
-func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id string) (path string, created time.Time, err error) {
+func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id, kubeSystemUID string) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
@@ -197,17 +197,21 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 		return "", created, err
 	}
 	defer v.Close()
-	if id == "newest" {
+	want := Choice{Name: id, Any: true}
+	if id == "newest" && kubeSystemUID != "" {
+		want = Choice{Of: catalog.Cluster{KubeSystemUID: kubeSystemUID}}
+	} else if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {
 			return "", created, err
 		}
-		id = newest.ID
+		want.Name = newest.ID
 	}
-	c, err := w.ChooseBackup(ctx, v, Choice{Name: id, Any: true})
+	c, err := w.ChooseBackup(ctx, v, want)
 	if err != nil {
 		return "", created, err
 	}
+	id = c.ID
 	in, err := v.Incoming(c)
 	if err != nil {
 		return "", created, err

@@ -55,6 +55,10 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 		} else if !d.Act || d.Need != need {
 			return plan.Plan{}, errChanged
 		}
+		seen.Facts.Identity = expectedIdentity(ctx, h.cfg, h.budget()/4)
+		if checked := diagnose.Diagnose(seen.Facts); checked.Replaced() {
+			return plan.Plan{}, errors.New(checked.Summary.In(h.Lang))
+		}
 		p, err := h.plan(ctx, fleet, seen, need, name)
 		if err = cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me)); err != nil {
 			return p, err

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 )
 
-// observeWithIdentity observes the hosts and, at the same time, asks the vault which
+// ObserveWithIdentity observes the hosts and, at the same time, asks the vault which
 // cluster they should hold.
-func observeWithIdentity(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
+func ObserveWithIdentity(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
 	identity, cfg := make(chan cluster.Known[cluster.Identity], 1), f.Config
 	go func() { identity <- expectedIdentity(ctx, cfg, budget/4) }()
 	facts := f.Observe(ctx, time.Now(), budget, hashes)

@@ -56,10 +56,10 @@ func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) 
 		w.tell("looking at %s, for %s at most …", say.Count(len(f.Hosts()), "machine"), budget)
 	})
 	defer notice.Stop()
-	s := observeWithIdentity(ctx, f, budget, w.Hashes)
+	s := ObserveWithIdentity(ctx, f, budget, w.Hashes)
 	if cfg, corrected := w.learn(ctx, f, s.Facts); corrected {
 		f.Config = cfg
-		s = observeWithIdentity(ctx, f, budget, w.Hashes)
+		s = ObserveWithIdentity(ctx, f, budget, w.Hashes)
 	}
 	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
 		s.Facts.Backups, s.Facts.BackupsDown = before.Facts.Backups, before.Facts.BackupsDown

@@ -84,6 +84,8 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
 	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == replay.Newest {
 		of.KubeSystemUID = known[0].KubeSystemUID
+	} else if s.Diagnosis.Replaced() {
+		of.KubeSystemUID = s.Facts.Identity.Value.KubeSystemUID
 	} else {
 		of, _ = backup.Identity(ctx, fleet) // a dead cluster does not tell
 	}

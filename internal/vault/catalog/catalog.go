@@ -14,14 +14,16 @@ const Format = 1
 // Manifest describes one backup. It is uploaded last: a backup without one
 // does not exist.
 type Manifest struct {
-	Format     int               `json:"format"`
-	ID         string            `json:"id"`
-	Created    time.Time         `json:"created"` // by the clock of the machine that made it
-	Cluster    Cluster           `json:"cluster"`
-	Revision   int64             `json:"revision"`           // highest etcd revision in it
-	Highest    int64             `json:"highest,omitempty"`  // revision that any member had reached when it was made
-	Source     string            `json:"source,omitempty"`   // where the data comes from, for people
-	Salvaged   bool              `json:"salvaged,omitempty"` // from data dirs with every member down
+	Format   int       `json:"format"`
+	ID       string    `json:"id"`
+	Created  time.Time `json:"created"` // by the clock of the machine that made it
+	Cluster  Cluster   `json:"cluster"`
+	Revision int64     `json:"revision"`           // highest etcd revision in it
+	Highest  int64     `json:"highest,omitempty"`  // revision that any member had reached when it was made
+	Source   string    `json:"source,omitempty"`   // where the data comes from, for people
+	Salvaged bool      `json:"salvaged,omitempty"` // from data dirs with every member down
+	// Unchecked is true if the cluster could not be compared with earlier backups.
+	Unchecked  bool              `json:"identity_unchecked,omitempty"`
 	Members    []Member          `json:"members,omitempty"`
 	Parts      []Part            `json:"parts"`
 	Recipients []string          `json:"recipients,omitempty"` // fingerprints of who can open it; none: not encrypted
