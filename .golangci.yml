@@ -114,6 +114,8 @@ linters:
         kubernetes:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/kube/**", "!**/internal/demo/**", "!**/internal/cri/**", "!**/internal/run/internal/operate/**", "!**/internal/browse/**", "!**/internal/objects/objectstest/**"]
+          allow:
+            - k8s.io/apimachinery/pkg/util/json$ # has no Kubernetes types; keeps 64-bit integers exact
           deny:
             - {pkg: k8s.io, desc: "Kubernetes types stop at kube, at browse, which answers as an API server, at cri and run/internal/operate (the runtime's protocol, to ask and to stop), and at demo, which makes objects"}
         client-go:

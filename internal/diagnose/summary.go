@@ -12,14 +12,8 @@ func (v view) summary(d Diagnosis) say.Text {
 	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
-	if c, ok := d.PageRecovery(); ok && s == AllLost && d.Level.Data == D3 {
-		return say.New("scenario.remains", len(v.members), c.Member, c.ID)
-	}
-	if c, ok := d.onlyByName(); ok && s == AllLost && d.Level.Data == D3 {
-		return say.New("scenario.other-members", len(v.members), c.Path, RestoreCommand(c.ID))
-	}
 	if s == AllLost && d.Level.Data == D3 {
-		return say.New("scenario.nothing-left", len(v.members))
+		return v.summaryWithoutData(d)
 	}
 	if s == AllLost && d.Level.Data == DUnknown {
 		if id, ok := d.waitsFor(); ok {
@@ -80,6 +74,17 @@ func (v view) summary(d Diagnosis) say.Text {
 		return say.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return say.New("scenario." + string(s))
+}
+
+// summaryWithoutData says what the operator can still try when nothing is recommended.
+func (v view) summaryWithoutData(d Diagnosis) say.Text {
+	if c, ok := d.PageRecovery(); ok {
+		return say.New("scenario.remains", len(v.members), c.Member, c.ID)
+	}
+	if c, ok := d.onlyByName(); ok {
+		return say.New("scenario.other-members", len(v.members), c.Path, RestoreCommand(c.ID))
+	}
+	return say.New("scenario.nothing-left", len(v.members))
 }
 
 // broken are the members whose files keep a quorum from coming back; those that run
