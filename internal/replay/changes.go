@@ -2,7 +2,6 @@ package replay
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/datadir"
@@ -30,23 +29,29 @@ func (c Change) Deletes() bool {
 
 // Changes visits the writes between two times in their order; a zero time is no bound.
 // The log holds requests, not their results: those that it shows to have lost a
-// conflict are left out.
+// conflict are left out. Damaged parts of the log are skipped with a remark.
 func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Change)) error {
-	all := l.stretches()
-	if len(all) == 0 {
-		return l.outOfReach()
-	}
-	for _, s := range slices.Backward(all) {
-		err := l.changes(ctx, s, s.between(since, until), func(c Change) {
-			if !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
-				visit(c)
-			}
-		})
-		if err != nil {
+	visited := map[raftlog.Timeline]uint64{}
+	for {
+		all := l.stretches()
+		if len(all) == 0 {
+			return l.outOfReach()
+		}
+		var err error
+		for i := len(all) - 1; i >= 0 && err == nil; i-- {
+			s, before := all[i], visited[all[i].Timeline]
+			err = l.changes(ctx, s, s.between(since, until), func(c Change) {
+				if c.Index > before && !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
+					visited[s.Timeline] = c.Index
+					visit(c)
+				}
+			})
+		}
+		if !l.skipDamage(err) {
 			return err
 		}
+		l.remark("part of the log is damaged and cannot be replayed: %v", err)
 	}
-	return nil
 }
 
 // between gives the entries of the segments that touch a time, and one before them.

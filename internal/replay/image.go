@@ -23,6 +23,8 @@ type Image struct {
 	Base backup.Candidate
 	// At is when the data was so, to about the time between two segments.
 	At time.Time
+	// Damage is the first damage that the replay ran into, if any.
+	Damage error
 }
 
 // String says what an image was made of.
@@ -39,6 +41,10 @@ func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 	if l.Only(func(c backup.Candidate) bool { return m.Backup == "" || c.ID == m.Backup }); len(l.backups) == 0 {
 		return Image{}, fmt.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
 	}
+	return l.imageDespiteDamage(ctx, m, dir)
+}
+
+func (l *Log) image(ctx context.Context, m Moment, dir string) (Image, error) {
 	switch {
 	case m.Deleted != "":
 		return l.beforeDeletion(ctx, m.Deleted, dir)

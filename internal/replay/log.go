@@ -132,7 +132,6 @@ type End struct {
 // end of the log and reports them in one remark. The error is ErrOutOfReach if no log
 // continues from any backup, and raftlog.ErrBad if only bad segments do.
 func (l *Log) End(ctx context.Context) (End, error) {
-	listed := len(l.segments)
 	var firstBad error
 	for {
 		all := l.stretches()
@@ -141,17 +140,16 @@ func (l *Log) End(ctx context.Context) (End, error) {
 		}
 		s := all[0]
 		headers, err := s.Headers(ctx, s.Last)
-		if errors.Is(err, raftlog.ErrBad) {
+		if l.skipDamage(err) {
 			// Dropping a merged segment can open a gap, so the stretches are computed again.
 			firstBad = cmp.Or(firstBad, err)
-			l.dropBadTail(ctx, s)
 			continue
 		}
 		if err != nil {
 			return End{}, err
 		}
 		if firstBad != nil {
-			l.remark("skipped %d unreadable segments at the end of the log, which now ends at %s: %v", listed-len(l.segments), stamp(headers[0].End().At), firstBad)
+			l.remark("skipped damaged segments at the end of the log, which now ends at %s: %v", stamp(headers[0].End().At), firstBad)
 		}
 		own := l.segments.Where(func(one raftlog.Segment) bool { return one.Timeline == s.Timeline || !l.others[one.Timeline] })
 		h, newest := headers[0], own[len(own)-1]
@@ -160,26 +158,6 @@ func (l *Log) End(ctx context.Context) (End, error) {
 		}
 		return End{h.End(), h.Term, s.bases[0], newest.Timeline != s.Timeline, s}, nil
 	}
-}
-
-// dropBadTail removes the segments that end a stretch, which the caller found to be bad,
-// and the bad ones directly before them. It reads each segment once. It stops at any other
-// error, because a segment on a target that does not respond may be intact.
-func (l *Log) dropBadTail(ctx context.Context, s stretch) {
-	byLast := map[uint64]raftlog.Segments{}
-	for _, one := range l.segments.Of(s.Timeline) {
-		if s.Has(one.Last) && one.Last < s.Last {
-			byLast[one.Last] = append(byLast[one.Last], one)
-		}
-	}
-	bad := raftlog.Span{First: s.Last, Last: s.Last}
-	for _, last := range slices.Backward(slices.Sorted(maps.Keys(byLast))) {
-		if _, err := l.store.Reader(byLast[last], s.Timeline).Headers(ctx, last); !errors.Is(err, raftlog.ErrBad) {
-			break
-		}
-		bad.First = last
-	}
-	l.segments = l.segments.Where(func(one raftlog.Segment) bool { return one.Timeline != s.Timeline || !bad.Has(one.Last) })
 }
 
 // Reach is a time of which every moment can be had.

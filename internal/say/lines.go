@@ -25,6 +25,7 @@ var lines = map[string]string{
 	"is proven and bears an older time: a clock was set back":                              "已通过验证，但时间更早：时钟曾被调回",
 	"the vault holds a log that goes beyond its backups, and it cannot be read: %s":        "备份库中有比备份更新的日志，但无法读取：%s",
 	"not all of the vault has answered: the disks were not held against its newest backup": "备份库未全部应答：未能将各磁盘与其中最新的备份进行比较",
+	"part of the log is damaged and cannot be replayed: %v":                                "部分日志已损坏，无法重放：%v",
 	"fetching a backup and the log after it from the vault …":                              "正在从备份库取回备份及其后的日志 ……",
 	"only a key that lies in the vault itself speaks for it: vault.trusted is not set":     "只有备份库自带的密钥能为它作证：未设置 vault.trusted",
 	"it lies in %s on %s until `salvor cleanup %s`":                                        "它保存在 %[2]s 的 %[1]s，直到执行 `salvor cleanup %[3]s`",

@@ -81,7 +81,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 			return err
 		}
 		img, err := log.Image(ctx, replay.Moment{}, dir)
-		if err == nil {
+		if err = cmp.Or(err, img.Damage); err == nil {
 			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
 		}
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/replay"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -33,6 +34,9 @@ type Seen struct {
 	Rewind bool
 	// Takeover is set for that of a standby.
 	Takeover *plan.Takeover
+
+	// readableLog is the replayed log, if damage made it stop before the listed end.
+	readableLog *replay.Image
 }
 
 // Observe observes and diagnoses, and does nothing else.

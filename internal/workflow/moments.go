@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
@@ -22,6 +23,10 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
+// verifyLogFor is how long a diagnosis looks for damage in the shipped log. A replay finds
+// the rest.
+const verifyLogFor = 2 * time.Second
+
 // logEnd describes the newest moment of the shipped log like a backup, if there is one.
 // Of several clusters with one name, that of the members' remains counts.
 func (w *Workflow) logEnd(ctx context.Context, log *replay.Log, backups []backup.Candidate, remains cluster.ID) []cluster.BackupFacts {
@@ -29,7 +34,9 @@ func (w *Workflow) logEnd(ctx context.Context, log *replay.Log, backups []backup
 		log.Only(sameCluster(backups[i].Cluster))
 	}
 	log.Remark = w.tell
-	end, err := log.End(ctx)
+	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
+	defer cancel()
+	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
 		if !errors.Is(err, replay.ErrOutOfReach) {
 			w.tell("the vault holds a log that goes beyond its backups, and it cannot be read: %s", err)
@@ -73,8 +80,9 @@ func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Clust
 	return img, done, nil
 }
 
-// bringMoment replays the log here, puts the result on a machine and gives its path there.
-func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s Seen, m replay.Moment) (string, error) {
+// bringMoment replays the log here, puts the result on a machine and returns its path there.
+// If the log turns out to end earlier than s has it, s is corrected.
+func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s *Seen, m replay.Moment) (string, error) {
 	cfg := fleet.Config
 	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
 	if err != nil {
@@ -97,6 +105,9 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 		return "", adviseReplay(err, s.Diagnosis)
 	}
 	defer done()
+	if img.Damage != nil && m.IsEnd() {
+		s.readableLog = &img
+	}
 	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(img.At))
 	content := host.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
 	err = w.land(ctx, fleet, to.Name, content, path, func() {
@@ -106,6 +117,20 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 		return "", fmt.Errorf("put the replayed data on %s: %w", to.Name, err)
 	}
 	return path, nil
+}
+
+// withReadableLog corrects the end of the shipped log to where its replay had to stop.
+// Otherwise a disk with more data than the replay could be passed over.
+func withReadableLog(s Seen, img *replay.Image) Seen {
+	i := slices.IndexFunc(s.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.ID == replay.Newest })
+	if img == nil || i < 0 {
+		return s
+	}
+	s.Facts.Backups.Value = slices.Clone(s.Facts.Backups.Value)
+	b := &s.Facts.Backups.Value[i]
+	b.Created, b.Revision, b.LastTerm, b.LastIndex = img.At, img.Revision, img.LastTerm, img.LastIndex
+	s.Diagnosis = diagnose.Diagnose(s.Facts)
+	return s
 }
 
 // adviseReplay names the best that can be had without the log.

@@ -46,7 +46,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName stri
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
 		return s, r.Source, nil
 	}
-	staged, at, err := w.copyToHost(ctx, fleet, caseName, s, source, moment)
+	staged, at, err := w.copyToHost(ctx, fleet, caseName, &s, source, moment)
 	if err != nil {
 		return s, source, err
 	}
@@ -66,12 +66,12 @@ func (w *Workflow) lookWith(ctx context.Context, fleet *remote.Fleet, before See
 	}
 	s := w.lookAfter(ctx, fleet, before)
 	s.Rewind = before.Rewind
-	return s
+	return withReadableLog(s, before.readableLog)
 }
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName string, s Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
+func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName string, s *Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
 	var content host.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
@@ -83,7 +83,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName
 		return staged, at, err
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
-	if _, err := w.writeSeen(caseName, s); err != nil {
+	if _, err := w.writeSeen(caseName, *s); err != nil {
 		return staged, at, err
 	}
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}

@@ -19,6 +19,7 @@ const (
 // be called once a minute. Small ones go only when the merged one was read back there.
 func (s *Store) Merge(ctx context.Context, all Segments) error {
 	newest := all.Furthest() // it stays: the next agent goes on from it
+	all = all.Where(func(one Segment) bool { return !one.Damaged })
 	groups := rows(all.Where(func(one Segment) bool { return one.Level == Shipped && one.Key != newest.Key }))
 	minutes := rows(all.Where(func(one Segment) bool { return one.Level == Minute }))
 	if n := len(minutes) - 1; n >= 0 && len(minutes[n]) < minutesInHour {
@@ -70,7 +71,7 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 	}
 	for _, one := range group {
 		if err := remove(ctx, one); errors.Is(err, target.ErrLocked) || errors.Is(err, target.ErrDenied) {
-			s.bad.Store(one.place(), err) // or it would be merged again every minute
+			s.remains.Store(one.place(), Segments(nil)) // or it would be merged again every minute
 		} else if err != nil {
 			return err
 		}

@@ -19,6 +19,8 @@ type Reader struct {
 	store *Store
 	// failures counts by target: the one with the fewest is asked first.
 	failures map[string]int
+	// only, if set, is the one target to read from.
+	only target.Target
 }
 
 // Reader reads a timeline, of which all lists the segments.
@@ -28,7 +30,16 @@ func (s *Store) Reader(all Segments, t Timeline) *Reader {
 
 // blocks gives the blocks of a segment from the one on that holds an entry.
 func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
-	failed := []error{fmt.Errorf("no target gives entry %d of the log", index)}
+	blocks, failed := r.find(ctx, index)
+	if failed != nil {
+		return nil, failed
+	}
+	return blocks, nil
+}
+
+// find is blocks with a typed error.
+func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) {
+	var failed []error
 	for range 3 {
 		holding := r.Segments.Where(func(s Segment) bool { return s.Has(index) })
 		slices.SortStableFunc(holding, func(a, b Segment) int {
@@ -37,8 +48,8 @@ func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
 		merged := false
 		for _, one := range holding {
 			_, blocks, err := r.store.fetch(ctx, one)
-			if err == nil {
-				return slices.DeleteFunc(blocks, func(k block) bool { return k.Last < index }), nil
+			if run := runFrom(blocks, index); len(run) > 0 { // the segment may be damaged elsewhere
+				return run, nil
 			}
 			r.failures[one.Target.Name()]++
 			failed, merged = append(failed, err), merged || errors.Is(err, target.ErrNotFound)
@@ -46,10 +57,18 @@ func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
 		if !merged {
 			break
 		}
-		all, _ := r.store.ListAll(ctx) // an agent has merged it since it was listed
+		r.relist(ctx) // an agent has merged it since it was listed
+	}
+	return nil, &EntryError{r.Timeline, index, failed}
+}
+
+func (r *Reader) relist(ctx context.Context) {
+	if r.only == nil {
+		all, _ := r.store.ListAll(ctx)
+		r.Segments = all.Of(r.Timeline)
+	} else if all, err := r.store.List(ctx, r.only); err == nil {
 		r.Segments = all.Of(r.Timeline)
 	}
-	return nil, errors.Join(failed...)
 }
 
 // Headers gives the header of the block that holds an entry, and of those behind it in

@@ -37,6 +37,8 @@ type Segment struct {
 	Span
 	// Earliest and Latest bound the times of its marks.
 	Earliest, Latest time.Time
+	// Damaged is set if Span is only an intact part of a damaged object.
+	Damaged bool
 }
 
 // name makes a key that no object has had.

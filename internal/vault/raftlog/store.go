@@ -38,7 +38,9 @@ type Store struct {
 	// LockFor is how long merged segments are locked where a target can.
 	LockFor time.Duration
 
-	bad sync.Map // place → error, of segments that were read and cannot be trusted
+	// remains maps the place of a segment that cannot be used as a whole to the Segments
+	// that count instead.
+	remains sync.Map
 }
 
 type place struct{ target, key string }
@@ -52,7 +54,7 @@ func (s *Store) folder() string {
 	return "log/" + s.Cluster + "/"
 }
 
-// List gives what a target holds. Segments that were found bad count as missing.
+// List gives what a target holds. Entries that were found damaged count as missing.
 func (s *Store) List(ctx context.Context, t target.Target) (Segments, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -65,17 +67,11 @@ func (s *Store) List(ctx context.Context, t target.Target) (Segments, error) {
 	}
 	var all Segments
 	for _, o := range objects {
-		if one, ok := parseName(t, s.folder(), o); ok && !o.Partial && s.usable(one) {
+		if one, ok := parseName(t, s.folder(), o); ok && !o.Partial {
 			all = append(all, one)
 		}
 	}
-	all.sort()
-	return all, nil
-}
-
-func (s *Store) usable(one Segment) bool {
-	_, bad := s.bad.Load(one.place())
-	return !bad
+	return s.Readable(all), nil
 }
 
 // ListAll asks all targets at once, and names those that gave no list in time.
@@ -169,12 +165,16 @@ func readBack(ctx context.Context, t target.Target, key string, want []byte) err
 // Headers reads and verifies a segment, which needs no private key.
 func (s *Store) Headers(ctx context.Context, one Segment) (all []Header, err error) {
 	_, blocks, err := s.fetch(ctx, one)
+	if err != nil {
+		return nil, err
+	}
 	for _, k := range blocks {
 		all = append(all, k.Header)
 	}
-	return all, err
+	return all, nil
 }
 
+// fetch reads and verifies a segment. With ErrBad it returns the blocks that are intact.
 func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -188,30 +188,7 @@ func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error)
 	}
 	if err != nil {
 		err = fmt.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
-		s.bad.Store(one.place(), err)
+		s.remains.Store(one.place(), intactParts(one, blocks))
 	}
 	return b, blocks, err
-}
-
-// verify holds a segment's bytes against its name, and gives the blocks that each add
-// something to those before.
-func (s *Store) verify(one Segment, b []byte) (blocks []block, err error) {
-	last := one.First - 1
-	for len(b) > 0 {
-		var k block
-		switch k, b, err = decode(b, s.Trusted); {
-		case err != nil:
-			return nil, err
-		case k.Cluster != s.Cluster || k.Timeline != one.Timeline:
-			return nil, fmt.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
-		case k.First > last+1:
-			return nil, fmt.Errorf("it lacks the entries %d to %d", last+1, k.First-1)
-		case k.Last > last:
-			blocks, last = append(blocks, k), k.Last
-		}
-	}
-	if last != one.Last {
-		return nil, fmt.Errorf("it ends with entry %d", last)
-	}
-	return blocks, nil
 }

@@ -1,0 +1,118 @@
+package raftlog
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+)
+
+// headerPrefix is how catalog.Sign begins every signed header.
+const headerPrefix = "{\n  \"kind\": "
+
+// verify returns the intact blocks of a segment, without those that repeat earlier entries,
+// and the first problem that it finds. Blocks are signed one by one, so damage to one does
+// not affect the others.
+func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
+	var last uint64
+	for len(b) > 0 {
+		k, rest, err := decode(b, s.Trusted)
+		if err == nil && (k.Cluster != s.Cluster || k.Timeline != one.Timeline) {
+			err = fmt.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
+		}
+		if err != nil {
+			rest = nextBlock(b)
+		} else if k.Last > last {
+			blocks, last = append(blocks, k), k.Last
+		}
+		if b = rest; problem == nil {
+			problem = err
+		}
+	}
+	run := runFrom(blocks, one.First)
+	switch {
+	case one.Damaged && len(run) > 0 && run[len(run)-1].Last == one.Last:
+		return run, nil // the damage is in another part of the object
+	case problem != nil:
+		return blocks, problem
+	case len(run) == 0:
+		return blocks, fmt.Errorf("it lacks entry %d", one.First)
+	case run[len(run)-1].Last != one.Last:
+		return blocks, fmt.Errorf("it ends with entry %d", run[len(run)-1].Last)
+	}
+	return run, nil
+}
+
+// nextBlock skips the damaged block at the start of b, whose length cannot be trusted.
+func nextBlock(b []byte) []byte {
+	const skip = 5 // the length field and the first byte of the header
+	i := bytes.Index(b[min(skip, len(b)):], []byte(headerPrefix))
+	if i < 0 {
+		return nil
+	}
+	return b[i+1:]
+}
+
+// runFrom returns the block that holds an entry, and those that follow it without a gap.
+func runFrom(blocks []block, index uint64) []block {
+	for len(blocks) > 0 && blocks[0].Last < index {
+		blocks = blocks[1:]
+	}
+	for i, k := range blocks {
+		if k.First > index {
+			return blocks[:i]
+		}
+		index = k.Last + 1
+	}
+	return blocks
+}
+
+// intactParts describes each run of blocks in a damaged object as a segment.
+func intactParts(one Segment, blocks []block) (parts Segments) {
+	for len(blocks) > 0 {
+		run := runFrom(blocks, blocks[0].First)
+		part := Segment{Target: one.Target, Key: one.Key, Size: one.Size, Timeline: one.Timeline, Level: one.Level,
+			Span: Span{run[0].First, run[len(run)-1].Last}, Damaged: true}
+		for _, k := range run {
+			for _, m := range k.Marks {
+				part.widen(m.At)
+			}
+		}
+		parts, blocks = append(parts, part), blocks[len(run):]
+	}
+	return parts
+}
+
+// Readable replaces the segments that this Store found damaged with their intact parts.
+func (s *Store) Readable(all Segments) (readable Segments) {
+	replaced := map[place]bool{}
+	for _, one := range all {
+		switch parts, damaged := s.remains.Load(one.place()); {
+		case !damaged:
+			readable = append(readable, one)
+		case !replaced[one.place()]:
+			readable, replaced[one.place()] = append(readable, parts.(Segments)...), true
+		}
+	}
+	readable.sort()
+	return readable
+}
+
+// EntryError reports an entry that no segment could supply.
+type EntryError struct {
+	Timeline Timeline
+	Index    uint64
+	// Errs has the error of each segment that was tried.
+	Errs []error
+}
+
+func (e *EntryError) Error() string {
+	return errors.Join(append([]error{fmt.Errorf("no target gives entry %d of the log", e.Index)}, e.Errs...)...).Error()
+}
+
+func (e *EntryError) Unwrap() []error { return e.Errs }
+
+// Without is Readable, except that the entry of e is left out even where a segment that
+// holds it failed for another reason than damage.
+func (s *Store) Without(all Segments, e *EntryError) Segments {
+	return s.Readable(all).Where(func(one Segment) bool { return one.Timeline != e.Timeline || !one.Has(e.Index) })
+}
