@@ -35,7 +35,7 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 	for _, t := range cat.Targets {
 		places = append(places, policy.Place{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
 	}
-	s.Clusters = policy.Judge(cat.Entries, places, v.Objectives, now)
+	s.Clusters = judgeIdentities(policy.Judge(cat.Entries, places, v.Objectives, now), cat.Entries, now)
 	for _, c := range s.Clusters {
 		s.OK = s.OK && c.OK
 		explain(c.Lacks, cat.Targets)
@@ -69,7 +69,12 @@ func explain(lacks []catalog.Note, targets []vault.TargetState) {
 // (prometheus.io/docs/instrumenting/exposition_formats).
 func (s Status) Metrics() string {
 	var m metrics
+	written := map[string]bool{}
 	for _, c := range s.Clusters {
+		if written[c.Cluster.Name] {
+			continue // Prometheus rejects a second series with the same labels
+		}
+		written[c.Cluster.Name] = true
 		for _, row := range []struct {
 			which string
 			of    policy.Standing

@@ -1,0 +1,49 @@
+package backup
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
+)
+
+// judgeIdentities handles names that more than one cluster was backed up under. A cluster
+// that has the newest backups, but was never accepted, fails. A cluster that was succeeded
+// by an accepted one is left out, since it is no longer backed up. Both slices are sorted
+// newest first.
+func judgeIdentities(clusters []policy.Status, entries []catalog.Entry, now time.Time) (judged []policy.Status) {
+	seen := map[string]bool{}
+	for _, c := range clusters {
+		name := c.Cluster.Name
+		accepted, known := acceptedBackup(entries, name, now)
+		switch newest := !seen[name]; {
+		case c.Newest.Backup == "":
+		case newest:
+			if note, replaced := replacement(c, entries, accepted); replaced {
+				c.Lacks, c.OK = append(c.Lacks, note), false
+			}
+		case known && c.Cluster.Key() != accepted.Cluster.Key():
+			continue
+		}
+		seen[name], judged = true, append(judged, c)
+	}
+	return judged
+}
+
+// replacement returns the note that a cluster is not the accepted one, which may be zero.
+func replacement(c policy.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
+	if accepted.ID == "" && c.Cluster.KubeSystemUID == "" {
+		return catalog.Note{}, false // without Kubernetes only etcd's ID tells, and a restore changes that
+	}
+	newest := entries[slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.Manifest.ID == c.Newest.Backup })].Manifest
+	if accepted.ID != "" && !catalog.Newer(newest, accepted) {
+		return catalog.Note{}, false
+	}
+	if i := slices.IndexFunc(newest.Missing, func(n catalog.Note) bool { return n.Code == OtherCluster }); i >= 0 {
+		return newest.Missing[i], true
+	}
+	// A backup that was made while a target was down may not have been marked.
+	note := catalog.Note{Code: OtherCluster, Args: map[string]string{"is": c.Cluster.Key(), "was": accepted.Cluster.Key()}}
+	return note, accepted.ID != "" && c.Cluster.Match(accepted.Cluster) != nil
+}
