@@ -15,6 +15,7 @@ import (
 )
 
 // LogStatus judges a cluster's log on each target by what lies there; no agent is asked.
+// It reads the log from the newest backup on, and decrypts it if the private key is here.
 // live is what a member said just before. Without it only the clock can tell, and a
 // cluster that writes nothing looks as if it were behind.
 func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Standing, error) {
@@ -26,11 +27,17 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	if err != nil {
 		return nil, err
 	}
-	j := logJudge{store, backups, live, time.Duration(v.Config.Log.Every)}
+	j := logJudge{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
+	if j.keys.Opener == nil && v.Config.Identity != "" {
+		j.keys.Opener, _ = v.LogOpener() // the key may be kept elsewhere
+	}
 	all := make([]raftlog.Standing, len(store.Targets))
 	var wg sync.WaitGroup
 	for i, t := range store.Targets {
-		wg.Go(func() { all[i] = j.await(ctx, t) })
+		wg.Go(func() {
+			all[i] = j.await(ctx, t)
+			j.verify(ctx, t, &all[i])
+		})
 	}
 	wg.Wait()
 	return all, ctx.Err()
@@ -41,6 +48,7 @@ type logJudge struct {
 	backups []Candidate
 	live    cluster.Known[cluster.LiveMember]
 	every   time.Duration
+	keys    raftlog.Keys
 }
 
 // await judges a target, and gives entries that may be on their way the time to come.
@@ -119,7 +127,7 @@ func LogMetrics(all []raftlog.Standing) string {
 	for _, s := range all {
 		m.add("salvor_log_unshipped_seconds", "age of the oldest entry that was not seen on the target", s.BehindSeconds, "target", s.Target)
 		m.add("salvor_log_last_index", "last entry that was seen on the target", float64(s.Last), "target", s.Target)
-		for _, state := range []raftlog.State{raftlog.UpToDate, raftlog.Behind, raftlog.Gapped, raftlog.Stopped} {
+		for _, state := range []raftlog.State{raftlog.UpToDate, raftlog.Behind, raftlog.Gapped, raftlog.Stopped, raftlog.Unreadable} {
 			m.add("salvor_log_state", "1 for the state in which the target's log is", number(s.State == state), "target", s.Target, "state", string(state))
 		}
 		if s.Gap != nil {

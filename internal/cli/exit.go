@@ -68,7 +68,7 @@ func exitCode(err error) int {
 		return codeNoCandidate
 	case errors.Is(err, workflow.ErrStale), errors.Is(err, workflow.ErrOver):
 		return codeStale
-	case errors.Is(err, workflow.ErrVerdict), errors.Is(err, workflow.ErrUnproven):
+	case errors.Is(err, workflow.ErrVerdict), errors.Is(err, workflow.ErrUnproven), errors.Is(err, errLogUnproven):
 		return codeVerdict
 	case errors.Is(err, context.Canceled):
 		return codeCancelled

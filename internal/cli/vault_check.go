@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,8 @@ type checkedLine struct {
 type checkDocument struct {
 	Copies   []checkedLine `json:"copies"`
 	Problems []problemLine `json:"problems"`
+	// Log is the shipped log that follows those backups, on each target.
+	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
 func (a *app) vaultCheckCommand(o *vaultFlags) *cobra.Command {
@@ -39,6 +42,7 @@ func (a *app) vaultCheckCommand(o *vaultFlags) *cobra.Command {
 		Long: `Check reads the newest backup, the named ones, or --all, from every target, and
 compares each chunk's digest. It needs no key. It exits with 3 when a byte is
 wrong; ` + "`salvor vault complete`" + ` then makes that copy anew from another one.
+It also reads the shipped log that follows those backups, up to the next backup.
 
 ` + exitCodes,
 	}
@@ -97,13 +101,20 @@ func (a *app) vaultCheck(ctx context.Context, v *backup.Vault, cat vault.Catalog
 			return err
 		}
 	}
+	log, err := v.CheckLog(ctx, entries, backup.LogCheckOptions{})
+	if err != nil {
+		return err
+	}
+	if err := a.showLogChecks(log); err != nil {
+		return err
+	}
 	if a.output == "json" {
-		if err := report.JSON(a.out, "VaultCheck", checkDocument{lines, a.problemLines(cat.Problems)}); err != nil {
+		if err := report.JSON(a.out, "VaultCheck", checkDocument{lines, a.problemLines(cat.Problems), log}); err != nil {
 			return err
 		}
 	}
 	a.warn(cat.Problems)
-	if bad {
+	if bad || slices.ContainsFunc(log, logFailed) {
 		return errFindings
 	}
 	return nil
@@ -114,17 +125,21 @@ type proveOptions struct {
 	from    []string
 	scratch string
 	missing bool
+	// log also checks the shipped log that follows the backup.
+	log bool
 }
 
 func (a *app) vaultProveCommand(o *vaultFlags) *cobra.Command {
-	var p proveOptions
+	p := proveOptions{log: true}
 	c := &cobra.Command{
 		Use:   "prove [BACKUP]",
 		Short: "Prove a backup by restoring it: fetch, unseal, restore, start an etcd on it",
 		Long: `Prove fetches the newest backup, or the named one, unseals it, restores it into a
 scratch folder, climbs the ladder of ` + "`salvor snapshot check`" + ` up to an etcd that
 serves it, and holds the bundle against the data. The result is stored, signed,
-beside the backup. It exits with 13 when the backup does not pass.
+beside the backup. It then reads and decrypts the shipped log that follows the
+backup. It exits with 13 when the backup does not pass, or when no target has
+that log intact.
 
 ` + exitCodes,
 		Args: args(cobra.MaximumNArgs(1)),
@@ -147,7 +162,7 @@ beside the backup. It exits with 13 when the backup does not pass.
 				return err
 			}
 			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.missing {
-				return a.showProof(proof)
+				return a.showProof(proof, nil)
 			}
 			return a.proveBackup(ctx, v, cfg, e, p)
 		})
@@ -164,11 +179,20 @@ func (a *app) proveBackup(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 	if err != nil && !errors.Is(err, backup.ErrProof) {
 		return err
 	}
-	if err := a.showProof(proof); err != nil {
+	var log []backup.LogCheck
+	if p.log && err == nil {
+		if log, err = v.CheckLog(ctx, []catalog.Entry{e}, backup.LogCheckOptions{Targets: p.from, Decrypt: true}); err != nil {
+			return err
+		}
+	}
+	if err := a.showProof(proof, log); err != nil {
 		return err
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", workflow.ErrUnproven, err)
+	}
+	if len(log) > 0 && !slices.ContainsFunc(log, func(c backup.LogCheck) bool { return c.OK }) {
+		return errLogUnproven
 	}
 	return nil
 }
@@ -178,11 +202,14 @@ type proofDocument struct {
 	Notes []noteLine `json:"notes"`
 	// Proof is as it was signed.
 	Proof catalog.Proof `json:"proof"`
+	// Log is the shipped log that follows the backup, on each target. It is not part of
+	// the signed proof.
+	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
-func (a *app) showProof(p catalog.Proof) error {
+func (a *app) showProof(p catalog.Proof, log []backup.LogCheck) error {
 	if a.output == "json" {
-		return report.JSON(a.out, "VaultProof", proofDocument{a.noteLines(p.Notes), p})
+		return report.JSON(a.out, "VaultProof", proofDocument{a.noteLines(p.Notes), p, log})
 	}
 	verdict := "PROVEN"
 	if !p.Passed {
@@ -192,7 +219,10 @@ func (a *app) showProof(p catalog.Proof) error {
 		p.When.Format(time.RFC3339)); err != nil {
 		return err
 	}
-	return a.sayNotes("  ", p.Notes)
+	if err := a.sayNotes("  ", p.Notes); err != nil {
+		return err
+	}
+	return a.showLogChecks(log)
 }
 
 // progressSay writes what goes on to standard error.
@@ -210,8 +240,9 @@ func (a *app) vaultKeyCommand(o *vaultFlags) *cobra.Command {
 		Use:   "check",
 		Short: "Try whether the private key opens the newest backups: before the disaster",
 		Long: `Check fetches the beginning of every part of the newest backups and decrypts it.
-It exits with 3 when the key opens one of them not. Run it where the key is
-kept, after every change of keys.
+It also decrypts the shipped log that follows the newest backup. It exits with 3
+when any of these does not open. Run it where the key is kept, after every change
+of keys.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
@@ -231,6 +262,8 @@ kept, after every change of keys.
 // keyCheckDocument is what the private key opens.
 type keyCheckDocument struct {
 	Parts []keyCheckLine `json:"parts"`
+	// Log is the shipped log that follows the newest backup, on each target.
+	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
 // keyCheckLine is one part that was tried.
@@ -266,12 +299,23 @@ func (a *app) keyCheck(ctx context.Context, v *backup.Vault, n int) error {
 			return err
 		}
 	}
+	cat, err := v.ListOne(ctx, tried[0].Backup)
+	if err != nil {
+		return err
+	}
+	log, err := v.CheckLog(ctx, cat.Entries, backup.LogCheckOptions{Decrypt: true})
+	if err != nil {
+		return err
+	}
+	if err := a.showLogChecks(log); err != nil {
+		return err
+	}
 	if a.output == "json" {
-		if err := report.JSON(a.out, "VaultKeyCheck", keyCheckDocument{lines}); err != nil {
+		if err := report.JSON(a.out, "VaultKeyCheck", keyCheckDocument{lines, log}); err != nil {
 			return err
 		}
 	}
-	if bad {
+	if bad || slices.ContainsFunc(log, logFailed) {
 		return errFindings
 	}
 	return nil

@@ -39,7 +39,8 @@ func (a *app) vaultStatusCommand(o *vaultFlags) *cobra.Command {
 		Long: `Status says of the newest backup and of the newest proven one: copies, media,
 offsite, offline, under a lock, age; and what is missing. It exits with 0 only
 if nothing is, and with 3 otherwise: fit for cron. -o prometheus writes metrics.
-Where the log is shipped, it has to be current on every target.
+Where the log is shipped, it has to be current on every target, and readable
+from the newest backup on. The newest backup must be of the expected cluster.
 
 ` + exitCodes,
 		Args: args(cobra.NoArgs),

@@ -13,6 +13,7 @@ func vaultTexts() []entry {
 		{"unknown option \"%s\"; there are %s", "未知选项 \"%s\"，可选：%s"},
 		{"it has no README.txt: its folder or prefix is wrong, its disk is not mounted, or it is new and `salvor vault init` has to prepare it", "其中没有 README.txt：目录或前缀有误、磁盘未挂载，或尚未用 `salvor vault init` 初始化"},
 		{"medium is not there: the folder %s does not exist", "介质未接入：目录 %s 不存在"},
+		{"the backup is intact, but the log after it cannot be replayed", "备份完好，但其后的日志无法重放"},
 		{"no target answers", "所有存储目标均无应答"},
 		{"no target can be written to", "没有可写入的存储目标"},
 		{"target %s does not answer: it may hold more of the log", "目标 %s 无应答：其中可能还有更多日志"},

@@ -11,6 +11,14 @@ var logs = map[string]entry{
 	"log.gap": {
 		"The log on target %[1]s has a gap: what follows it needs a new backup. The agent makes one; so does `salvor backup`.",
 		"目标 %[1]s 上的日志有缺口，其后的内容需要一份新备份才能使用。agent 会自动备份，也可执行 `salvor backup`。"},
+	"log.unreadable": {
+		"The log on target %[1]s cannot be replayed on the newest backup. Check that every agent has the same vault keys, then run `salvor backup`.",
+		"目标 %[1]s 上的日志无法在最新的备份上重放。请确认所有 agent 使用相同的备份库密钥，然后执行 `salvor backup`。"},
+	"log.checked":      {"The log on target %[1]s is readable from entry %[2]s to %[3]s.", "目标 %[1]s 上的第 %[2]s 至 %[3]s 条日志可以读取。"},
+	"log.check-failed": {"The log on target %[1]s CANNOT BE REPLAYED: %[2]s", "目标 %[1]s 上的日志无法重放：%[2]s"},
+	"log.check-advice": {
+		"If these entries follow the newest backup, run `salvor backup`, so that a recovery does not need them.",
+		"若这些日志位于最新的备份之后，请执行 `salvor backup`，这样恢复时就不再需要它们。"},
 	"log.missing": {"Entries %[1]s to %[2]s are missing: %[3]s.", "缺少第 %[1]s 至 %[2]s 条日志：%[3]s。"},
 	"log.why":     {"Reason: %[1]s", "原因：%[1]s"},
 

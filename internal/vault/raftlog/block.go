@@ -67,6 +67,8 @@ type Header struct {
 	Encrypted bool           `json:"encrypted,omitempty"`
 	Key       []byte         `json:"key,omitempty"`
 	Sealed    catalog.Digest `json:"sealed"`
+	// Recipients are the fingerprints of the keys that open the entries.
+	Recipients []string `json:"recipients,omitempty"`
 }
 
 // End is the mark of the last entry.
@@ -96,6 +98,7 @@ func encode(h *Header, entries []Entry, sealer *seal.Sealer, signer ed25519.Priv
 	last := entries[len(entries)-1]
 	h.Format, h.First, h.Last, h.Term, h.Sum = Format, entries[0].Index, last.Index, last.Term, last.Sum()
 	h.Encrypted, h.Key, h.Sealed = sealer.Encrypts(), sealer.Key, catalog.Digest{Size: int64(len(sealed)), SHA256: digest(sealed)}
+	h.Recipients = sealer.Recipients
 	signed, err := catalog.Sign(catalog.KindLog, h, signer)
 	if err != nil {
 		return nil, err

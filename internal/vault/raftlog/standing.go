@@ -10,10 +10,11 @@ type State string
 
 // The states.
 const (
-	UpToDate State = "current" // it lacks only what is on its way
-	Behind   State = "behind"  // entries wait for longer than they should
-	Gapped   State = "gap"     // no backup leads to its newest entries
-	Stopped  State = "stopped" // entries have waited for over five minutes, or nothing is shipped at all
+	UpToDate   State = "current"    // it lacks only what is on its way
+	Behind     State = "behind"     // entries wait for longer than they should
+	Gapped     State = "gap"        // no backup leads to its newest entries
+	Stopped    State = "stopped"    // entries have waited for over five minutes, or nothing is shipped at all
+	Unreadable State = "unreadable" // its newest entries are encrypted for another key, or cannot be read
 )
 
 const (

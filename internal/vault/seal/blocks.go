@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
@@ -18,6 +19,8 @@ type Sealer struct {
 	// Key is what opens the blocks, itself sealed; empty where the recipients open them
 	// directly. A passphrase takes a second for each use, so it seals one key for all.
 	Key []byte
+	// Recipients are the fingerprints of the recipients.
+	Recipients []string
 
 	to   []age.Recipient
 	zstd *zstd.Encoder
@@ -29,7 +32,7 @@ func NewSealer(recipients []Recipient) (*Sealer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
-	s := &Sealer{zstd: z}
+	s := &Sealer{zstd: z, Recipients: Fingerprints(recipients)}
 	for _, r := range recipients {
 		s.to = append(s.to, r.Recipient)
 	}
@@ -73,8 +76,9 @@ func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Opener opens what Sealers have sealed, one block at a time.
+// Opener opens what Sealers have sealed, one block at a time. It is safe for concurrent use.
 type Opener struct {
+	mu         sync.Mutex
 	identities []age.Identity
 	keys       map[string][]age.Identity // by Sealer.Key
 	zstd       *zstd.Decoder
@@ -101,10 +105,15 @@ func (o *Opener) Open(block []byte, encrypted bool, key []byte) ([]byte, error) 
 }
 
 func (o *Opener) key(sealed []byte) ([]age.Identity, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if known, ok := o.keys[string(sealed)]; ok {
 		return known, nil
 	}
 	text, err := decrypt(sealed, o.identities)
+	if errors.Is(err, ErrKey) {
+		o.keys[string(sealed)] = nil // each attempt with a passphrase takes a second
+	}
 	if err != nil {
 		return nil, err
 	}

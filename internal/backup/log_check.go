@@ -1,0 +1,170 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// LogCheck is the result of reading part of the shipped log from one target.
+type LogCheck struct {
+	Target   string           `json:"target"`
+	Timeline raftlog.Timeline `json:"timeline"`
+	// First and Last are the entries that were checked.
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+	OK    bool   `json:"ok"`
+	// Problems describe the entries that cannot be replayed from this target.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// LogCheckOptions say how CheckLog reads the log.
+type LogCheckOptions struct {
+	// Targets limits the check to these targets. Empty means all.
+	Targets []string
+	// Decrypt also opens every entry with the private key.
+	Decrypt bool
+}
+
+// CheckLog reads the log that follows some backups, up to the next backup or the end. It
+// returns nothing for a target that has no such log or cannot be listed.
+func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogCheckOptions) (results []LogCheck, err error) {
+	byTimeline := map[raftlog.Timeline][]catalog.Manifest{}
+	for _, e := range backups {
+		if t := raftlog.Timeline(e.Manifest.Log.Timeline); t != "" {
+			byTimeline[t] = append(byTimeline[t], e.Manifest)
+		}
+	}
+	if len(byTimeline) == 0 {
+		return nil, nil
+	}
+	var keys raftlog.Keys
+	if o.Decrypt {
+		if keys.Opener, err = v.LogOpener(); err != nil {
+			return nil, err
+		}
+	}
+	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	for _, timeline := range slices.Sorted(maps.Keys(byTimeline)) {
+		chosen := byTimeline[timeline]
+		store, err := v.Log(ctx, chosen[0].Cluster.Name)
+		if err != nil {
+			return nil, err
+		}
+		c := logChecker{store, keys, timeline, spanAfter(chosen, Bases(all, timeline)), Bases(all, timeline)}
+		found := make([]LogCheck, len(store.Targets))
+		var wg sync.WaitGroup
+		for i, t := range store.Targets {
+			if len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()) {
+				wg.Go(func() { found[i] = c.check(ctx, t) })
+			}
+		}
+		wg.Wait()
+		results = append(results, slices.DeleteFunc(found, func(r LogCheck) bool { return r.Target == "" })...)
+	}
+	return results, ctx.Err()
+}
+
+// spanAfter returns the entries from the oldest chosen backup to the first of bases that
+// follows all of them. bases are sorted newest first.
+func spanAfter(chosen []catalog.Manifest, bases []Candidate) raftlog.Span {
+	span := raftlog.Span{First: math.MaxUint64, Last: math.MaxUint64}
+	var newest uint64
+	for _, m := range chosen {
+		span.First, newest = min(span.First, m.Log.Index), max(newest, m.Log.Index)
+	}
+	for _, b := range bases {
+		if b.Index() > newest {
+			span.Last = b.Index()
+		}
+	}
+	return span
+}
+
+// logChecker checks one span of one timeline.
+type logChecker struct {
+	store    *raftlog.Store
+	keys     raftlog.Keys
+	timeline raftlog.Timeline
+	span     raftlog.Span
+	bases    []Candidate // newest first
+}
+
+// check returns the zero value if the target has nothing to check.
+func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
+	all, err := c.store.List(ctx, t)
+	own := all.Of(c.timeline)
+	if err != nil || len(own) == 0 {
+		return LogCheck{}
+	}
+	// A recovery needs every entry from the newest backup on. Before that, entries may have
+	// been pruned or never shipped.
+	needed := uint64(math.MaxUint64)
+	if len(c.bases) > 0 && all.Timelines()[0] == c.timeline {
+		needed = c.bases[0].Index()
+	}
+	span := raftlog.Span{First: max(c.span.First, min(own[0].First, needed)), Last: min(c.span.Last, own.Furthest().Last)}
+	if span.First > span.Last {
+		return LogCheck{}
+	}
+	result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: span.First, Last: span.Last}
+	for _, f := range c.store.Check(ctx, t, own, c.timeline, span, c.keys) {
+		if f.Kind != raftlog.NotShipped || f.Last >= needed {
+			result.Problems = append(result.Problems, f.String())
+		}
+	}
+	result.OK = len(result.Problems) == 0
+	return result
+}
+
+// LogKeys returns what an agent with this configuration encrypts the log for. It needs no
+// private key.
+func (v *Vault) LogKeys() (keys raftlog.Keys) {
+	if all, err := recipients(v.Config); err == nil {
+		keys.Recipients = seal.Fingerprints(all)
+	}
+	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // no fingerprint tells these apart
+		keys.Opener, _ = v.LogOpener()
+	}
+	return keys
+}
+
+// verify reads the log from the newest backup to its end, and corrects a standing that
+// was judged by the names of the segments.
+func (j logJudge) verify(ctx context.Context, t target.Target, s *raftlog.Standing) {
+	bases := Bases(j.backups, s.Timeline)
+	if len(bases) == 0 || s.Last == 0 {
+		return
+	}
+	faults := []raftlog.Fault{{Kind: raftlog.ReadFailed}}
+	if all, err := j.store.List(ctx, t); err != nil {
+		faults[0].Why = err.Error()
+	} else {
+		faults = j.store.Check(ctx, t, all, s.Timeline, raftlog.Span{First: min(bases[0].Index(), s.Last), Last: s.Last}, j.keys)
+	}
+	for _, f := range faults {
+		state := raftlog.Gapped
+		if f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped {
+			if s.Gap == nil || s.Gap.To < f.Last {
+				s.Gap = &raftlog.Gap{From: f.First, To: f.Last, Why: f.Why}
+			}
+		} else if state = raftlog.Unreadable; s.Why == "" {
+			s.Why = fmt.Sprint(f)
+		}
+		if s.State == raftlog.UpToDate {
+			s.State = state
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+)
+
+var errLogUnproven = errors.New("the backup is intact, but the log after it cannot be replayed")
+
+func logFailed(c backup.LogCheck) bool { return !c.OK }
+
+// showLogChecks prints a line for each target, and what to do about failures.
+func (a *app) showLogChecks(all []backup.LogCheck) error {
+	var lines []string
+	for _, c := range all {
+		if c.OK {
+			lines = append(lines, a.words("log.checked", c.Target, c.First, c.Last))
+		}
+		for _, problem := range c.Problems {
+			lines = append(lines, a.words("log.check-failed", c.Target, problem))
+		}
+	}
+	if slices.ContainsFunc(all, logFailed) {
+		lines = append(lines, a.words("log.check-advice"))
+	}
+	for _, line := range lines {
+		if err := a.tell("%s\n", cluster.PrintableLine(line)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package raftlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// FaultKind says why entries cannot be replayed.
+type FaultKind int
+
+// The kinds of faults.
+const (
+	// Lost entries were shipped, but their segments are missing or damaged.
+	Lost FaultKind = iota
+	// NotShipped entries were gone from etcd's log before an agent could ship them.
+	NotShipped
+	// WrongKey entries are encrypted for other keys than the expected ones.
+	WrongKey
+	// Diverged is an entry that belongs to another history than the entry after it.
+	Diverged
+	// ReadFailed entries may be intact, but the target returned an error.
+	ReadFailed
+)
+
+// Fault is a range of entries that cannot be replayed from a target.
+type Fault struct {
+	Span
+	Kind FaultKind
+	Why  string
+}
+
+func (f Fault) String() string { return fmt.Sprintf("entries %d to %d: %s", f.First, f.Last, f.Why) }
+
+// Keys are what Check expects to open the log. The zero value checks only signatures,
+// digests and the chain.
+type Keys struct {
+	// Recipients are fingerprints that every encrypted block must list. Blocks that list
+	// none pass, because older agents did not record them.
+	Recipients []string
+	// Opener, if set, must decrypt every block.
+	Opener *seal.Opener
+}
+
+// check returns the fault of a block, if it has one.
+func (keys Keys) check(k block) (Fault, bool) {
+	f := Fault{Span: Span{k.First, k.Last}, Kind: WrongKey}
+	for _, want := range keys.Recipients {
+		if len(k.Recipients) > 0 && !slices.Contains(k.Recipients, want) {
+			f.Why = "they are not encrypted for every key that salvor.yaml names"
+			return f, true
+		}
+	}
+	if keys.Opener == nil {
+		return f, false
+	}
+	_, err := k.open(keys.Opener)
+	if errors.Is(err, seal.ErrKey) {
+		f.Why = "they are encrypted for another key"
+	} else if err != nil {
+		f.Why = err.Error()
+	}
+	return f, err != nil
+}
+
+// Check reads a span of a timeline from one target, as a replay would, and returns the
+// faults in order. listed are the target's segments. A damaged segment is no fault if
+// other segments on the target hold its entries. A ReadFailed fault ends the check.
+func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, timeline Timeline, span Span, keys Keys) (faults []Fault) {
+	r := s.Reader(listed, timeline)
+	r.only = t
+	add := func(f Fault) {
+		f.Span = Span{max(f.First, span.First), min(f.Last, span.Last)}
+		if n := len(faults) - 1; n >= 0 && faults[n].Kind == f.Kind && faults[n].Last+1 >= f.First {
+			faults[n].Last = f.Last
+		} else {
+			faults = append(faults, f)
+		}
+	}
+	var previous Header
+	for next := span.First; next <= span.Last; {
+		blocks, failed := r.find(ctx, next)
+		if failed != nil {
+			f := r.skip(failed, span.Last)
+			add(f)
+			next = f.Last + 1
+			continue
+		}
+		for _, k := range blocks {
+			if k.First > span.Last {
+				break
+			}
+			if n := len(faults) - 1; k.Gap != "" && n >= 0 && faults[n].Kind == Lost && faults[n].Last+1 == k.First {
+				faults[n].Kind, faults[n].Why = NotShipped, k.Gap
+			}
+			if k.First == previous.Last+1 && k.Prev != "" && previous.Sum != "" && k.Prev != previous.Sum {
+				add(Fault{Span{previous.Last, previous.Last}, Diverged, ErrChain.Error()})
+			}
+			if f, found := keys.check(k); found {
+				add(f)
+			}
+			previous, next = k.Header, k.Last+1
+		}
+		next = max(next, blocks[0].Last+1)
+	}
+	return faults
+}
+
+// skip returns the fault that begins at an unreadable entry. It ends before the next
+// segment, or at last.
+func (r *Reader) skip(e *EntryError, last uint64) Fault {
+	f := Fault{Span{e.Index, last}, Lost, "their segments are missing"}
+	held := slices.ContainsFunc(r.Segments, func(one Segment) bool { return one.Has(e.Index) })
+	if i := slices.IndexFunc(e.Errs, func(err error) bool { return errors.Is(err, ErrBad) }); i >= 0 {
+		f.Why = e.Errs[i].Error()
+	} else if held {
+		f.Kind, f.Why = ReadFailed, e.Errs[0].Error()
+		return f
+	}
+	r.Segments = r.store.Without(r.Segments, e)
+	if i := slices.IndexFunc(r.Segments, func(one Segment) bool { return one.First > e.Index }); i >= 0 {
+		f.Last = min(last, r.Segments[i].First-1)
+	}
+	return f
+}
