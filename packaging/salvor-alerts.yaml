@@ -72,6 +72,14 @@ groups:
         annotations:
           summary: "The log on {{ $labels.target }} is not current: salvor vault status."
           runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/LOG.md"
+      # Only the agent that ships reads the log back, so the others still report "current".
+      - alert: SalvorLogNotReplayable
+        expr: max by (job, target) (salvor_log_state{state=~"gap|unreadable"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log on {{ $labels.target }} cannot be replayed on any backup: salvor vault status."
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/LOG.md"
       - alert: SalvorCertificateEnds
         expr: min by (job, host, path) (salvor_certificate_not_after_seconds{use!="ca"}) - time() < 30 * 86400
         for: 1h

@@ -80,7 +80,7 @@ type Config struct {
 type Event struct {
 	// Event is "failure" or "recovery" of backups as a whole, "target-failure" or
 	// "target-recovery" of one target, of which the newest backup has no copy;
-	// "log-behind", "log-gap", "log-stopped" or "log-current" of the log on one target;
+	// "log-behind", "log-gap", "log-stopped", "log-unreadable" or "log-current" of the log on one target;
 	// "verify-failure" or "verify-recovery" of a check of `verify --for`; "finding" or
 	// "finding-recovery" of the watch; "heal", "heal-recovery" and "healed" of a healer; "power", "ups",
 	// "standby" and "fenced", each also with "-recovery"; "test".

@@ -48,13 +48,6 @@ func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
 	return bases
 }
 
-// HasBase tells whether a backup exists that is not before an entry of a timeline.
-func (v *Vault) HasBase(ctx context.Context, t raftlog.Timeline, index uint64) (bool, error) {
-	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
-	bases := Bases(all, t)
-	return len(bases) > 0 && bases[0].Index() >= index, err
-}
-
 // PruneLog drops the segments that no moment within vault.log.keep needs, unless dry,
 // and counts them. Whatever its age, the log behind the last proven backup stays. While a target
 // does not answer nothing is dropped: the backup that needs a segment may lie there.

@@ -27,6 +27,9 @@ that the worst day loses about a second (docs/LOG.md).
 With watch.every they diagnose again and again, for /metrics and the webhook
 (docs/WATCH.md).
 
+When the vault's keys change in salvor.yaml, it starts using them within seconds.
+Other settings need a restart.
+
 With --once it makes one backup now and exits: 0 also when another agent is at it.
 
 ` + exitCodes,
@@ -58,7 +61,10 @@ With --once it makes one backup now and exits: 0 also when another agent is at i
 			return advise.With(errors.New("salvor.yaml does not say when to back up"), "set backup.schedule there, such as \"0 * * * *\"; --once makes one backup now")
 		}
 		a.outlive()
-		return a.workflow().RunAgent(c.Context(), cfg, rank, once)
+		if once {
+			return a.workflow().RunAgent(c.Context(), cfg, rank, true)
+		}
+		return a.workflow().RunAgentWithKeys(c.Context(), cfg, rank, a.load)
 	}
 	return c
 }

@@ -32,10 +32,19 @@ type progress struct {
 	gap *raftlog.Gap
 	// listed is when the target was last asked for its list, moved when it last took something.
 	listed, moved time.Time
-	// based is the value of first for which a backup is known to exist.
+	// lastListed is the last entry that any list has shown. othersAt is when a list last
+	// showed new entries that only another agent can have shipped.
+	lastListed uint64
+	othersAt   time.Time
+	// based is the entry that a backup is known to hold.
 	based uint64
-	// baseless tells that tries to make one keep failing.
+	// baseless is set if the backup that the log needs has vanished, was cut off by damage,
+	// or repeatedly could not be made.
 	baseless bool
+	// unreadable is the newest fault that shipping again does not repair.
+	unreadable raftlog.Fault
+	// truncated is set if the target has lost its newest entries.
+	truncated bool
 	// newest is a later timeline that the target has: that of a recovery which was rolled back.
 	newest raftlog.Timeline
 	err    error
@@ -77,7 +86,9 @@ func (l *lane) ship(ctx context.Context) {
 			return
 		}
 		v := l.look()
-		if v.session != of {
+		var truncated bool
+		l.note(v.Timeline, func(p *progress) { truncated, p.truncated = p.truncated, false })
+		if v.session != of || truncated {
 			c.close()
 			c, of, sent = nil, v.session, time.Time{}
 		}

@@ -31,8 +31,13 @@ type Config struct {
 	// SpoolBytes how much of them is kept.
 	Spool      string
 	SpoolBytes int64
-	// Base sees to it that a backup exists which is not before an entry of a timeline.
-	Base func(ctx context.Context, t raftlog.Timeline, index uint64) error
+	// Keys are what the shipped log is expected to be encrypted for.
+	Keys raftlog.Keys
+	// FindBase returns the entry that a backup of a timeline holds. It is less than need
+	// only if no backup holds that entry.
+	FindBase func(ctx context.Context, t raftlog.Timeline, need uint64) (uint64, error)
+	// Backup makes a backup, if it is still wanted after the one in progress.
+	Backup func(ctx context.Context, wanted func() bool) error
 	// Notify tells that a target's state has changed; it may be nil.
 	Notify func(context.Context, raftlog.Standing) error
 	Log    func(format string, args ...any)
@@ -57,7 +62,12 @@ type view struct {
 	session
 	applied  datadir.Applied // zero while the member does not answer
 	answered time.Time
+	// reached is the last entry that the member was seen to apply.
+	reached uint64
 }
+
+// silent reports whether the member has not answered for a while.
+func (v view) silent(d time.Duration) bool { return v.applied.Index == 0 && time.Since(v.answered) > d }
 
 // session is what a lane's place in the log rests on: when it changes, the lane asks
 // its target anew.
@@ -102,8 +112,11 @@ func (s *Shipper) look() view {
 	return s.view
 }
 
-// Shipping tells whether this agent has the turn.
-func (s *Shipper) Shipping() bool { return s.look().ships() }
+// Shipping tells whether this agent has the turn. The turn expires while its member is down.
+func (s *Shipper) Shipping() bool {
+	v := s.look()
+	return v.ships() && !v.silent(turnTTL)
+}
 
 func (s session) ships() bool { return !s.shipping.IsZero() && s.Timeline != "" }
 

@@ -9,39 +9,70 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// tend lists the target once a round, closes the gaps that this member's log can, and
-// merges where this agent has the turn.
+// tending is what the rounds of one session remember.
+type tending struct {
+	hopeless map[raftlog.Span]bool // gaps that this log cannot close
+	scrubber scrubber
+}
+
+// tend lists the target once a round, and closes the gaps that this member's log can.
+// Where this agent has the turn, it also scrubs and merges.
 func (l *lane) tend(ctx context.Context) {
 	var trouble complaint
 	var of session
 	var tended time.Time
-	hopeless := map[raftlog.Span]bool{} // gaps that this log cannot close
+	var state *tending
 	for pause(ctx, min(l.Round, time.Second)) {
 		v := l.look()
-		if v.Timeline == "" || v.session == of && time.Since(tended) < l.Round {
+		// One extra round finds out whether another agent has taken over from a silent member.
+		probe := v.silent(takeoverGrace) && tended.Sub(v.answered) < takeoverGrace
+		if due := v.session != of || probe || time.Since(tended) >= l.Round; v.Timeline == "" || !due {
 			continue
 		}
 		if v.session != of {
-			clear(hopeless)
+			state = &tending{hopeless: map[raftlog.Span]bool{}}
 		}
 		of, tended = v.session, time.Now()
-		if err := l.round(ctx, v, hopeless); ctx.Err() == nil {
+		if err := l.round(ctx, v, state); ctx.Err() == nil {
 			trouble.note(l.Shipper, "looking after target "+l.target.Name(), err)
 		}
 	}
 }
 
-func (l *lane) round(ctx context.Context, v view, hopeless map[raftlog.Span]bool) error {
-	begin := time.Now()
+// survey lists the target's segments of the current timeline, without the entries that are
+// found damaged.
+func (l *lane) survey(ctx context.Context, v view, state *tending) (raftlog.Segments, error) {
+	begin, before := time.Now(), l.progress(v.Timeline)
 	all, err := l.Store.List(ctx, l.target)
+	all = all.Of(v.Timeline)
+	last, reached := all.Furthest().Last, l.look().reached
 	l.note(v.Timeline, func(p *progress) {
 		if p.listed = begin; !v.ships() {
 			p.err = err
 		}
+		if last > max(reached, p.lastListed) {
+			p.othersAt = begin
+		}
+		p.lastListed = max(p.lastListed, last)
 	})
-	if all = all.Of(v.Timeline); err != nil || len(all) == 0 {
+	if err != nil || !v.ships() {
+		return all, err
+	}
+	l.scrub(ctx, &state.scrubber, v.Timeline, all)
+	all = l.Store.Readable(all)
+	l.note(v.Timeline, func(p *progress) {
+		// If more was shipped meanwhile, the next round finds a gap instead.
+		p.truncated = all.Furthest().Last < before.verified && p.verified == before.verified
+	})
+	return all, nil
+}
+
+func (l *lane) round(ctx context.Context, v view, state *tending) error {
+	all, err := l.survey(ctx, v, state)
+	if err != nil || len(all) == 0 {
 		return err
 	}
+	hopeless := state.hopeless
 	spans := all.Spans()
 	newest, known := spans[len(spans)-1], l.progress(v.Timeline)
 	if newest.First != known.first {
@@ -95,28 +126,4 @@ func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftl
 	}
 	l.Log("log: the gap from entry %d to %d on target %s is closed", gap.First, gap.Last, l.target.Name())
 	return true, nil
-}
-
-// bases asks for a backup wherever the log begins anew: without one it is of no use.
-func (s *Shipper) bases(ctx context.Context) {
-	var trouble complaint
-	for wait := time.Second; pause(ctx, wait); {
-		v, err := s.look(), error(nil)
-		for _, l := range s.lanes {
-			p := l.progress(v.Timeline)
-			if !v.ships() || p.first <= p.based || err != nil {
-				continue
-			}
-			err = s.Base(ctx, v.Timeline, p.first)
-			l.note(v.Timeline, func(now *progress) {
-				if now.baseless = err != nil && wait > s.Round; err == nil {
-					now.based = p.first
-				}
-			})
-		}
-		if wait = min(2*wait, 30*s.Round); err == nil {
-			wait = time.Second
-		}
-		trouble.note(s, "making a backup to go on from", err)
-	}
 }

@@ -16,6 +16,9 @@ const (
 	turnKey = "/salvor/log/turn"
 	// turnTTL is how long a dead agent keeps the turn. An election adds its own time.
 	turnTTL = 4 * time.Second
+	// takeoverGrace is how long other agents have to take over from a member that is down,
+	// before the log counts as stopped. It covers an election and the expiry of the turn.
+	takeoverGrace = 2 * raftlog.Slack
 	// askLimit is how long the member may take for an answer.
 	askLimit = time.Second
 	// listLimit is how long targets are waited for when a timeline is numbered. One that
@@ -36,6 +39,8 @@ type watcher struct {
 	newest raftlog.Timeline
 	// resting is until when the turn is left to others.
 	resting time.Time
+	// confirmed is when etcd last told who has the turn.
+	confirmed time.Time
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -52,6 +57,12 @@ func (w *watcher) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		if w.overtaken() {
+			w.Log("log: another agent has taken over")
+			w.endTurn(ctx)
+			w.now.shipping = time.Time{}
+			w.publish()
+		}
 		trouble.note(w.Shipper, "asking member "+w.Member.Name, err)
 		select {
 		case <-tick.C:
@@ -59,6 +70,15 @@ func (w *watcher) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// overtaken reports whether another agent ships while this one cannot learn that from
+// etcd, because its member is down or cut off.
+func (w *watcher) overtaken() bool {
+	if !w.now.ships() || time.Since(w.confirmed) < turnTTL {
+		return false
+	}
+	return slices.ContainsFunc(w.lanes, func(l *lane) bool { return l.progress(w.now.Timeline).othersAt.After(w.confirmed) })
 }
 
 // publish hands the view to the lanes.
@@ -97,7 +117,7 @@ func (w *watcher) status(ctx context.Context) (err error) {
 		w.marks.forget()
 	}
 	w.now.cluster, w.now.member, w.now.applied = live.ClusterID, live.MemberID, datadir.Applied{Index: live.AppliedIndex, Term: live.Term}
-	w.now.answered = time.Now()
+	w.now.answered, w.now.reached = time.Now(), live.AppliedIndex
 	if live.Index != live.AppliedIndex {
 		live.Revision-- // it may be that of the entry which is being applied
 	}
@@ -133,6 +153,7 @@ func (w *watcher) agree(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	w.confirmed = time.Now()
 	if shipped > w.now.applied.Index { // after that read the member has all that was ever committed
 		if err := w.status(ctx); err != nil {
 			return err

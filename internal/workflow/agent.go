@@ -83,6 +83,9 @@ func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics fu
 		return err
 	case err := <-done:
 		if ctx.Err() != nil {
+			if listen != "" {
+				return <-serving // a restart needs the address
+			}
 			return nil // told to stop
 		}
 		return err

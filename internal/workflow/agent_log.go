@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,7 +42,8 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	}
 	s := ship.New(ship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
-		Base: baseBackup(v, one), Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
+		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
+		Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -67,20 +67,6 @@ func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
 		return cluster.Member{}, false
 	}
 	return own[rank%len(own)], true
-}
-
-// baseBackup has the agent make a backup out of its schedule, where the log lacks one.
-func baseBackup(v *backup.Vault, one *agent.Agent) func(context.Context, raftlog.Timeline, uint64) error {
-	return func(ctx context.Context, t raftlog.Timeline, index uint64) error {
-		lacking := func() bool {
-			has, err := v.HasBase(ctx, t, index)
-			return err != nil || !has
-		}
-		if err := one.Extra(ctx, lacking); err != nil || !lacking() {
-			return err
-		}
-		return fmt.Errorf("no backup has entry %d of timeline %s", index, t)
-	}
 }
 
 func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context.Context, raftlog.Standing) error {

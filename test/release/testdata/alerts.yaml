@@ -32,6 +32,9 @@ SalvorVaultObjectivesMissed:
 SalvorLogNotShipped:
   fires: {'salvor_log_state{state="current"}': '0x120'}
   quiet: {'salvor_log_state{state="current"}': '1x120', 'salvor_log_state{state="gap"}': '0x120'}
+SalvorLogNotReplayable:
+  fires: {'salvor_log_state{instance="a",state="unreadable"}': '1x120', 'salvor_log_state{instance="b",state="current"}': '1x120'}
+  quiet: {'salvor_log_state{state="current"}': '1x120', 'salvor_log_state{state="gap"}': '0x120'}
 SalvorCertificateEnds:
   fires: {'salvor_certificate_not_after_seconds{use="server"}': '2500000x120'}
   quiet: {'salvor_certificate_not_after_seconds{use="server"}': '2700000x120'}

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// shipped writes a key, waits until it is on every target, and returns its revision and
+// the last entry that was shipped with it.
+func (s *shipping) shipped(key string) (revision int64, index uint64) {
+	revision = s.put(key, "x")
+	return revision, s.caughtUp()[0].Last
+}
+
+// damage flips a bit in every block on a target that ends with an entry.
+func (s *shipping) damage(target string, index uint64) {
+	s.t.Helper()
+	s.eventually(func() error {
+		files, _ := filepath.Glob(s.path(target, "log", "*", "*", "*", "[0-9]*"))
+		failed := fmt.Errorf("no block on %s ends with entry %d", target, index)
+		for _, file := range files {
+			b, err := os.ReadFile(file)
+			if i := strings.Index(string(b), fmt.Sprintf(`"last": %d,`, index)); err == nil && i >= 0 {
+				b[i+1] ^= 1
+				failed = errors.Join(os.Chmod(file, 0o600), os.WriteFile(file, b, 0o600))
+			}
+		}
+		return failed
+	})
+}
+
+// TestIntegrationDamagedLog damages the middle of the log on one target and then on both.
+func TestIntegrationDamagedLog(t *testing.T) {
+	s := newShipping(newKeeping(t))
+	s.run(0)
+	s.quiet()
+	before, _ := s.shipped("before")
+	_, damaged := s.shipped("damaged")
+	end, _ := s.shipped("after")
+	s.kill(0)
+	s.must(codeOK, "vault", "check", "--all").prints(t, "target disk1 is readable", "target disk2 is readable")
+
+	s.damage("disk1", damaged)
+	s.must(codeFindings, "vault", "check").prints(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
+	s.restores("newest@end", end)
+
+	s.damage("disk2", damaged)
+	s.must(codeVerdict, "vault", "prove").prints(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
+	var d statusDocument
+	if s.document(codeFindings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != damaged {
+		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], damaged)
+	}
+	s.restores("newest@end", before)
+	s.must(codeOK, "timeline")
+
+	s.lose(allMembers...)
+	_, e := s.recovered()
+	e.says(t, "part of the log is damaged")
+	s.has("before", "x")
+	s.has("after", "")
+}
+
+// TestIntegrationAgentKeepsTheLogUsable damages the log, deletes the backups and changes the
+// key, all under a running agent.
+func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
+	s := newShipping(newKeeping(t))
+	s.run(0)
+	s.quiet()
+	revision, damaged := s.shipped("damaged")
+	s.shipped("after")
+	s.eventually(func() error { // a merge would find the damage too
+		if small, _ := filepath.Glob(s.path("disk1", "log", "*", "*", "0", fmt.Sprintf("*-%012d.*", damaged))); len(small) > 0 {
+			return errors.New("the segment is not merged yet")
+		}
+		return nil
+	})
+	s.damage("disk1", damaged)
+	s.hears("log-gap disk1")
+	s.quiet()
+	s.must(codeOK, "vault", "check", "--all")
+	s.restores(fmt.Sprint("newest@", revision), revision, "--target", s.path("disk1"))
+
+	for _, target := range []string{"disk1", "disk2"} {
+		check(t, os.Rename(s.path(target, "backups"), s.path(target+"-backups")))
+	}
+	s.quiet()
+
+	id, err := age.GenerateX25519Identity()
+	check(t, err)
+	check(t, os.WriteFile(s.path("key.txt"), []byte(id.String()+"\n"), 0o600))
+	s.recipient = id.Recipient().String()
+	cfg, err := config.Load(s.path("0.yaml"))
+	check(t, err)
+	cfg.Vault.Recipients = []string{s.recipient}
+	s.eventually(func() error {
+		if state := s.logState(cfg.Vault.Recipients); state != raftlog.Unreadable {
+			return fmt.Errorf("a log for the old key is %s", state)
+		}
+		return nil
+	})
+	s.must(codeFindings, "vault", "key", "check").prints(t, "encrypted for another key")
+	_, err = config.Save(s.path("0.yaml"), cfg, config.SaveOptions{Force: true})
+	check(t, err)
+	s.configure(func(*cluster.Config) {})
+	s.quiet()
+	end, _ := s.shipped("for the new key")
+	s.restores("newest@end", end)
+}
+
+// logState returns the state of the first target as seen without a private key.
+func (s *shipping) logState(recipients []string) raftlog.State {
+	cfg, err := config.Load(s.path("salvor.yaml"))
+	check(s.t, err)
+	cfg.Vault.Recipients, cfg.Vault.Identity = recipients, ""
+	v, err := backup.Open(cfg.Vault, backup.Options{})
+	check(s.t, err)
+	defer v.Close()
+	all, err := v.LogStatus(s.t.Context(), cfg.Cluster, etcd.Live(s.t.Context(), cfg.Members[0], cfg.Client))
+	check(s.t, err)
+	return all[0].State
+}

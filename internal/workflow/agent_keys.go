@@ -1,0 +1,68 @@
+package workflow
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"reflect"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cluster"
+)
+
+// keyPoll is how often an agent reads salvor.yaml for changed keys.
+const keyPoll = 2 * time.Second
+
+// RunAgentWithKeys is RunAgent, restarted whenever load returns other keys for the vault.
+// Otherwise the agent would keep encrypting for a key that was retired.
+func (w *Workflow) RunAgentWithKeys(ctx context.Context, cfg cluster.Config, rank int, load func() (cluster.Config, error)) error {
+	for {
+		running, stop := context.WithCancel(ctx)
+		changed := make(chan *cluster.Vault, 1)
+		current, passphrase := *cfg.Vault, readPassphrase(*cfg.Vault)
+		go func() {
+			defer stop()
+			changed <- w.awaitNewKeys(running, current, passphrase, load)
+		}()
+		err := w.RunAgent(running, cfg, rank, false)
+		stop()
+		if cfg.Vault = <-changed; cfg.Vault == nil || ctx.Err() != nil {
+			return err
+		}
+		w.log("the vault's keys have changed: restarting with the new ones")
+	}
+}
+
+// awaitNewKeys returns the vault with its new keys once they are usable, or nil if ctx ends.
+func (w *Workflow) awaitNewKeys(ctx context.Context, current cluster.Vault, passphrase []byte, load func() (cluster.Config, error)) *cluster.Vault {
+	var reported string
+	for pause(ctx, keyPoll) {
+		cfg, err := load()
+		if err != nil || cfg.Vault == nil {
+			continue // it may be half written
+		}
+		next, from := current, cfg.Vault
+		next.Recipients, next.PassphraseFile, next.Plain = from.Recipients, from.PassphraseFile, from.Plain
+		next.Identity, next.SigningKey, next.Trusted = from.Identity, from.SigningKey, from.Trusted
+		if reflect.DeepEqual(next, current) && bytes.Equal(readPassphrase(next), passphrase) {
+			continue
+		}
+		v, err := backup.Open(&next, backup.Options{Seal: true})
+		if err == nil {
+			_ = v.Close() // no target was contacted
+			return &next
+		}
+		if err.Error() != reported {
+			reported = err.Error()
+			w.log("keeping the old keys, because the new ones cannot be used: %v", err)
+		}
+	}
+	return nil
+}
+
+// readPassphrase returns nil if there is none, or it cannot be read.
+func readPassphrase(v cluster.Vault) []byte {
+	b, _ := os.ReadFile(backup.Expand(v.PassphraseFile))
+	return b
+}
