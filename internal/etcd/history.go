@@ -2,8 +2,8 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -15,9 +15,8 @@ type Change struct {
 	// Revision is that of the write, Deleted tells that it removed the key.
 	Revision int64
 	Deleted  bool
-	// Value is what was written or, of a removed key, what it held last, with the
-	// revisions that made and last changed it. It is nil where the history does not
-	// reach back to that.
+	// Value is what was written, with the revisions that created and last changed the key.
+	// They are empty for a deletion: At returns what the key held before.
 	Value             []byte
 	Created, Modified int64
 }
@@ -28,20 +27,23 @@ type Reach struct {
 	From, To int64
 }
 
-// History calls fn for the writes below a prefix that the member's history still has
-// from a revision on, oldest first: those that removed a key, or the others. It ends at
-// what is the newest revision when it begins, and asks no quorum. An error of fn ends it
-// and is returned as it is.
-func (c *Client) History(ctx context.Context, prefix string, since int64, deletions bool, fn func(Change) error) (Reach, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+// History calls fn for every write from revision since to the member's current revision,
+// oldest first. Compacted revisions are skipped. It needs no quorum. An error from fn stops
+// it and is returned unchanged.
+func (c *Client) History(ctx context.Context, since int64, fn func(Change) error) (Reach, error) {
 	now, err := c.Status(ctx)
 	if err != nil {
 		return Reach{}, err
 	}
 	r := Reach{From: max(since, 1), To: now.Revision}
-	for r.From <= r.To {
-		compacted, err := c.replay(ctx, prefix, r, deletions, fn)
+	for r.From <= r.To && r.To > 1 { // an empty store is at revision 1
+		// A revision that is itself the compaction point may have no event to wait for:
+		// its deletions are dropped, and a restore raises the revision without a write.
+		empty, err := c.compacted(ctx, r.To-1)
+		if err != nil || empty {
+			return Reach{From: r.To, To: r.To}, err
+		}
+		compacted, err := c.replay(ctx, r, fn)
 		if err != nil || compacted == 0 {
 			return r, err
 		}
@@ -50,71 +52,54 @@ func (c *Client) History(ctx context.Context, prefix string, since int64, deleti
 	return r, nil
 }
 
-// replay watches from one revision to another. Where the history does not reach back so
-// far it gives the first revision that there is.
-func (c *Client) replay(ctx context.Context, prefix string, r Reach, deletions bool, fn func(Change) error) (compacted int64, err error) {
+// replay watches the revisions in r. If r.From is compacted, it returns the oldest revision
+// that remains.
+//
+// It watches all keys without a filter, so that the event of r.To marks the end. A progress
+// notification cannot: etcd before 3.4.25 and 3.5.8 sends it ahead of pending events
+// (https://github.com/etcd-io/etcd/issues/15220).
+func (c *Client) replay(ctx context.Context, r Reach, fn func(Change) error) (compacted int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithCreatedNotify(), clientv3.WithFragment()}
-	if deletions {
-		options = append(options, clientv3.WithFilterPut(), clientv3.WithPrevKV())
-	} else {
-		options = append(options, clientv3.WithFilterDelete())
-	}
 	what := fmt.Sprintf("read the history from revision %d", r.From)
-	w := c.c.Watch(ctx, prefix, options...)
-	ask := time.NewTicker(50 * time.Millisecond)
-	defer ask.Stop()
-	// Members before 3.4.25 and 3.5.8 may tell of progress before they have sent what
-	// came before it: the end is when they do so twice with nothing in between.
-	for created, quiet := false, 0; quiet < 2; {
-		select {
-		case a, ok := <-w:
-			switch {
-			case !ok:
-				return 0, fmt.Errorf("%s: %w", what, errNoAnswer(ctx))
-			case a.CompactRevision != 0:
-				return a.CompactRevision, nil
-			case a.Err() != nil:
-				return 0, failed(what, a.Err())
-			case a.Created:
-				created = true
-			case a.IsProgressNotify() && a.Header.Revision >= r.To:
-				quiet++
-			default:
-				quiet = 0
+	for a := range c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment()) {
+		if a.CompactRevision != 0 {
+			return a.CompactRevision, nil
+		}
+		if a.Err() != nil {
+			return 0, failed(what, a.Err())
+		}
+		for _, e := range a.Events {
+			if e.Kv.ModRevision > r.To {
+				break
 			}
-			for _, e := range a.Events {
-				if e.Kv.ModRevision > r.To {
-					continue
-				}
-				if err := fn(change(e)); err != nil {
-					return 0, err
-				}
+			if err := fn(change(e)); err != nil {
+				return 0, err
 			}
-		case <-ask.C:
-			if created {
-				if err := c.c.RequestProgress(ctx); err != nil {
-					return 0, failed(what, err)
-				}
-			}
-		case <-ctx.Done():
-			return 0, fmt.Errorf("%s: %w", what, errNoAnswer(ctx))
+		}
+		// The events of one revision are never split across responses.
+		if n := len(a.Events); n > 0 && a.Events[n-1].Kv.ModRevision >= r.To {
+			return 0, nil
 		}
 	}
-	return 0, nil
+	return 0, fmt.Errorf("%s: %w", what, errNoAnswer(ctx))
 }
 
 func change(e *clientv3.Event) Change {
 	out := Change{Key: string(e.Kv.Key), Revision: e.Kv.ModRevision, Deleted: e.Type == clientv3.EventTypeDelete}
-	kv := e.Kv
-	if out.Deleted {
-		kv = e.PrevKv
-	}
-	if kv != nil {
-		out.Value, out.Created, out.Modified = kv.Value, kv.CreateRevision, kv.ModRevision
+	if !out.Deleted {
+		out.Value, out.Created, out.Modified = e.Kv.Value, e.Kv.CreateRevision, e.Kv.ModRevision
 	}
 	return out
+}
+
+// compacted reports whether rev is older than the member's compaction point.
+func (c *Client) compacted(ctx context.Context, rev int64) (bool, error) {
+	_, _, err := c.At(ctx, "/salvor/health", rev)
+	if errors.Is(err, ErrCompacted) {
+		return true, nil
+	}
+	return false, err
 }
 
 // At gives a key as it was at a revision: what wrote it last until then, and whether it

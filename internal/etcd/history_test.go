@@ -41,33 +41,31 @@ func TestHistory(t *testing.T) {
 
 	c := dial(t, m.Member)
 	ctx := wait.Context(t)
-	read := func(since int64, deletions bool) (out []string) {
+	expect := func(since int64, want ...string) {
 		t.Helper()
-		reach, err := c.History(ctx, "/r/", since, deletions, func(x etcd.Change) error {
-			out = append(out, fmt.Sprintf("%s@%d=%s (%d-%d)", x.Key, x.Revision, x.Value, x.Created, x.Modified))
+		var got []string
+		reach, err := c.History(ctx, since, func(x etcd.Change) error {
+			if x.Deleted {
+				got = append(got, fmt.Sprintf("%s@%d deleted", x.Key, x.Revision))
+			} else {
+				got = append(got, fmt.Sprintf("%s@%d=%s (%d-%d)", x.Key, x.Revision, x.Value, x.Created, x.Modified))
+			}
 			return nil
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return append(out, fmt.Sprint(reach))
+		if d := cmp.Diff(want, append(got, fmt.Sprint(reach))); d != "" {
+			t.Errorf("since %d: %s", since, d)
+		}
 	}
-	want := []string{"/r/old@3=1 (2-2)", "/r/a@8=2 (4-5)", "/r/b@11=1 (6-6)", "{1 11}"}
-	if d := cmp.Diff(want, read(0, true)); d != "" {
-		t.Error(d)
-	}
-	if d := cmp.Diff([]string{"/r/b@6=1 (6-6)", "/r/a@10=3 (10-10)", "{6 11}"}, read(6, false)); d != "" {
-		t.Error(d)
-	}
-	if d := cmp.Diff([]string{"{12 11}"}, read(12, true)); d != "" {
-		t.Errorf("nothing has happened since: %s", d)
-	}
+	expect(10, "/r/a@10=3 (10-10)", "/r/b@11 deleted", "{10 11}")
+	expect(12, "{12 11}")
 	if err := c.Compact(ctx, 5); err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff([]string{"/r/a@8=2 (4-5)", "/r/b@11=1 (6-6)", "{5 11}"}, read(0, true)); d != "" {
-		t.Errorf("compacted: %s", d)
-	}
+	expect(0, "/r/a@5=2 (4-5)", "/r/b@6=1 (6-6)", "/elsewhere@7= (7-7)", "/r/a@8 deleted", "/elsewhere@9 deleted",
+		"/r/a@10=3 (10-10)", "/r/b@11 deleted", "{5 11}")
 	if x, ok, err := c.At(ctx, "/r/a", 7); err != nil || !ok || string(x.Value) != "2" || x.Modified != 5 {
 		t.Errorf("at revision 7: %+v, %v, %v", x, ok, err)
 	}
@@ -78,7 +76,12 @@ func TestHistory(t *testing.T) {
 		t.Errorf("at a compacted revision: %v", err)
 	}
 	stop := errors.New("enough")
-	if _, err := c.History(ctx, "/r/", 0, true, func(etcd.Change) error { return stop }); !errors.Is(err, stop) {
+	if _, err := c.History(ctx, 0, func(etcd.Change) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("an error of the caller's: %v", err)
 	}
+	if err := c.Compact(ctx, 11); err != nil {
+		t.Fatal(err)
+	}
+	expect(0, "{11 11}")
+	expect(11, "{11 11}")
 }

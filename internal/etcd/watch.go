@@ -48,7 +48,10 @@ func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, e
 			case r.Created:
 				created = true
 			case r.IsProgressNotify() || len(r.Events) > 0:
-				return WatchOpen, 0, nil
+				// Old members send progress before they cancel a compacted watch (see replay).
+				if gone, _ := c.compacted(ctx, rev); !gone {
+					return WatchOpen, 0, nil
+				}
 			}
 		case <-ask.C:
 			if created {

@@ -1,11 +1,10 @@
 package history
 
 import (
-	"context"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -69,43 +68,40 @@ func (c Clock) Revision(at time.Time) int64 {
 	return r
 }
 
-// ReadClock takes the times that a member's history holds since a revision: when the
-// leases of kube-system were renewed, every few seconds in a control plane that lives,
-// and when events were made. The newest revision gets this machine's time.
-func ReadClock(ctx context.Context, cfg cluster.Config, member string, since int64) (Clock, error) {
-	c, err := dial(ctx, cfg, member)
-	if err != nil {
-		return Clock{}, err
+// NewClock returns the clock of consecutive pages of a history. It relies on the leases in
+// kube-system, which a running control plane renews every few seconds. If there are few, it
+// also uses events, whose times are whole seconds.
+func NewClock(pages []Page) Clock {
+	var marks, events []Mark
+	for _, p := range pages {
+		marks, events = append(marks, p.Leases...), append(events, p.Events...)
 	}
-	defer c.Close()
-	var marks []Mark
-	add := func(revision int64, at time.Time) {
-		if !at.IsZero() {
-			marks = append(marks, Mark{revision, at.UTC()})
-		}
+	if len(marks) <= enoughMarks {
+		marks = append(marks, events...)
 	}
-	var newest int64
-	for _, source := range []struct {
-		prefix string
-		at     func(etcd.Change) time.Time
-	}{{kube.Root + "leases/kube-system/", renewed}, {kube.Root + "events/", made}} {
-		reach, err := c.History(ctx, source.prefix, since, false, func(x etcd.Change) error {
-			add(x.Revision, source.at(x))
-			return nil
-		})
-		if err != nil {
-			return Clock{}, err
-		}
-		if newest = reach.To; len(marks) > enoughMarks {
-			break
-		}
+	if n := len(pages); n > 0 {
+		marks = append(marks, Mark{pages[n-1].Revision, pages[n-1].At})
 	}
-	add(newest, time.Now())
-	return Clock{rising(marks)}, nil
+	return Clock{rising(marks)}
 }
 
-// enoughMarks is how many there have to be for events not to be asked, which may be many.
+// enoughMarks is the number of lease renewals above which events are ignored.
 const enoughMarks = 20
+
+// mark records the time of a write, if its value contains one.
+func (p *Page) mark(x etcd.Change) {
+	add := func(marks *[]Mark, at time.Time) {
+		if !at.IsZero() {
+			*marks = append(*marks, Mark{x.Revision, at.UTC()})
+		}
+	}
+	switch {
+	case strings.HasPrefix(x.Key, kube.Root+"leases/kube-system/"):
+		add(&p.Leases, renewed(x))
+	case strings.HasPrefix(x.Key, kube.Root+"events/") && len(p.Leases) <= enoughMarks:
+		add(&p.Events, made(x))
+	}
+}
 
 func renewed(x etcd.Change) time.Time {
 	l, err := kube.ReadLease(x.Value)

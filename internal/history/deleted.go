@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -31,12 +32,20 @@ type Page struct {
 	Revision  int64 `json:"revision"`
 	// Deleted are the deletions, oldest first.
 	Deleted []Deleted `json:"deleted,omitempty"`
+	// Leases and Events are the revisions that renewed a lease in kube-system or created an
+	// event. At is the host's time at Revision. NewClock combines them.
+	Leases []Mark    `json:"leases,omitempty"`
+	Events []Mark    `json:"events,omitempty"`
+	At     time.Time `json:"at"`
 	// Next is the revision from which the next part begins; 0 after the last one.
 	Next int64 `json:"next,omitempty"`
 }
 
 // pageBytes is how much one answer may hold: it travels as a single message.
 const pageBytes = 4 << 20
+
+// markBytes is about the size of a Mark in JSON.
+const markBytes = 64
 
 var errFull = errors.New("the page is full")
 
@@ -50,28 +59,31 @@ func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (
 	}
 	defer c.Close()
 	var p Page
+	var last int64
 	bytes := 0
-	reach, err := c.History(ctx, kube.Root, since, true, func(x etcd.Change) error {
-		if passing(x.Key) {
-			return nil
-		}
-		if bytes > pageBytes {
+	reach, err := c.History(ctx, since, func(x etcd.Change) error {
+		// A page ends between revisions, because the next one starts at a revision.
+		if x.Revision != last && bytes+markBytes*(len(p.Leases)+len(p.Events)) > pageBytes {
 			p.Next = x.Revision
 			return errFull
 		}
-		bytes += len(x.Value) + len(x.Key)
-		p.Deleted = append(p.Deleted, Deleted{Key: x.Key, Revision: x.Revision, Value: x.Value, Created: x.Created, Modified: x.Modified})
-		return nil
+		last = x.Revision
+		if !x.Deleted {
+			p.mark(x)
+			return nil
+		}
+		if !strings.HasPrefix(x.Key, kube.Root) || passing(x.Key) {
+			return nil
+		}
+		d, err := lastState(ctx, c, x)
+		bytes += len(d.Key) + len(d.Value)
+		p.Deleted = append(p.Deleted, d)
+		return err
 	})
 	if err != nil && !errors.Is(err, errFull) {
 		return Page{}, err
 	}
-	p.Compacted, p.Revision = reach.From, reach.To
-	for i := range p.Deleted {
-		if err := before(ctx, c, &p.Deleted[i]); err != nil {
-			return Page{}, err
-		}
-	}
+	p.Compacted, p.Revision, p.At = reach.From, reach.To, time.Now().UTC()
 	return p, nil
 }
 
@@ -94,22 +106,28 @@ func passing(key string) bool {
 	return false
 }
 
-// before goes back to what an object was before its deletion began: from then on its
-// finalizers are taken away one by one, and a namespace's phase changes.
-func before(ctx context.Context, c *etcd.Client, d *Deleted) error {
-	for len(d.Value) > 0 && d.Modified > d.Created {
-		o, err := kube.Decode(d.Key, d.Value)
-		if err != nil || !o.Deleting {
-			return nil //nolint:nilerr // who reads the value says what is wrong with it
+// lastState returns a deleted object as it was before its deletion began. From then on its
+// finalizers are removed one by one, and a namespace's phase changes.
+func lastState(ctx context.Context, c *etcd.Client, deletion etcd.Change) (Deleted, error) {
+	d := Deleted{Key: deletion.Key, Revision: deletion.Revision}
+	for rev := d.Revision - 1; ; rev = d.Modified - 1 {
+		x, found, err := c.At(ctx, d.Key, rev)
+		if err != nil && !errors.Is(err, etcd.ErrCompacted) {
+			return d, err
 		}
-		x, there, err := c.At(ctx, d.Key, d.Modified-1)
-		if errors.Is(err, etcd.ErrCompacted) || err == nil && !there {
-			return nil
+		if !found {
+			return d, nil
 		}
-		if err != nil {
-			return err
+		d.Value, d.Created, d.Modified = x.Value, x.Created, x.Modified
+		if d.Modified == d.Created || !terminating(d) {
+			return d, nil
 		}
-		d.Value, d.Modified = x.Value, x.Modified
 	}
-	return nil
+}
+
+// terminating reports whether the object has a deletionTimestamp. It is false for a value
+// that cannot be decoded.
+func terminating(d Deleted) bool {
+	o, err := kube.Decode(d.Key, d.Value)
+	return err == nil && o.Deleting
 }

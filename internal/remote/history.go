@@ -11,7 +11,6 @@ import (
 
 const (
 	methodDeleted = "history.deleted"
-	methodClock   = "history.clock"
 	methodAudited = "history.audited"
 )
 
@@ -31,13 +30,6 @@ func (h *Host) Deleted(ctx context.Context, cfg cluster.Config, member string, s
 	return p, err
 }
 
-// Clock asks a member of the host for the times that its history holds since a revision.
-func (h *Host) Clock(ctx context.Context, cfg cluster.Config, member string, since int64) (history.Clock, error) {
-	var c history.Clock
-	err := h.call(ctx, methodClock, historyParams{question: h.question(cfg), Member: member, Since: since}, &c, nil)
-	return c, err
-}
-
 // Audited asks for the deletions that the host's API server has written down since a time.
 func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) (history.Requests, error) {
 	var r history.Requests
@@ -47,10 +39,6 @@ func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) 
 
 func deleted(ctx context.Context, p historyParams, _ func(host.Progress)) (any, error) {
 	return history.Read(ctx, p.Config, p.Member, p.Since)
-}
-
-func clock(ctx context.Context, p historyParams, _ func(host.Progress)) (any, error) {
-	return history.ReadClock(ctx, p.Config, p.Member, p.Since)
 }
 
 func audited(_ context.Context, p historyParams, _ func(host.Progress)) (any, error) {

@@ -49,7 +49,6 @@ func Methods(version string) host.Methods {
 		methodBare:         method(lookBare),
 		methodLand:         method(land),
 		methodDeleted:      method(deleted),
-		methodClock:        method(clock),
 		methodAudited:      method(audited),
 		methodTry:          method(try),
 		methodToken:        method(token),

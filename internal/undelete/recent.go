@@ -49,6 +49,7 @@ func ReadRecent(ctx context.Context, fleet *remote.Fleet) (Recent, error) {
 		return Recent{}, err
 	}
 	var r Recent
+	var pages []history.Page
 	keys := sync.OnceValue(func() kube.Encryption { return machineKeys(ctx, fleet) })
 	for next := int64(1); next > 0; {
 		p, err := host.Deleted(ctx, fleet.Config, member, next)
@@ -63,11 +64,10 @@ func ReadRecent(ctx context.Context, fleet *remote.Fleet) (Recent, error) {
 				r.Deleted = append(r.Deleted, Deleted{Object: o, Revision: d.Revision})
 			}
 		}
-		next = p.Next
+		next, p.Deleted = p.Next, nil
+		pages = append(pages, p)
 	}
-	if r.clock, err = host.Clock(ctx, fleet.Config, member, r.From); err != nil {
-		return r, fmt.Errorf("read the times of member %s: %w", member, err)
-	}
+	r.clock = history.NewClock(pages)
 	if len(r.clock.Marks) > 0 {
 		r.Since = r.clock.Marks[0].At
 	}
