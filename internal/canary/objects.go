@@ -43,7 +43,7 @@ func (w *Way) Find(services, classes []object) []edit.Edit {
 	out := []edit.Edit{w.add(ref(networking, "networkpolicies", w.Name), object{"podSelector": object{"matchLabels": w.labels()}, "ingress": []object{{}}, "egress": []object{{}}})}
 	for _, s := range services {
 		namespace, name, ip := edit.Text(s, "metadata", "namespace"), edit.Text(s, "metadata", "name"), edit.Text(s, "spec", "clusterIP")
-		web := net.ParseIP(ip) != nil && slices.ContainsFunc(edit.List(s, "spec", "ports"), func(p any) bool { return edit.Get(p, "port") == 80.0 })
+		web := net.ParseIP(ip) != nil && slices.ContainsFunc(edit.List(s, "spec", "ports"), func(p any) bool { return fmt.Sprint(edit.Get(p, "port")) == "80" })
 		switch layer, class := kube.LayerOf(namespace, name), classOf(name, classes); {
 		case namespace == Namespace && name == w.Name:
 			w.Service = net.JoinHostPort(ip, "80")

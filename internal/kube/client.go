@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
 // Client asks one API server with the credentials of a kubeconfig. It speaks
@@ -259,10 +260,20 @@ func (c *Client) sendOnce(ctx context.Context, method, path, accept, content str
 	if out == nil || len(b) == 0 {
 		return res.Header, nil
 	}
-	if err := json.Unmarshal(b, out); err != nil {
+	if err := decodeAnswer(b, out); err != nil {
 		return res.Header, fmt.Errorf("%s %s: read the answer: %w", method, path, err)
 	}
 	return res.Header, nil
+}
+
+// decodeAnswer decodes a response. In untyped objects integers become int64, as in the API
+// server: float64 would change those above 2^53. Structs keep encoding/json, which matches
+// field names without regard to case.
+func decodeAnswer(b []byte, out any) error {
+	if _, untyped := out.(*map[string]any); untyped {
+		return utiljson.Unmarshal(b, out)
+	}
+	return json.Unmarshal(b, out)
 }
 
 func statusOf(code int, body []byte) error {

@@ -2,7 +2,6 @@ package recreate
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -43,16 +42,7 @@ func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
 
 // Living gives the object of that name as it is now; false: there is none.
 func (a *API) Living(ctx context.Context, r Ref) (map[string]any, bool, error) {
-	var raw json.RawMessage
-	_, err := a.Do(ctx, http.MethodGet, r.Path(), nil, &raw)
-	if kube.Answered(err, http.StatusNotFound) {
-		return nil, false, nil
-	}
-	if err != nil {
-		return nil, false, err
-	}
-	body, err := Decode(raw)
-	return body, err == nil, err
+	return a.Object(ctx, r.Path())
 }
 
 // UID gives the uid of an owner that lives and is not about to go; false: there is none.

@@ -84,14 +84,14 @@ func (d *differ) lists(path string, a, b []any) {
 	}
 }
 
-// same takes numbers for the same that JSON writes alike.
+// same compares two values of decoded JSON. Numbers of different types can be equal.
 func same(a, b any) bool {
+	if reflect.TypeOf(a) == reflect.TypeOf(b) { // as float64, large integers would be rounded
+		return reflect.DeepEqual(a, b)
+	}
 	x, ok := float(a)
 	y, too := float(b)
-	if ok && too {
-		return x == y
-	}
-	return reflect.DeepEqual(a, b)
+	return ok && too && x == y
 }
 
 // longest is how much of a value is shown.

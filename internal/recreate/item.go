@@ -56,16 +56,6 @@ func Pack(contents [][]byte) [][]byte {
 // Mark tells by a digest what people and their programs have written in an object.
 func Mark(r Ref, body map[string]any) (string, error) {
 	b, err := Encode(Bare(r, body))
-	if err != nil {
-		return "", err
-	}
-	// kube.Client decodes the response to a write with float64 numbers, while API.Living keeps
-	// integers exact. Round both, so that the same object always has the same mark.
-	var rounded map[string]any
-	if err := json.Unmarshal(b, &rounded); err != nil {
-		return "", fmt.Errorf("decode object: %w", err)
-	}
-	b, err = Encode(rounded)
 	return Digest(b), err
 }
 

@@ -28,3 +28,16 @@ func TestLargeIntegersSurviveTheTripToAHost(t *testing.T) {
 		t.Errorf("the result arrived as %+v", got.Tried)
 	}
 }
+
+func TestLargeIntegersDifferInTheirLastDigit(t *testing.T) {
+	object := func(id int64) map[string]any { return map[string]any{"spec": map[string]any{"id": id}} }
+	a, b := object(1234567890123456789), object(1234567890123456788)
+	if d := Differences(Ref{}, a, b); len(d) != 1 || d[0].After != "1234567890123456788" {
+		t.Errorf("got %+v, want one difference", d)
+	}
+	x, errA := Mark(Ref{}, a)
+	y, errB := Mark(Ref{}, b)
+	if x == y || errA != nil || errB != nil {
+		t.Errorf("got the marks %s (%v) and %s (%v), want different ones", x, errA, y, errB)
+	}
+}

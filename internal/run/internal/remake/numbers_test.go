@@ -31,8 +31,11 @@ func TestIntegrationLargeIntegers(t *testing.T) {
 			t.Errorf("want %s in %s", seconds, b)
 		}
 	}
-	_, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), kube.Written{Manager: "people"})
+	created, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), kube.Written{Manager: "people"})
 	c.must(err)
+	if got := created["spec"].(fields)["activeDeadlineSeconds"]; got != int64(2234567890123456789) {
+		t.Errorf("the response was decoded as %T %[1]v", got)
+	}
 	c.add(recreate.Replaced, job, body(1234567890123456789))
 	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
