@@ -62,7 +62,10 @@ func (b *builder) awaitQuarantine(host string, ready StepID) StepID {
 // aftercare ends the restore of old data.
 func (b *builder) aftercare() {
 	q := b.choices.Quarantine
-	if q.Holds {
+	switch {
+	case q.Holds && q.Incomplete:
+		b.warn("quarantine-incomplete")
+	case q.Holds:
 		b.warn("quarantine")
 	}
 	b.plan.Warnings, b.plan.Expect.Excused = append(b.plan.Warnings, q.Warnings...), q.Excused

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,11 @@ func TestAftercareOfOldData(t *testing.T) {
 		if a, ok := s.Action.(action.BuildMember); ok && len(a.Edits) != 2 {
 			t.Errorf("%s would differ from the others", s.ID)
 		}
+	}
+	c.Quarantine.Incomplete = true
+	incomplete, err := plan.Build(w.Facts, d, c)
+	if text := fmt.Sprint(incomplete.Warnings); err != nil || !strings.Contains(text, "INCOMPLETE") || strings.Contains(text, "all that deletes are held") {
+		t.Errorf("an incomplete quarantine: %v: %s", err, text)
 	}
 	for _, id := range []plan.StepID{"record-pods@hm1", "restart-pods@hm1"} {
 		if _, ok := p.Step(id); ok {

@@ -35,6 +35,8 @@ type Proposal struct {
 	Edits []edit.Edit `json:"edits,omitempty"`
 	// Holds tells that they do more than fit the data to today's control plane.
 	Holds bool `json:"holds,omitempty"`
+	// Incomplete reports that some objects could not be read or edited. Warnings lists them.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Restart are pods that know the API by a CA that is gone, by node.
 	Restart map[string][]string `json:"restart,omitempty"`
 	// Policies are the waves that have one.
@@ -78,6 +80,7 @@ func Propose(in *inventory.Inventory, today Present) Proposal {
 	p.Holds = len(p.Edits) > fitted
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		if resource != "secrets" && resource != "configmaps" {
+			p.Incomplete = true
 			p.warn("quarantine.unread", in.Unread[resource], resource)
 		}
 	}

@@ -80,9 +80,7 @@ func (p *Proposal) try(ctx context.Context, db string) error {
 		}
 		return nil
 	})
-	if len(failed) > 0 && p.Holds {
-		p.Warnings = append(p.Warnings, say.New("quarantine.incomplete", len(failed), len(p.Edits)))
-	}
+	p.Incomplete = p.Incomplete || len(failed) > 0
 	p.Edits = slices.DeleteFunc(p.Edits, func(e edit.Edit) bool { return failed[e.Object] })
 	return err
 }

@@ -74,7 +74,7 @@ func TestDroppedEditsMakeTheQuarantineIncomplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Holds stays set: the remaining edits still have to be lifted.
-	if !p.Holds || len(p.Edits) != 1 || len(p.Warnings) != 2 || !strings.Contains(p.Warnings[1].String(), "INCOMPLETE: 1 of 2 edits") {
+	if !p.Holds || len(p.Edits) != 1 || len(p.Warnings) != 1 || !p.Incomplete {
 		t.Errorf("got %+v", p)
 	}
 }

@@ -65,7 +65,9 @@ func (t teller) edited() Section {
 }
 
 // Quarantines tells a recovery that leaves one.
-func Quarantines(p plan.Plan) bool { return warns(p, "warning.quarantine") }
+func Quarantines(p plan.Plan) bool {
+	return warns(p, "warning.quarantine", "warning.quarantine-incomplete")
+}
 
 func warns(p plan.Plan, keys ...string) bool {
 	return slices.ContainsFunc(p.Warnings, func(t say.Text) bool { return slices.Contains(keys, t.Key) })

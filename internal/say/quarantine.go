@@ -22,14 +22,17 @@ var quarantines = map[string]entry{
 	"edit.lifts":        {"Lifts %[1]s.", "解除 %[1]s 的隔离。"},
 	"edit.keeps-retain": {"Keeps Retain: with Delete its disk would go at once.", "保持 Retain：改回 Delete 会立即删除磁盘。"},
 
-	"warning.quarantine":      {"The data is older than the cluster was. Jobs, autoscalers, operators, GitOps and all that deletes are held until `salvor quarantine lift`. --no-quarantine holds nothing.", "数据比集群原有状态旧。Job、自动伸缩、operator、GitOps 及各类删除操作将被隔离，直到执行 `salvor quarantine lift`。加 --no-quarantine 则不隔离。"},
+	"warning.quarantine": {"The data is older than the cluster was. Jobs, autoscalers, operators, GitOps and all that deletes are held until `salvor quarantine lift`. --no-quarantine holds nothing.", "数据比集群原有状态旧。Job、自动伸缩、operator、GitOps 及各类删除操作将被隔离，直到执行 `salvor quarantine lift`。加 --no-quarantine 则不隔离。"},
+	"warning.quarantine-incomplete": {
+		"The data is older than the cluster was, and the quarantine is INCOMPLETE: controllers can act on the objects listed below. Check them before you continue. The rest is held until `salvor quarantine lift`.",
+		"数据比集群原有状态旧，且隔离不完整：控制器仍可操作下列对象，继续之前请先检查。其余部分将被隔离，直到执行 `salvor quarantine lift`。"},
+
 	"warning.lift":            {"A rollback holds all but pods again. It does not take back what they have done by then.", "回滚可以重新隔离（Pod 除外），但不会撤销它们在此期间所做的操作。"},
 	"next.quarantine":         {"The cluster is in QUARANTINE until you lift it: `salvor quarantine show`.", "集群处于隔离状态，需手动解除：`salvor quarantine show`。"},
 	"ask.pods":                {"To accept the end of the pods above: type end. --accept-loss answers this too, unless --keep-pods is given.", "接受终止上述 Pod：输入 end。--accept-loss 也可代答，除非同时指定 --keep-pods。"},
 	"ask.type-pods":           {"Kubelets will end the %[1]s running pods that the data lacks, and empty their emptyDirs. Type end to accept that: ", "kubelet 将终止数据中没有的 %[1]s 个运行中的 Pod，并清空其 emptyDir。输入 end 表示接受："},
 	"quarantine.none":         {"NOTHING IS HELD: the data cannot be read before the restore (%[1]s). For a quarantine, make a file of it with `salvor snapshot salvage` and recover from that.", "不会隔离任何内容：恢复前无法读取数据（%[1]s）。如需隔离，请先用 `salvor snapshot salvage` 生成快照文件，再从该文件恢复。"},
 	"quarantine.not-held":     {"Not held: %[1]s.", "未隔离：%[1]s。"},
-	"quarantine.incomplete":   {"The quarantine is INCOMPLETE: %[1]s of %[2]s edits cannot be made. Check the objects listed as \"Not held\" before you continue.", "隔离不完整：%[2]s 项修改中有 %[1]s 项无法执行。继续之前，请检查标为“未隔离”的对象。"},
 	"quarantine.prefix":       {"NOTHING IS HELD: the Kubernetes data is stored under --etcd-prefix=%[1]s, and the quarantine supports only /registry. Controllers will act on the old data as soon as they start.", "不会隔离任何内容：Kubernetes 数据存放在 --etcd-prefix=%[1]s 下，而隔离仅支持 /registry。控制器启动后会立即按旧数据执行操作。"},
 	"quarantine.unread":       {"%[1]s %[2]s are encrypted or damaged: the quarantine does not know them.", "有 %[1]s 个 %[2]s 已加密或损坏：隔离未考虑它们。"},
 	"quarantine.no-policies":  {"No admission policy can be put into this data: it is from before Kubernetes 1.30, or encrypted. Controllers and operators lose their roles instead; controllers that share one identity are NOT held.", "无法向这份数据写入准入策略：版本早于 Kubernetes 1.30 或已加密。改为收回控制器和 operator 的角色；共用同一身份的控制器不会被隔离。"},
