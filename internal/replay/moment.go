@@ -88,9 +88,9 @@ func ResourceName(path string) string {
 	}
 }
 
-// ParseTime parses a time of day, a date with a time, or a duration before now. A time
-// without a zone is in now's location; the suffix " UTC", which Salvor prints in diagnoses
-// and plans, selects UTC. The empty string returns the zero time.
+// ParseTime parses a time of day, a date with a time, or a duration before now. A time may
+// end in " UTC" or in the abbreviation of now's location, as Salvor prints it. Without a zone
+// it is in now's location. The empty string returns the zero time.
 func ParseTime(s string, now time.Time) (time.Time, error) {
 	if s == "" {
 		return time.Time{}, nil
@@ -98,11 +98,22 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 	if d, err := time.ParseDuration(s); err == nil && d > 0 {
 		return now.Add(-d), nil
 	}
-	// The layout element MST is avoided: it reads unknown zone abbreviations as UTC.
-	text, utc := strings.CutSuffix(s, " UTC")
-	if utc {
-		now = now.UTC()
+	if t, ok := parseLocal(s, now); ok {
+		return t, nil
 	}
+	// The layout element MST is avoided: it reads unknown zone abbreviations as UTC.
+	if i := strings.LastIndex(s, " "); i > 0 {
+		for _, in := range []time.Time{now.UTC(), now} {
+			if t, ok := parseLocal(s[:i], in); ok && t.Format("MST") == s[i+1:] {
+				return t, nil
+			}
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
+}
+
+// parseLocal parses a time in now's location. A time of day is its latest occurrence.
+func parseLocal(text string, now time.Time) (time.Time, bool) {
 	for _, form := range []string{time.TimeOnly, "15:04"} {
 		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
 			y, m, d := now.Date()
@@ -110,13 +121,13 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 			if t.After(now) { // shortly after midnight
 				t = t.AddDate(0, 0, -1)
 			}
-			return t, nil
+			return t, true
 		}
 	}
 	for _, form := range []string{time.RFC3339, "20060102T150405Z0700", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
 		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
-			return t, nil
+			return t, true
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
+	return time.Time{}, false
 }

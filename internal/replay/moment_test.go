@@ -55,7 +55,7 @@ func TestParseTimeAcceptsPrintedTimes(t *testing.T) {
 	for _, text := range []string{
 		"2026-03-01 20:30:00 UTC", "2026-03-01 20:30 UTC", "20:30:00 UTC", "20:30 UTC",
 		"2026-03-01T20:30:00Z", "2026-03-02T04:30:00+08:00", "20260301T203000Z", "20260301T203000.000Z",
-		"2026-03-02 04:30:00", "04:30:00",
+		"2026-03-02 04:30:00", "04:30:00", "2026-03-02 04:30:00 CST",
 	} {
 		if got, err := ParseTime(text, now); err != nil || !got.Equal(want) {
 			t.Errorf("%q: %s, %v, want %s", text, got, err, want)

@@ -133,7 +133,7 @@ func (o Options) span(d time.Duration) string {
 
 const (
 	stampForm = "2006-01-02 15:04:05 UTC"
-	clockForm = "15:04:05"
+	clockForm = "15:04:05 UTC"
 )
 
 func stamp(t time.Time) string { return t.UTC().Format(stampForm) }
