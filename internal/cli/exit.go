@@ -60,7 +60,7 @@ func exitCode(err error) int {
 		return codeUsage
 	case errors.Is(err, host.ErrLocked):
 		return codeLocked
-	case errors.Is(err, errFindings), errors.Is(err, plan.ErrRefused):
+	case errors.Is(err, errFindings), errors.Is(err, plan.ErrRefused), errors.Is(err, workflow.ErrIncomplete):
 		return codeFindings
 	case errors.Is(err, workflow.ErrUnseen), errors.Is(err, plan.ErrUnseen):
 		return codeUnseen

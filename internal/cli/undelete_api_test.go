@@ -228,7 +228,7 @@ func TestIntegrationUndelete(t *testing.T) {
 func (s shop) elsewhere() {
 	s.Helper()
 	other := apiserver.Start(s.TB)
-	out := unwrapped(s.salvor(codeOK, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
+	out := unwrapped(s.salvor(codeFindings, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
 		s.Errorf("what the other cluster does not know is not said:\n%s", out)
 	}
@@ -258,7 +258,7 @@ func (s shop) isBack(before map[recreate.Ref]fields) {
 			s.Errorf("%s is missing", r)
 			continue
 		case r.Name == "old":
-			if n := now["spec"].(fields)["replicas"]; n != 0.0 {
+			if n := now["spec"].(fields)["replicas"]; n != int64(0) {
 				s.Errorf("%s starts without its volume: %v", r, n)
 			}
 			continue
@@ -330,6 +330,17 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 	if out := s.salvor(codeOK, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they are there as they were") {
 		t.Errorf("nothing to do:\n%s", out)
 	}
+
+	// One refused object does not keep the others back, and no command reports a full success.
+	s.remove(taken)
+	const partly = "Only partly done. Requested objects that are NOT restored (1): ConfigMap default/disliked."
+	folder := s.says(codeFindings, "undelete cm -n default --yes", partly, "!Done and verified")
+	if _, there := s.get(taken); !there {
+		t.Errorf("%s was not restored", taken)
+	}
+	s.says(codeFindings, "verify "+folder, partly)
+	s.says(codeOK, "report "+folder+" -o json", `"outcome": "incomplete"`)
+	s.says(codeOK, "rollback --yes "+folder)
 }
 
 // TestIntegrationUndeleteAt brings a changed object back as it was at a time, and takes objects from a

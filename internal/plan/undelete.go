@@ -20,14 +20,39 @@ func Manager(caseName string) string { return "salvor-" + caseName }
 
 // Undelete makes the plan that makes objects again, through the API server of a host. They
 // are in the order in which that is done, and their contents are brought there for it.
-func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName string) (Plan, error) {
+// omitted are the requested objects that cannot be restored.
+func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName string, omitted ...string) (Plan, error) {
 	if len(objects) == 0 {
 		return Compose(TaskUndelete, cfg, caseName, nil)
 	}
 	h, _ := cfg.Host(host)
 	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: BroughtTo(h, caseName),
 		Aside: filepath.Join(h.State(), "replaced", caseName), Manager: Manager(caseName)}}
-	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a}})
+	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a}}, omittedWarnings(omitted)...)
+}
+
+const omittedKey = "undelete.warning.omitted"
+
+func omittedWarnings(omitted []string) []say.Text {
+	const shown = 20
+	if len(omitted) == 0 {
+		return nil
+	}
+	names := strings.Join(omitted[:min(len(omitted), shown)], ", ")
+	if len(omitted) > shown {
+		names += ", …"
+	}
+	return []say.Text{say.New(omittedKey, len(omitted), names)}
+}
+
+// Omitted returns the warning that lists what was requested but is not in the plan. A plan
+// that has one is never reported as a full success.
+func (p Plan) Omitted() (warning say.Text, found bool) {
+	i := slices.IndexFunc(p.Warnings, func(t say.Text) bool { return t.Key == omittedKey })
+	if i < 0 {
+		return say.Text{}, false
+	}
+	return p.Warnings[i], true
 }
 
 // operatorWarnings names the kinds of custom resources that steps remove: what their

@@ -20,6 +20,7 @@ const (
 	OutcomeStopped    Outcome = "stopped"     // a step failed
 	OutcomeUnverified Outcome = "unverified"  // all was done, and there is no verdict
 	OutcomeNotProven  Outcome = "not-proven"  // the verdict did not pass
+	OutcomeIncomplete Outcome = "incomplete"  // the verdict passed, but the plan omits objects that were requested
 	OutcomeRecovered  Outcome = "recovered"   // the verdict passed
 	OutcomeRolledBack Outcome = "rolled-back" // the plan took another case back
 	OutcomeCleanedUp  Outcome = "cleaned-up"  // the plan removed what another case had left
@@ -50,6 +51,9 @@ func OutcomeOf(c casefile.Case) Outcome {
 		return OutcomeUnverified
 	case !c.Verdict.Passed:
 		return OutcomeNotProven
+	}
+	if _, omits := c.Plan.Omitted(); omits {
+		return OutcomeIncomplete
 	}
 	return OutcomeRecovered
 }
@@ -85,7 +89,7 @@ func (o Outcome) mark() Mark {
 
 // carriedOut tells whether all steps were done.
 func (o Outcome) carriedOut() bool {
-	return o == OutcomeUnverified || o == OutcomeNotProven || o == OutcomeRecovered
+	return o == OutcomeUnverified || o == OutcomeNotProven || o == OutcomeIncomplete || o == OutcomeRecovered
 }
 
 // begun tells whether any step may have been done.

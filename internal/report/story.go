@@ -35,6 +35,9 @@ func (t teller) headline() string {
 	o := t.o
 	text := o.say("outcome." + string(t.outcome))
 	switch {
+	case t.outcome == OutcomeIncomplete:
+		omitted, _ := t.c.Plan.Omitted()
+		text += " " + o.text(omitted)
 	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
 		text = o.say("outcome.done")
 	case !t.outcome.carriedOut() || t.c.Plan.Loss.NoneKnown():

@@ -59,6 +59,8 @@ func (t teller) next() Section {
 		s.items([]string{o.say("next.verify", t.c.Name)})
 	case OutcomeNotProven:
 		s.items(t.afterFailure())
+	case OutcomeIncomplete:
+		s.items([]string{o.say("next.omitted")})
 	case OutcomeRecovered:
 		s.items(t.afterRecovery())
 	case OutcomeRolledBack, OutcomeCleanedUp:

@@ -82,6 +82,8 @@ var errorTexts = []entry{
 	{"etcd's own history, which reaches back to about %s", "etcd 自身的历史（可追溯到约 %s）"},
 	{"etcd's own history reaches back to about %s only", "etcd 自身的历史只能追溯到约 %s"},
 	{"no API server answers: it has to serve before objects can be brought back", "没有 API server 应答：须先恢复其服务，才能找回对象"},
+	{"not all requested objects were restored", "并非所有请求的对象都已恢复"},
+	{"fix the cause, then run the same `salvor undelete` command again", "排除原因后，再次执行相同的 `salvor undelete` 命令"},
 	{"nothing of it can be brought back", "其中没有可以恢复的对象"},
 	{"%s is of another cluster: its kube-system is %s, here it is %s", "%s 属于另一个集群：其 kube-system 为 %s，此处为 %s"},
 	{"context deadline exceeded", "超时"},

@@ -46,6 +46,7 @@ var undeletes = map[string]entry{
 	"undelete.why.not-served":  {"this API server does not serve that kind, or not in that version{; of its group it serves %[1]s}", "此 API server 不提供该类型或该版本{；该组提供的版本：%[1]s}"},
 	"undelete.why.refused":     {"the API server refuses: %[1]s", "API server 拒绝：%[1]s"},
 
+	"undelete.warning.omitted": {"Requested objects that are NOT restored (%[1]s): %[2]s.", "以下请求的对象不会恢复（%[1]s 个）：%[2]s。"},
 	"undelete.warning.operators": {
 		"Custom resources are removed (%[1]s). Their operator may then delete what it keeps for them, such as volumes and databases, with all DATA, old and new. Save that first.",
 		"将删除自定义资源（%[1]s）。其 operator 随后可能删除为它们管理的卷、数据库等，连同全部新旧数据。请先备份这些数据。"},

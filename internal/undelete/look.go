@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -22,8 +21,8 @@ type Preview struct {
 	Changes []recreate.Tried
 	Left    []recreate.Tried
 
-	// blocked are the objects that were requested by name and cannot be restored.
-	blocked []string
+	// omitted are the objects in Left that make the result incomplete.
+	omitted []string
 }
 
 // Nothing is the answer of a preview without changes: no error where all is there as it
@@ -96,14 +95,7 @@ func Look(ctx context.Context, fleet *remote.Fleet, from Pool, p Picked, c Choic
 // preview sorts the results of a dry run into changes and objects that are left alone.
 func preview(host string, p Picked, tried []recreate.Tried) Preview {
 	out := Preview{Host: host, Left: slices.Clone(p.Left)}
-	named := map[recreate.Need]bool{}
-	for _, o := range p.Objects {
-		named[o.ID()] = o.Named
-	}
 	for _, t := range tried {
-		if named[t.ID()] && t.Why == recreate.WhyRefused {
-			out.blocked = append(out.blocked, t.String())
-		}
 		switch {
 		case t.Change != "":
 			out.Changes = append(out.Changes, t)
@@ -111,19 +103,31 @@ func preview(host string, p Picked, tried []recreate.Tried) Preview {
 			out.Left = append(out.Left, t)
 		}
 	}
+	for _, t := range out.Left {
+		if omitted(t.Why, p.named[t.ID()]) {
+			out.omitted = append(out.omitted, t.String())
+		}
+	}
 	return out
+}
+
+// omitted reports whether an object that is left alone makes the result incomplete. That is
+// so if it cannot be restored. An object that undelete skips on purpose, such as a Pod that
+// its controller recreates, counts only if it was requested by name.
+func omitted(why recreate.Why, named bool) bool {
+	switch why {
+	case recreate.WhySame, recreate.WhyExists:
+		return false
+	case recreate.WhyRefused, recreate.WhyNotServed, recreate.WhyEnding, recreate.WhyClaim, recreate.WhyUnreadable:
+		return true
+	default:
+		return named
+	}
 }
 
 // Plan makes the plan of a preview, and the contents that have to be brought to its host
 // before it is carried out. The plan has their digests only: they may be secrets.
-//
-// Plan fails if the API server refuses an object that was requested by name: restoring only
-// the others would be reported as a success.
 func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.File, error) {
-	if len(p.blocked) > 0 {
-		return plan.Plan{}, nil, fmt.Errorf("%w: the API server refuses %s, so nothing was changed: fix the cause shown above, or name only the other objects",
-			plan.ErrRefused, strings.Join(p.blocked, ", "))
-	}
 	var items []recreate.Item
 	var contents [][]byte
 	for _, t := range p.Changes {
@@ -142,6 +146,6 @@ func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.F
 	for _, b := range recreate.Pack(contents) {
 		files = append(files, bundle.File{Data: b, Mode: 0o600})
 	}
-	made, err := plan.Undelete(cfg, p.Host, items, caseName)
+	made, err := plan.Undelete(cfg, p.Host, items, caseName, p.omitted...)
 	return made, files, err
 }

@@ -1,34 +1,39 @@
 package undelete
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/recreate"
 )
 
-func TestPlanFailsIfANamedObjectIsRefused(t *testing.T) {
+func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 	one := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "shop", Name: "one"}
 	two := one
 	two.Name = "two"
+	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}
 	for _, c := range []struct {
-		named bool
-		why   recreate.Why
-		fails bool
+		why            recreate.Why
+		named, omitted bool
 	}{
-		{true, recreate.WhyRefused, true},
-		{true, recreate.WhySame, false},
-		{true, recreate.WhyExists, false},
-		{false, recreate.WhyRefused, false},
+		{recreate.WhyRefused, true, true},
+		{recreate.WhyRefused, false, true},
+		{recreate.WhyNotServed, false, true},
+		{recreate.WhyEnding, false, true},
+		{recreate.WhyUnreadable, false, true},
+		{recreate.WhyToken, true, true},
+		{recreate.WhyToken, false, false},
+		{recreate.WhySame, true, false},
+		{recreate.WhyExists, true, false},
 	} {
-		picked := Picked{Objects: []recreate.Object{{Ref: one, Named: true}, {Ref: two, Named: c.named}}}
-		p := preview("cp-1", picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}})
-		_, _, err := Plan(cluster.Config{}, p, "case")
-		if fails := errors.Is(err, plan.ErrRefused) && strings.Contains(err.Error(), "ConfigMap shop/two"); fails != c.fails {
-			t.Errorf("%+v: got %v", c, err)
+		picked := Picked{named: map[recreate.Need]bool{two.ID(): c.named}}
+		p, _, err := Plan(cfg, preview("cp-1", picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}), "case")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if warning, found := p.Omitted(); found != c.omitted || found && !strings.Contains(warning.String(), "ConfigMap shop/two") {
+			t.Errorf("%+v: got %v", c, p.Warnings)
 		}
 	}
 }

@@ -39,6 +39,9 @@ func (m *Missing) Hint() string { return m.hint }
 type Picked struct {
 	Objects []recreate.Object
 	Left    []recreate.Tried
+
+	// named are the objects that were requested as KIND/NAME.
+	named map[recreate.Need]bool
 }
 
 // Pick finds what is wanted, and with it what that stands on.
@@ -54,7 +57,7 @@ func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 	if err != nil {
 		return Picked{}, err
 	}
-	c := choice{pool: p, wanted: w, taken: map[recreate.Need]bool{}}
+	c := choice{pool: p, wanted: w, taken: map[recreate.Need]bool{}, out: Picked{named: map[recreate.Need]bool{}}}
 	for _, f := range found {
 		o, err := p.get(ctx, f.entry)
 		if err != nil {
@@ -225,7 +228,7 @@ func (c *choice) take(o Object, named, beneath bool) {
 	if c.taken[o.ID()] {
 		return
 	}
-	c.taken[o.ID()] = true
+	c.taken[o.ID()], c.out.named[o.ID()] = true, named
 	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: beneath}
 	why, detail := recreate.WhyUnreadable, o.Unreadable
 	if detail == "" {

@@ -73,10 +73,13 @@ func (w *Workflow) Judge(ctx context.Context, fleet *remote.Fleet, folder casefi
 }
 
 // Outcome is the error that a verdict stands for, with what to do now; nil for one that is
-// passed.
+// passed, unless the plan omits part of the request.
 func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 	report := folder.Path("report.md")
+	_, omits := p.Omitted()
 	switch {
+	case v.Passed && omits:
+		return advise.With(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:
 		return nil
 	case p.Task.WayBack() != "":

@@ -26,6 +26,8 @@ var (
 	ErrUnseen = errors.New("too little could be observed to say")
 	// ErrVerdict tells that what was recovered is not proven.
 	ErrVerdict = errors.New("verification failed: the cluster is not proven to be well")
+	// ErrIncomplete reports a verified plan that did only part of what was requested.
+	ErrIncomplete = errors.New("not all requested objects were restored")
 	// ErrUnproven tells that a backup is not proven.
 	ErrUnproven = errors.New("the backup is not proven")
 	// ErrStale tells that a cluster has changed since its plan was made.
