@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -153,13 +154,28 @@ func findBalancerNotFromUs(v view) []sighting {
 func findBalancerUnready(v view) []sighting {
 	var out []sighting
 	for _, a := range v.balancers() {
-		if a.api.Ready.OK && !a.api.Ready.Value.OK && v.serving() > 0 && !v.strange(a.api) {
+		if a.api.Ready.OK && !a.api.Ready.Value.OK && v.serving() > 0 && !v.strange(a.api) && v.mayBeUnreadyServer(a.api) {
 			out = append(out, sighting{a.api.URL, []any{a.host, v.serving()},
 				[]string{fmt.Sprintf("from %s: %s/readyz says %d (%s); %d API server(s) are ready", a.host, a.api.URL, a.api.Ready.Value.Status,
 					strings.Join(a.api.Ready.Value.Failed, ", "), v.serving())}})
 		}
 	}
 	return merged(out)
+}
+
+// mayBeUnreadyServer reports whether a failed /readyz behind a load balancer can come from a
+// server that should be out of rotation: one that is not ready when asked directly, was not
+// asked, or is not in the configuration. Otherwise a ready server failed a single request,
+// as happens on a busy cluster, and the load balancer is not at fault.
+func (v view) mayBeUnreadyServer(answer cluster.APIServer) bool {
+	direct := v.apis(true)
+	unready := func(d apiView) bool { return d.api.Layer != cluster.LayerNone && !ready(d.api) }
+	if len(direct) < len(v.facts.Config.APIServers()) || slices.ContainsFunc(direct, unready) {
+		return true
+	}
+	return !slices.ContainsFunc(append(direct, v.outside(true)...), func(d apiView) bool {
+		return d.api.Certificate.Value.SHA256 == answer.Certificate.Value.SHA256
+	})
 }
 
 // findBalancerOther finds an address behind which a certificate is shown that

@@ -70,6 +70,7 @@ func apiFixtures() []Fixture {
 		}},
 		{Code: diagnose.BalancerUnready, Break: func(w *World) {
 			w.Balancer("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
+			w.Balancer("m1").Certificate.Value.SHA256 = "sha-of-a-fourth-server"
 		}},
 		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Balancer("m1").Certificate.Value.Issuer = "CN=another" }},
 	}
@@ -92,6 +93,7 @@ func balancerFixtures() []Fixture {
 		}},
 		{Code: diagnose.BalancerUnready, Break: func(w *World) {
 			w.Outer().Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
+			w.Outer().Certificate.Value.SHA256 = "sha-of-a-fourth-server"
 		}},
 		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Outer().Certificate.Value.Issuer = "CN=another" }},
 	}
