@@ -112,6 +112,9 @@ func (v view) causedBy(found []Finding, f Finding, cause Code) bool {
 		if o.Code != cause || meek(cause) && o.Confidence == Possible && f.Confidence == Certain {
 			continue
 		}
+		if cause == TooManyOpenFiles && !v.etcdOutOfFiles(o.Subject) {
+			continue
+		}
 		if h := v.hostOf(o.Subject); h == "" || host == "" || h == host {
 			return true
 		}

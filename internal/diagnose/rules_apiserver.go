@@ -85,9 +85,7 @@ func apiServerRules() []rule {
 // MemberStopped covers only a member with intact files, so the other reasons for a
 // member to be down are listed too.
 func etcdCauses() []Code {
-	// Any component's log raises TooManyOpenFiles, also while etcd is serving.
-	memberDown := slices.DeleteFunc(startCauses(), func(c Code) bool { return c == TooManyOpenFiles })
-	return append(memberDown, DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
+	return append(startCauses(), DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
 		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
 }
 

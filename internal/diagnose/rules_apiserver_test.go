@@ -39,3 +39,15 @@ func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
 		t.Errorf("want both findings, and no cause for the etcd errors: %+v", d.Findings)
 	}
 }
+
+func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
+	for component, want := range map[string]bool{"etcd": true, "kubelet": false} {
+		w := unready(stories.Control().Dead("m2"), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", component, cluster.SaidTooManyFiles, 5)
+		d := diagnose.Diagnose(w.Facts)
+		for _, code := range []diagnose.Code{diagnose.MemberStopped, diagnose.APIEtcdUnreachable} {
+			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, diagnose.TooManyOpenFiles) != want {
+				t.Errorf("in the log of %s: %s is found: %v, with the causes %v", component, code, found, f.CausedBy)
+			}
+		}
+	}
+}

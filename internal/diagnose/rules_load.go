@@ -101,6 +101,12 @@ func loadRules() []rule {
 	}
 }
 
+// etcdOutOfFiles reports whether etcd's own log is behind a TooManyOpenFiles finding. The
+// limit is per process, so another component's log does not explain a failure of etcd.
+func (v view) etcdOutOfFiles(subject string) bool {
+	return slices.ContainsFunc(v.said(cluster.SaidTooManyFiles), func(s said) bool { return s.subject == subject && s.component == "etcd" })
+}
+
 // findOutOfMemory finds the hosts whose kernel says that it killed for want of
 // memory, or on which who started a process says so of its control group. Where
 // the kernel cannot be heard, a SIGKILL of what is down may be one, too.
