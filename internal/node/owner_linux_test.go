@@ -144,7 +144,7 @@ func rerunAsNobody(t *testing.T, env ...string) {
 	case err != nil:
 		t.Errorf("the test failed as an ordinary user: %v\n%s", err, out)
 	case !bytes.Contains(out, []byte("--- PASS: "+t.Name())):
-		t.Skipf("the test did not run as an ordinary user:\n%s", out)
+		t.Skipf("the test did not run as an ordinary user: %q", out)
 	}
 }
 
