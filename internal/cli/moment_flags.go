@@ -34,7 +34,7 @@ func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 			n++
 		}
 	}
-	moment := func(at string) cluster.Source { return cluster.Source{Kind: cluster.SourceVault, Name: "newest@" + at} }
+	moment := cluster.VaultSource(cluster.NewestBackup).At
 	switch {
 	case n > 1:
 		return cluster.Source{}, usageError{errors.New("--source, --at, --revision and --before exclude each other")}

@@ -208,7 +208,7 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 	if err != nil {
 		return err
 	}
-	if name == "newest" {
+	if name == cluster.NewestBackup {
 		name = ""
 	}
 	return a.withVault(ctx, &o.vault, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {

@@ -167,7 +167,7 @@ func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, 
 	if f.from == "" {
 		o.Config = a.load // no vault can stand in for it
 	}
-	return undelete.Open(ctx, undelete.From{Source: f.from, At: at, Options: o})
+	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(f.from), At: at, Options: o})
 }
 
 // undeleteTarget prepares the machines of the cluster that gets the objects: for one that a

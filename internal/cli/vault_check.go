@@ -69,7 +69,7 @@ func chosen(cat vault.Catalogue, names []string, all bool) ([]catalog.Entry, err
 		return cat.Entries, nil
 	}
 	if len(names) == 0 {
-		names = []string{"newest"}
+		names = []string{cluster.NewestBackup}
 	}
 	var entries []catalog.Entry
 	for _, n := range names {

@@ -61,7 +61,7 @@ Example:
 			return usageError{errors.New("say what to fetch: --snapshot FILE, --bundle DIR, --salvor-yaml FILE")}
 		}
 		name := ""
-		if len(list) == 1 && list[0] != "newest" {
+		if len(list) == 1 && list[0] != cluster.NewestBackup {
 			name = list[0]
 		}
 		t := &workflow.Transfer{Show: a.bytesProgress("fetch")}

@@ -37,7 +37,7 @@ func (a *app) volumesCommand() *cobra.Command {
 			if err := a.formats("text", "json"); err != nil {
 				return err
 			}
-			s, err := a.openSource(c, append(list, "live")[0], &source)
+			s, err := a.openSource(c, append(list, string(cluster.SourceLive))[0], &source)
 			if err != nil {
 				return err
 			}

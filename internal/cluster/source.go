@@ -29,6 +29,18 @@ type Source struct {
 	Name string
 }
 
+// NewestBackup stands for the newest backup wherever a backup's ID is expected.
+const NewestBackup = "newest"
+
+// VaultSource returns the source for a backup's ID, or for NewestBackup.
+func VaultSource(id string) Source { return Source{Kind: SourceVault, Name: id} }
+
+// At returns the vault source s at a moment: a time, a revision, a deletion or "end".
+func (s Source) At(moment string) Source {
+	s.Name += "@" + moment
+	return s
+}
+
 // ParseSource parses a source as written on the command line and in candidate IDs.
 // Text in no other form is a file path.
 func ParseSource(text string) Source {

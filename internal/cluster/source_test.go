@@ -2,6 +2,12 @@ package cluster
 
 import "testing"
 
+func TestVaultSourceAt(t *testing.T) {
+	if got, want := VaultSource(NewestBackup).At("15:04:05"), ParseSource("vault:newest@15:04:05"); got != want {
+		t.Errorf("got %#v, want %#v", got, want)
+	}
+}
+
 func TestParseSource(t *testing.T) {
 	for text, want := range map[string]Source{
 		"":                           {},

@@ -72,7 +72,7 @@ func (o Options) remark(format string, args ...any) {
 	}
 }
 
-func (o Options) config(what string) (cluster.Config, error) {
+func (o Options) config(what cluster.Source) (cluster.Config, error) {
 	if o.Config == nil {
 		return cluster.Config{}, fmt.Errorf("open %s: no salvor.yaml is given", what)
 	}
@@ -81,7 +81,7 @@ func (o Options) config(what string) (cluster.Config, error) {
 
 // openBackup fetches a backup's snapshot. Its file has no name as soon as it is open.
 func (s *Source) openBackup(ctx context.Context, id string, o Options) (err error) {
-	cfg, err := o.config("vault:" + id)
+	cfg, err := o.config(cluster.VaultSource(id))
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func backupName(c backup.Candidate) string {
 // openLive copies what Kubernetes keeps in the most advanced living member. It is asked
 // on its own machine, where its certificates are.
 func (s *Source) openLive(ctx context.Context, o Options) error {
-	cfg, err := o.config("live")
+	cfg, err := o.config(cluster.Source{Kind: cluster.SourceLive})
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -76,7 +77,7 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 			end = headers[0].End().Revision
 		}
 		if end >= revision {
-			holding = append(holding, fmt.Sprintf("vault:%s@%d", s.bases[i].ID, revision))
+			holding = append(holding, cluster.VaultSource(s.bases[i].ID).At(strconv.FormatInt(revision, 10)).String())
 		}
 		if end > reach {
 			best, reach = s, end

@@ -14,9 +14,8 @@ import (
 
 // From says where objects are taken from.
 type From struct {
-	// Source is named as package objects takes it; empty for what the living etcd still
-	// knows of deleted ones.
-	Source string
+	// Source has the objects. The zero value takes the deleted ones from etcd's own history.
+	Source cluster.Source
 	// At is the time as of which they are wanted; zero for the newest.
 	At time.Time
 	// Options find and open the source, and lead to the machines.
@@ -37,23 +36,18 @@ func (o *Opened) Close() error {
 	return o.source.Close()
 }
 
-// The sources of which --at chooses a moment.
-const (
-	live   = "live"
-	newest = "vault:newest"
-)
-
 // Open opens what objects are taken from.
 func Open(ctx context.Context, f From) (*Opened, error) {
-	o := f.Options
+	o, newest := f.Options, cluster.VaultSource(cluster.NewestBackup)
+	unnamed := f.Source.Kind == ""
 	switch {
-	case f.At.IsZero() || f.Source == "" || f.Source == live:
+	case f.At.IsZero() || unnamed || f.Source.Kind == cluster.SourceLive:
 	case f.Source == newest:
-		f.Source, f.At = newest+"@"+f.At.Format(time.RFC3339Nano), time.Time{}
+		f.Source, f.At = newest.At(f.At.Format(time.RFC3339Nano)), time.Time{}
 	default:
-		return nil, &Missing{"--at chooses a time of etcd's own history, or a backup with --from vault:newest", "leave it out: " + f.Source + " is of one moment"}
+		return nil, &Missing{"--at chooses a time of etcd's own history, or a backup with --from vault:newest", "leave it out: " + f.Source.String() + " is of one moment"}
 	}
-	if f.Source == "" || !f.At.IsZero() {
+	if unnamed || !f.At.IsZero() {
 		r, err := f.recent(ctx)
 		if err != nil {
 			return nil, err
@@ -62,15 +56,15 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 			return &Opened{Pool: r.Pool()}, nil
 		}
 		if o.Revision = r.clock.Revision(f.At); o.Revision < r.From {
-			if cfg, err := f.Config(); err == nil && f.Source == "" && cfg.Vault != nil && cfg.Vault.Log.Every > 0 {
+			if cfg, err := f.Config(); err == nil && unnamed && cfg.Vault != nil && cfg.Vault.Log.Every > 0 {
 				f.Source = newest // the shipped log reaches further
 				return Open(ctx, f)
 			}
 			return nil, &Missing{fmt.Sprintf("etcd's own history reaches back to about %s only", r.Since.Local().Format(time.DateTime)), "--from vault:newest looks into the newest backup, and `salvor vault ls` lists all"}
 		}
-		f.Source = live
+		f.Source = cluster.Source{Kind: cluster.SourceLive}
 	}
-	s, err := objects.Open(ctx, f.Source, o)
+	s, err := objects.Open(ctx, f.Source.String(), o)
 	if err != nil {
 		return nil, err
 	}

@@ -65,7 +65,7 @@ func dbOf(f cluster.Facts, source diagnose.Candidate) (host, path string) {
 
 // Inventory reads the objects of the living etcd.
 func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventory.Inventory, error) {
-	s, err := objects.Open(ctx, "live", objects.Options{Config: func() (cluster.Config, error) { return cfg, nil }, Fleet: w.Fleet})
+	s, err := objects.Open(ctx, string(cluster.SourceLive), objects.Options{Config: func() (cluster.Config, error) { return cfg, nil }, Fleet: w.Fleet})
 	if err != nil {
 		return nil, err
 	}
