@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/internal/plan"
 )
 
 // atThePrompt has do ask a person who types y first, in each language. agreed is what do
@@ -54,7 +55,7 @@ func TestAskedForAHostKey(t *testing.T) {
 
 func TestAskedToPutBack(t *testing.T) {
 	atThePrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(a *app) bool {
-		err := a.agreePutBack(t.Context(), false)
+		_, err := a.putBackApprover(false)(t.Context(), plan.Plan{})
 		if err != nil && !errors.Is(err, errDeclined) {
 			t.Errorf("it ends with %v, want %v", err, errDeclined)
 		}

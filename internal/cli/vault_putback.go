@@ -14,9 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -75,7 +73,7 @@ Example:
 	f.BoolVar(&p.any, "any-cluster", false, "take a backup of whatever cluster")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		name := ""
-		if len(list) == 1 && list[0] != "newest" {
+		if len(list) == 1 && list[0] != cluster.NewestBackup {
 			name = list[0]
 		}
 		return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
@@ -115,62 +113,33 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 	if err != nil {
 		return err
 	}
-	caseName, err := workflow.NewCase(fleet)
+	result, err := a.workflow().PutBack(ctx, fleet, workflow.PutBackRequest{
+		Case:  workflow.Case{DryRun: p.dry, Approve: a.putBackApprover(p.yes), Progress: a.showProgress},
+		Lines: lines, Replace: p.replace, OtherMachine: p.other,
+		Compared: func() error { return a.showPutBack(lines, p.replace) },
+	})
 	if err != nil {
 		return err
 	}
-	if err := fleet.Lock(ctx, host.NewOwner(caseName)); err != nil {
-		return err
-	}
-	workflow.LookBare(ctx, cfg, lines, p.replace, p.other)
-	changes, err := a.showPutBack(lines, p.replace)
-	if err != nil {
-		return err
-	}
-	if changes && !p.dry {
-		if err := a.agreePutBack(ctx, p.yes); err != nil {
-			return err
-		}
-		if err := a.putAll(ctx, fleet, lines, p.replace, caseName); err != nil {
-			return err
-		}
-	} else {
-		caseName = ""
+	caseName := ""
+	if result.Verdict != nil {
+		caseName = result.Plan.Case
 	}
 	return a.putBackEnd(lines, c.ID, caseName, cfg, b, p, ours)
 }
 
-func (a *app) agreePutBack(ctx context.Context, yes bool) error {
-	if yes {
-		return nil
+// putBackApprover asks for approval of the differences that showPutBack has printed.
+func (a *app) putBackApprover(yes bool) workflow.Approver {
+	const accepted = "accepted: files of a backup"
+	return func(ctx context.Context, _ plan.Plan) (string, error) {
+		switch {
+		case yes:
+			return accepted, nil
+		case !a.answers():
+			return "", advise.With(errDeclined, "to write without being asked, add --yes")
+		}
+		return accepted, a.askFor(ctx, "yes", say.New("ask.type-files"))
 	}
-	if !a.answers() {
-		return advise.With(errDeclined, "to write without being asked, add --yes")
-	}
-	return a.askFor(ctx, "yes", say.New("ask.type-files"))
-}
-
-// putAll has a plan put the files in their place, and reads how it went on each machine.
-func (a *app) putAll(ctx context.Context, fleet *remote.Fleet, lines []*workflow.PutBackLine, replace []string, caseName string) error {
-	w := a.workflow()
-	folder, p, err := w.PlanPutBack(ctx, fleet, lines, replace, caseName)
-	if errors.Is(err, plan.ErrNothingToDo) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	update, done := a.showProgress(p)
-	err = w.CarryOut(ctx, fleet, folder, p, "accepted: files of a backup", update)
-	done()
-	if err != nil {
-		return err
-	}
-	if err := workflow.ReadPutBack(folder, lines); err != nil {
-		return err
-	}
-	_, err = w.Judge(ctx, fleet, folder, p, 0)
-	return err
 }
 
 // putBackEnd says what was done and what comes next, and writes salvor.yaml where

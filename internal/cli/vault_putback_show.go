@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,23 +9,22 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// showPutBack shows the difference, and tells whether there is anything to do.
-func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) (changes bool, err error) {
+// showPutBack prints how the hosts differ from the backup.
+func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error {
 	for _, l := range lines {
 		if l.Why != "" {
 			continue // said in the end
 		}
-		changes = changes || l.Changes(replace)
 		count := map[putback.Standing]int{}
 		for _, s := range l.Files {
 			count[s.Standing]++
 		}
 		if err := a.tell("%s (%s): %d missing, %d as in the backup, %d differ\n", l.Host, l.Hostname, count[putback.Missing], count[putback.Same], count[putback.Differs]); err != nil {
-			return false, err
+			return err
 		}
 		if count[putback.Missing] > 0 {
 			if err := a.tell("  write    %s\n", folders(l.Files)); err != nil {
-				return false, err
+				return err
 			}
 		}
 		for _, s := range l.Files {
@@ -39,16 +36,16 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) (chan
 				word = "REPLACE"
 			}
 			if err := a.tell("  %s  %s: %s\n", a.word(word), s.Path, s.Why); err != nil {
-				return false, err
+				return err
 			}
 		}
 		if l.Changes(replace) && l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed" {
 			if err := a.tell("  STOP     the kubelet, which is %s\n", l.Kubelet); err != nil {
-				return false, err
+				return err
 			}
 		}
 	}
-	return changes, nil
+	return nil
 }
 
 // folders counts missing files by the first two parts of their paths.
@@ -128,7 +125,7 @@ func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string
 	if done == 0 {
 		return nil
 	}
-	if _, err := os.Stat(filepath.Join(a.cases, caseName)); caseName != "" && err == nil {
+	if caseName != "" {
 		if err := a.say("`salvor rollback %s` takes it back.\n", caseName); err != nil {
 			return err
 		}

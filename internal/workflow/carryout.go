@@ -14,9 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/run"
 )
 
-// CarryOut runs a plan. accepted are the words with which the operator has agreed to it;
+// carryOut runs a plan. accepted are the words with which the operator has agreed to it;
 // they are empty on a resume, where the journal holds them. watch is told each event.
-func (w *Workflow) CarryOut(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
+func (w *Workflow) carryOut(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
 	r := run.Runner{Fleet: fleet, Case: folder, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
 	if p.Undoes == "" && p.Task == "" && !fresh(fleet, folder) {
 		r.Recheck = func(ctx context.Context) error { return w.StillHolds(ctx, fleet, folder, p) }

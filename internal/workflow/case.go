@@ -80,7 +80,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *remote.Fleet, r Result, ap
 	if progress != nil {
 		update, done = progress(r.Plan)
 	}
-	err := w.CarryOut(ctx, fleet, r.Folder, r.Plan, approval, update)
+	err := w.carryOut(ctx, fleet, r.Folder, r.Plan, approval, update)
 	done()
 	if err != nil || r.Plan.Undoes != "" {
 		return r, err

@@ -31,13 +31,16 @@ func (h *healer) planFiles(ctx context.Context, fleet *remote.Fleet, seen Seen, 
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	LookBare(ctx, h.cfg, lines, nil, false)
-	refills := bringFiles(ctx, lines, nil, name)
-	if len(refills) == 0 {
+	lookBare(ctx, h.cfg, lines, nil, false)
+	own := refills(lines, nil)
+	if len(own) == 0 {
 		return plan.Plan{}, errors.New(cmp.Or(lines[0].Why, "the backup has none of the files that the machine lacks"))
 	}
-	refills[0].Units = true
-	return plan.PutBack(h.cfg, refills, name)
+	if err := bringFiles(ctx, lines, nil, name); err != nil {
+		return plan.Plan{}, err
+	}
+	own[0].Units = true
+	return plan.PutBack(h.cfg, own, name)
 }
 
 // ownFiles gives the newest bundle that has this machine. It refuses one from before an upgrade or

@@ -35,6 +35,53 @@ type PutBackLine struct {
 	bundle  bundle.Host
 }
 
+// PutBackRequest describes a run of PutBack.
+type PutBackRequest struct {
+	// Case has the approver and the other settings of the run. PutBack sets Plan and Prepare.
+	Case
+	// Lines are the hosts. PutBack records in them what it finds and does.
+	Lines []*PutBackLine
+	// Replace lists the files and directories that are overwritten where they differ.
+	Replace []string
+	// OtherMachine accepts a machine that has neither the name nor an address of its host.
+	OtherMachine bool
+	// Compared is called when Lines hold the differences, before the approval.
+	Compared func() error
+}
+
+// PutBack compares the files of a backup with the hosts, and restores them in a case. A host
+// that cannot get its files is not an error: its line has the reason.
+func (w *Workflow) PutBack(ctx context.Context, fleet *remote.Fleet, r PutBackRequest) (Result, error) {
+	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
+		r.Name = name
+		lookBare(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)
+		if err := r.Compared(); err != nil {
+			return plan.Plan{}, err
+		}
+		return plan.PutBack(fleet.Config, refills(r.Lines, r.Replace), name)
+	}
+	r.Prepare = func(ctx context.Context) error {
+		if err := bringFiles(ctx, r.Lines, r.Replace, r.Name); err != nil {
+			return advise.With(err, "no file was put back: fix the cause, or name the other hosts with --host")
+		}
+		return nil
+	}
+	result, err := w.RunCase(ctx, fleet, r.Case)
+	if errors.Is(err, plan.ErrNothingToDo) {
+		return result, nil
+	}
+	if result.Verdict == nil {
+		return result, err
+	}
+	journal, readErr := casefile.ReadJournal(result.Folder.Path(casefile.JournalFile))
+	for _, l := range r.Lines {
+		if l.read(journal) {
+			err = nil // the line says why the verification failed
+		}
+	}
+	return result, errors.Join(err, readErr)
+}
+
 // PutBackLines pairs the hosts of the backup with the machines.
 func PutBackLines(fleet *remote.Fleet, b bundle.Bundle, only []string) ([]*PutBackLine, error) {
 	var lines []*PutBackLine
@@ -59,10 +106,10 @@ func PutBackLines(fleet *remote.Fleet, b bundle.Bundle, only []string) ([]*PutBa
 	return lines, nil
 }
 
-// LookBare asks all machines at the same time how the files stand there, and
+// lookBare asks all machines at the same time how the files stand there, and
 // whether files may be put there. replace are the files and folders that the operator
 // wants as in the backup; other accepts a machine that does not look like the backup's.
-func LookBare(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, replace []string, other bool) {
+func lookBare(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, replace []string, other bool) {
 	var wg sync.WaitGroup
 	for _, l := range lines {
 		wg.Go(func() {
@@ -100,55 +147,35 @@ func toBeWritten(s putback.State, replace []string) bool {
 	return s.Standing == putback.Missing || s.Standing == putback.Differs && putback.Covered(s.Path, replace)
 }
 
-// PlanPutBack brings the contents to the machines and opens a case with the plan that puts
-// them in their place; plan.ErrNothingToDo where there is no such machine.
-func (w *Workflow) PlanPutBack(ctx context.Context, fleet *remote.Fleet, lines []*PutBackLine, replace []string, caseName string) (casefile.Folder, plan.Plan, error) {
-	refills := bringFiles(ctx, lines, replace, caseName)
-	if len(refills) == 0 {
-		return casefile.Folder{}, plan.Plan{}, plan.ErrNothingToDo
-	}
-	p, err := plan.PutBack(fleet.Config, refills, caseName)
-	if err != nil {
-		return casefile.Folder{}, p, err
-	}
-	folder, err := casefile.Create(w.Cases, caseName)
-	if err != nil {
-		return folder, p, err
-	}
-	return folder, p, folder.Write(casefile.PlanFile, p)
-}
-
-// bringFiles sends the machines what would be written there; one that fails gets its Why.
-func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) []plan.Refill {
-	var refills []plan.Refill
+// refills returns what is to be written to each host that may get its files.
+func refills(lines []*PutBackLine, replace []string) []plan.Refill {
+	var all []plan.Refill
 	for _, l := range lines {
 		if l.Why != "" || !l.Changes(replace) {
 			continue
 		}
-		files := l.chosen(replace)
-		if err := run.Bring(ctx, l.machine, caseName, files); err != nil {
-			l.Why = err.Error() + "; nothing was written there"
-			continue
-		}
 		r := plan.Refill{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
-		for _, f := range files {
+		for _, f := range l.chosen(replace) {
 			e := putback.EntryOf(f)
 			e.Replace = putback.Covered(f.Path, replace)
 			r.Files = append(r.Files, e)
 		}
-		refills = append(refills, r)
+		all = append(all, r)
 	}
-	return refills
+	return all
 }
 
-// ReadPutBack takes from a case's journal how it went on each machine.
-func ReadPutBack(folder casefile.Folder, lines []*PutBackLine) error {
-	journal, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
-	if err != nil {
-		return err
-	}
+// bringFiles copies the contents of the refills to the hosts' state directories.
+func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) error {
 	for _, l := range lines {
-		l.read(journal)
+		if l.Why != "" {
+			continue
+		}
+		if files := l.chosen(replace); len(files) > 0 {
+			if err := run.Bring(ctx, l.machine, caseName, files); err != nil {
+				return fmt.Errorf("copy the files to %s: %w", l.Host, err)
+			}
+		}
 	}
 	return nil
 }
@@ -165,17 +192,17 @@ func (l *PutBackLine) chosen(replace []string) []bundle.File {
 	return out
 }
 
-// read takes from the journal how it went on the machine.
-func (l *PutBackLine) read(journal []casefile.Entry) {
+// read records the host's results from the journal, and reports whether a step was not done.
+func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 	for _, e := range journal {
 		if e.Host != l.Host {
 			continue
 		}
 		switch e.Event {
 		case casefile.EventFailed:
-			l.Why = e.Error + "; run this again: what was written is passed over"
+			l.Why, failed = e.Error+"; run this again: what was written is passed over", true
 		case casefile.EventSkipped:
-			l.Why = e.Note + "; nothing was written there"
+			l.Why, failed = e.Note+"; nothing was written there", true
 		case casefile.EventDone:
 			var r action.PutFilesResult
 			if json.Unmarshal(e.Result, &r) != nil {
@@ -189,6 +216,7 @@ func (l *PutBackLine) read(journal []casefile.Entry) {
 		default:
 		}
 	}
+	return failed
 }
 
 // PlaceAt puts where machines are now in the place of where they were. One that was local
