@@ -77,6 +77,9 @@ func (m machine) readOnlyForEtcd(dir string, serves func() bool) bool {
 	if own.superReadOnly {
 		return true
 	}
+	if known && m.container { // the volume's flag hides that of the host's mount
+		return false
+	}
 	// PID 1 is outside the sandbox of a systemd service.
 	host, hostKnown := m.mountSeenBy("1", dir)
 	sameFileSystem := known && hostKnown && host.kind == own.kind && host.source == own.source

@@ -3,6 +3,7 @@ package observe
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -15,7 +16,6 @@ func TestSandboxIsNotAReadOnlyDisk(t *testing.T) {
 		bound     = "22 1 8:1 / / ro,relatime master:1 - ext4 /dev/sda1 rw,errors=remount-ro\n"
 		remounted = "22 1 8:1 / / ro,relatime - ext4 /dev/sda1 ro\n"
 		failed    = "22 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw,emergency_ro\n"
-		container = "30 1 0:40 / / rw - overlay overlay rw\n"
 		boundData = "23 22 8:1 /data /salvor-test/etcd ro - ext4 /dev/sda1 rw\n"
 	)
 	for _, c := range []struct {
@@ -24,8 +24,9 @@ func TestSandboxIsNotAReadOnlyDisk(t *testing.T) {
 	}{
 		{"sandbox, member serves", bound, writable, true, false},
 		{"sandbox, member stopped", bound, writable, false, false},
-		{"pod, member serves", bound, container, true, false},
-		{"pod, member stopped", bound, container, false, true},
+		{"pod, member serves", bound, bound, true, false},
+		{"pod, member stopped", bound, bound, false, false},
+		{"pod, read-only superblock", remounted, remounted, false, true},
 		{"read-only superblock, member serves", remounted, writable, true, true},
 		{"read-only superblock, member stopped", remounted, writable, false, true},
 		{"ext4 error in a sandbox", failed, writable, false, true},
@@ -33,7 +34,7 @@ func TestSandboxIsNotAReadOnlyDisk(t *testing.T) {
 		{"empty mount tables, member stopped", "", "", false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := machine{root: t.TempDir()}
+			m := machine{root: t.TempDir(), container: strings.HasPrefix(c.name, "pod")}
 			for process, table := range map[string]string{"self": c.self, "1": c.pid1} {
 				dir := m.at("/proc/" + process)
 				if err := os.MkdirAll(dir, 0o700); err != nil {

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"sync"
@@ -22,7 +23,13 @@ type machine struct {
 	// asks lets API servers be asked although root is a folder: tests put the
 	// files of a running one into it.
 	asks bool
+	// container is set if Salvor is PID 1, as in the agent's pod. The host's processes and
+	// mounts are then hidden, so that their absence proves nothing.
+	container bool
 }
+
+// errContainer is the reason for facts that a container hides.
+var errContainer = errors.New("it is not visible from Salvor's container: reach this host over SSH")
 
 // at gives a path of the machine.
 func (m machine) at(path string) string {
@@ -109,5 +116,5 @@ func (m machine) node(ctx context.Context) cluster.NodeFacts {
 // what lies in /etc or runs here is not its own.
 func machineOf(cfg cluster.Config, host string) (machine, bool) {
 	h, ok := cfg.Host(host)
-	return machine{cfg: cfg, host: host}, ok && h.Via != cluster.ViaChild
+	return machine{cfg: cfg, host: host, container: os.Getpid() == 1}, ok && h.Via != cluster.ViaChild
 }

@@ -106,6 +106,8 @@ func (m machine) answers(ctx context.Context, network, address string) cluster.K
 		return cluster.Is(true)
 	case errors.Is(err, fs.ErrPermission):
 		return cluster.Unknown[bool]("%v", err)
+	case errors.Is(err, fs.ErrNotExist) && m.container:
+		return cluster.Unknown[bool]("%v", errContainer)
 	}
 	return cluster.Known[bool]{OK: true, Why: err.Error()}
 }
@@ -144,6 +146,9 @@ func known(name string) bool {
 func (m machine) running() (map[string]cluster.Seen, error) {
 	if !m.real() {
 		return nil, errors.New("these are the files of a machine that does not run")
+	}
+	if m.container {
+		return nil, errContainer
 	}
 	proc := m.at("/proc")
 	entries, err := os.ReadDir(proc)

@@ -58,7 +58,7 @@ func (v *safe) startAgents() {
 	for _, m := range v.lab.ControlPlanes() {
 		v.equip(m)
 	}
-	v.must(v.api(http.MethodPost, daemonSets, v.daemonSet(), nil))
+	v.must(v.api(http.MethodPost, daemonSets, v.daemonSet(""), nil))
 }
 
 // backedUp is a backup in the list.
@@ -126,8 +126,9 @@ func (v *safe) equip(m machine.Machine) {
 }
 
 // daemonSet is the manifest with the mount that its layout needs; only the image
-// is the lab's, and the program comes from the machine.
-func (v *safe) daemonSet() map[string]any {
+// is the lab's, and the program comes from the machine. By default it runs on all
+// control-plane nodes.
+func (v *safe) daemonSet(onlyOn string) map[string]any {
 	v.Helper()
 	text, err := os.ReadFile("../../packaging/salvor-agent.yaml")
 	if err != nil {
@@ -151,6 +152,9 @@ func (v *safe) daemonSet() map[string]any {
 		return m
 	}
 	pod := at(d, "spec", "template", "spec")
+	if onlyOn != "" {
+		at(pod, "nodeSelector")["kubernetes.io/hostname"] = onlyOn
+	}
 	list := func(m map[string]any, name string) []any {
 		l, ok := m[name].([]any)
 		if !ok {
