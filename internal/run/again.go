@@ -93,6 +93,26 @@ func (r *Runner) startAgain(ctx context.Context, begun, done map[plan.StepID]boo
 	}
 }
 
+// exitedOnOwnData reports whether a plan that only starts members has started one that is
+// no longer running. Some faults show only once the leader contacts the member, so resuming
+// the plan would fail the same way.
+func (r *Runner) exitedOnOwnData(ctx context.Context, done map[plan.StepID]bool) bool {
+	changesData := slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool {
+		t := s.Action.Traits()
+		return t.Empties != "" || t.Fills != "" || t.Stops != action.Process{}
+	})
+	if changesData || r.plan.Task != "" || r.plan.Undoes != "" {
+		return false
+	}
+	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool {
+		if !done[s.ID] || startsMember(s.Action) == "" {
+			return false
+		}
+		state, _, err := r.done(ctx, s)
+		return err == nil && state == action.No
+	})
+}
+
 // waitsFor tells whether a step only waits for what another one starts: members of etcd
 // wherever they are, and what stands on it on its own machine.
 func waitsFor(x, start plan.Step) bool {

@@ -184,6 +184,9 @@ func (r *Runner) steps(ctx context.Context, done map[plan.StepID]bool) error {
 		case failure != nil:
 		case ctx.Err() == nil && r.mayGoOnWithout(f.step, done, f.err) == nil:
 			r.gone[f.step.ID] = f.err
+		case ctx.Err() == nil && r.exitedOnOwnData(ctx, done):
+			failure = &Stopped{Case: r.Case.Dir, Step: f.step.ID, Host: f.step.Host, Err: f.err,
+				advice: "a member exited after it was started: run `salvor recover` to diagnose it again, and to replace it if its data is at fault"}
 		default:
 			failure = r.stopped(f.step, f.err)
 		}
