@@ -19,6 +19,7 @@ func caseTexts() []entry {
 		{"nothing is lost: mend the cause, then `salvor resume %s`", "没有任何丢失：排除原因后执行 `salvor resume %s`"},
 		{"cannot tell whether this step was done; look at the host before you go on", "无法判断该步骤是否已完成；请先检查主机再继续"},
 		{"the member ran again after its files were read, and may have taken writes that the image lacks (%s has read them)", "文件被 %s 读取后，该成员又运行过，可能接受了镜像中没有的写入"},
+		{"a member exited after it was started: run `salvor recover` to diagnose it again, and to replace it if its data is at fault", "有成员在启动后退出：请执行 `salvor recover` 重新诊断；若是数据有问题，它会替换该成员"},
 		{"its files were not replaced: `salvor rollback %s` goes back to what there was, then `salvor recover` looks again at what there is now", "其文件未被替换：先用 `salvor rollback %s` 退回，再用 `salvor recover` 重新诊断"},
 		{"verification failed: the cluster is not proven to be well any more: nothing is deleted", "验证未通过：已不能证明集群正常，不删除任何东西"},
 		{"case %s has done nothing, and nothing was fetched for it: there is nothing to clean up", "case %s 未做任何改动，也未取回任何数据：无需清理"},

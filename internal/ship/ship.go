@@ -112,7 +112,7 @@ func (s *Shipper) look() view {
 	return s.view
 }
 
-// Shipping tells whether this agent has the turn. The turn expires while its member is down.
+// Shipping reports whether this agent has the turn. The turn expires while its member is down.
 func (s *Shipper) Shipping() bool {
 	v := s.look()
 	return v.ships() && !v.silent(turnTTL)

@@ -50,7 +50,8 @@ type PutBackRequest struct {
 }
 
 // PutBack compares the files of a backup with the hosts, and restores them in a case. A host
-// that cannot get its files is not an error: its line has the reason.
+// that is refused or fails a step is not an error: its line has the reason. If the files
+// cannot be copied to a host, PutBack stops before any host is changed.
 func (w *Workflow) PutBack(ctx context.Context, fleet *remote.Fleet, r PutBackRequest) (Result, error) {
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name

@@ -54,7 +54,7 @@ func (s *Store) folder() string {
 	return "log/" + s.Cluster + "/"
 }
 
-// List gives what a target holds. Entries that were found damaged count as missing.
+// List returns the segments on a target. Entries that were found damaged count as missing.
 func (s *Store) List(ctx context.Context, t target.Target) (Segments, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
