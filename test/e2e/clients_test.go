@@ -74,7 +74,7 @@ func TestIntegrationBadSnapshots(t *testing.T) {
 	t.Parallel()
 	good := snapshot(t, 3)
 	flipped := bytes.Clone(good)
-	flipped[len(flipped)/2] ^= 1
+	flipped[bytes.LastIndex(good, []byte("/registry/"))+1] ^= 1 // in a record, so that only the checksum shows it
 	for name, c := range map[string]struct {
 		content []byte
 		says    string
