@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/seal"
 )
 
@@ -48,7 +50,9 @@ type Candidate struct {
 	Trust   catalog.Trust  `json:"trust"`
 	Missing []catalog.Note `json:"missing,omitempty"`
 
-	entry catalog.Entry
+	entry      catalog.Entry
+	origin     policy.Origin
+	superseded bool
 }
 
 // Entry is all that the vault knows of it.
@@ -74,7 +78,11 @@ func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now ti
 	if err != nil {
 		return nil, nil, cat, err
 	}
-	var proven, rest []Candidate
+	origins, err := v.origins(ctx, cat)
+	if err != nil {
+		return nil, nil, cat, err
+	}
+	var matching []catalog.Entry
 	var foreign []Foreign
 	for _, e := range cat.Entries {
 		if of.KubeSystemUID != "" || of.ID != "" {
@@ -83,16 +91,28 @@ func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now ti
 				continue
 			}
 		}
-		c := candidate(e, v.Objectives.ProofLevel, now)
-		switch {
+		matching = append(matching, e)
+	}
+	return rank(matching, origins, v.Objectives.ProofLevel, now), foreign, cat, nil
+}
+
+// rank returns the backups that have a copy, the proven ones first. Backups of rehearsals
+// and of second clusters come last.
+func rank(entries []catalog.Entry, origins map[string]policy.Origin, proofLevel int, now time.Time) []Candidate {
+	var proven, unproven, foreign []Candidate
+	for _, e := range entries {
+		c := candidate(e, proofLevel, now)
+		switch c.origin = origins[c.ID]; {
 		case len(c.Here) == 0 && len(c.Away) == 0:
+		case c.origin == policy.Foreign:
+			foreign = append(foreign, c)
 		case c.Proven != nil:
 			proven = append(proven, c)
 		default:
-			rest = append(rest, c)
+			unproven = append(unproven, c)
 		}
 	}
-	return append(proven, rest...), foreign, cat, nil
+	return slices.Concat(proven, unproven, foreign)
 }
 
 // Choose finds a backup by its ID, or, as "newest", the one that a recovery would take:
@@ -103,14 +123,18 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 	if err != nil {
 		return Candidate{}, err
 	}
-	var fit []Candidate
-	of := map[string]bool{}
-	for _, c := range all {
+	fit := slices.DeleteFunc(all, func(c Candidate) bool {
 		named := cluster == "" || c.Cluster.Name == cluster
-		if c.ID == id || id == "newest" && named {
-			fit = append(fit, c)
-			of[c.Cluster.Key()] = true
+		return c.ID != id && (id != "newest" || !named)
+	})
+	if id == "newest" {
+		if fit, err = Own(fit); err != nil {
+			return Candidate{}, err
 		}
+	}
+	of := map[string]bool{}
+	for _, c := range fit {
+		of[c.Cluster.Key()] = true
 	}
 	if len(of) > 1 {
 		return Candidate{}, errors.New("the vault holds backups of several clusters: name one; `salvor vault ls` lists them")

@@ -1,28 +1,26 @@
 package backup
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// Identity returns the cluster that the backups under a name belong to. Only manifests
+// Identity returns the cluster that the backups belong to, as seen from home. Only manifests
 // with a trusted signature count.
-func (v *Vault) Identity(ctx context.Context, name string) (cluster.Identity, error) {
-	cat, err := v.List(ctx)
-	if err != nil {
-		return cluster.Identity{}, err
-	}
-	down, err := Down(cat)
-	if err != nil {
-		return cluster.Identity{}, err
-	}
-	trusted := slices.DeleteFunc(slices.Clone(cat.Entries), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
-	m, _ := acceptedBackup(trusted, name, time.Now())
-	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(down) > 0}, nil
+func (l Listing) Identity(home policy.Home) cluster.Identity {
+	origins := l.origins(home)
+	trusted := slices.DeleteFunc(l.own(origins), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
+	m, _ := acceptedBackup(trusted, l.Name, l.at)
+	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(l.Down) > 0 || origins[m.ID] == policy.Contested}
+}
+
+// own returns the entries that are not foreign, the newest first.
+func (l Listing) own(origins map[string]policy.Origin) []catalog.Entry {
+	return slices.DeleteFunc(slices.Clone(l.entries), func(e catalog.Entry) bool { return origins[e.Manifest.ID] == policy.Foreign })
 }
 
 // acceptedBackup returns the newest backup under a name that is known to be of the right
@@ -30,9 +28,8 @@ func (v *Vault) Identity(ctx context.Context, name string) (cluster.Identity, er
 func acceptedBackup(entries []catalog.Entry, name string, now time.Time) (catalog.Manifest, bool) {
 	for _, e := range entries {
 		m := e.Manifest
-		marked := slices.ContainsFunc(m.Missing, func(n catalog.Note) bool { return n.Code == OtherCluster })
-		misdated := m.Created.After(now.Add(time.Minute)) // it would stay the newest
-		if m.Cluster.Name == name && m.Cluster.KubeSystemUID != "" && !marked && !misdated && !m.Unchecked {
+		// A misdated backup would stay the newest.
+		if m.Cluster.Name == name && m.Cluster.KubeSystemUID != "" && !m.OfOtherCluster() && !catalog.Misdated(m.Created, now) && !m.Unchecked {
 			return m, true
 		}
 	}

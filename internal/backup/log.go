@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/seal"
 )
@@ -48,6 +50,21 @@ func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
 	return bases
 }
 
+// Beyond reports whether a backup has newer data than the log of a timeline, which ends
+// with the entry last at the time end.
+func (c Candidate) Beyond(t raftlog.Timeline, last uint64, end time.Time) bool {
+	switch {
+	case c.Failed || len(c.Here) == 0:
+		return false
+	case c.Timeline() == t:
+		return c.Index() > last
+	case c.Timeline() != "":
+		return c.Timeline() > t
+	}
+	// A backup outside any timeline was taken after a restore, or after shipping was turned off.
+	return c.entry.Manifest.TookWrites() && c.Created.After(end) && !catalog.Misdated(c.Created, time.Now())
+}
+
 // PruneLog drops the segments that no moment within vault.log.keep needs, unless dry,
 // and counts them. Whatever its age, the log behind the last proven backup stays. While a target
 // does not answer nothing is dropped: the backup that needs a segment may lie there.
@@ -66,7 +83,14 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 		return 0, nil
 	}
 	before := now.Add(-v.Config.Log.Kept())
-	from := neededFrom(all, segments, before)
+	from := map[raftlog.Timeline]uint64{}
+	for _, group := range policy.Groups(entriesNamed(cat, cluster), now) {
+		ids := map[string]bool{}
+		for _, e := range group {
+			ids[e.Manifest.ID] = true
+		}
+		maps.Copy(from, neededFrom(slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return !ids[c.ID] }), segments, before))
+	}
 	needed := func(one raftlog.Segment) bool {
 		first, ok := from[one.Timeline]
 		return ok && one.Last >= first
@@ -82,10 +106,17 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 }
 
 // neededFrom gives the first entry that is needed of each timeline, for all moments
-// since a time and for the best backup, which is the first of all.
+// since a time and for the best backup, which is the first of all. The backups are those of
+// one retention group, and only their timelines are considered.
 func neededFrom(all []Candidate, segments raftlog.Segments, since time.Time) map[raftlog.Timeline]uint64 {
 	from := map[raftlog.Timeline]uint64{}
-	for i, t := range segments.Timelines() {
+	if len(all) == 0 {
+		return from
+	}
+	timelines := slices.DeleteFunc(segments.Timelines(), func(t raftlog.Timeline) bool {
+		return !slices.ContainsFunc(all, func(c Candidate) bool { return c.Timeline() == t })
+	})
+	for i, t := range timelines {
 		if i > 0 && segments.Of(t).Furthest().Latest.Before(since) {
 			continue
 		}

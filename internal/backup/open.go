@@ -32,10 +32,13 @@ type Vault struct {
 	Targets    []target.Target
 	Policy     policy.Policy
 	Objectives policy.Objectives
+	// Home is the cluster whose backups are preferred to others of the same name.
+	Home policy.Home
 
-	keys      []age.Identity
-	keysError error
-	later     map[string]bool // targets that get their copies when backups move on
+	listWithin time.Duration
+	keys       []age.Identity
+	keysError  error
+	later      map[string]bool // targets that get their copies when backups move on
 }
 
 // Options say how a vault is opened.
@@ -52,6 +55,8 @@ type Options struct {
 	Believe time.Duration
 	// ListWithin is how long a target may take for its list; zero: five minutes.
 	ListWithin time.Duration
+	// Home becomes Vault.Home.
+	Home policy.Home
 	// Progress and Now are the vault's.
 	Progress func(target, object string, bytes int64)
 	Now      func() time.Time
@@ -66,7 +71,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	if c == nil || len(c.Targets) == 0 {
 		return nil, ErrNoVault
 	}
-	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO)}
+	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, listWithin: o.ListWithin}
 	cfg := vault.Config{Plain: c.Plain, Prepared: true, Believe: o.Believe, Quiet: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&pace{rate: o.Bandwidth}).wait

@@ -26,9 +26,8 @@ const (
 	BundlePart   = vault.BundlePart
 )
 
-// OtherCluster is the code of the note that a backup is of another cluster than
-// the one before it under the same name: is, was.
-const OtherCluster = "other-cluster"
+// OtherCluster is catalog.OtherCluster.
+const OtherCluster = catalog.OtherCluster
 
 // Job is one backup to be made.
 type Job struct {
@@ -73,7 +72,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	go func() { described <- j.describe(ctx) }()
 	sources, err := choose(ctx, j.Fleet)
 	collected, description := <-hosts, <-described
-	before, unchecked := j.before(ctx)
+	before := j.predecessors(ctx)
 	if err != nil {
 		return Done{}, err
 	}
@@ -82,7 +81,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	}
 	var failed []error
 	for _, s := range sources {
-		one := attempt{Job: j, source: s, hosts: collected, api: description, before: before, facts: vault.Facts{Unchecked: unchecked}}
+		one := attempt{Job: j, source: s, hosts: collected, api: description, before: before, facts: vault.Facts{Unchecked: before.unchecked}}
 		res, err := one.run(ctx)
 		if err == nil {
 			return Done{res, j.Now().Sub(begin)}, nil
@@ -94,38 +93,6 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 		j.Say("%v", err)
 	}
 	return Done{}, errors.Join(failed...)
-}
-
-// before returns the cluster that this backup is expected to be of, or zero if any will do.
-// unchecked is true if that may be recorded only on a target that did not answer.
-func (j Job) before(ctx context.Context) (expected catalog.Cluster, unchecked bool) {
-	if j.NewCluster {
-		return catalog.Cluster{}, false
-	}
-	cat, err := j.Vault.List(ctx)
-	if err != nil {
-		j.Say("what is in the vault is not known: %v", err)
-	}
-	if m, ok := acceptedBackup(cat.Entries, j.Fleet.Config.Cluster, j.Now()); ok {
-		return m.Cluster, false
-	}
-	down, _ := Down(cat) // its error only says that all targets are down
-	unchecked = err != nil || len(down) > 0
-	for _, e := range cat.Entries {
-		if e.Manifest.Cluster.Name == j.Fleet.Config.Cluster {
-			return e.Manifest.Cluster, unchecked
-		}
-	}
-	return catalog.Cluster{}, unchecked
-}
-
-// strange notes that this is another cluster than before: one that was built or
-// bootstrapped anew, whose backups must not pass for those of the old one.
-func strange(is, was catalog.Cluster) []catalog.Note {
-	if was.KubeSystemUID == "" && was.ID == "" || is.Match(was) == nil {
-		return nil
-	}
-	return []catalog.Note{{Code: OtherCluster, Args: map[string]string{"is": is.Key(), "was": was.Key()}}}
 }
 
 // collect asks all hosts for their files; what cannot be had is a note.
@@ -160,9 +127,9 @@ type attempt struct {
 	Job
 	source source
 	hosts  []bundle.Host
-	api    []byte          // what the API server says of itself
-	before catalog.Cluster // whose the newest backup of this name is; zero: not known
-	read   error           // of reading the source
+	api    []byte // what the API server says of itself
+	before predecessors
+	read   error // of reading the source
 	made   machine.Made
 	data   bundle.Data
 	unread error // of reading data beside the snapshot
@@ -273,6 +240,9 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 		a.data = *a.made.Data
 	}
 	a.note(ctx)
+	if urls := a.before.otherMachines(a.facts.Cluster, a.facts.Members); urls != "" {
+		a.Say("earlier backups under this name were taken on other machines (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
+	}
 	return scan.Found(), nil
 }
 
@@ -280,6 +250,7 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 func (a *attempt) note(ctx context.Context) {
 	f, s := &a.facts, a.source
 	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.origin(), s.salvage
+	f.History = a.before.history(f.Cluster, a.Now(), a.NewCluster)
 	f.Tools = map[string]string{"salvor": a.Version}
 	if r := a.made.Salvage; r != nil {
 		f.Revision, f.Highest = r.Revision, r.Revision
@@ -290,28 +261,30 @@ func (a *attempt) note(ctx context.Context) {
 		return
 	}
 	f.Revision, f.Highest = max(s.live.Revision, a.made.Revision), max(s.highest, a.made.Revision)
-	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) {
-		f.Log = catalog.LogPlace{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
-	}
+	f.WithoutQuorum = !s.quorum
 	f.Tools["etcd"] = s.live.Version
 	if s.live.Members.OK {
 		f.Members = entries(s.live.Members.Value, s.live.Version)
 	}
 	// Others may have gone further meanwhile: the highest revision tells later
 	// how much this backup lacks.
-	if all, err := s.host.Members(ctx, a.Fleet.Config); err == nil {
-		for _, m := range all {
-			if m.Live.OK && m.Live.Value.ClusterID == s.live.ClusterID {
-				f.Highest = max(f.Highest, m.Live.Value.Revision)
-			}
+	at := position{s.live.AppliedIndex, s.live.Revision}
+	all, _ := s.host.Members(ctx, a.Fleet.Config) // without an answer, the earlier one stands
+	for _, m := range all {
+		if m.Live.OK && m.Live.Value.ClusterID == s.live.ClusterID {
+			f.Highest = max(f.Highest, m.Live.Value.Revision)
+			at = position{max(at.index, m.Live.Value.Index), f.Revision}
 		}
+	}
+	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) && a.before.continues(c, at, s.quorum) {
+		f.Log = catalog.LogPlace{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
 	}
 }
 
 func entries(list []cluster.MemberEntry, version string) []catalog.Member {
 	var all []catalog.Member
 	for _, m := range list {
-		all = append(all, catalog.Member{Name: m.Name, ID: m.ID.String(), Version: version})
+		all = append(all, catalog.Member{Name: m.Name, ID: m.ID.String(), Version: version, PeerURLs: m.PeerURLs})
 	}
 	return all
 }
@@ -329,7 +302,7 @@ func (a *attempt) bundle(ctx context.Context, b *vault.Backup, found []string) e
 	go func() { _ = pw.CloseWithError(whole.Write(pw)) }()
 	_, err = b.Part(ctx, BundlePart, pr)
 	_ = pr.CloseWithError(err)
-	a.facts.Missing = append(strange(a.cluster(), a.before), notes...)
+	a.facts.Missing = append(strange(a.cluster(), a.before.expected.Cluster), notes...)
 	return err
 }
 

@@ -26,7 +26,7 @@ type Status struct {
 // Status judges the vault against its objectives. Besides them, whatever
 // damages or forges, and a copy that is gone, makes it not OK.
 func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
-	cat, err := v.List(ctx)
+	cat, err := v.ListOwn(ctx)
 	if err != nil {
 		return Status{}, err
 	}
@@ -195,7 +195,7 @@ func (v *Vault) Untried(ctx context.Context, of catalog.Cluster, since, now time
 // a copy of it and have none, with the reason. Media that are not in are not
 // among them, nor targets to which backups come later.
 func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) (id string, lacking map[string]string, err error) {
-	cat, err := v.List(ctx)
+	cat, err := v.ListOwn(ctx)
 	if err != nil {
 		return "", nil, err
 	}
@@ -220,7 +220,7 @@ func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) 
 // newest gives the newest backup of a cluster that is whole somewhere, not from
 // the future, and fit; none is the zero entry.
 func (v *Vault) newest(ctx context.Context, of catalog.Cluster, now time.Time, fit func(catalog.Entry) bool) (catalog.Entry, error) {
-	cat, err := v.List(ctx)
+	cat, err := v.ListOwn(ctx)
 	if err != nil {
 		return catalog.Entry{}, err
 	}

@@ -35,7 +35,7 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 		Args: args(cobra.NoArgs),
 	}
 	c.Flags().BoolVar(&prove, "prove", false, "prove the backup afterwards by restoring it")
-	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: from now on, recover this one and not the one backed up before")
+	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.addIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withVault(c.Context(), &o, backup.Options{Seal: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {

@@ -42,6 +42,12 @@ type BackupFacts struct {
 	LastIndex uint64 `json:"lastIndex,omitempty"`
 	// Superseded says that the cluster was restored since, and its log began a new timeline.
 	Superseded bool `json:"superseded,omitempty"`
+	// Foreign is true for a backup of a rehearsal or of a second cluster with the same name.
+	Foreign bool `json:"foreign,omitempty"`
+	// Contested is true if the vault does not show whether it is that or this cluster's.
+	Contested bool `json:"contested,omitempty"`
+	// Machines says where a foreign or contested backup was taken.
+	Machines string `json:"machines,omitempty"`
 }
 
 // Identity tells one Kubernetes cluster from another with the same name. etcd's cluster ID

@@ -169,6 +169,9 @@ func (v view) dateByData(c *Candidate) {
 // onlyByName returns an intact snapshot that is not recommended only because it lists
 // other members, as it does after a move to new machines.
 func (d Diagnosis) onlyByName() (Candidate, bool) {
+	if c, ok := d.contested(); ok {
+		return c, true
+	}
 	for _, c := range d.Candidates {
 		if c.OnlyByName {
 			return c, true

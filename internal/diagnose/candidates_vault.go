@@ -35,6 +35,9 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 			c = c.refuse(say.New("candidate.vault-away", strings.Join(b.Away, ", ")))
 		case b.Failed:
 			c = c.refuse(say.New("candidate.vault-failed"))
+		case b.Contested:
+			c = c.refuse(say.New("candidate.vault-contested", b.Machines, RestoreCommand(c.ID)))
+			c.OnlyByName = true
 		case !b.Proven.IsZero():
 			c.Integrity = Sound
 		}
@@ -52,6 +55,9 @@ func (v view) strangeBackups() map[string]say.Text {
 	ours, newest := "", cluster.BackupFacts{}
 	limit := v.facts.At.Add(time.Minute) // one from the future was made by a wrong clock
 	for _, b := range v.facts.Backups.Value {
+		if b.Foreign {
+			continue
+		}
 		if v.lineage.OK && b.ClusterID == v.lineage.Value.String() {
 			ours, newest = keys[b.ID], b
 			break
@@ -66,7 +72,10 @@ func (v view) strangeBackups() map[string]say.Text {
 	}
 	out := map[string]say.Text{}
 	for _, b := range v.facts.Backups.Value {
-		if keys[b.ID] != ours {
+		switch {
+		case b.Foreign:
+			out[b.ID] = say.New("candidate.vault-foreign", b.Machines, RestoreCommand("vault:"+b.ID))
+		case keys[b.ID] != ours && !b.Contested:
 			out[b.ID] = say.New("candidate.vault-other", keys[b.ID], ours, newest.ID)
 		}
 	}
@@ -119,6 +128,9 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 		v.dateReplayed(&out[i])
 	}
 	v.cautionAll(out)
+	if !doubted {
+		v.doubtOtherWriters(out)
+	}
 	v.doubtOldLinks(out)
 	superseded := v.superseded()
 	sort.SliceStable(out, func(i, j int) bool {
@@ -132,6 +144,33 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 		return a.Revision.Value > b.Revision.Value
 	})
 	return out
+}
+
+// doubtOtherWriters names the newest backup of another cluster under this name on the
+// candidates that are older: the cluster may have moved there.
+func (v view) doubtOtherWriters(cs []Candidate) {
+	var newest cluster.BackupFacts
+	for _, b := range v.facts.Backups.Value {
+		if b.Foreign && b.Created.After(newest.Created) {
+			newest = b
+		}
+	}
+	doubt := say.New("candidate.vault-newer-elsewhere", newest.ID, newest.Machines)
+	for i, c := range cs {
+		if c.Integrity != Unusable && newest.Created.After(c.At) {
+			cs[i].Loss.Doubt = &doubt
+		}
+	}
+}
+
+// contested returns the newest backup of the clusters among which the operator has to choose.
+func (d Diagnosis) contested() (newest Candidate, ok bool) {
+	for _, c := range d.Candidates {
+		if c.Kind == FromVault && c.OnlyByName && (!ok || c.At.After(newest.At)) {
+			newest, ok = c, true
+		}
+	}
+	return newest, ok
 }
 
 // cautionAll holds backups, and the files that were fetched of them, against what is
@@ -170,6 +209,9 @@ func (v view) caution(c *Candidate, b cluster.BackupFacts, earlier bool) {
 		return
 	case b.Untrusted:
 		doubt = say.New("candidate.vault-keys")
+	case b.Foreign || b.Contested:
+		doubt = say.New("candidate.vault-machines", b.Machines)
+		c.Loss.Revisions = cluster.Unknown[int64]("it may be another cluster's")
 	case earlier:
 		doubt = say.New("candidate.vault-earlier", b.ClusterID, v.lineage.Value)
 		c.Loss.Revisions = cluster.Unknown[int64]("the members' remains are of another etcd cluster ID")

@@ -42,7 +42,7 @@ func (v view) lastBackup() (backup, bool) {
 			continue // another cluster's
 		}
 		for _, sealed := range v.facts.Backups.Value {
-			if sealed.KubeSystemUID == uid && sealed.Revision > b.DB.Value.Revision {
+			if !sealed.Foreign && sealed.KubeSystemUID == uid && sealed.Revision > b.DB.Value.Revision {
 				return backup{}, false
 			}
 		}

@@ -81,6 +81,9 @@ func (v view) summaryWithoutData(d Diagnosis) say.Text {
 	if c, ok := d.PageRecovery(); ok {
 		return say.New("scenario.remains", len(v.members), c.Member, c.ID)
 	}
+	if c, ok := d.contested(); ok {
+		return say.New("scenario.contested", len(v.members), RestoreCommand(c.ID))
+	}
 	if c, ok := d.onlyByName(); ok {
 		return say.New("scenario.other-members", len(v.members), c.Path, RestoreCommand(c.ID))
 	}

@@ -85,7 +85,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 	if err != nil {
 		return err
 	}
-	v, err := backup.Open(cfg.Vault, backup.Options{})
+	v, err := backup.Open(cfg.Vault, backup.Options{Home: backup.HomeOf(cfg)})
 	if err != nil {
 		return err
 	}

@@ -94,3 +94,23 @@ func TestPruningKeepsTheNewestMoment(t *testing.T) {
 		t.Errorf("the newest moment is %+v", end.Mark)
 	}
 }
+
+// TestARehearsalTakesNeitherTheEndNorTheLog, although its timeline is the newest.
+func TestARehearsalTakesNeitherTheEndNorTheLog(t *testing.T) {
+	v := shipped(t, [][2]int{{5, 0}}, [][2]int{{10, 1}, {40, 25}})
+	const forked = "000002-def-x"
+	of := catalog.Cluster{Name: "prod", ID: "def"}
+	b := must(v.Begin(t.Context(), of, time.Time{}))
+	must(b.Part(t.Context(), backup.SnapshotPart, strings.NewReader("never opened")))
+	must(b.Commit(t.Context(), vault.Facts{Cluster: of, Revision: 1e9, History: catalog.History{Began: minute(10)},
+		Members: []catalog.Member{{PeerURLs: []string{"https://spare:2380"}}}, Log: catalog.LogPlace{Timeline: forked, Index: 1}}))
+	store := must(v.Log(t.Context(), "prod"))
+	must(store.Put(t.Context(), store.Targets[0], raftlog.Header{Timeline: forked, Marks: []raftlog.Mark{{Index: 1, At: minute(11)}}}, []raftlog.Entry{{Index: 1, Term: 2}}))
+
+	if n := must(v.PruneLog(t.Context(), "prod", time.Now().AddDate(0, 1, 0), false)); n != 0 {
+		t.Errorf("%d segments were pruned", n)
+	}
+	if end := must(must(Open(t.Context(), v, "prod")).End(t.Context())); end.Index != 40 || end.Superseded || end.Base.Superseded() {
+		t.Errorf("the newest moment is %+v", end)
+	}
+}

@@ -39,7 +39,12 @@ func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 	for _, name := range l.Down {
 		l.remark("target %s does not answer: it may hold more of the log", name)
 	}
-	if l.Only(func(c backup.Candidate) bool { return m.Backup == "" || c.ID == m.Backup }); len(l.backups) == 0 {
+	if m.Backup != "" {
+		l.From(m.Backup)
+	} else if _, err := backup.Own(l.backups); err != nil {
+		return Image{}, err
+	}
+	if len(l.backups) == 0 {
 		return Image{}, fmt.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
 	}
 	return l.imageDespiteDamage(ctx, m, dir)
@@ -57,6 +62,10 @@ func (l *Log) image(ctx context.Context, m Moment, dir string) (Image, error) {
 	end, err := l.End(ctx)
 	if err != nil {
 		return Image{}, err
+	}
+	if newer, ok := l.Beyond(end); ok {
+		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, stamp(end.At))
+		return l.onto(ctx, newer, goal{}, dir)
 	}
 	return l.build(ctx, goal{in: end.in, index: end.Index, orLater: true}, dir)
 }

@@ -13,9 +13,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
 // ErrOutOfReach says that the vault does not hold a moment.
@@ -30,24 +29,24 @@ type Log struct {
 
 	vault    *backup.Vault
 	store    *raftlog.Store
-	backups  []backup.Candidate
+	listed   []backup.Candidate // all under the name
+	backups  []backup.Candidate // those that count
 	segments raftlog.Segments
 	others   map[raftlog.Timeline]bool // of backups that were left out
 }
 
 // Open lists what a vault holds of the cluster with a name; without a name, of the only one.
 func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
-	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	cat, err := v.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	down, err := backup.Down(cat)
-	if err != nil {
+	if _, err := backup.Down(cat); err != nil {
 		return nil, err
 	}
 	names := map[string]bool{}
-	for _, c := range all {
-		names[c.Cluster.Name] = true
+	for _, e := range cat.Entries {
+		names[e.Manifest.Cluster.Name] = true
 	}
 	list := strings.Join(slices.Sorted(maps.Keys(names)), ", ")
 	switch {
@@ -58,23 +57,21 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	case !names[cluster]:
 		return nil, fmt.Errorf("the vault holds backups of %s: name one of them as cluster in salvor.yaml", list)
 	}
-	return Of(ctx, v, cluster, all, down)
-}
-
-// Of is Open for who has listed the backups already; targets that were down are not asked again.
-func Of(ctx context.Context, v *backup.Vault, cluster string, backups []backup.Candidate, down []string) (l *Log, err error) {
-	l = &Log{others: map[raftlog.Timeline]bool{}, Down: down, vault: v, backups: slices.DeleteFunc(slices.Clone(backups), func(c backup.Candidate) bool { return c.Cluster.Name != cluster })}
-	if !slices.ContainsFunc(l.backups, func(c backup.Candidate) bool { return c.Timeline() != "" }) {
-		return l, nil
-	}
-	if l.store, err = v.Log(ctx, cluster); err != nil {
+	listing, err := v.WithLog(ctx, cat, cluster)
+	if err != nil {
 		return nil, err
 	}
-	l.store.Targets = slices.DeleteFunc(l.store.Targets, func(t target.Target) bool { return slices.Contains(down, t.Name()) })
-	var silent map[string]error
-	l.segments, silent = l.store.ListAll(ctx)
-	l.Down = slices.Concat(down, slices.Sorted(maps.Keys(silent)))
-	return l, nil
+	return Of(v, listing), nil
+}
+
+// Of is Open for a caller that already has the listing. The backups and timelines of
+// rehearsals and of second clusters are left out until one is named with From.
+func Of(v *backup.Vault, listing backup.Listing) *Log {
+	l := &Log{others: map[raftlog.Timeline]bool{}, Down: listing.Down, vault: v, store: listing.Store, segments: listing.Segments}
+	l.listed = listing.Candidates(v.Home)
+	l.backups = slices.Clone(l.listed)
+	l.Only(func(c backup.Candidate) bool { return c.Origin() != policy.Foreign })
+	return l
 }
 
 // Only leaves out the backups that do not fit, and with them the log that goes on from them.
@@ -83,6 +80,12 @@ func (l *Log) Only(fits func(backup.Candidate) bool) {
 		l.others[c.Timeline()] = !fits(c)
 		return !fits(c)
 	})
+}
+
+// From leaves out all backups but the one with an ID, whichever cluster of this name it is of.
+func (l *Log) From(id string) {
+	l.backups = slices.Clone(l.listed)
+	l.Only(func(c backup.Candidate) bool { return c.ID == id })
 }
 
 func (l *Log) remark(format string, args ...any) {
@@ -158,6 +161,17 @@ func (l *Log) End(ctx context.Context) (End, error) {
 		}
 		return End{h.End(), h.Term, s.bases[0], newest.Timeline != s.Timeline, s}, nil
 	}
+}
+
+// Beyond returns the newest backup that has newer data than the end of the log, if there is one.
+func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
+	for _, c := range l.backups {
+		ofCluster := c.Cluster.KubeSystemUID == end.Base.Cluster.KubeSystemUID
+		if ofCluster && c.Beyond(end.Base.Timeline(), end.Index, end.At) && (!ok || c.Created.After(newest.Created)) {
+			newest, ok = c, true
+		}
+	}
+	return newest, ok
 }
 
 // Reach is a time of which every moment can be had.

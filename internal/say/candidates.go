@@ -92,6 +92,18 @@ var candidates = map[string]entry{
 	"candidate.vault-other": {
 		"not usable by itself: it belongs to another cluster of this name (%[1]s), and the newest to %[2]s (backup %[3]s); --source takes it anyway",
 		"不会自动采用：它属于另一个同名集群（%[1]s），而最新的备份属于 %[2]s（备份 %[3]s）；可用 --source 指定"},
+	"candidate.vault-foreign": {
+		"not recommended: it was taken from a rehearsal or a second cluster with this name (%[1]s); `%[2]s` restores it anyway",
+		"不推荐：它来自演练或另一个同名集群（%[1]s）；如仍要使用，请执行 `%[2]s`"},
+	"candidate.vault-contested": {
+		"only if you name it: several clusters have written backups under this name, and this one ran at %[1]s; `%[2]s` restores it",
+		"须由你指定：有多个集群以此名称写入过备份，这一个运行在 %[1]s；执行 `%[2]s` 可恢复它"},
+	"candidate.vault-machines": {
+		"It was taken at %[1]s, which may be a rehearsal or a second cluster with this name.",
+		"它取自 %[1]s，那可能是演练或另一个同名集群。"},
+	"candidate.vault-newer-elsewhere": {
+		"Backup %[1]s is newer, but appears to be of a rehearsal or a second cluster (%[2]s). If the cluster had moved there, name that backup.",
+		"备份 %[1]s 更新，但看起来属于演练或另一个集群（%[2]s）。若集群已迁移到那里，请指定该备份。"},
 	"candidate.vault-earlier": {
 		"Its etcd cluster ID is %[1]s, that of the members' data %[2]s: it was made before a restore, or belongs to another cluster.",
 		"它的 etcd cluster ID 是 %[1]s，而成员数据中是 %[2]s：它是在某次恢复之前做的，或属于另一个集群。"},

@@ -34,6 +34,7 @@ func vaultTexts() []entry {
 		{"no backup in it is believed", "其中没有可信的备份"},
 		{"the vault holds backups of several clusters: name one; `salvor vault ls` lists them", "备份库中有多个集群的备份：请指明一个；`salvor vault ls` 列出全部"},
 		{"the vault holds backups of several clusters", "备份库中有多个集群的备份"},
+		{"several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", "有多个集群以此名称写入过备份：请指明 %s 之一，或在作数的那个集群上运行 `salvor backup --new-cluster`"},
 		{"backup %s is refused", "备份 %s 被拒绝"},
 		{"backup of another cluster: its kube-system has UID %s, this one's %s", "这是其他集群的备份：其 kube-system UID 为 %s，本集群为 %s"},
 		{"backup of another cluster: its etcd cluster ID is %s, this one's %s", "这是其他集群的备份：其 etcd 集群 ID 为 %s，本集群为 %s"},

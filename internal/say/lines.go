@@ -18,6 +18,8 @@ var lines = map[string]string{
 	"%s answers: its own files count now, not what salvor.yaml has assumed of it; `salvor init` writes them down": "%s 有应答：现在以它自己的文件为准，不再用 salvor.yaml 的假设；`salvor init` 可把它们写入配置",
 	"fetching backup %s (%s) from the vault to %s …":                                                              "正在把备份 %s（%s）从备份库取到 %s ……",
 	"fetched %s from %s in %s; it lies in %s on %s until `salvor cleanup %s`":                                     "已从 %[2]s 取回 %[1]s，用时 %[3]s；它保存在 %[5]s 的 %[4]s，直到执行 `salvor cleanup %[6]s`",
+	"backup %s is newer than the end of the log (%s), and is used instead":                                        "备份 %s 比日志末尾（%s）更新，因此改用该备份",
+	"earlier backups under this name were taken on other machines (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.": "此名称下较早的备份取自其他机器（%s）。若集群已迁移，请运行 `salvor backup --new-cluster`；若这是演练，请为它使用单独的备份库。",
 	"checking it on %s …":                        "正在 %s 上检查它 ……",
 	"%s looks at it again before it is used: %s": "%s 会在使用前再检查一次：%s",
 	"backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.": "备份 %s 的数据更多，到 revision %d 而不只是 %d；它%s。要用它，请写出它的 ID。",

@@ -50,6 +50,9 @@ var scenarios = map[string]entry{
 	"scenario.remains": {
 		"No member has data that can be recovered as a whole (%[1]s configured), and no usable snapshot was found. Look for backups first. If there are none, `--source %[3]s` takes what is left of the db of %[2]s.",
 		"所有成员（共配置 %[1]s 个）都没有可完整恢复的数据，也没有找到可用的快照。请先找备份。如果没有，可以用 `--source %[3]s` 采用 %[2]s 的 db 中残存的数据。"},
+	"scenario.contested": {
+		"No member has usable data left (%[1]s configured). Several clusters have written backups under this name, and one may be a rehearsal. `salvor diagnose --verbose` shows where each was taken; `%[2]s` restores the newest.",
+		"所有成员（共配置 %[1]s 个）都没有可用数据。有多个集群以此名称写入过备份，其中一个可能是演练。`salvor diagnose --verbose` 显示各备份来自何处；`%[2]s` 恢复最新的一份。"},
 	"scenario.other-members": {
 		"No member has usable data left (%[1]s configured). The snapshot %[2]s is intact, but lists other member names and addresses. If it is this cluster's, run `%[3]s`.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据。快照 %[2]s 完好，但其中的成员名称和地址不同。若它属于本集群，请执行 `%[3]s`。"},

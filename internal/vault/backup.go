@@ -191,16 +191,18 @@ func (b *Backup) pump(ctx context.Context, f *fan, recipients []seal.Recipient, 
 
 // Facts are what is known about a backup when its parts are through.
 type Facts struct {
-	Cluster   catalog.Cluster // what Begin did not know yet; may be empty
-	Revision  int64
-	Highest   int64 // that any member has been seen at; zero: not known
-	Source    string
-	Salvaged  bool
-	Unchecked bool // the cluster could not be compared with earlier backups
-	Log       catalog.LogPlace
-	Members   []catalog.Member
-	Tools     map[string]string
-	Missing   []catalog.Note
+	Cluster       catalog.Cluster // what Begin did not know yet; may be empty
+	Revision      int64
+	Highest       int64 // that any member has been seen at; zero: not known
+	Source        string
+	Salvaged      bool
+	WithoutQuorum bool
+	History       catalog.History
+	Unchecked     bool // the cluster could not be compared with earlier backups
+	Log           catalog.LogPlace
+	Members       []catalog.Member
+	Tools         map[string]string
+	Missing       []catalog.Note
 	// Fence is asked on every target when all is read back, right before the
 	// manifest is written there; an error keeps it from being written, and so
 	// does the time that it gives, once it has passed. It may be nil.
@@ -213,7 +215,7 @@ type Facts struct {
 func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	m := &b.manifest
 	m.Revision, m.Source, m.Salvaged, m.Log = facts.Revision, facts.Source, facts.Salvaged, facts.Log
-	m.Unchecked = facts.Unchecked
+	m.Unchecked, m.WithoutQuorum, m.History = facts.Unchecked, facts.WithoutQuorum, facts.History
 	m.Members, m.Missing, m.Tools, m.Highest = facts.Members, facts.Missing, maps.Clone(facts.Tools), facts.Highest
 	m.Cluster = cmp.Or(facts.Cluster, m.Cluster)
 	if err := m.Check(); err != nil {

@@ -20,30 +20,31 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
 // withBackups adds what the vault holds to an observation that has found the
 // data neither alive nor on the members' disks, and diagnoses again.
-func (w *Workflow) withBackups(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
-	if cfg.Vault == nil {
+func (w *Workflow) withBackups(ctx context.Context, listed *listedVault, s Seen, budget time.Duration) Seen {
+	if listed.cfg.Vault == nil {
 		return s
 	}
 	if c, _ := s.Diagnosis.Chosen(); !onlyBackups(s) && c.Kind != diagnose.FromPages {
-		return w.withNewest(ctx, cfg, s, budget/2)
+		return w.withNewest(ctx, listed, s, budget/2)
 	}
-	all, down, err := w.backups(ctx, cfg, s, budget)
+	if listed.timedOut {
+		listed.extend(ctx, budget)
+		s.Facts.Identity = listed.identity()
+	}
+	all, down, err := w.backups(ctx, listed, s)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
 }
 
-// vaultBeforeStart is how long a vault may hold up members that only have to be started.
-const vaultBeforeStart = 3 * time.Second
-
 // withNewest holds the disks of a cluster that stands still against the newest that the vault
 // has of it, the end of its shipped log or its last backup: they may be behind that.
-func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) Seen {
+func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, budget time.Duration) Seen {
 	c, chosen := s.Diagnosis.Chosen()
 	if !chosen {
 		c, _ = s.Diagnosis.Waiting()
@@ -51,11 +52,13 @@ func (w *Workflow) withNewest(ctx context.Context, cfg cluster.Config, s Seen, b
 	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
-	ships := cfg.Vault.Log.Every > 0
-	if named := cfg.Vault.SigningKey == ""; c.Kind == diagnose.FromDisks && !ships && !named { // flags do not tell of a log
-		budget = min(budget, vaultBeforeStart)
+	ships := listed.cfg.Vault.Log.Every > 0
+	// Members that only have to be started do not wait for a slow vault, unless it may have a
+	// log. A vault that is given by flags does not tell whether it has one.
+	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != diagnose.FromDisks || ships || byFlags {
+		listed.extend(ctx, budget)
 	}
-	all, down, err := w.backups(ctx, cfg, s, budget)
+	all, down, err := w.backups(ctx, listed, s)
 	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
 	if b := lastBackup(all, s); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
@@ -87,49 +90,56 @@ func lastBackup(all []cluster.BackupFacts, s Seen) (last cluster.BackupFacts) {
 	return last
 }
 
-// backups lists the vault's backups of this cluster's name, those of others left
-// out, and the targets that do not answer. An error says that nothing is known
-// of the vault, which is not the same as that it is empty.
-func (w *Workflow) backups(ctx context.Context, cfg cluster.Config, s Seen, budget time.Duration) (found []cluster.BackupFacts, down []string, err error) {
-	v, err := OpenVault(cfg, backup.Options{ListWithin: budget})
-	if err != nil {
-		return nil, nil, err
+// backups describes the listed backups of this cluster's name, after the end of their log, and
+// names the targets that did not answer. An error says that nothing is known of the vault.
+func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (found []cluster.BackupFacts, down []string, err error) {
+	if listed.err != nil {
+		return nil, nil, listed.err
 	}
-	defer v.Close()
-	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
-	if err != nil {
-		return nil, nil, err
+	listed.vault.Home = homeOf(s)
+	all := listed.Candidates(listed.vault.Home)
+	if len(all) == 0 {
+		return nil, listed.Down, whyEmpty(listed.Listing)
 	}
-	if down, err = backup.Down(cat); err != nil {
-		return nil, nil, err
-	}
-	var ours []backup.Candidate
-	others := map[string]bool{}
-	for _, c := range all {
-		if c.Cluster.Name == "" || c.Cluster.Name == cfg.Cluster {
-			ours = append(ours, c)
-		} else {
-			others[c.Cluster.Name] = true
-		}
-	}
-	if len(ours) == 0 {
-		err = unbelieved(cat.Problems)
-		if names := slices.Sorted(maps.Keys(others)); err == nil && len(names) > 0 {
-			err = fmt.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", cfg.Cluster, strings.Join(names, ", "))
-		}
-	}
-	listing, cancel := context.WithTimeout(ctx, budget)
+	ctx, cancel := context.WithTimeout(ctx, w.budget())
 	defer cancel()
-	log, failed := replay.Of(listing, v, cfg.Cluster, ours, down)
-	if failed != nil {
-		return nil, nil, failed
+	if contenders := backup.Contenders(all); len(contenders) > 0 {
+		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
 	}
-	remains := s.Diagnosis.ClusterID
-	if uid := s.Facts.Identity.Value.KubeSystemUID; uid != "" && (!remains.OK || s.Diagnosis.Replaced()) {
+	log := replay.Of(listed.vault, listed.Listing)
+	if uid := s.Facts.Identity.Value.KubeSystemUID; uid != "" && listed.vault.Home.ClusterID == "" {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
-		remains.Value = 0 // the replacement may have the same cluster ID
+	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
+		log.Only(sameCluster(all[i].Cluster))
 	}
-	return append(w.logEnd(ctx, log, ours, remains.Value), factsOf(ours)...), log.Down, err
+	return append(w.logEnd(ctx, log), factsOf(all)...), listed.Down, nil
+}
+
+// homeOf describes the observed cluster, for telling its backups from others of its name.
+func homeOf(s Seen) policy.Home {
+	home := backup.HomeOf(s.Facts.Config)
+	// A replacement may have the same cluster ID as the real cluster.
+	if id := s.Diagnosis.ClusterID; id.OK && !s.Diagnosis.Replaced() {
+		home.ClusterID = id.Value.String()
+	}
+	return home
+}
+
+// whyEmpty returns why a vault that is not empty has no backup under the cluster's name.
+func whyEmpty(l backup.Listing) error {
+	if err := unbelieved(l.Catalogue.Problems); err != nil {
+		return err
+	}
+	others := map[string]bool{}
+	for _, e := range l.Catalogue.Entries {
+		if name := e.Manifest.Cluster.Name; name != l.Name && name != "" {
+			others[name] = true
+		}
+	}
+	if len(others) == 0 {
+		return nil
+	}
+	return fmt.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 }
 
 // unbelieved names what lies in a vault and would be a backup, were it right.
@@ -147,28 +157,28 @@ func unbelieved(problems []vault.Problem) error {
 	return fmt.Errorf("no backup in it is believed: %s", strings.Join(all, " "))
 }
 
-func factsOf(all []backup.Candidate) []cluster.BackupFacts {
-	var out []cluster.BackupFacts
-	newest := map[string]raftlog.Timeline{} // by cluster: another may bear the same name
+func factsOf(all []backup.Candidate) (out []cluster.BackupFacts) {
 	for _, c := range all {
-		if !c.Failed && len(c.Here) > 0 {
-			newest[c.Cluster.KubeSystemUID] = max(newest[c.Cluster.KubeSystemUID], c.Timeline())
-		}
-	}
-	for _, c := range all {
-		b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
-			Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256,
-			Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID}
-		b.Superseded = c.Timeline() != "" && c.Timeline() < newest[c.Cluster.KubeSystemUID]
-		if c.Proven != nil {
-			b.Proven = c.Proven.When
-		}
-		for _, n := range c.Missing {
-			b.Missing = append(b.Missing, backup.NoteText(n).String())
-		}
-		out = append(out, b)
+		out = append(out, backupFacts(c))
 	}
 	return out
+}
+
+func backupFacts(c backup.Candidate) cluster.BackupFacts {
+	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
+		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
+		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
+		Foreign: c.Origin() == policy.Foreign, Contested: c.Origin() == policy.Contested}
+	if b.Foreign || b.Contested {
+		b.Machines = c.Machines()
+	}
+	if c.Proven != nil {
+		b.Proven = c.Proven.When
+	}
+	for _, n := range c.Missing {
+		b.Missing = append(b.Missing, backup.NoteText(n).String())
+	}
+	return b
 }
 
 // landing chooses the machine to which a backup is fetched: that of the first
@@ -187,7 +197,7 @@ func landing(fleet *remote.Fleet, f cluster.Facts) (cluster.Host, error) {
 // there while it is fetched, and is digested where it is stored: nothing lies
 // here. Then it is checked there, once for all that a recovery asks of it; no
 // later step reads all of it again while nobody touches it.
-func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id, kubeSystemUID string) (path string, created time.Time, err error) {
+func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
@@ -197,9 +207,10 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 		return "", created, err
 	}
 	defer v.Close()
+	v.Home = homeOf(s)
 	want := Choice{Name: id, Any: true}
-	if id == "newest" && kubeSystemUID != "" {
-		want = Choice{Of: catalog.Cluster{KubeSystemUID: kubeSystemUID}}
+	if uid := s.Facts.Identity.Value.KubeSystemUID; id == "newest" && uid != "" {
+		want = Choice{Of: catalog.Cluster{KubeSystemUID: uid}}
 	} else if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {
@@ -256,8 +267,11 @@ func (w *Workflow) land(ctx context.Context, fleet *remote.Fleet, to string, c h
 	return nil
 }
 
-// backupsOf gives those of a cluster, by its name where its UID is not known.
+// backupsOf returns the backups of a cluster, found by its name where its UID is not known.
 func backupsOf(ctx context.Context, v *backup.Vault, of catalog.Cluster) ([]backup.Candidate, error) {
 	all, _, _, err := v.Candidates(ctx, of, time.Now())
-	return slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }), err
+	if err != nil {
+		return nil, err
+	}
+	return backup.Own(slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }))
 }

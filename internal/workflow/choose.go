@@ -52,6 +52,11 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 			return backup.Candidate{}, advise.With(fmt.Errorf("backup %s is refused: %w", want.Name, f.Err), "--any-cluster takes it nevertheless")
 		}
 	}
+	if want.Name == "" {
+		if all, err = backup.Own(all); err != nil {
+			return backup.Candidate{}, err
+		}
+	}
 	clusters := map[string]bool{}
 	for _, c := range all {
 		clusters[c.Cluster.Key()] = true

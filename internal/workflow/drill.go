@@ -70,7 +70,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 	listed := time.Now()
 	if err == nil {
 		log.Remark = w.tell
-		log.Only(func(b backup.Candidate) bool { return b.ID == c.ID })
+		log.From(c.ID)
 		if _, err = log.End(ctx); errors.Is(err, replay.ErrOutOfReach) {
 			w.tell("%s", say.New("drill.no-log").In(w.Lang))
 			return ""

@@ -50,7 +50,7 @@ func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluste
 		w.tell("%v: no earlier backup counts", err)
 		return false, ctx.Err()
 	}
-	cat, err := v.List(ctx)
+	cat, err := v.ListOwn(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -51,6 +51,7 @@ func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error)
 		return bundle.Bundle{}, err
 	}
 	defer v.Close()
+	v.Home = homeOf(seen)
 	all, err := backupsOf(ctx, v, catalog.Cluster{Name: h.cfg.Cluster})
 	if err != nil {
 		return bundle.Bundle{}, err

@@ -52,25 +52,28 @@ func (w *Workflow) Look(ctx context.Context, f *remote.Fleet) Seen {
 	return w.lookAfter(ctx, f, Seen{})
 }
 
-// lookAfter is Look a moment after another: a vault that was listed then, and whose
-// cluster is as dead as it was, is not listed again.
+// lookAfter is Look a moment after another: if the cluster is as dead as it was, the
+// backups that were found then are used again.
 func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) Seen {
 	budget := w.budget()
 	notice := time.AfterFunc(silence, func() {
 		w.tell("looking at %s, for %s at most …", say.Count(len(f.Hosts()), "machine"), budget)
 	})
 	defer notice.Stop()
-	s := ObserveWithIdentity(ctx, f, budget, w.Hashes)
-	if cfg, corrected := w.learn(ctx, f, s.Facts); corrected {
-		f.Config = cfg
-		s = ObserveWithIdentity(ctx, f, budget, w.Hashes)
+	facts, listed := observeWithVault(ctx, f, budget, w.Hashes)
+	defer listed.close()
+	if cfg, corrected := w.learn(ctx, f, facts); corrected {
+		f.Config, listed.cfg = cfg, cfg
+		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
+	facts.Identity = listed.identity()
+	s := Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
-		s.Facts.Backups, s.Facts.BackupsDown = before.Facts.Backups, before.Facts.BackupsDown
+		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 		return s
 	}
-	return w.withBackups(ctx, f.Config, s, budget)
+	return w.withBackups(ctx, listed, s, budget)
 }
 
 // onlyBackups tells that the data is neither alive nor on the members' disks.

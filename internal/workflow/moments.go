@@ -28,11 +28,7 @@ import (
 const verifyLogFor = 2 * time.Second
 
 // logEnd describes the newest moment of the shipped log like a backup, if there is one.
-// Of several clusters with one name, that of the members' remains counts.
-func (w *Workflow) logEnd(ctx context.Context, log *replay.Log, backups []backup.Candidate, remains cluster.ID) []cluster.BackupFacts {
-	if i := slices.IndexFunc(backups, func(c backup.Candidate) bool { return c.Cluster.ID == remains.String() }); i >= 0 {
-		log.Only(sameCluster(backups[i].Cluster))
-	}
+func (w *Workflow) logEnd(ctx context.Context, log *replay.Log) []cluster.BackupFacts {
 	log.Remark = w.tell
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
@@ -43,13 +39,30 @@ func (w *Workflow) logEnd(ctx context.Context, log *replay.Log, backups []backup
 		}
 		return nil
 	}
-	b := factsOf(append([]backup.Candidate{end.Base}, backups...))[0]
-	if b.Superseded {
+	if end.Base.Superseded() {
 		return nil
 	}
-	b.ID, b.SHA256, b.Created, b.Revision = replay.Newest, "", end.At, max(b.Revision, end.Revision)
+	b := endFacts(replay.Newest, end)
 	b.LastTerm, b.LastIndex, b.Superseded = end.Term, end.Index, end.Superseded
 	return []cluster.BackupFacts{b}
+}
+
+// contestedEnds describes the end of each contender's log, so that the operator can name it.
+func contestedEnds(ctx context.Context, listed *listedVault, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
+	log := replay.Of(listed.vault, listed.Listing)
+	for _, c := range contenders {
+		log.From(c.ID)
+		if end, err := log.End(ctx); err == nil {
+			ends = append(ends, endFacts(c.ID+"@end", end))
+		}
+	}
+	return ends
+}
+
+func endFacts(id string, end replay.End) cluster.BackupFacts {
+	b := backupFacts(end.Base)
+	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
+	return b
 }
 
 // sameCluster tells the backups of a Kubernetes cluster; all, where its UID is not known.
@@ -89,6 +102,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 		return "", err
 	}
 	defer v.Close()
+	v.Home = homeOf(*s)
 	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
 	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == replay.Newest {
 		of.KubeSystemUID = known[0].KubeSystemUID

@@ -96,7 +96,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName
 	case replay.Names(source.Name):
 		staged.Name, err = w.bringMoment(ctx, fleet, to, caseName, s, m) // its name has its time
 	default:
-		staged.Name, at, err = w.bring(ctx, fleet, to, caseName, source.Name, s.Facts.Identity.Value.KubeSystemUID)
+		staged.Name, at, err = w.bring(ctx, fleet, to, caseName, source.Name, *s)
 	}
 	return staged, at, err
 }

@@ -66,7 +66,10 @@ func (s *Standby) Refresh(ctx context.Context) error {
 	}
 	of := catalog.Cluster{Name: s.First.Cluster, KubeSystemUID: have.KubeSystemUID}
 	all, err := backupsOf(ctx, v, of)
-	if all = slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Proven == nil || c.Failed || len(c.Here) == 0 }); len(all) == 0 {
+	all = slices.DeleteFunc(all, func(c backup.Candidate) bool {
+		return c.Proven == nil || c.Failed || len(c.Here) == 0 || c.Entry().Manifest.OfOtherCluster()
+	})
+	if len(all) == 0 {
 		return cmp.Or(err, fmt.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })

@@ -12,7 +12,7 @@ import (
 
 // OpenVault opens the vault of a configuration.
 func OpenVault(cfg cluster.Config, o backup.Options) (*backup.Vault, error) {
-	o.RPO = time.Duration(cfg.Objectives.RPO)
+	o.RPO, o.Home = time.Duration(cfg.Objectives.RPO), backup.HomeOf(cfg)
 	if cfg.Backup != nil {
 		o.Bandwidth = int64(cfg.Backup.Bandwidth)
 	}

@@ -5,6 +5,7 @@ package catalog
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -22,6 +23,8 @@ type Manifest struct {
 	Highest  int64     `json:"highest,omitempty"`  // revision that any member had reached when it was made
 	Source   string    `json:"source,omitempty"`   // where the data comes from, for people
 	Salvaged bool      `json:"salvaged,omitempty"` // from data dirs with every member down
+	// WithoutQuorum is true if the member that it was read from had no quorum.
+	WithoutQuorum bool `json:"without_quorum,omitempty"`
 	// Unchecked is true if the cluster could not be compared with earlier backups.
 	Unchecked  bool              `json:"identity_unchecked,omitempty"`
 	Members    []Member          `json:"members,omitempty"`
@@ -30,7 +33,41 @@ type Manifest struct {
 	Tools      map[string]string `json:"tools,omitempty"`      // program → version
 	Missing    []Note            `json:"missing,omitempty"`    // what should be in it and is not
 	Log        LogPlace          `json:"log,omitzero"`         // absent where no log was shipped
+	History    History           `json:"history,omitzero"`
 }
+
+// History describes the etcd cluster that a backup is of. Each backup inherits it from the
+// previous one, so pruning does not lose it.
+type History struct {
+	// Began is when the first backup of this etcd cluster was taken.
+	Began time.Time `json:"began,omitzero"`
+	// Accepted is when `salvor backup --new-cluster` last ran on it.
+	Accepted time.Time `json:"accepted,omitzero"`
+}
+
+// OtherCluster is the code of the note that a backup is of another cluster than the one
+// before it under the same name. Its arguments are "is" and "was".
+const OtherCluster = "other-cluster"
+
+// OfOtherCluster reports whether the backup carries the note OtherCluster.
+func (m Manifest) OfOtherCluster() bool {
+	return slices.ContainsFunc(m.Missing, func(n Note) bool { return n.Code == OtherCluster })
+}
+
+// TookWrites reports whether the cluster could take writes when the backup was made. If not,
+// its data may be older than the backup.
+func (m Manifest) TookWrites() bool { return !m.Salvaged && !m.WithoutQuorum }
+
+// PeerURLs returns those of all members.
+func (m Manifest) PeerURLs() (urls []string) {
+	for _, member := range m.Members {
+		urls = append(urls, member.PeerURLs...)
+	}
+	return urls
+}
+
+// Misdated reports whether a time is so far in the future that a wrong clock has produced it.
+func Misdated(t, now time.Time) bool { return t.After(now.Add(time.Minute)) }
 
 // LogPlace is where a backup stands in the shipped log.
 type LogPlace struct {
@@ -76,6 +113,8 @@ type Member struct {
 	Name    string `json:"name"`
 	ID      string `json:"id"`
 	Version string `json:"version,omitempty"`
+	// PeerURLs show on which machines the cluster ran.
+	PeerURLs []string `json:"peer_urls,omitempty"`
 }
 
 // Part is one stream of a backup and the object that holds it.

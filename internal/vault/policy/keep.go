@@ -64,20 +64,15 @@ type Decision struct {
 	Drop []Verdict `json:"drop"`
 }
 
-// Keep decides for all backups of a vault, of each cluster by itself. Whatever
+// Keep decides for all backups of a vault, for each of its Groups separately. Whatever
 // the policy says, it keeps what is held or locked, the last proven backup
 // that is recoverable, and all that is newer than it by time or by revision;
 // without a proven one, everything.
 func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
 	sorted := append([]catalog.Entry(nil), all...)
 	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
-	clusters := map[string][]catalog.Entry{}
-	for _, e := range sorted {
-		k := e.Manifest.Cluster.Key()
-		clusters[k] = append(clusters[k], e)
-	}
 	reasons := map[string][]catalog.Note{}
-	for _, entries := range clusters {
+	for _, entries := range Groups(sorted, now) {
 		guard(entries, p, now, reasons)
 		tiers(entries, p, now, reasons)
 	}

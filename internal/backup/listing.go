@@ -1,0 +1,127 @@
+package backup
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// Listing is the backups and the log that a vault holds under one cluster name. Its methods
+// do no I/O.
+type Listing struct {
+	// Catalogue has the backups of all names.
+	Catalogue vault.Catalogue
+	Name      string
+	// Down names the targets that did not answer. They may hold more.
+	Down []string
+	// Store and Segments are nil if no backup belongs to a timeline.
+	Store    *raftlog.Store
+	Segments raftlog.Segments
+
+	entries    []catalog.Entry // under Name, the newest first
+	proofLevel int
+	at         time.Time
+}
+
+// ListCluster lists the backups and the log under a name. It fails if no target answers.
+func (v *Vault) ListCluster(ctx context.Context, name string) (Listing, error) {
+	cat, err := v.List(ctx)
+	if err != nil {
+		return Listing{}, err
+	}
+	return v.WithLog(ctx, cat, name)
+}
+
+// WithLog is ListCluster for a caller that already has the catalog.
+func (v *Vault) WithLog(ctx context.Context, cat vault.Catalogue, name string) (l Listing, err error) {
+	l = Listing{Catalogue: cat, Name: name, entries: entriesNamed(cat, name), proofLevel: v.Objectives.ProofLevel, at: time.Now()}
+	if l.Down, err = Down(cat); err != nil {
+		return Listing{}, err
+	}
+	if !slices.ContainsFunc(l.entries, func(e catalog.Entry) bool { return e.Manifest.Log.Timeline != "" }) {
+		return l, nil
+	}
+	if l.Store, err = v.Log(ctx, name); err != nil {
+		return Listing{}, err
+	}
+	l.Store.Targets = slices.DeleteFunc(l.Store.Targets, func(t target.Target) bool { return slices.Contains(l.Down, t.Name()) })
+	if v.listWithin > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, v.listWithin)
+		defer cancel()
+	}
+	var silent map[string]error
+	l.Segments, silent = l.Store.ListAll(ctx)
+	l.Down = append(l.Down, slices.Sorted(maps.Keys(silent))...)
+	return l, nil
+}
+
+// entriesNamed returns the backups under a name, and those that record no name.
+func entriesNamed(cat vault.Catalogue, name string) []catalog.Entry {
+	return slices.DeleteFunc(slices.Clone(cat.Entries), func(e catalog.Entry) bool {
+		return e.Manifest.Cluster.Name != name && e.Manifest.Cluster.Name != ""
+	})
+}
+
+// Candidates returns the backups in the order of Vault.Candidates, as seen from home.
+func (l Listing) Candidates(home policy.Home) []Candidate {
+	all := rank(l.entries, l.origins(home), l.proofLevel, l.at)
+	markSuperseded(all, l.logEnds())
+	return all
+}
+
+func (l Listing) origins(home policy.Home) map[string]policy.Origin {
+	return policy.Origins(l.entries, l.logEnds(), home, l.at)
+}
+
+// logEnds returns the time of the last shipped entry of each timeline.
+func (l Listing) logEnds() map[string]time.Time {
+	ends := map[string]time.Time{}
+	for _, t := range l.Segments.Timelines() {
+		ends[string(t)] = l.Segments.Of(t).Furthest().Latest
+	}
+	return ends
+}
+
+// origins returns the origin of every backup in a catalog. It lists the log only for a name
+// with backups of several etcd clusters.
+func (v *Vault) origins(ctx context.Context, cat vault.Catalogue) (map[string]policy.Origin, error) {
+	clusters := map[string]map[catalog.Cluster]bool{}
+	for _, e := range cat.Entries {
+		c := e.Manifest.Cluster
+		if clusters[c.Name] == nil {
+			clusters[c.Name] = map[catalog.Cluster]bool{}
+		}
+		clusters[c.Name][c] = true
+	}
+	all := map[string]policy.Origin{}
+	for _, name := range slices.Sorted(maps.Keys(clusters)) {
+		if len(clusters[name]) == 1 {
+			continue
+		}
+		l, err := v.WithLog(ctx, cat, name)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, l.origins(v.Home))
+	}
+	return all, nil
+}
+
+// ListOwn is List without the backups of rehearsals and of second clusters.
+func (v *Vault) ListOwn(ctx context.Context) (vault.Catalogue, error) {
+	cat, err := v.List(ctx)
+	if err != nil {
+		return cat, err
+	}
+	origins, err := v.origins(ctx, cat)
+	cat.Entries = slices.DeleteFunc(cat.Entries, func(e catalog.Entry) bool { return origins[e.Manifest.ID] == policy.Foreign })
+	return cat, err
+}

@@ -1,0 +1,79 @@
+package backup
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// HomeOf describes the configured cluster to policy.Origins.
+func HomeOf(cfg cluster.Config) (home policy.Home) {
+	for _, m := range cfg.Members {
+		home.PeerURLs = append(home.PeerURLs, m.PeerURLs...)
+	}
+	return home
+}
+
+// Origin says whether the backup is of the cluster that listed it. It is policy.Own for a
+// backup that was listed by its ID.
+func (c Candidate) Origin() policy.Origin { return c.origin }
+
+// Superseded reports whether the cluster has left the backup's history behind, by a restore or
+// a move. Only Listing.Candidates sets it.
+func (c Candidate) Superseded() bool { return c.superseded }
+
+func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
+	active := map[raftlog.Timeline]time.Time{}
+	for _, c := range all {
+		t := c.Timeline()
+		active[t] = slices.MaxFunc([]time.Time{active[t], c.Created, logEnds[string(t)]}, time.Time.Compare)
+	}
+	ended := map[raftlog.Timeline]bool{"": false}
+	for i, c := range all {
+		t := c.Timeline()
+		if _, known := ended[t]; !known {
+			ended[t] = slices.ContainsFunc(all, func(o Candidate) bool {
+				return o.origin == policy.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, math.MaxUint64, active[t])
+			})
+		}
+		all[i].superseded = ended[t] || c.origin == policy.Moved || c.origin == policy.Foreign
+	}
+}
+
+// Own returns the backups that may be chosen without being named. It fails if the vault does
+// not show which of several clusters is meant.
+func Own(all []Candidate) ([]Candidate, error) {
+	if contenders := Contenders(all); len(contenders) > 0 {
+		var list []string
+		for _, c := range contenders {
+			list = append(list, fmt.Sprintf("%s (%s)", c.ID, c.Machines()))
+		}
+		return nil, fmt.Errorf("several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", strings.Join(list, ", "))
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.origin == policy.Foreign }), nil
+}
+
+// Contenders returns the newest usable backup of each contested etcd cluster, the newest first.
+func Contenders(all []Candidate) (newest []Candidate) {
+	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b Candidate) int { return b.Created.Compare(a.Created) }) {
+		listed := slices.ContainsFunc(newest, func(o Candidate) bool { return o.Cluster == c.Cluster })
+		if c.origin == policy.Contested && !c.Failed && !listed {
+			newest = append(newest, c)
+		}
+	}
+	return newest
+}
+
+// Machines says where the backup was taken: at which peer URLs, or else of which etcd cluster.
+func (c Candidate) Machines() string {
+	if urls := c.entry.Manifest.PeerURLs(); len(urls) > 0 {
+		return strings.Join(urls, " ")
+	}
+	return "etcd " + c.Cluster.ID
+}

@@ -1,0 +1,122 @@
+package backup
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// predecessors is what the vault held under the cluster's name before a backup began.
+type predecessors struct {
+	Listing
+	// expected is the newest backup of the cluster that the new one should be of. It is zero
+	// if any cluster will do.
+	expected catalog.Manifest
+	// unchecked is true if that backup may be on a target that did not answer.
+	unchecked bool
+}
+
+func (j Job) predecessors(ctx context.Context) (p predecessors) {
+	name := j.Fleet.Config.Cluster
+	var err error
+	if p.Listing, err = j.Vault.ListCluster(ctx, name); err != nil {
+		j.Say("what is in the vault is not known: %v", err)
+	}
+	if j.NewCluster {
+		return p
+	}
+	own := p.own(p.origins(HomeOf(j.Fleet.Config)))
+	if m, ok := acceptedBackup(own, name, j.Now()); ok {
+		p.expected = m
+		return p
+	}
+	p.unchecked = err != nil || len(p.Down) > 0
+	if i := slices.IndexFunc(own, func(e catalog.Entry) bool { return e.Manifest.Cluster.Name == name }); i >= 0 {
+		p.expected = own[i].Manifest
+	}
+	return p
+}
+
+// strange notes that this is another cluster than before: one that was built or
+// bootstrapped anew, whose backups must not pass for those of the old one.
+func strange(is, was catalog.Cluster) []catalog.Note {
+	if was.KubeSystemUID == "" && was.ID == "" || is.Match(was) == nil {
+		return nil
+	}
+	return []catalog.Note{{Code: OtherCluster, Args: map[string]string{"is": is.Key(), "was": was.Key()}}}
+}
+
+// history returns the record that a new backup of an etcd cluster inherits or starts. A new
+// time is placed after everything that other clusters have written, so that a clock which
+// was set back does not make a restore look like a rehearsal.
+func (p predecessors) history(of catalog.Cluster, now time.Time, accept bool) (h catalog.History) {
+	next, ends := now.UTC(), p.logEnds()
+	for _, e := range p.entries {
+		m := e.Manifest
+		if m.Cluster == of {
+			h.Began = m.History.Began
+			if h.Began.IsZero() {
+				h.Began = m.Created
+			}
+			h.Accepted = slices.MaxFunc([]time.Time{h.Accepted, m.History.Accepted}, time.Time.Compare)
+			continue
+		}
+		for _, t := range []time.Time{m.Created, m.History.Began, m.History.Accepted, ends[m.Log.Timeline]} {
+			if !t.Before(next) {
+				next = t.Add(time.Millisecond)
+			}
+		}
+	}
+	if h.Began.IsZero() {
+		h.Began = next
+	}
+	if accept {
+		h.Accepted = next
+	}
+	return h
+}
+
+// otherMachines returns the peer URLs of the expected cluster if a new etcd cluster has none of them.
+func (p predecessors) otherMachines(of catalog.Cluster, members []catalog.Member) string {
+	was, is := p.expected.PeerURLs(), catalog.Manifest{Members: members}.PeerURLs()
+	if p.expected.Cluster.ID == of.ID || cluster.SharesURL(was, is) {
+		return ""
+	}
+	return strings.Join(was, " ")
+}
+
+// position is how far a cluster has got.
+type position struct {
+	index    uint64
+	revision int64
+}
+
+// continues reports whether a cluster at a position can still be on a timeline. A restore by
+// hand keeps the timeline's key and often the cluster ID, but numbers raft entries from the
+// start again. The position must have been read after the vault was listed, with its index
+// read after its revision. Without a quorum, a member may lag behind the vault.
+func (p predecessors) continues(c raftlog.Current, at position, quorum bool) bool {
+	if at.index < c.Start || quorum && at.index < p.Segments.Of(c.Timeline).Furthest().Last {
+		return false
+	}
+	for _, e := range p.entries {
+		m := e.Manifest
+		if m.Log.Timeline != string(c.Timeline) {
+			continue
+		}
+		entries, revisions := int64(at.index)-int64(m.Log.Index), at.revision-m.Revision
+		if entries < 0 && !quorum {
+			continue
+		}
+		// Neither number ever decreases, and an entry makes at most one revision.
+		if entries < 0 || revisions > entries || revisions < 0 && quorum {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,49 @@
+package backup
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+func TestContinues(t *testing.T) {
+	current := raftlog.Current{Timeline: "000001-a-x", Start: 10}
+	p := predecessors{Listing: Listing{
+		entries:  []catalog.Entry{{Manifest: catalog.Manifest{Revision: 80, Log: catalog.LogPlace{Timeline: string(current.Timeline), Index: 100}}}},
+		Segments: raftlog.Segments{{Timeline: current.Timeline, Span: raftlog.Span{First: 10, Last: 150}}},
+	}}
+	for name, c := range map[string]struct {
+		at           position
+		quorum, want bool
+	}{
+		"idle":                          {position{150, 80}, true, true},
+		"went on":                       {position{200, 180}, true, true},
+		"lagging member":                {position{90, 70}, false, true},
+		"restored, without a quorum":    {position{5, 80}, false, false},
+		"restored":                      {position{20, 85}, true, false},
+		"put back behind the log":       {position{120, 90}, true, false},
+		"restored, and then written to": {position{200, 275}, true, false},
+		"restored with a revision bump": {position{200, 1e9}, true, false},
+		"restored from an older backup": {position{200, 60}, true, false},
+	} {
+		if got := p.continues(current, c.at, c.quorum); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestHistoryBeginsAfterItsPredecessors(t *testing.T) {
+	now, old, restored := time.Now(), catalog.Cluster{ID: "a"}, catalog.Cluster{ID: "b"}
+	ahead := now.Add(time.Hour) // the clock was set back since
+	p := predecessors{Listing: Listing{entries: []catalog.Entry{{Manifest: catalog.Manifest{Cluster: old, Created: ahead}}}}}
+	first := p.history(restored, now, true)
+	if !first.Began.After(ahead) || !first.Accepted.After(ahead) {
+		t.Errorf("%+v is not after %s", first, ahead)
+	}
+	p.entries = []catalog.Entry{{Manifest: catalog.Manifest{Cluster: restored, Created: now, History: first}}}
+	if next := p.history(restored, now, false); next != first {
+		t.Errorf("the next backup has %+v, want %+v", next, first)
+	}
+}

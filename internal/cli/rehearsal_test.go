@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"os"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// beside starts another cluster with the same name, keys and vault.
+func (k *keeping) beside() *keeping {
+	cfg, err := config.Load(k.path("salvor.yaml"))
+	check(k.t, err)
+	other := newKeeping(struct{ testing.TB }{k.t}) // the test is parallel already
+	other.configure(func(c *cluster.Config) { c.Vault = cfg.Vault })
+	return other
+}
+
+func (k *keeping) loseAll() {
+	check(k.t, k.cluster.KillAll())
+	for _, m := range allMembers {
+		check(k.t, os.RemoveAll(k.cluster.DataDir(m)))
+	}
+}
+
+func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
+	prod := newKeeping(t)
+	prod.must(codeOK, "vault", "init")
+	prod.marker("production")
+	id := prod.backUp(codeOK)
+
+	rehearsal := prod.beside()
+	rehearsal.loseAll()
+	rehearsal.must(codeOK, "recover", "--accept-loss", "unknown")
+	rehearsal.marker("rehearsal")
+	rehearsal.must(codeOK, "backup", "--prove").says(t, "other machines")
+	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).prints(t, id)
+
+	prod.loseAll()
+	prod.must(codeOK, "recover", "--accept-loss", "unknown").prints(t, "rehearsal or a second cluster")
+	if got := prod.marker(""); got != "production" {
+		t.Fatalf("production was recovered with the data of the %s", got)
+	}
+}
+
+// TestIntegrationRestoreOntoRehearsalMachines: their own backups are not production's.
+func TestIntegrationRestoreOntoRehearsalMachines(t *testing.T) {
+	prod := newKeeping(t)
+	prod.must(codeOK, "vault", "init")
+	prod.backUp(codeOK)
+	spare := prod.beside()
+	spare.must(codeOK, "restore", "vault:newest", "--accept-loss", "unknown")
+	spare.backUp(codeOK)
+	prod.marker("production")
+	id := prod.backUp(codeOK)
+
+	spare.loseAll()
+	spare.must(codeNoCandidate, "recover", "--accept-loss", "unknown").prints(t, "salvor restore vault:"+id)
+	spare.must(codeOK, "restore", "vault:"+id, "--accept-loss", "unknown")
+	if got := spare.marker(""); got != "production" {
+		t.Fatalf("the marker is %q", got)
+	}
+}
+
+// TestIntegrationBackupAfterGoingBackLeavesTheTimeline puts back old data dirs, which keep the
+// cluster ID and the timeline's key as a restore by hand does.
+func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
+	s := newShipping(newKeeping(t))
+	s.run(0)
+	s.quiet()
+	check(t, s.cluster.KillAll())
+	for _, m := range allMembers {
+		check(t, os.CopyFS(s.path("old", m), os.DirFS(s.cluster.DataDir(m))))
+	}
+	check(t, s.cluster.Start(t.Context()))
+	s.connect()
+	for range 50 {
+		s.put("history", "first")
+	}
+	s.current()
+	s.kill(0)
+	var made struct{ Manifest catalog.Manifest }
+	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline == "" {
+		t.Error("a backup of the same history is on no timeline")
+	}
+	s.loseAll()
+	for _, m := range allMembers {
+		check(t, os.Rename(s.path("old", m), s.cluster.DataDir(m)))
+	}
+	check(t, s.cluster.Start(t.Context()))
+	s.connect()
+	s.put("history", "second")
+
+	made.Manifest = catalog.Manifest{}
+	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline != "" {
+		t.Errorf("a backup of another history joined %+v", made.Manifest.Log)
+	}
+	s.restores("newest@end", made.Manifest.Revision)
+	s.loseAll()
+	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.connect()
+	s.has("history", "second")
+}

@@ -1,0 +1,141 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// Origin says how a backup relates to the cluster that asks for it. A rehearsal has the name,
+// the keys and the kube-system UID of the cluster that it was restored from, so it is told
+// apart by where and when it ran.
+type Origin int
+
+const (
+	// Own is a backup of the cluster itself.
+	Own Origin = iota
+	// Moved is a backup from machines that the cluster has left.
+	Moved
+	// Contested is a backup of one of several clusters, any of which may be the right one.
+	Contested
+	// Foreign is a backup of a rehearsal or of a second cluster.
+	Foreign
+)
+
+// Home describes the cluster that asks. Either field may be unknown.
+type Home struct {
+	// PeerURLs are those of the configured members.
+	PeerURLs []string
+	// ClusterID is the etcd cluster ID in the members' data.
+	ClusterID string
+}
+
+func (home Home) holds(h *history) bool {
+	return home.ClusterID != "" && home.ClusterID == h.cluster.ID
+}
+func (home Home) hosts(h *history) bool { return home.holds(h) || h.runsAt(home.PeerURLs) }
+
+// settledAfter is how long a cluster on other machines has to outlive its predecessor to
+// count as its successor without being accepted.
+const settledAfter = 7 * day
+
+// Origins returns the origin of each backup under one name, by ID. logEnds has the time of
+// the last shipped entry of each timeline.
+func Origins(entries []catalog.Entry, logEnds map[string]time.Time, home Home, now time.Time) map[string]Origin {
+	all := histories(entries, logEnds, now)
+	s := succession{home: home}
+	for _, h := range all {
+		if h.recognized {
+			s.add(h)
+		}
+	}
+	s.markMoved()
+	origins := map[string]Origin{}
+	for _, h := range all {
+		origin := h.origin
+		if origin == Own && len(s.contenders) > 0 || slices.Contains(s.contenders, h) {
+			origin = Contested
+		}
+		for _, id := range h.backups {
+			origins[id] = origin
+		}
+	}
+	return origins
+}
+
+// succession finds the histories that followed each other as the cluster at home.
+type succession struct {
+	home Home
+	// line is those histories, the oldest first.
+	line []*history
+	// contenders have as good a claim as the last of the line.
+	contenders []*history
+}
+
+// add appends the next history to the line, or marks it as foreign.
+func (s *succession) add(h *history) {
+	if len(s.line) == 0 {
+		s.line = append(s.line, h)
+		return
+	}
+	last := s.line[len(s.line)-1]
+	switch {
+	case s.home.hosts(last) && !s.home.hosts(h) && h.apartFrom(last):
+		h.origin = Foreign
+	case !last.outlived(h):
+		s.line = append(s.line, h)
+		if s.home.hosts(h) || !h.accepted.IsZero() {
+			s.contenders = nil
+		}
+	case s.prevails(h, last):
+		last.origin = Foreign
+		s.line[len(s.line)-1], s.contenders = h, nil
+	default:
+		h.origin = Foreign
+		if s.contends(h, last) {
+			s.contenders = append(s.contenders, h)
+		}
+	}
+}
+
+// prevails reports whether fork is the cluster at home although its parent went on.
+func (s *succession) prevails(fork, parent *history) bool {
+	acceptedHere := s.home.hosts(fork) && !fork.accepted.IsZero() && !parent.runsAt(s.home.PeerURLs)
+	return s.home.holds(fork) || acceptedHere
+}
+
+// contends reports whether only the operator can choose between a fork and its parent.
+func (s *succession) contends(fork, parent *history) bool {
+	switch {
+	case s.home.holds(parent):
+		return false
+	case fork.apartFrom(parent):
+		// These may be the machines of an old rehearsal, to which production is now restored.
+		return s.home.hosts(fork)
+	}
+	return fork.active.After(parent.active)
+}
+
+// markMoved finds the last change of machines in the line. It is either a move, or a rehearsal
+// during which production wrote nothing to the vault.
+func (s *succession) markMoved() {
+	for i := len(s.line) - 1; i > 0; i-- {
+		before, since := s.line[i-1], s.line[i:]
+		// Old manifests record no peer URLs, so they may be from the configured machines.
+		perhapsApart := len(before.peers) == 0 && len(since[0].peers) > 0 && len(s.home.PeerURLs) > 0 && !s.home.hosts(since[0])
+		if !since[0].apartFrom(before) && !perhapsApart {
+			continue
+		}
+		confirmed := slices.ContainsFunc(since, func(h *history) bool { return s.home.hosts(h) || !h.accepted.IsZero() })
+		settled := since[len(since)-1].active.Sub(since[0].began) >= settledAfter
+		if !confirmed && !settled && !before.shipped {
+			s.contenders = append(s.contenders, before)
+			return
+		}
+		for _, h := range s.line[:i] {
+			h.origin = Moved
+		}
+		return
+	}
+}
