@@ -104,7 +104,7 @@ func rank(entries []catalog.Entry, origins map[string]policy.Origin, proofLevel 
 		c := candidate(e, proofLevel, now)
 		switch c.origin = origins[c.ID]; {
 		case len(c.Here) == 0 && len(c.Away) == 0:
-		case c.origin == policy.Foreign:
+		case c.origin.Excluded():
 			foreign = append(foreign, c)
 		case c.Proven != nil:
 			proven = append(proven, c)

@@ -20,7 +20,7 @@ func (l Listing) Identity(home policy.Home) cluster.Identity {
 
 // own returns the entries that are not foreign, the newest first.
 func (l Listing) own(origins map[string]policy.Origin) []catalog.Entry {
-	return slices.DeleteFunc(slices.Clone(l.entries), func(e catalog.Entry) bool { return origins[e.Manifest.ID] == policy.Foreign })
+	return slices.DeleteFunc(slices.Clone(l.entries), func(e catalog.Entry) bool { return origins[e.Manifest.ID].Excluded() })
 }
 
 // acceptedBackup returns the newest backup under a name that is known to be of the right

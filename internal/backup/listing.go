@@ -122,6 +122,6 @@ func (v *Vault) ListOwn(ctx context.Context) (vault.Catalogue, error) {
 		return cat, err
 	}
 	origins, err := v.origins(ctx, cat)
-	cat.Entries = slices.DeleteFunc(cat.Entries, func(e catalog.Entry) bool { return origins[e.Manifest.ID] == policy.Foreign })
+	cat.Entries = slices.DeleteFunc(cat.Entries, func(e catalog.Entry) bool { return origins[e.Manifest.ID].Excluded() })
 	return cat, err
 }

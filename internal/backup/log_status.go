@@ -76,6 +76,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	if err != nil {
 		return s, err
 	}
+	all = j.withoutOtherClusters(all)
 	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
 		return s, errors.New("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
 	}
@@ -99,6 +100,15 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	bases := Bases(j.backups, s.Timeline)
 	s.Judge(max(age, waited), j.every, len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First)
 	return s, nil
+}
+
+// withoutOtherClusters drops the timelines of rehearsals and of second clusters.
+func (j logJudge) withoutOtherClusters(all raftlog.Segments) raftlog.Segments {
+	other := map[raftlog.Timeline]bool{}
+	for _, c := range j.backups {
+		other[c.Timeline()] = c.origin.Excluded() && c.Cluster.ID != j.live.Value.ClusterID.String()
+	}
+	return all.Where(func(s raftlog.Segment) bool { return !other[s.Timeline] })
 }
 
 // LogText puts a standing into words.

@@ -42,7 +42,7 @@ func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
 				return o.origin == policy.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, math.MaxUint64, active[t])
 			})
 		}
-		all[i].superseded = ended[t] || c.origin == policy.Moved || c.origin == policy.Foreign
+		all[i].superseded = ended[t] || c.origin == policy.Moved || c.origin.Excluded()
 	}
 }
 
@@ -56,7 +56,7 @@ func Own(all []Candidate) ([]Candidate, error) {
 		}
 		return nil, fmt.Errorf("several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", strings.Join(list, ", "))
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.origin == policy.Foreign }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.origin.Excluded() }), nil
 }
 
 // Contenders returns the newest usable backup of each contested etcd cluster, the newest first.

@@ -110,6 +110,9 @@ func TestARehearsalTakesNeitherTheEndNorTheLog(t *testing.T) {
 	if n := must(v.PruneLog(t.Context(), "prod", time.Now().AddDate(0, 1, 0), false)); n != 0 {
 		t.Errorf("%d segments were pruned", n)
 	}
+	if s := must(v.LogStatus(t.Context(), "prod", cluster.Known[cluster.LiveMember]{})); s[0].Timeline != timeline {
+		t.Errorf("the status is %+v", s)
+	}
 	if end := must(must(Open(t.Context(), v, "prod")).End(t.Context())); end.Index != 40 || end.Superseded || end.Base.Superseded() {
 		t.Errorf("the newest moment is %+v", end)
 	}

@@ -31,6 +31,7 @@ type Log struct {
 	store    *raftlog.Store
 	listed   []backup.Candidate // all under the name
 	backups  []backup.Candidate // those that count
+	named    bool               // From has chosen the backup
 	segments raftlog.Segments
 	others   map[raftlog.Timeline]bool // of backups that were left out
 }
@@ -84,7 +85,7 @@ func (l *Log) Only(fits func(backup.Candidate) bool) {
 
 // From leaves out all backups but the one with an ID, whichever cluster of this name it is of.
 func (l *Log) From(id string) {
-	l.backups = slices.Clone(l.listed)
+	l.backups, l.named = slices.Clone(l.listed), true
 	l.Only(func(c backup.Candidate) bool { return c.ID == id })
 }
 
@@ -135,6 +136,8 @@ type End struct {
 // end of the log and reports them in one remark. The error is ErrOutOfReach if no log
 // continues from any backup, and raftlog.ErrBad if only bad segments do.
 func (l *Log) End(ctx context.Context) (End, error) {
+	// The moments of a restore that was rolled back can be named, but none is the newest.
+	l.Only(func(c backup.Candidate) bool { return l.named || !c.Origin().Excluded() })
 	var firstBad error
 	for {
 		all := l.stretches()

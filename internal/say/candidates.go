@@ -93,8 +93,8 @@ var candidates = map[string]entry{
 		"not usable by itself: it belongs to another cluster of this name (%[1]s), and the newest to %[2]s (backup %[3]s); --source takes it anyway",
 		"不会自动采用：它属于另一个同名集群（%[1]s），而最新的备份属于 %[2]s（备份 %[3]s）；可用 --source 指定"},
 	"candidate.vault-foreign": {
-		"not recommended: it was taken from a rehearsal or a second cluster with this name (%[1]s); `%[2]s` restores it anyway",
-		"不推荐：它来自演练或另一个同名集群（%[1]s）；如仍要使用，请执行 `%[2]s`"},
+		"not recommended: it was taken from a rehearsal, a second cluster with this name, or a restore that was rolled back (%[1]s); `%[2]s` restores it anyway",
+		"不推荐：它来自演练、另一个同名集群或已回滚的恢复（%[1]s）；如仍要使用，请执行 `%[2]s`"},
 	"candidate.vault-contested": {
 		"only if you name it: several clusters have written backups under this name, and this one ran at %[1]s; `%[2]s` restores it",
 		"须由你指定：有多个集群以此名称写入过备份，这一个运行在 %[1]s；执行 `%[2]s` 可恢复它"},

@@ -168,7 +168,7 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
 		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
-		Foreign: c.Origin() == policy.Foreign, Contested: c.Origin() == policy.Contested}
+		Foreign: c.Origin().Excluded(), Contested: c.Origin() == policy.Contested}
 	if b.Foreign || b.Contested {
 		b.Machines = c.Machines()
 	}

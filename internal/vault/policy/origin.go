@@ -21,7 +21,13 @@ const (
 	Contested
 	// Foreign is a backup of a rehearsal or of a second cluster.
 	Foreign
+	// Abandoned is a backup of a restore on the same machines that its predecessor outlived,
+	// as after a rollback.
+	Abandoned
 )
+
+// Excluded reports whether a backup must never be chosen as the cluster's newest.
+func (o Origin) Excluded() bool { return o == Foreign || o == Abandoned }
 
 // Home describes the cluster that asks. Either field may be unknown.
 type Home struct {
@@ -95,6 +101,8 @@ func (s *succession) add(h *history) {
 		h.origin = Foreign
 		if s.contends(h, last) {
 			s.contenders = append(s.contenders, h)
+		} else if !h.apartFrom(last) {
+			h.origin = Abandoned
 		}
 	}
 }
