@@ -81,6 +81,17 @@ func (l Listing) origins(home policy.Home) map[string]policy.Origin {
 	return policy.Origins(l.entries, l.logEnds(), home, l.at)
 }
 
+// Ahead reports whether the newest backup or timeline of an etcd cluster goes beyond a raft
+// index or a revision.
+func (l Listing) Ahead(index uint64, revision int64, clusterID string) bool {
+	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool { return e.Manifest.Cluster.ID == clusterID })
+	if i < 0 {
+		return false
+	}
+	newest := l.entries[i].Manifest
+	return newest.Revision > revision || l.Segments.Of(raftlog.Timeline(newest.Log.Timeline)).Furthest().Last > index
+}
+
 // logEnds returns the time of the last shipped entry of each timeline.
 func (l Listing) logEnds() map[string]time.Time {
 	ends := map[string]time.Time{}

@@ -13,12 +13,7 @@ import (
 )
 
 // HomeOf describes the configured cluster to policy.Origins.
-func HomeOf(cfg cluster.Config) (home policy.Home) {
-	for _, m := range cfg.Members {
-		home.PeerURLs = append(home.PeerURLs, m.PeerURLs...)
-	}
-	return home
-}
+func HomeOf(cfg cluster.Config) policy.Home { return policy.Home{PeerURLs: cfg.PeerURLs()} }
 
 // Origin says whether the backup is of the cluster that listed it. It is policy.Own for a
 // backup that was listed by its ID.

@@ -36,6 +36,11 @@ func (j Job) predecessors(ctx context.Context) (p predecessors) {
 		return p
 	}
 	p.unchecked = err != nil || len(p.Down) > 0
+	// If a target is down, it may hold a backup that has outdated salvor.yaml.
+	if uid := j.Fleet.Config.Identity.KubeSystemUID; uid != "" && !p.unchecked {
+		p.expected.Cluster = catalog.Cluster{Name: name, KubeSystemUID: uid}
+		return p
+	}
 	if i := slices.IndexFunc(own, func(e catalog.Entry) bool { return e.Manifest.Cluster.Name == name }); i >= 0 {
 		p.expected = own[i].Manifest
 	}

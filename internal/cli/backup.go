@@ -48,6 +48,9 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 			if err != nil {
 				return err
 			}
+			if newCluster {
+				a.updateIdentity(ctx, cfg)
+			}
 			if err := a.showBackup(done); err != nil {
 				return err
 			}

@@ -72,6 +72,9 @@ func (a *app) showResult(r workflow.Result) error {
 	if report.Quarantines(r.Plan) {
 		a.remark("%s", a.words("next.quarantine"))
 	}
+	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {
+		a.remark("%s", a.words("next.accept-cluster", r.Plan.Config.AcceptCommand()))
+	}
 	return a.afterRenewal(r.Plan)
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/metrics"
-	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -68,7 +67,7 @@ func (a *app) diagnoseCommand() *cobra.Command {
 			return a.answer(a.workflow().Look(c.Context(), fleet), d)
 		}
 		return a.watchOn(c.Context(), d, func() workflow.Seen {
-			return workflow.ObserveWithIdentity(c.Context(), fleet, a.budget, observe.HashNone)
+			return a.workflow().ObserveWithIdentity(c.Context(), fleet)
 		})
 	}
 	return c

@@ -15,7 +15,7 @@ import (
 )
 
 // healers runs one for each member. It gives what runs a command on m2.
-func (s *scene) healers(c cluster.Heal) func(code int, args ...string) string {
+func (s *scene) healers(c cluster.Heal, changes ...func(*cluster.Config)) func(code int, args ...string) string {
 	c.ApprovedBy, c.Every, c.DespiteLogins = "Li Wei", cluster.Duration(2*time.Second), true
 	on := func(name string, args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(s.t.Context(), os.Args[0], append(args, "--config", s.path(name+".yaml"), "--cases", s.path("cases"))...)
@@ -26,6 +26,9 @@ func (s *scene) healers(c cluster.Heal) func(code int, args ...string) string {
 		cfg := s.cluster.Config()
 		cfg.Hosts[i].Via, cfg.Heal, cfg.Backup = cluster.ViaLocal, c, &cluster.Backup{WebhookFile: s.path("hook")}
 		cfg.Vault = &cluster.Vault{Plain: true, SigningKey: s.path("sign"), Targets: []cluster.VaultTarget{{Name: "d", Dir: s.dir}}}
+		for _, change := range changes {
+			change(&cfg)
+		}
 		_, err := config.Save(s.path(name+".yaml"), cfg, config.SaveOptions{})
 		check(s.t, err)
 		cmd := on(name, "heal", "run")

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -31,7 +32,7 @@ func (a *app) initCommand() *cobra.Command {
 	var o config.Options
 	var w reachFlags
 	var path string
-	var force bool
+	var force, newCluster bool
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Find the control plane of these machines, or of this one, and write salvor.yaml",
@@ -40,7 +41,8 @@ and kubelets from the files of the machines, whether anything runs or not, and
 writes what a person would have written. With --host it looks at machines over
 SSH, and at those that they name; without, at this one. A machine that does not
 answer is written as its siblings are. What it cannot know it names. It changes
-nothing but that file.
+nothing but that file. It records the cluster's identity, so that an empty
+cluster that replaces it is noticed.
 
 Examples:
   salvor init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
@@ -60,12 +62,22 @@ Examples:
 	c.Flags().StringVar(&w.knownHosts, "known-hosts", "", "the file of known host keys (default: ssh's usual ones)")
 	c.Flags().BoolVar(&w.sudo, "sudo", false, "run everything there with sudo -n, for a user who is not root")
 	c.Flags().BoolVar(&force, "force", false, "replace an existing file; the old one is kept beside it")
+	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := a.formats("text", "json"); err != nil {
 			return err
 		}
 		if len(w.hosts) == 0 && w.set() {
 			return usageError{errors.New("--identity, --jump, --known-hosts and --sudo belong to --host")}
+		}
+		if newCluster && !force {
+			existing := path
+			if !c.Flags().Changed("to") {
+				existing = a.configFile()
+			}
+			if _, err := os.Stat(existing); err == nil {
+				return a.acceptCluster(c.Context(), existing)
+			}
 		}
 		var found config.Found
 		var err error
@@ -75,6 +87,9 @@ Examples:
 			found, err = a.survey(c.Context(), w, o)
 		}
 		if err != nil {
+			return err
+		}
+		if err := a.addIdentity(c.Context(), &found, path, newCluster); err != nil {
 			return err
 		}
 		return a.writeConfig(found, path, force)

@@ -93,10 +93,12 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	s.connect()
 	s.put("history", "second")
 
+	s.must(codeFindings, "diagnose").prints(t, "two histories", "vault:")
 	made.Manifest = catalog.Manifest{}
 	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline != "" {
 		t.Errorf("a backup of another history joined %+v", made.Manifest.Log)
 	}
+	s.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
 	s.restores("newest@end", made.Manifest.Revision)
 	s.loseAll()
 	s.must(codeOK, "recover", "--accept-loss", "unknown")

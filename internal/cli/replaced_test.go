@@ -1,9 +1,17 @@
 package cli
 
 import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -29,9 +37,13 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	k.must(codeOK, "vault", "init")
 	k.startEmpty("first")
 	k.backUp(codeOK)
+	k.must(codeOK, "init", "--new-cluster")
 	k.startEmpty("rebuilt on purpose")
 	k.marker("real")
 	k.must(codeOK, "backup", "--new-cluster")
+	if cfg, err := config.Load(k.path("salvor.yaml")); err != nil || cfg.Identity.KubeSystemUID != "rebuilt on purpose" {
+		t.Errorf("salvor.yaml records %+v, %v", cfg.Identity, err)
+	}
 	k.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
 
 	k.startEmpty("accident")
@@ -48,4 +60,71 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)
 	}
+}
+
+func TestIntegrationIdentityWithoutAVault(t *testing.T) {
+	k := newKeeping(t)
+	k.configure(func(c *cluster.Config) { c.Vault, c.Backup, c.Witnesses = nil, nil, nil })
+	replaced := func(source string) {
+		t.Helper()
+		k.must(codeFindings, "diagnose").prints(t, source, "salvor init --new-cluster")
+	}
+	k.startEmpty("first")
+	k.must(codeOK, "recover", "--yes") // leaves a case
+	first, err := k.cluster.SaveSnapshot(t.Context(), "m1")
+	check(t, err)
+	k.startEmpty("second")
+	replaced("case " + k.folder().Name())
+	k.must(codeOK, "init", "--new-cluster").prints(t, "UID second")
+	k.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
+	k.startEmpty("accident")
+	replaced("salvor.yaml shows second")
+
+	// What init finds again must not replace the recorded identity.
+	a := &app{cases: k.path("cases"), err: io.Discard}
+	found := config.Found{Config: k.cluster.Config()}
+	for i := range found.Config.Hosts {
+		found.Config.Hosts[i].Via = cluster.ViaLocal
+	}
+	for accept, want := range map[bool]string{false: "second", true: "accident"} {
+		found := found
+		check(t, a.addIdentity(t.Context(), &found, k.path("salvor.yaml"), accept))
+		if got := found.Config.Identity; got.KubeSystemUID != want || (len(found.Warnings) == 0) != accept {
+			t.Errorf("--new-cluster=%v: %+v, warnings %q", accept, got, found.Warnings)
+		}
+	}
+
+	e := k.must(codeOK, "restore", first, "--accept-loss", "unknown")
+	e.prints(t, "This data is another cluster's")
+	e.says(t, "Next: run `salvor init --new-cluster`")
+	k.must(codeOK, "init", "--new-cluster").prints(t, "UID first")
+}
+
+func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
+	k := newKeeping(t)
+	k.must(codeOK, "vault", "init")
+	k.startEmpty("real")
+	k.backUp(codeOK)
+	k.startEmpty("accident")
+	cfg, err := config.Load(k.path("salvor.yaml"))
+	check(t, err)
+	var refused atomic.Bool
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if event, _ := io.ReadAll(r.Body); strings.Contains(string(event), "kube-system UID") {
+			refused.Store(true)
+		}
+	}))
+	t.Cleanup(hook.Close)
+	check(t, os.WriteFile(k.path("hook"), []byte(hook.URL), 0o600))
+	k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}}, func(c *cluster.Config) { c.Vault = cfg.Vault })
+	check(t, errors.Join(k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
+	k.eventually(func() error {
+		if exists(k.cluster.DataDir("m3")) {
+			t.Fatal("the empty cluster was replicated to m3")
+		}
+		if !refused.Load() {
+			return errors.New("no healer has reported the replacement")
+		}
+		return nil
+	})
 }

@@ -39,6 +39,7 @@ func TestRestoreAHealthyCluster(t *testing.T) {
 	k.marker("today")
 
 	k.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").says(t, "salvor restore vault:"+id)
+	k.must(codeError, "recover", "--source", "vault:no-such-backup").says(t, "salvor vault ls")
 	k.must(codeUsage, "restore", "quorum")
 	k.must(codeError, "restore", k.path("missing.db")).says(t, "missing.db")
 	check(t, os.WriteFile(k.path("junk.db"), []byte("not a snapshot"), 0o600))

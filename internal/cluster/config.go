@@ -14,6 +14,8 @@ import (
 type Config struct {
 	// Cluster is a name for people; it appears in reports.
 	Cluster string `json:"cluster" yaml:"cluster"`
+	// Identity tells this cluster from one that has replaced it.
+	Identity RecordedIdentity `json:"identity,omitzero" yaml:"identity,omitempty"`
 	// Hosts are the machines, each with the way to reach it.
 	Hosts []Host `json:"hosts" yaml:"hosts"`
 	// Members are the etcd members that the cluster ought to have.
@@ -297,6 +299,7 @@ func (c Config) Only(keep func(host string) bool) Config {
 	c.Hosts = slices.DeleteFunc(slices.Clone(c.Hosts), func(h Host) bool { return !keep(h.Name) })
 	c.Kubernetes.Nodes = slices.DeleteFunc(slices.Clone(c.Kubernetes.Nodes), func(n Node) bool { return !keep(n.Host) })
 	c.Applications, c.Snapshots, c.Vault = nil, nil, nil
+	c.Identity = RecordedIdentity{} // only the vault shows whether it is outdated
 	return c
 }
 

@@ -20,8 +20,8 @@ type Facts struct {
 	// Backups are those of the vault, newest first; absent when it was not
 	// asked, because the data is on disks or no vault is configured.
 	Backups Known[[]BackupFacts] `json:"backups,omitzero"`
-	// Identity is the cluster that the vault's backups under this name belong to. It is absent
-	// if the vault was not asked, and empty if no backup tells.
+	// Identity is the cluster that the vault's backups or an earlier case belong to. It is absent
+	// if neither was asked, and empty if neither tells.
 	Identity Known[Identity] `json:"identity,omitzero"`
 	// BackupsDown are targets of the vault that did not answer, while others
 	// did.
@@ -148,6 +148,8 @@ type LiveMember struct {
 	// KubeSystemUID is the UID of the namespace kube-system in its data, or empty if the
 	// data has no such namespace.
 	KubeSystemUID Known[string] `json:"kubeSystemUID,omitzero"`
+	// KubeSystemCreated is when that namespace was created.
+	KubeSystemCreated time.Time `json:"kubeSystemCreated,omitzero"`
 	// Members and Alarms are as this member sees them.
 	Members Known[[]MemberEntry] `json:"members"`
 	Alarms  Known[[]Alarm]       `json:"alarms"`

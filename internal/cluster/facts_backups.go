@@ -50,17 +50,6 @@ type BackupFacts struct {
 	Machines string `json:"machines,omitempty"`
 }
 
-// Identity tells one Kubernetes cluster from another with the same name. etcd's cluster ID
-// cannot: members that start on empty data dirs compute the same one again.
-type Identity struct {
-	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
-	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
-	// Backup is the newest backup of that cluster.
-	Backup string `json:"backup,omitempty"`
-	// Partial is true if a target did not answer. It may hold backups of a successor.
-	Partial bool `json:"partial,omitempty"`
-}
-
 // CopyFacts is a data dir that is no member's: somebody has copied it, or moved it
 // out of the way.
 type CopyFacts struct {

@@ -63,7 +63,7 @@ func byLine(a, b string) int {
 // full uses every field of the configuration.
 func full() cluster.Config {
 	return cluster.Config{
-		Cluster: "prod",
+		Cluster: "prod", Identity: cluster.RecordedIdentity{KubeSystemUID: "5b0e-11", CA: "9f86d081", Revision: 20361},
 		Hosts: []cluster.Host{{Name: "a", Via: "local", StateDir: "/var/lib/salvor"}, {Name: "b", Via: "child", StateDir: "/srv/b"}, {
 			Name: "c", Via: "ssh", Address: "ops@10.0.0.3:2222", Jump: []string{"bastion", "ops@[fd00::1]:22"},
 			Identities: []string{"~/.ssh/id_a", "/k"}, KnownHosts: "/etc/hosts-a", Sudo: true,

@@ -39,6 +39,7 @@ func problems(cfg cluster.Config) []problem {
 	if strings.TrimSpace(cfg.Cluster) == "" {
 		j.add([]any{"cluster"}, "a name is missing; it appears in reports")
 	}
+	j.identity()
 	j.hosts()
 	j.members()
 	j.client()

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strings"
@@ -67,8 +68,11 @@ func (v view) strangeBackups() map[string]say.Text {
 			ours, newest = keys[b.ID], b
 		}
 	}
-	if id := v.facts.Identity.Value; id.KubeSystemUID != "" && (!v.lineage.OK || len(v.replaced()) > 0) {
-		ours, newest.ID = "kube-system "+id.KubeSystemUID, id.Backup
+	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
+	id := v.facts.ExpectedIdentity()
+	i := slices.IndexFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
+	if backedUp := i >= 0 || id.Backup != ""; id.KubeSystemUID != "" && (!v.lineage.OK && backedUp || len(v.replaced()) > 0) {
+		ours, newest.ID = "kube-system "+id.KubeSystemUID, cmp.Or(id.Backup, "-")
 	}
 	out := map[string]say.Text{}
 	for _, b := range v.facts.Backups.Value {

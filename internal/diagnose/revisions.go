@@ -63,6 +63,9 @@ func (v view) testimonies() (witnesses, snapshots []int64) {
 			}
 		}
 	}
+	if r := v.facts.ExpectedIdentity().Revision; r > 0 {
+		snapshots, base = append(snapshots, r), max(base, r)
+	}
 	for _, b := range v.ownBackups() {
 		snapshots = append(snapshots, b.Revision)
 		base = max(base, b.Revision)

@@ -167,6 +167,9 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 			note(r, m.cfg.Name)
 		}
 	}
+	if r, where := v.reachedBefore(); r > own {
+		note(r, where)
+	}
 	for _, b := range v.ownBackups() {
 		if b.Revision > own+lead {
 			note(b.Revision, "vault:"+b.ID)

@@ -4,26 +4,27 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// ClusterReplaced is the code of members that hold another cluster than the backups do.
+// ClusterReplaced is the code of members that hold another cluster than the expected one.
 const ClusterReplaced Code = "etcd-cluster-replaced"
 
 func replacedRules() []rule {
 	return []rule{{
 		code: ClusterReplaced, severity: Critical, needs: []Need{NeedLive, NeedHazards, NeedVault},
-		find: findReplaced, gives: []string{"members", "uid", "expected", "backup"},
+		find: findReplaced, gives: []string{"members", "uid", "expected", "source", "accept"},
 		title: text{"The cluster was replaced by an empty or different one", "集群被一个空集群或其他集群取代"},
 		finding: text{
-			"The data on {members} is not this cluster's: its kube-system UID is {uid}, but backup {backup} has {expected}. This happens when etcd starts on empty data dirs. If you rebuilt the cluster on purpose, run `salvor backup --new-cluster`.",
-			"{members} 上的数据不属于本集群：其 kube-system UID 为 {uid}，而备份 {backup} 中是 {expected}。etcd 在空数据目录上启动时就会这样。若是有意重建集群，请运行 `salvor backup --new-cluster`。",
+			"The data on {members} is not this cluster's: its kube-system UID is {uid}, but {source} shows {expected}. This happens when etcd starts on empty data dirs. If you rebuilt the cluster on purpose, run `{accept}`.",
+			"{members} 上的数据不属于本集群：其 kube-system UID 为 {uid}，而 {source} 显示的是 {expected}。etcd 在空数据目录上启动时就会这样。若是有意重建集群，请运行 `{accept}`。",
 		},
 		repair: text{
-			"`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. To keep the new cluster, run `salvor backup --new-cluster`.",
-			"`salvor recover` 会停止 API server 并恢复真正的集群。若新集群已使用了一段时间，请用 `salvor restore 来源` 指定备份。若要保留新集群，请运行 `salvor backup --new-cluster`。",
+			"`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. To keep the new cluster, run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
+			"`salvor recover` 会停止 API server 并恢复真正的集群。若新集群已使用了一段时间，请用 `salvor restore 来源` 指定备份。若要保留新集群，请运行 `salvor backup --new-cluster`；没有备份库时运行 `salvor init --new-cluster`。",
 		},
 		wrong: text{
 			"Joining the other members to it because it is healthy.",
@@ -46,12 +47,10 @@ func dataUID(m memberView) (uid string, known bool) {
 // another cluster's, and chooses the lineage among the others. Data that Salvor has built
 // is exempt, because an operator has approved that restore.
 func (v *view) markReplaced() {
-	expected := v.facts.Identity.Value.KubeSystemUID
+	expected := v.facts.ExpectedIdentity().KubeSystemUID
 	differs := func(m memberView) bool {
-		uid, known := dataUID(m)
 		id, _ := identity(m)
-		built := slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
-		return expected != "" && known && uid != expected && !built
+		return !v.built(id) && v.contradicted(m)
 	}
 	if !slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && differs(m) }) {
 		return
@@ -59,10 +58,83 @@ func (v *view) markReplaced() {
 	for i, m := range v.members {
 		uid, _ := dataUID(m)
 		// A peer of the replacement may not tell its UID, as when it is still starting.
-		peer := v.sameLineage(m) && m.facts.Process.Value.Running && uid != expected
+		peer := v.sameLineage(m) && m.facts.Process.Value.Running && (uid == "" || uid != expected)
 		v.members[i].replaced = differs(m) || peer
 	}
 	v.lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return m.replaced }))
+}
+
+// built reports whether a case has built the etcd cluster with an ID.
+func (v view) built(id cluster.ID) bool {
+	return slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
+}
+
+// contradicted reports whether there is evidence that a member's data is another cluster's.
+// Evidence that may be outdated counts only against a cluster that has just started empty.
+func (v view) contradicted(m memberView) bool {
+	expected := v.facts.ExpectedIdentity()
+	startedEmpty := revisionOf(m).Value < cluster.Young && m.facts.Disk.Value.Log.Value.Restored == 0
+	if expected.KubeSystemUID == "" {
+		return startedEmpty && v.podsOlderThan(m) > 0
+	}
+	uid, known := dataUID(m)
+	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial)
+	return known && uid != expected.KubeSystemUID && (startedEmpty || !mayBeOutdated)
+}
+
+// podsOlderThan returns the number of running pods if all of them started before a member's
+// kube-system namespace was created, and 0 otherwise. Its data cannot know such pods.
+func (v view) podsOlderThan(m memberView) (n int) {
+	const clockSkew = time.Minute
+	created := m.facts.Live.Value.KubeSystemCreated
+	for _, h := range v.facts.Hosts {
+		for _, p := range h.Node.Pods.Value {
+			if p.Created.IsZero() || !p.Created.Add(clockSkew).Before(created) {
+				return 0
+			}
+			n++
+		}
+	}
+	return n
+}
+
+// FoundIdentity returns the identity of the cluster that the members hold, whether or not it
+// is the expected one. It is zero if their data has no kube-system namespace.
+func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
+	v := view{facts: f}
+	for _, m := range f.Config.Members {
+		v.members = append(v.members, viewMember(f, m))
+	}
+	v.lineage = lineageOf(v.members)
+	// Members that serve come first: a stopped one may still hold the cluster that they replaced.
+	serving := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !linearizable(m) })
+	for _, m := range slices.Concat(serving, v.members) {
+		if uid, _ := dataUID(m); v.sameLineage(m) && uid != "" && uid == cmp.Or(id.KubeSystemUID, uid) {
+			id.KubeSystemUID, id.Revision = uid, max(id.Revision, certainRevision(m))
+		}
+	}
+	if cas := f.CAs(); id.KubeSystemUID != "" && len(cas) == 1 {
+		id.CA = cas[0]
+	}
+	return id
+}
+
+// reinstalled reports whether the hosts have lost the recorded CA to another, as after
+// `kubeadm reset` and `kubeadm init`.
+func (v view) reinstalled() bool {
+	recorded, cas := v.facts.Config.Identity, v.facts.CAs()
+	current := recorded.KubeSystemUID == v.facts.ExpectedIdentity().KubeSystemUID
+	return current && recorded.CA != "" && len(cas) > 0 && !slices.Contains(cas, recorded.CA)
+}
+
+// reachedBefore returns a revision that the cluster is recorded to have reached, and where.
+// After a restore by Salvor the operator has accepted what was lost, and revisions start higher.
+func (v view) reachedBefore() (revision int64, where string) {
+	id := v.facts.ExpectedIdentity()
+	if v.built(v.lineage.Value) && id.RevisionIn == id.Source() {
+		return 0, ""
+	}
+	return id.Revision, id.RevisionIn
 }
 
 func (v view) replaced() []memberView {
@@ -70,11 +142,11 @@ func (v view) replaced() []memberView {
 }
 
 // replacementMayCount reports whether only the operator can decide to discard the replacement:
-// it has so many writes that people may depend on it, or it may have been accepted on a
-// target that does not answer.
+// it has so many writes that people may depend on it, it was installed with a new CA, or it
+// may have been accepted on a target that does not answer.
 func (v view) replacementMayCount() bool {
 	return slices.ContainsFunc(v.replaced(), func(m memberView) bool {
-		return revisionOf(m).Value >= cluster.Young || v.facts.Identity.Value.Partial
+		return revisionOf(m).Value >= cluster.Young || v.reinstalled() || v.facts.ExpectedIdentity().Partial
 	})
 }
 
@@ -96,23 +168,39 @@ func (v view) loseReplacement(cs []Candidate) {
 // ofReplacement reports whether a snapshot was saved from the replacement, as a cron job
 // goes on doing.
 func (v view) ofReplacement(s cluster.SnapshotFacts) bool {
-	return len(v.replaced()) > 0 && s.Hazards.OK && s.Hazards.Value.System != v.facts.Identity.Value.KubeSystemUID
+	members := v.replaced()
+	if len(members) == 0 || !s.Hazards.OK {
+		return false
+	}
+	if expected := v.facts.ExpectedIdentity().KubeSystemUID; expected != "" {
+		return s.Hazards.Value.System != expected
+	}
+	return slices.ContainsFunc(members, func(m memberView) bool {
+		uid, _ := dataUID(m)
+		return s.Hazards.Value.System == uid
+	})
 }
 
 func findReplaced(v view) []sighting {
-	members, expected := v.replaced(), v.facts.Identity.Value
+	members, expected := v.replaced(), v.facts.ExpectedIdentity()
 	if len(members) == 0 {
 		return nil
 	}
-	found := ""
-	evidence := []string{fmt.Sprintf("backup %s has the kube-system UID %s", expected.Backup, expected.KubeSystemUID)}
+	found, source := "", expected.Source()
+	evidence := []string{fmt.Sprintf("%s has the kube-system UID %s", source, expected.KubeSystemUID)}
+	if expected.KubeSystemUID == "" {
+		source, evidence[0] = "the age of the running pods", "all running pods are older than the namespace kube-system"
+	}
+	if v.reinstalled() {
+		evidence = append(evidence, "no host has the CA that salvor.yaml records")
+	}
 	for _, m := range members {
 		uid, _ := dataUID(m)
 		found = cmp.Or(found, uid)
 		evidence = append(evidence, fmt.Sprintf("%s has the kube-system UID %q at revision %d", m.cfg.Name, uid, revisionOf(m).Value))
 	}
-	return []sighting{{"etcd", []any{names(members), cmp.Or(found, "missing"), expected.KubeSystemUID, expected.Backup}, evidence}}
+	return []sighting{{"etcd", []any{names(members), cmp.Or(found, "missing"), cmp.Or(expected.KubeSystemUID, "an earlier cluster"), source, v.facts.Config.AcceptCommand()}, evidence}}
 }
 
-// Replaced reports whether members hold another cluster than the backups do.
+// Replaced reports whether members hold another cluster than the expected one.
 func (d Diagnosis) Replaced() bool { return has(d.Findings, ClusterReplaced) }

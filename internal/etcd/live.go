@@ -57,26 +57,26 @@ func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...clust
 			live = later
 		}
 	}
-	live.KubeSystemUID = c.kubeSystemUID(ctx)
+	live.KubeSystemUID, live.KubeSystemCreated = c.kubeSystem(ctx)
 	live.Endpoint, live.Linearizable, live.Members = strings.Join(m.ClientURLs, ","), quorum, members
 	return cluster.Is(live)
 }
 
-// kubeSystemUID reads the UID of the namespace kube-system from the member's own data. It
-// is absent if the value cannot be read or is encrypted.
-func (c *Client) kubeSystemUID(ctx context.Context) cluster.Known[string] {
+// kubeSystem reads the UID and the creation time of the namespace kube-system from the member's
+// own data. The UID is absent if the value cannot be read or is encrypted.
+func (c *Client) kubeSystem(ctx context.Context) (uid cluster.Known[string], created time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit/4)
 	defer cancel()
 	const key = kube.Root + "namespaces/kube-system"
 	value, found, err := c.Get(ctx, key)
 	if err != nil {
-		return cluster.Known[string]{}
+		return uid, created
 	}
 	if !found {
-		return cluster.Is("")
+		return cluster.Is(""), created
 	}
 	o, err := kube.Decode(key, value)
-	return cluster.Known[string]{Value: o.UID, OK: err == nil && o.UID != ""}
+	return cluster.Known[string]{Value: o.UID, OK: err == nil && o.UID != ""}, o.Created
 }
 
 // Status is what the member says of itself. Linearizable and Members are

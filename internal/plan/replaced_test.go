@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
@@ -34,5 +35,62 @@ func TestAReplacementIsDiscardedUnaskedOnlyIfNew(t *testing.T) {
 		if p, err := from(w, theSnapshot); err != nil || p.Loss.Revisions.OK {
 			t.Errorf("%s, with a named source: error %v, loss %+v; want a plan with an unknown loss", name, err, p.Loss)
 		}
+	}
+}
+
+func TestEvidenceOfAReplacement(t *testing.T) {
+	recorded := func(id cluster.RecordedIdentity) func(*stories.World) {
+		return func(w *stories.World) { w.Facts.Config.Identity = id }
+	}
+	pods := func(ages ...time.Duration) func(*stories.World) {
+		return func(w *stories.World) {
+			for _, age := range ages {
+				w.Node("m1").Pods.Value = append(w.Node("m1").Pods.Value, cluster.RunningPod{UID: "p", Created: w.Facts.At.Add(-age)})
+			}
+		}
+	}
+	type changes = []func(*stories.World)
+	old := recorded(cluster.RecordedIdentity{KubeSystemUID: "old", CA: "old CA"})
+	vault := func(id cluster.Known[cluster.Identity]) func(*stories.World) {
+		return func(w *stories.World) { w.Facts.Config.Vault, w.Facts.Identity = &cluster.Vault{}, id }
+	}
+	down := vault(cluster.Unknown[cluster.Identity]("no route"))
+	earlier := func(w *stories.World) {
+		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "old", Case: "c"})
+	}
+	inUse := func(w *stories.World) {
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Live.Value.Revision = cluster.Young
+		}
+	}
+	newCA := func(w *stories.World) {
+		w.Node("m1").Kubernetes.Value.Identity = []cluster.Fingerprint{{Name: "ca", Digest: cluster.Is("new CA")}}
+	}
+	const healthy, discarded = "nothing to recover", ""
+	for name, c := range map[string]struct {
+		changes changes
+		says    string
+	}{
+		"salvor.yaml":                       {changes{old}, discarded},
+		"salvor.yaml, and a new CA":         {changes{old, newCA}, "init --new-cluster"},
+		"an outdated salvor.yaml":           {changes{old, vault(cluster.Is(cluster.Identity{KubeSystemUID: "new", Backup: "b"}))}, healthy},
+		"salvor.yaml, vault down":           {changes{old, down}, "backup --new-cluster"},
+		"outdated salvor.yaml, vault down":  {changes{old, down, inUse}, healthy},
+		"salvor.yaml has a higher revision": {changes{recorded(cluster.RecordedIdentity{KubeSystemUID: "new", Revision: 5000})}, "two histories"},
+		"an earlier case":                   {changes{earlier}, discarded},
+		"a case of long ago":                {changes{earlier, inUse}, healthy},
+		"older pods":                        {changes{pods(time.Hour, 2*time.Hour)}, discarded},
+		"a pod with a wrong time":           {changes{pods(time.Hour, 0)}, healthy},
+	} {
+		w := stories.Serving().Snapshot(70).Witness(70)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			live := &w.M(n).Live.Value
+			live.KubeSystemUID, live.KubeSystemCreated = cluster.Is("new"), w.Facts.At.Add(-time.Minute)
+		}
+		for _, change := range c.changes {
+			change(w)
+		}
+		_, err := from(w, "")
+		refused(t, name, err, c.says)
 	}
 }

@@ -1,12 +1,14 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/say"
 )
 
 // overrides reports whether the operator's source replaces the data of all members, whatever
@@ -69,13 +71,18 @@ func (b *builder) rewind() {
 	}
 }
 
-// warnOfOtherIdentity warns if the source is a snapshot of another cluster than the vault expects.
+// warnOfOtherIdentity warns if the source is a snapshot of another cluster than the expected one.
 func (b *builder) warnOfOtherIdentity() {
-	expected := b.facts.Identity.Value.KubeSystemUID
+	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, diagnose.FoundIdentity(b.facts).KubeSystemUID)
 	h, _ := b.facts.Host(b.plan.Source.Host)
 	for _, s := range h.Snapshots {
 		if uid := s.Hazards.Value.System; s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
-			b.warn("other-identity")
+			b.warn("other-identity", b.facts.Config.AcceptCommand())
 		}
 	}
+}
+
+// RestoresOtherCluster reports whether the plan's source has another kube-system UID than the cluster.
+func (p Plan) RestoresOtherCluster() bool {
+	return slices.ContainsFunc(p.Warnings, func(t say.Text) bool { return t.Key == "warning.other-identity" })
 }

@@ -41,8 +41,17 @@ var logs = map[string]entry{
 		"The quorum is lost for good, and the log in the vault goes further than every surviving disk.",
 		"仲裁已永久丢失，且备份库中的日志比所有幸存磁盘上的都新。"},
 	"warning.other-identity": {
-		"This data is of another cluster than the newest backups. After the restore run `salvor backup --new-cluster`, or a later recovery will choose those backups.",
-		"这份数据与最新的备份不属于同一个集群。恢复后请运行 `salvor backup --new-cluster`，否则以后的恢复会选用那些备份。"},
+		"This data is another cluster's (its kube-system UID differs). After the restore run `%[1]s`, or a later recovery will go back to the cluster that it replaces.",
+		"这份数据属于另一个集群（kube-system UID 不同）。恢复后请运行 `%[1]s`，否则以后的恢复会回到被它取代的集群。"},
+	"next.accept-cluster": {
+		"Next: run `%[1]s`, so that later recoveries restore this cluster and not the one before it.",
+		"下一步：运行 `%[1]s`，使以后的恢复还原这个集群，而不是之前的那个。"},
+	"next.identity-recorded": {
+		"%[1]s now records the cluster with the kube-system UID %[2]s, at revision %[3]s.",
+		"%[1]s 现已记录 kube-system UID 为 %[2]s 的集群，revision 为 %[3]s。"},
+	"next.identity-stale": {
+		"Warning: the identity in salvor.yaml was not updated: %[1]s. `salvor init --new-cluster` tries again.",
+		"警告：salvor.yaml 中的集群标识未更新：%[1]s。可用 `salvor init --new-cluster` 重试。"},
 	"warning.rewind": {
 		"The whole cluster goes back to %[1]s: every write since is undone, in all namespaces. `salvor undelete` brings single objects back and undoes nothing.",
 		"整个集群将回到 %[1]s：此后所有命名空间的写入都会被撤销。若只需找回个别对象，请用 `salvor undelete`，它不会撤销任何写入。"},

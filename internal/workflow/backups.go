@@ -23,18 +23,26 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// withBackups adds what the vault holds to an observation that has found the
-// data neither alive nor on the members' disks, and diagnoses again.
-func (w *Workflow) withBackups(ctx context.Context, listed *listedVault, s Seen, budget time.Duration) Seen {
+// withBackups adds the vault's backups to an observation if the members may lack data that the
+// vault has, and then diagnoses again.
+func (w *Workflow) withBackups(ctx context.Context, f *remote.Fleet, listed *listedVault, s Seen, budget time.Duration) Seen {
 	if listed.cfg.Vault == nil {
 		return s
 	}
-	if c, _ := s.Diagnosis.Chosen(); !onlyBackups(s) && c.Kind != diagnose.FromPages {
+	switch c, _ := s.Diagnosis.Chosen(); {
+	case onlyBackups(s) || c.Kind == diagnose.FromPages:
+	case c.Kind == diagnose.FromQuorum:
+		newest, behind := w.revisionInVault(ctx, f, listed, s)
+		if !behind {
+			return s
+		}
+		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, "vault:"+newest.ID
+	default:
 		return w.withNewest(ctx, listed, s, budget/2)
 	}
-	if listed.timedOut {
+	if listed.timedOut && s.Facts.Identity.Value.Revision == 0 {
 		listed.extend(ctx, budget)
-		s.Facts.Identity = listed.identity()
+		s.Facts.Identity = w.identityIn(listed)
 	}
 	all, down, err := w.backups(ctx, listed, s)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
@@ -107,12 +115,16 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (fo
 		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
 	}
 	log := replay.Of(listed.vault, listed.Listing)
-	if uid := s.Facts.Identity.Value.KubeSystemUID; uid != "" && listed.vault.Home.ClusterID == "" {
+	if uid := s.Facts.ExpectedIdentity().KubeSystemUID; listed.vault.Home.ClusterID == "" && backedUp(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
 		log.Only(sameCluster(all[i].Cluster))
 	}
 	return append(w.logEnd(ctx, log), factsOf(all)...), listed.Down, nil
+}
+
+func backedUp(all []backup.Candidate, uid string) bool {
+	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 }
 
 // homeOf describes the observed cluster, for telling its backups from others of its name.
@@ -209,8 +221,8 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 	defer v.Close()
 	v.Home = homeOf(s)
 	want := Choice{Name: id, Any: true}
-	if uid := s.Facts.Identity.Value.KubeSystemUID; id == "newest" && uid != "" {
-		want = Choice{Of: catalog.Cluster{KubeSystemUID: uid}}
+	if expected := s.Facts.Identity.Value; id == "newest" && expected.Backup != "" {
+		want = Choice{Of: catalog.Cluster{KubeSystemUID: expected.KubeSystemUID}}
 	} else if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {

@@ -55,9 +55,8 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 		} else if !d.Act || d.Need != need {
 			return plan.Plan{}, errChanged
 		}
-		seen.Facts.Identity = expectedIdentity(ctx, h.cfg, h.budget()/4)
-		if checked := diagnose.Diagnose(seen.Facts); checked.Replaced() {
-			return plan.Plan{}, errors.New(checked.Summary.In(h.Lang))
+		if err := h.checkIdentity(ctx, seen.Facts); err != nil {
+			return plan.Plan{}, err
 		}
 		p, err := h.plan(ctx, fleet, seen, need, name)
 		if err = cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me)); err != nil {
@@ -81,6 +80,16 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 		return folder, err
 	}
 	return folder, h.finish(ctx, fleet, need)
+}
+
+// checkIdentity refuses to repair a cluster that has replaced the real one, since that would
+// spread its data over the remaining members. h.cfg has neither the vault nor the identity.
+func (h *healer) checkIdentity(ctx context.Context, f cluster.Facts) error {
+	f.Config.Vault, f.Config.Identity, f.Identity = h.whole.Vault, h.whole.Identity, h.expectedIdentity(ctx, h.whole)
+	if d := diagnose.Diagnose(f); d.Replaced() {
+		return errors.New(d.Summary.In(h.Lang))
+	}
+	return nil
 }
 
 func (h *healer) approval(r cluster.Repair) string {

@@ -2,34 +2,111 @@ package workflow
 
 import (
 	"context"
-	"time"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/remote"
 )
 
-// ObserveWithIdentity observes the hosts and, at the same time, asks the vault which
-// cluster they should hold.
-func ObserveWithIdentity(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
-	facts, listed := observeWithVault(ctx, f, budget, hashes)
+// ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
+// should hold.
+func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *remote.Fleet) Seen {
+	facts, listed := observeWithVault(ctx, f, w.budget(), observe.HashNone)
 	defer listed.close()
-	facts.Identity = listed.identity()
+	facts.Identity = w.identityIn(listed)
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
-// expectedIdentity reads the cluster's identity from the vault's catalog, if there is a vault.
-func expectedIdentity(ctx context.Context, cfg cluster.Config, limit time.Duration) cluster.Known[cluster.Identity] {
-	listed := listVault(ctx, cfg, limit)
+// expectedIdentity is identityIn for a caller that has not listed the vault.
+func (w *Workflow) expectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
+	listed := listVault(ctx, cfg, w.budget()/4)
 	defer listed.close()
-	return listed.identity()
+	return w.identityIn(listed)
 }
 
-func (l *listedVault) identity() cluster.Known[cluster.Identity] {
-	if l.cfg.Vault == nil {
-		return cluster.Known[cluster.Identity]{}
+// identityIn returns the cluster's identity according to the vault. If neither the vault nor
+// salvor.yaml records one, it is taken from an earlier case.
+func (w *Workflow) identityIn(l *listedVault) (id cluster.Known[cluster.Identity]) {
+	if l.cfg.Vault != nil {
+		id = cluster.From(l.Identity(backup.HomeOf(l.cfg)), l.err)
 	}
-	return cluster.From(l.Identity(backup.HomeOf(l.cfg)), l.err)
+	if l.err != nil || id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
+		return id
+	}
+	if uid, name := w.identityInCases(l.cfg); uid != "" {
+		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial})
+	}
+	return id
+}
+
+// casesSearched limits how many of the newest cases are read for an identity.
+const casesSearched = 5
+
+// identityInCases returns the kube-system UID that the newest case of this cluster expected
+// or found, and the name of that case.
+func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
+	entries, _ := os.ReadDir(w.Cases) // without cases there is no evidence
+	read := 0
+	for _, e := range slices.Backward(entries) { // their names begin with their time
+		var f cluster.Facts
+		folder, err := casefile.Open(filepath.Join(w.Cases, e.Name()))
+		if err != nil || folder.Read(casefile.FactsFile, &f) != nil {
+			continue
+		}
+		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.PeerURLs()) {
+			if uid = f.ExpectedIdentity().KubeSystemUID; uid == "" {
+				uid = diagnose.FoundIdentity(f).KubeSystemUID
+			}
+		}
+		if read++; uid != "" || read == casesSearched {
+			return uid, e.Name()
+		}
+	}
+	return "", ""
+}
+
+// revisionInVault returns the newest backup or end of the log that has a higher revision than
+// the running cluster with the same cluster ID. Either may have been written after the members
+// were observed, so they are asked again.
+func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed *listedVault, s Seen) (cluster.BackupFacts, bool) {
+	id := s.Diagnosis.ClusterID.Value
+	var live cluster.LiveMember
+	for _, h := range s.Facts.Hosts {
+		for _, m := range h.Members {
+			if l := m.Live.Value; l.ClusterID == id {
+				live.Index, live.Revision = max(live.Index, l.Index), max(live.Revision, l.Revision)
+			}
+		}
+	}
+	if !listed.Ahead(live.Index, live.Revision, id.String()) {
+		return cluster.BackupFacts{}, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.budget()/4)
+	defer cancel()
+	_, _, live, err := backup.Living(ctx, f)
+	if err != nil || live.ClusterID != id || !listed.Ahead(live.Index, live.Revision, id.String()) {
+		return cluster.BackupFacts{}, false
+	}
+	all, _, _ := w.backups(ctx, listed, s)
+	newest := lastBackup(all, s)
+	return newest, !newest.Untrusted && newest.Revision > live.Revision
+}
+
+// Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
+// and what was seen. Hosts that did not answer during discovery are not waited for again.
+func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Seen, error) {
+	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return cluster.RecordedIdentity{}, Seen{}, err
+	}
+	defer fleet.Close()
+	s := w.ObserveWithIdentity(ctx, fleet)
+	return diagnose.FoundIdentity(s.Facts), s, ctx.Err()
 }

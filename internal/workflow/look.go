@@ -66,14 +66,14 @@ func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) 
 		f.Config, listed.cfg = cfg, cfg
 		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
-	facts.Identity = listed.identity()
+	facts.Identity = w.identityIn(listed)
 	s := Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 		return s
 	}
-	return w.withBackups(ctx, listed, s, budget)
+	return w.withBackups(ctx, f, listed, s, budget)
 }
 
 // onlyBackups tells that the data is neither alive nor on the members' disks.

@@ -107,7 +107,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == replay.Newest {
 		of.KubeSystemUID = known[0].KubeSystemUID
 	} else if s.Diagnosis.Replaced() {
-		of.KubeSystemUID = s.Facts.Identity.Value.KubeSystemUID
+		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
 	} else {
 		of, _ = backup.Identity(ctx, fleet) // a dead cluster does not tell
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/host"
@@ -34,7 +35,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName stri
 		}
 	}
 	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
-		return s, r.Source, nil // no plan will be made
+		return s, r.Source, w.checkExists(ctx, fleet.Config, source, moment) // no plan will be made
 	}
 	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c diagnose.Candidate) bool { return c.ID == source.String() })
 	switch {
@@ -56,6 +57,30 @@ func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName stri
 		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
 	}
 	return s, staged, nil
+}
+
+// checkExists fails if a source names a backup or a local file that does not exist, so that no
+// command to restore it is suggested.
+func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m replay.Moment) error {
+	if source.Kind == cluster.SourceFile {
+		if _, err := os.Stat(source.Name); err != nil {
+			return advise.With(fmt.Errorf("read the source: %w", err), "name a snapshot file, or a candidate that `salvor diagnose` lists")
+		}
+	}
+	if source.Kind != cluster.SourceVault {
+		return nil
+	}
+	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	want := Choice{Name: source.Name, Any: true}
+	if replay.Names(source.Name) || source.Name == "newest" {
+		want.Name = m.Backup
+	}
+	_, err = w.ChooseBackup(ctx, v, want)
+	return err
 }
 
 // lookWith observes the cluster again, with one more snapshot file to read.

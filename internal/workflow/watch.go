@@ -76,7 +76,7 @@ func (x *watcher) run(ctx context.Context, fleet *remote.Fleet) {
 	for more := true; more; more = pause(ctx, x.every) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
 		if time.Since(read) > slowly || seen.Diagnosis.Replaced() {
-			identity = expectedIdentity(ctx, x.cfg, DefaultBudget/4)
+			identity = x.expectedIdentity(ctx, x.cfg)
 		}
 		seen.Facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone)
 		seen.Facts.Identity = identity

@@ -11,6 +11,13 @@
 # A name for people; it appears in reports.
 cluster: prod
 
+# Which cluster this is, as `salvor init` saw it. `salvor init --new-cluster`
+# records it again.
+identity:
+  kubeSystemUID: 5b0e-11
+  ca: 9f86d081
+  revision: 20361
+
 # The machines. via: ssh reaches another one, local works in the salvor process
 # itself, child in a child process on this machine. stateDir holds Salvor's
 # lock, cases and images.

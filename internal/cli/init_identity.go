@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/report"
+)
+
+// addIdentity records the cluster's identity in what init has found. Unless accept is set, it
+// does not replace an identity that the file at path, its vault or an earlier case records:
+// init may be running on the empty cluster that a kubelet has started.
+func (a *app) addIdentity(ctx context.Context, found *config.Found, path string, accept bool) error {
+	cfg := found.Config
+	old, _ := config.Load(path) // a file with gaps may still have an identity
+	if !accept && (old.Cluster == cfg.Cluster || cluster.SharesURL(old.PeerURLs(), cfg.PeerURLs())) {
+		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
+	}
+	found.Config.Identity = cfg.Identity
+	id, seen, err := a.workflow().Identify(ctx, cfg)
+	if err != nil {
+		found.Warnings = append(found.Warnings, fmt.Sprintf("the cluster's identity could not be read (%v); `salvor init --new-cluster` records it later", err))
+		return ctx.Err()
+	}
+	expected := cmp.Or(seen.Facts.ExpectedIdentity().KubeSystemUID, id.KubeSystemUID)
+	switch differs := id.KubeSystemUID != "" && id.KubeSystemUID != expected; {
+	case accept:
+		found.Config.Identity = id
+	case differs || seen.Diagnosis.Replaced():
+		found.Warnings = append(found.Warnings, "the members hold another cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose")
+		if kept := seen.Facts.ExpectedIdentity().KubeSystemUID; kept != cfg.Identity.KubeSystemUID {
+			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: kept}
+		}
+	case id.KubeSystemUID != "":
+		if id.KubeSystemUID == cfg.Identity.KubeSystemUID {
+			id.Revision = max(id.Revision, cfg.Identity.Revision)
+		}
+		found.Config.Identity = id
+	}
+	return nil
+}
+
+// configFile returns the path of the configuration that a.load reads, or "" if there is none.
+func (a *app) configFile() string {
+	if a.configPath != "" {
+		return a.configPath
+	}
+	path, _ := config.Find()
+	return path
+}
+
+// recordIdentity writes the identity that the members hold now into an existing file.
+func (a *app) recordIdentity(ctx context.Context, path string) (cluster.Config, error) {
+	cfg, err := config.Load(path)
+	if err != nil {
+		return cfg, err
+	}
+	hosts := cfg
+	hosts.Vault = nil
+	if cfg.Identity, _, err = a.workflow().Identify(ctx, hosts); err != nil {
+		return cfg, err
+	}
+	if cfg.Identity.KubeSystemUID == "" {
+		return cfg, advise.With(errors.New("no member's data has the namespace kube-system"), "`salvor diagnose` says what the cluster needs now")
+	}
+	return cfg, config.SaveIdentity(path, cfg.Identity)
+}
+
+// acceptCluster is `salvor init --new-cluster` where salvor.yaml exists.
+func (a *app) acceptCluster(ctx context.Context, path string) error {
+	cfg, err := a.recordIdentity(ctx, path)
+	if err != nil {
+		return err
+	}
+	if cfg.Vault != nil {
+		a.remark("%s", a.words("next.accept-cluster", cfg.AcceptCommand()))
+	}
+	if a.output == "json" {
+		return report.JSON(a.out, "Init", initResult{Path: path, Members: []config.FoundMember{}})
+	}
+	return a.say("%s\n", a.words("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
+}
+
+// updateIdentity keeps a recorded identity in step with `salvor backup --new-cluster`. The vault
+// comes first in any case, so a file that cannot be written is only reported.
+func (a *app) updateIdentity(ctx context.Context, cfg cluster.Config) {
+	if cfg.Identity.KubeSystemUID == "" {
+		return
+	}
+	if _, err := a.recordIdentity(ctx, a.configFile()); err != nil {
+		a.remark("%s", a.words("next.identity-stale", err))
+	}
+}

@@ -1,0 +1,85 @@
+package cluster
+
+import "slices"
+
+// RecordedIdentity is what `salvor init` has seen of the cluster.
+type RecordedIdentity struct {
+	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
+	KubeSystemUID string `json:"kubeSystemUID" yaml:"kubeSystemUID"`
+	// CA is the fingerprint of the Kubernetes CA certificate.
+	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
+	// Revision is the highest etcd revision that was seen.
+	Revision int64 `json:"revision,omitempty" yaml:"revision,omitempty"`
+}
+
+// Identity tells one Kubernetes cluster from another with the same name. etcd's cluster ID
+// cannot: members that start on empty data dirs compute the same one again.
+type Identity struct {
+	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
+	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
+	// Backup is the newest backup of that cluster, if the UID is from the vault.
+	Backup string `json:"backup,omitempty"`
+	// Case is the earlier case that the UID is from, if neither the vault nor salvor.yaml has one.
+	Case string `json:"case,omitempty"`
+	// Partial is true if a target did not answer. It may hold backups of a successor.
+	Partial bool `json:"partial,omitempty"`
+	// Revision is one that the cluster had reached before its members were last asked, and
+	// RevisionIn says where that is recorded.
+	Revision   int64  `json:"revision,omitempty"`
+	RevisionIn string `json:"revisionIn,omitempty"`
+}
+
+// Source names where the UID is recorded.
+func (id Identity) Source() string {
+	switch {
+	case id.Backup != "":
+		return "backup " + id.Backup
+	case id.Case != "":
+		return "case " + id.Case
+	}
+	return "salvor.yaml"
+}
+
+// ExpectedIdentity returns the cluster that the members should hold. The vault comes before
+// salvor.yaml: a copy of that file may predate `salvor backup --new-cluster`, and a new one may
+// have been written after the cluster was replaced.
+func (f Facts) ExpectedIdentity() Identity {
+	id, recorded := f.Identity.Value, f.Config.Identity
+	vaultUnasked := f.Config.Vault != nil && !f.Identity.OK && f.Identity.Why == ""
+	if id.KubeSystemUID != "" || recorded.KubeSystemUID == "" || vaultUnasked {
+		return id
+	}
+	id.KubeSystemUID, id.Partial = recorded.KubeSystemUID, id.Partial || f.Identity.Why != ""
+	if id.Revision == 0 && !id.Partial {
+		id.Revision, id.RevisionIn = recorded.Revision, id.Source()
+	}
+	return id
+}
+
+// AcceptCommand returns the command that makes the running cluster the expected one.
+func (c Config) AcceptCommand() string {
+	if c.Vault != nil {
+		return "salvor backup --new-cluster"
+	}
+	return "salvor init --new-cluster"
+}
+
+// PeerURLs returns those of all members.
+func (c Config) PeerURLs() (urls []string) {
+	for _, m := range c.Members {
+		urls = append(urls, m.PeerURLs...)
+	}
+	return urls
+}
+
+// CAs returns the fingerprints of the Kubernetes CA certificates on the hosts, each once.
+func (f Facts) CAs() (digests []string) {
+	for _, h := range f.Hosts {
+		for _, p := range h.Node.Kubernetes.Value.Identity {
+			if p.Name == "ca" && p.Digest.OK && !slices.Contains(digests, p.Digest.Value) {
+				digests = append(digests, p.Digest.Value)
+			}
+		}
+	}
+	return digests
+}
