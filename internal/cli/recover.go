@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -66,7 +67,11 @@ func (a *app) recoverCluster(ctx context.Context, observe observeFlags, k approv
 		return err
 	}
 	defer fleet.Close()
-	return a.recoverWith(ctx, fleet, k, r)
+	r.Prepare = func(context.Context) error { return a.saveMoves(cfg.Moves) }
+	if err = a.recoverWith(ctx, fleet, k, r); errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
+		return cmp.Or(a.saveMoves(cfg.Moves), err)
+	}
+	return err
 }
 
 // recoverWith runs a recovery on a fleet and prints it. The demo calls it too.

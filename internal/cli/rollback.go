@@ -36,7 +36,10 @@ has made go, unless somebody has changed them since; the volumes of claims stay.
 		if err := k.check(); err != nil {
 			return err
 		}
-		return a.followCase(c.Context(), list[0], k, (*workflow.Workflow).PlanRollback)
+		if err := a.followCase(c.Context(), list[0], k, (*workflow.Workflow).PlanRollback); err != nil {
+			return err
+		}
+		return a.unsaveMoves(list[0])
 	}
 	return c
 }

@@ -49,6 +49,8 @@ type Config struct {
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
 	// Applications are checked after a recovery.
 	Applications []Application `json:"applications,omitempty" yaml:"applications,omitempty"`
+	// Moves are the address changes given with --readdress. The other fields have the new addresses.
+	Moves Moves `json:"moves,omitempty" yaml:"-"`
 }
 
 // Host is one machine.

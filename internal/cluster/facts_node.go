@@ -17,6 +17,8 @@ type NodeFacts struct {
 	Kernel Known[[]Sign] `json:"kernel"`
 	// Logs are the causes that the components' own logs name, by component.
 	Logs []LogFacts `json:"logs,omitempty"`
+	// AddressUse is what the files of this machine say of its addresses and its name.
+	AddressUse Known[AddressFacts] `json:"addressUse,omitzero"`
 	// Kubernetes is not OK when its folder could not be read.
 	Kubernetes Known[KubernetesFacts] `json:"kubernetes"`
 	// APIServers are the API servers as this machine reaches them.

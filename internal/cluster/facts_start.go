@@ -9,6 +9,10 @@ type NextStart struct {
 	// Other is the folder, of data or of its log, that the next start would use and
 	// that is not the one in salvor.yaml; empty when they are the same.
 	Other string `json:"other,omitempty"`
+	// PeerURLs are the peer URLs that it would advertise.
+	PeerURLs []string `json:"peerURLs,omitempty"`
+	// ListenURLs are the client and peer URLs that it would listen on, client URLs first.
+	ListenURLs []string `json:"listenURLs,omitempty"`
 	// Unmounted tells that no mount of its static pod carries the data dir: what
 	// etcd writes there is gone with its container.
 	Unmounted bool `json:"unmounted,omitempty"`

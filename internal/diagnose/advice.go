@@ -30,6 +30,7 @@ const (
 	ActSetClock      = "set-clock"
 	ActMount         = "mount-volume"
 	ActRaiseQuota    = "raise-quota"
+	ActReaddress     = "change-addresses" // or "change-addresses-unreached"
 	// ActExtract takes single objects out of a backup, without a restore.
 	ActExtract = "extract-objects"
 	// ActRepair is the repair on the page of the root cause.
@@ -77,6 +78,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		}
 	}
 	v.allowSight(d, allow)
+	v.allowReaddress(d, allow)
 	if has(d.Findings, ClockSkew) {
 		allow(ActSetClock)
 		forbid(ActRenewCerts, "clock")

@@ -21,7 +21,7 @@ func (v view) quorumCandidate() Candidate {
 // disksCandidate is the members' own disks, when enough of them are sound to
 // form a quorum again just by being started.
 func (v view) disksCandidate() (Candidate, bool) {
-	if v.alive || len(v.sound()) < v.quorum {
+	if v.alive || len(v.sound()) < v.quorum || v.tooManyMoved() {
 		return Candidate{}, false
 	}
 	if _, two := v.twoHistories(); two {

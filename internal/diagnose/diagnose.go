@@ -18,7 +18,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		if state == StateStopped && !v.startable(m, d.Findings) {
 			state = StateHeld
 		}
-		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings)})
+		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings), OldPeerURLs: v.oldPeerURLs(m)})
 	}
 	d.Unknown = v.unknown()
 	d.Unjudged = v.unjudged()
@@ -42,11 +42,11 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	if f, ok := root(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
-	d.Scenario = v.scenario(d.Findings)
+	d.Scenario, d.Moves = v.withMoves(v.scenario(d.Findings), d.Findings), v.suggestedMoves()
 	d.Level = v.level(d)
 	d.Summary = v.summary(d)
 	d.Allowed, d.Forbidden = v.advice(d)
-	d.Next = v.next(d, v.rightsMissing())
+	d.Next = v.nextWithMoves(d, v.next(d, v.rightsMissing()))
 	return d
 }
 

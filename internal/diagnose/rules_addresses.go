@@ -12,6 +12,7 @@ import (
 const (
 	AddressOnTwoHosts Code = "address-on-two-hosts"
 	AddressNotHere    Code = "address-not-on-this-host"
+	AddressOutdated   Code = "address-outdated-in-files"
 )
 
 // addressRules are IP addresses that are on two hosts, or on none.
@@ -45,8 +46,8 @@ func addressRules() []rule {
 				"{subject} 上没有地址 {address}，而 {where} 用的是它：监听该地址的进程无法启动。",
 			},
 			repair: text{
-				"Add the old address as a second one (`ip addr add ADDRESS/32 dev DEVICE`): service is back within seconds. Move to the new address later, one member at a time.",
-				"把旧地址加为第二个地址（`ip addr add 地址/32 dev 网卡`）：几秒内即可恢复服务。之后再逐个成员迁移到新地址。",
+				"If the address has changed for good, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
+				"如果地址已永久变更，执行 `salvor recover --readdress 旧=新`。如果是意外丢失，把它加回来：`ip addr add 地址/32 dev 网卡`。",
 			},
 			wrong: text{
 				"`kubeadm reset` or `kubeadm init`: that makes a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
@@ -54,6 +55,24 @@ func addressRules() []rule {
 			},
 			messages:   []string{"bind: cannot assign requested address"},
 			references: []string{"kubernetes/kubeadm#338", "kubernetes/kubernetes#88648"},
+		},
+		{
+			code: AddressOutdated, severity: Critical, needs: []Need{NeedAddresses},
+			find: findOutdated, gives: []string{"files"},
+			title: text{"Files have a host's old address or name", "文件中仍是主机的旧地址或旧主机名"},
+			finding: text{
+				"{subject} has files that lack the new address or name: {files}.",
+				"{subject} 上有文件尚未使用新地址或新主机名：{files}。",
+			},
+			repair: text{
+				"`salvor recover`, with the same `--readdress`, updates the files and certificates and restarts what uses them.",
+				"`salvor recover`（带相同的 `--readdress`）会更新这些文件和证书，并重启使用它们的组件。",
+			},
+			wrong: text{
+				"Editing only the manifests: certificates, kubeconfigs and etcd's member list have the address too.",
+				"只修改 manifest：证书、kubeconfig 和 etcd 成员列表中也有该地址。",
+			},
+			references: []string{"kubernetes/kubeadm#338"},
 		},
 	}
 }
@@ -123,13 +142,9 @@ func findStrayAddress(v view) []sighting {
 		if !h.Node.Addresses.OK || len(h.Node.Addresses.Value) == 0 {
 			continue
 		}
-		own := map[string]bool{"127.0.0.1": true, "::1": true, "0.0.0.0": true, "::": true}
-		for _, a := range h.Node.Addresses.Value {
-			own[a] = true
-		}
 		s := sighting{subject: h.Name}
 		stray := func(address, where string) {
-			if isIP(address) && !own[address] && !loopback(address) && len(s.args) == 0 {
+			if address = v.facts.Config.Moves.Host(address); lacks(h, address) && len(s.args) == 0 {
 				s.args = []any{address, where}
 				s.evidence = []string{fmt.Sprintf("%s names %s; this host has %v", where, address, h.Node.Addresses.Value)}
 			}
@@ -146,8 +161,23 @@ func findStrayAddress(v view) []sighting {
 				stray(urlHost(a.URL), a.Named)
 			}
 		}
+		for _, b := range v.lostAddresses(h) {
+			stray(b.address, b.where)
+		}
 		if len(s.args) > 0 {
 			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// findOutdated finds hosts whose files lack a new address, or the node name that they must keep.
+func findOutdated(v view) []sighting {
+	var out []sighting
+	for _, h := range v.facts.Hosts {
+		use := h.Node.AddressUse.Value
+		if files := slices.Concat(use.Outdated, use.Unsignable); len(files) > 0 && h.Node.Addresses.OK {
+			out = append(out, sighting{h.Name, []any{some(files)}, files})
 		}
 	}
 	return out

@@ -27,8 +27,8 @@ func memberListRules() []rule {
 				"{subject}：成员列表中是 {listed}，salvor.yaml 中是 {configured}。以成员列表为准：有了 WAL 之后，etcd 会忽略启动参数。",
 			},
 			repair: text{
-				"While there is a quorum, `etcdctl member update ID --peer-urls=URL`, one member at a time.",
-				"quorum 还在时，逐个成员执行 `etcdctl member update ID --peer-urls=URL`。",
+				"If the member's flags agree with salvor.yaml, `salvor recover` updates the member list. Otherwise correct `peerURLs` in salvor.yaml.",
+				"如果该成员的启动参数与 salvor.yaml 一致，`salvor recover` 会更新成员列表；否则请修正 salvor.yaml 中的 `peerURLs`。",
 			},
 			wrong: text{
 				"Changing only the flags.",

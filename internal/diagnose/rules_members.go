@@ -79,7 +79,7 @@ func memberRules() []rule {
 // startCauses are what keeps an etcd from starting.
 func startCauses() []Code {
 	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, LogOfOtherLife, OldMembers, DiskReverted, AlreadyBootstrapped,
-		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere,
+		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere, AddressOutdated,
 		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped}
 }
 

@@ -59,6 +59,8 @@ func (v view) summary(d Diagnosis) say.Text {
 			return say.New("scenario.data-damaged", names(broken))
 		}
 		return say.New("scenario.no-quorum-left", names(slices.DeleteFunc(slices.Clone(v.members), v.isSound)))
+	case Readdressed:
+		return say.New("scenario.readdressed", strings.Join(v.movedNames(d.Findings), ", "))
 	case OtherCluster:
 		return say.New("scenario.impostor", names(v.with(StateOtherCluster)))
 	case Unreachable:
@@ -140,7 +142,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 		if d.Cause == nil {
 			return ""
 		}
-	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster:
+	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
 		return "salvor recover"
 	case AllLost:
 		_, waits := d.Waiting()

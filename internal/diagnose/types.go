@@ -79,6 +79,8 @@ const (
 	CertsExpired Scenario = "certs-expired"
 	// OtherCluster has a member that serves an identity of its own.
 	OtherCluster Scenario = "impostor"
+	// Readdressed has intact data, and members or hosts whose addresses have changed.
+	Readdressed Scenario = "readdressed"
 	// Unreachable has too little in sight to tell more.
 	Unreachable Scenario = "unreachable"
 	// Blocked cannot start for a cause that a restore would not cure: a full
@@ -312,6 +314,8 @@ type Diagnosis struct {
 	Members []MemberState `json:"members"`
 	// Next is the command to type now.
 	Next string `json:"next"`
+	// Moves are the likely address changes, for --readdress, if a host has lost an address.
+	Moves cluster.Moves `json:"moves,omitempty"`
 }
 
 // Cause is the root of what is wrong.
@@ -329,6 +333,8 @@ type MemberState struct {
 	State State  `json:"state"`
 	// Outvoted tells that it serves other data than all the others, which are a quorum.
 	Outvoted bool `json:"outvoted,omitempty"`
+	// OldPeerURLs are the peer URLs that the member list still has for a member that has moved.
+	OldPeerURLs []string `json:"oldPeerURLs,omitempty"`
 }
 
 // State is the state of a member.

@@ -30,6 +30,14 @@ func (c *Client) RemoveMember(ctx context.Context, id cluster.ID) error {
 	return failed(fmt.Sprintf("remove member %s", id), err)
 }
 
+// UpdateMember changes the peer URLs of a member. Refusals that pass are retried for 15 s.
+func (c *Client) UpdateMember(ctx context.Context, id cluster.ID, peerURLs []string) error {
+	return failed(fmt.Sprintf("update member %s", id), retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+		_, err := c.c.MemberUpdate(ctx, uint64(id), peerURLs)
+		return err
+	}))
+}
+
 // notFound is ErrNotFound, or ErrRounded where a member has the ID that a reader of
 // floating-point numbers would make this one of: that member is still there.
 func (c *Client) notFound(ctx context.Context, id cluster.ID) error {

@@ -89,7 +89,9 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 	runs.Go(func() {
 		live, cancel := context.WithTimeout(ctx, liveBudget)
 		defer cancel()
-		f.Live = fact(live, func() cluster.Known[cluster.LiveMember] { return etcd.Live(live, m, tls, h.cfg.Members...) })
+		f.Live = fact(live, func() cluster.Known[cluster.LiveMember] {
+			return etcd.Live(live, h.beforeMove(live, m), tls, h.cfg.Members...)
+		})
 	})
 	wg.Go(func() {
 		f.Certificates = inTime(ctx, []cluster.Known[cluster.Certificate]{tooLate[cluster.Certificate]()},

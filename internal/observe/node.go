@@ -87,6 +87,7 @@ func (m machine) node(ctx context.Context) cluster.NodeFacts {
 	wg.Go(func() { n.Containers = fact(ctx, func() cluster.Known[[]cluster.Run] { return m.containers(ctx) }) })
 	if m.real() {
 		wg.Go(func() { n.Hardware = got(ctx, hardware) })
+		wg.Go(func() { n.AddressUse = got(ctx, func() (cluster.AddressFacts, error) { return m.addressUse(ctx) }) })
 	}
 	wg.Go(func() { n.Places = gently(ctx, m.latePlaces(), func() []cluster.BackupPlace { return m.places(ctx) }) })
 	wg.Go(func() { n.Pressure = fact(ctx, func() cluster.Known[cluster.PressureFacts] { return m.pressure(ctx) }) })

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -58,15 +59,15 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 		b.rebuild()
 	case source.Kind == diagnose.FromVault:
 		return Plan{}, fmt.Errorf("%w: %s has not been fetched; `salvor recover` and `salvor plan` fetch it first", ErrNoCandidate, source.ID)
-	case d.Scenario == diagnose.Rewound, d.Scenario == diagnose.Stopped || d.Scenario == diagnose.MemberLost || d.Scenario == diagnose.OtherCluster, d.Scenario == diagnose.Degraded:
+	case d.Scenario == diagnose.Rewound, d.Scenario == diagnose.Stopped || d.Scenario == diagnose.MemberLost || d.Scenario == diagnose.OtherCluster, d.Scenario == diagnose.Degraded, d.Scenario == diagnose.Readdressed:
 		b.living()
 	case d.Scenario == diagnose.NoSpace:
 		b.makeRoom()
 	default:
 		return Plan{}, fmt.Errorf("%w: no plan repairs %q", ErrRefused, d.Scenario)
 	}
-	if b.err != nil {
-		return Plan{}, b.err
+	if err := cmp.Or(b.err, b.checkAddresses()); err != nil {
+		return Plan{}, err
 	}
 	if err := b.plan.foreign(f); err != nil {
 		return Plan{}, err

@@ -120,7 +120,7 @@ func (b *builder) release(proven StepID, kubelets bool) {
 	up := b.addSpare(apis[0].Host, apiServerOf(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
 	first := b.addSpare(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
 	held := b.awaitQuarantine(apis[0].Host, first)
-	last := []StepID{held}
+	last := []StepID{b.readdressObjects(apis[0].Host, held)}
 	for _, n := range apis[1:] {
 		up := b.addSpare(n.Host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
 		last = append(last, b.awaitQuarantine(n.Host, b.addSpare(n.Host, n.Host, action.AwaitAPI{}, up)))

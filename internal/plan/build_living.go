@@ -22,7 +22,7 @@ func bad() []diagnose.State {
 func (b *builder) living() {
 	b.keepIdentity()
 	b.count()
-	needs := b.startAll(b.correctStartups())
+	needs := b.readdressLiving(b.startAll(b.correctStartups()))
 	worst, unlisted := b.parted(b.order(append(b.within(bad()...), b.condemned()...)))
 	if len(worst)+len(unlisted) > 0 && b.err == nil {
 		needs = b.forget(b.secure(needs))
@@ -154,14 +154,14 @@ func uniqueSteps(in []StepID) []StepID {
 // startAll starts stopped members in turn, then restarts those that do not
 // answer, one at a time and only if the others can do without.
 func (b *builder) startAll(needs []StepID) []StepID {
-	stopped := slices.DeleteFunc(b.within(diagnose.StateStopped), b.isCondemned)
+	stopped := slices.DeleteFunc(b.within(diagnose.StateStopped), b.startsLater)
 	b.furthestFirst(stopped)
 	started := needs
 	if len(stopped) > 0 {
 		started = b.startInTurn(stopped, needs, "")
 	}
 	b.answering += len(stopped)
-	stuck := slices.DeleteFunc(b.within(diagnose.StateStuck), b.isCondemned)
+	stuck := slices.DeleteFunc(b.within(diagnose.StateStuck), b.startsLater)
 	if len(stuck) == 0 {
 		return started
 	}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/run/action"
@@ -24,12 +26,13 @@ func (b *builder) rebuild() {
 	}
 	mended = append(mended, b.startupFiles(members, true, stops...)...)
 	b.recordPods()
+	moved := b.readdressAll(stops)
 	builds := b.buildAll(members, image, stops)
 	placed := mended
 	for _, m := range members {
 		placed = append(placed, b.swap(m, builds)...)
 	}
-	started := b.startInTurn(members, append(placed, b.freshen(members, stops)...), cluster.InitialCluster(members))
+	started := b.startInTurn(members, slices.Concat(placed, moved, b.freshen(members, slices.Concat(stops, moved))), cluster.InitialCluster(members))
 	b.release(b.redirect(b.prove(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.BuiltBy = builds[0]

@@ -69,6 +69,9 @@ func (p Plan) moreChecks() (out []Check) {
 	has := func(k action.Kind) bool {
 		return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == k })
 	}
+	if has(action.KindReaddressFiles) {
+		out = append(out, CheckLasting)
+	}
 	if has(action.KindRunHook) {
 		out = append(out, CheckHooks)
 	}

@@ -52,15 +52,15 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	if !anyStarted(p, effects) {
 		b.plan.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
-	if b.only = p.disturbed(); len(b.only) == 0 {
+	if b.only = p.disturbed(); len(b.only) == 0 && !p.readdresses() {
 		return Plan{}, fmt.Errorf("case %s %w: it stops, moves and holds back nothing", p.Case, ErrNoWayBack)
 	}
 	members := b.undoable(p)
-	if len(members) == 0 {
+	if len(members) == 0 && len(b.only) > 0 {
 		return Plan{}, fmt.Errorf("roll %s back: none of the machines that it has worked on can be reached", p.Case)
 	}
-	stops := b.stopAll(members, b.fence()...)
-	back := stops
+	stops := b.stopAll(members, b.fence(b.undoInCluster(p, effects)...)...)
+	back := slices.Concat(stops, b.undoFiles(p, effects, stops))
 	for i := len(p.Steps) - 1; i >= 0; i-- {
 		s := p.Steps[i]
 		if a, ok := s.Action.(action.SetAside); ok && effects[s.ID] != EffectNone && b.reached(s.Host) {
@@ -115,7 +115,7 @@ func (b *builder) restoreManifests(p Plan, effects map[StepID]Effect) {
 	}
 	for i, s := range b.plan.Steps {
 		a, ok := s.Action.(action.StartMember)
-		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !mended[m.Name] {
+		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !mended[m.Name] && !p.readdressesFile(m.Host, m.Run.StaticPod) {
 			a.Original = p.Case
 			b.plan.Steps[i].Action = a
 		}
@@ -251,6 +251,9 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 			discard(s.Host, subject+"-undone", a.Aside+".undone")
 			discard(s.Host, subject+"-brought", a.From)
 		case action.ReplaceFiles:
+			discard(s.Host, subject, a.Aside)
+			discard(s.Host, subject+"-undone", a.Aside+".undone")
+		case action.ReaddressFiles:
 			discard(s.Host, subject, a.Aside)
 			discard(s.Host, subject+"-undone", a.Aside+".undone")
 		case action.RecordPods:

@@ -36,7 +36,7 @@ func numbered(text string, names []string) string {
 // find looks a key up in the tables, one table a file.
 func find(key string) (entry, bool) {
 	for _, table := range []map[string]entry{
-		added, unknowns, scenarios, advice, candidates, actions, verdicts, words, screens, reports, vaults, certificates, undeletes, logs, quarantines, aftercare, readiness, drills, powers, heals, standbys, pageWords,
+		added, unknowns, scenarios, advice, candidates, actions, verdicts, words, screens, reports, vaults, certificates, undeletes, logs, quarantines, aftercare, readiness, drills, powers, heals, standbys, addresses, pageWords,
 	} {
 		if e, ok := table[key]; ok {
 			return e, true

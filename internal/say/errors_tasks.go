@@ -4,6 +4,9 @@ package say
 // power, healing, the standby.
 func taskTexts() []entry {
 	return []entry{
+		{"%s: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", "%s：请写成 旧=新，两边同为 IPv4 地址、IPv6 地址或域名，例如 10.0.0.11=10.1.0.11"},
+		{"%s is named twice: to give a host the address of another, move it to a free address first", "%s 出现了两次：要让一台主机使用另一台的地址，请先把它迁到一个空闲地址"},
+		{"a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", "有主机不具备其文件中所写的地址；如果地址已变更，请加上 `--readdress %s`"},
 		{"no etcd member answers", "没有 etcd 成员应答"},
 		{"no machine answers", "没有机器应答"},
 		{"no machine can be reached", "所有机器均无法连接"},

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/cmdline"
@@ -72,7 +73,13 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 		out.Refuses = err.Error()
 	}
 	s.folders(m, set, &out)
+	out.PeerURLs, out.ListenURLs = urls(set["initial-advertise-peer-urls"]), urls(set["listen-client-urls"]+","+set["listen-peer-urls"])
 	return out, nil
+}
+
+// urls splits the value of a flag that lists URLs.
+func urls(list string) []string {
+	return slices.Collect(strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ' ' }))
 }
 
 // folders tells where etcd would look for its data and its log. Where a script decides,

@@ -43,6 +43,7 @@ func all() []Action {
 		MakeObjects{}, TakeObjectsBack{}, EditObjects{}, AwaitField{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},
 		ReplaceFiles{}, RestartPods{},
+		UpdateMember{}, ReaddressFiles{}, RestoreAddresses{}, ReaddressObjects{},
 		Cordon{}, Halt{}, HaltPods{}, SwitchOff{}, SwitchOn{}, AwaitBoot{}, Wake{}, AwaitPods{}, SetPool{}, SwitchServer{},
 	}
 }

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// readdressed returns the configuration with the addresses of --readdress.
+func readdressed(cfg cluster.Config, pairs []string) (cluster.Config, error) {
+	if len(pairs) == 0 {
+		return cfg, nil
+	}
+	moves, err := cluster.ParseMoves(pairs)
+	if err != nil {
+		return cfg, usageError{fmt.Errorf("--readdress: %w", err)}
+	}
+	if cfg, err = cfg.Moved(moves); err != nil {
+		return cfg, err
+	}
+	if err := config.Validate(cfg); err != nil {
+		return cfg, usageError{fmt.Errorf("--readdress: %w", err)}
+	}
+	return cfg, nil
+}
+
+// saveMoves writes the new addresses into salvor.yaml.
+func (a *app) saveMoves(moves cluster.Moves) (err error) {
+	if len(moves) == 0 {
+		return nil
+	}
+	path := a.configPath
+	if path == "" {
+		if path, err = config.Find(); err != nil {
+			return err
+		}
+	}
+	kept, err := config.SaveMoves(path, moves)
+	if kept != "" {
+		fmt.Fprintln(a.err, say.New("readdress.saved", path, kept, moves).In(a.language()))
+	}
+	return err
+}
+
+// unsaveMoves restores the old addresses in salvor.yaml after the rollback of a case.
+func (a *app) unsaveMoves(caseName string) error {
+	_, p, err := a.workflow().OpenPlan(caseName)
+	if err != nil || len(p.Config.Moves) == 0 {
+		return err
+	}
+	if cfg, _ := a.load(); cfg.Cluster != p.Config.Cluster { // a rollback needs no salvor.yaml
+		return nil
+	}
+	return a.saveMoves(p.Config.Moves.Reverse())
+}

@@ -1,0 +1,156 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"strings"
+)
+
+// Move is an IP address or DNS name that has been replaced by another.
+type Move struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// String returns OLD=NEW.
+func (m Move) String() string { return m.From + "=" + m.To }
+
+// Moves are address changes. No new address is also an old one, so applying them twice
+// has the same result as applying them once.
+type Moves []Move
+
+// ParseMoves parses OLD=NEW pairs.
+func ParseMoves(pairs []string) (Moves, error) {
+	var out Moves
+	seen := map[string]bool{}
+	for _, pair := range pairs {
+		from, to, _ := strings.Cut(pair, "=")
+		m := Move{canonical(from), canonical(to)}
+		kind := addressKind(m.From)
+		if kind == "" || kind != addressKind(m.To) {
+			return nil, fmt.Errorf("%q: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
+		}
+		for _, address := range []string{m.From, m.To} {
+			if seen[address] {
+				return nil, fmt.Errorf("%s is named twice: to give a host the address of another, move it to a free address first", address)
+			}
+			seen[address] = true
+		}
+		out = append(out, m)
+	}
+	return out, nil
+}
+
+func canonical(address string) string {
+	if ip, err := netip.ParseAddr(address); err == nil {
+		return ip.String()
+	}
+	return strings.ToLower(address)
+}
+
+const kindName = "name"
+
+// addressKind returns "ipv4", "ipv6" or "name", or nothing for what cannot identify a host.
+func addressKind(address string) string {
+	ip, err := netip.ParseAddr(address)
+	switch {
+	case err != nil && address != "localhost" && regexp.MustCompile(`^([a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$`).MatchString(address):
+		return kindName
+	case err != nil, ip.IsUnspecified(), ip.IsLoopback(), ip.Zone() != "":
+		return ""
+	case ip.Is4():
+		return "ipv4"
+	}
+	return "ipv6"
+}
+
+// String returns the pairs as the value of --readdress.
+func (ms Moves) String() string {
+	var pairs []string
+	for _, m := range ms {
+		pairs = append(pairs, m.String())
+	}
+	return strings.Join(pairs, ",")
+}
+
+// Host returns the new address for an old one. Any other address is returned unchanged.
+func (ms Moves) Host(address string) string {
+	for _, m := range ms {
+		if m.From == address {
+			return m.To
+		}
+	}
+	return address
+}
+
+// Reverse returns the moves that undo these.
+func (ms Moves) Reverse() (out Moves) {
+	for _, m := range ms {
+		out = append(out, Move{m.To, m.From})
+	}
+	return out
+}
+
+// Mentioned reports whether a text contains an old address.
+func (ms Moves) Mentioned(text string) bool { return ms.Replace(text) != text }
+
+// Replace returns a text with the new addresses. A DNS name is replaced only where it is
+// the host of a URL or of an SSH address, or has a port: elsewhere it may name a member.
+func (ms Moves) Replace(text string) string {
+	for _, m := range ms {
+		var out strings.Builder
+		kind, from := addressKind(m.From), 0
+		for _, at := range regexp.MustCompile(regexp.QuoteMeta(m.From)).FindAllStringIndex(text, -1) {
+			if isWholeAddress(kind, text[max(0, at[0]-2):at[0]], text[at[1]:min(len(text), at[1]+2)]) {
+				out.WriteString(text[from:at[0]] + m.To)
+				from = at[1]
+			}
+		}
+		text = out.String() + text[from:]
+	}
+	return text
+}
+
+// isWholeAddress reports whether the characters around a match leave it an address of its own.
+func isWholeAddress(kind, before, after string) bool {
+	is := func(pattern, s string) bool { return regexp.MustCompile(pattern).MatchString(s) }
+	switch {
+	case is(`[\w.]$`, before), is(`^\.?\w`, after):
+		return false
+	case kind == kindName:
+		return !is(`-$`, before) && !is(`^-`, after) && (is(`(//|@)$`, before) || is(`^:\d`, after))
+	case kind == "ipv6":
+		return !is(`:$`, before) && !is(`^:`, after)
+	}
+	return true
+}
+
+// Moved returns the configuration with the new addresses, and with the moves recorded.
+func (c Config) Moved(ms Moves) (Config, error) {
+	b, err := json.Marshal(c)
+	var out Config
+	if err == nil {
+		err = json.Unmarshal([]byte(ms.Replace(string(b))), &out)
+	}
+	if err != nil {
+		return c, fmt.Errorf("change the addresses in the configuration: %w", err)
+	}
+	out.Moves = ms
+	return out, nil
+}
+
+// AddressFacts are the addresses and the node name in a host's files.
+type AddressFacts struct {
+	// NodeIPs are the values of the kubelet's --node-ip.
+	NodeIPs []string `json:"nodeIPs,omitempty"`
+	// Outdated are the files and certificates that lack the host's new address or name.
+	Outdated []string `json:"outdated,omitempty"`
+	// NodeName is the name that the kubelet must keep, because the hostname has changed.
+	NodeName string `json:"nodeName,omitempty"`
+	// Unsignable are outdated certificates whose CA key is not on this host.
+	Unsignable []string `json:"unsignable,omitempty"`
+	// Unmanaged are files of other programs that contain an old address.
+	Unmanaged []string `json:"unmanaged,omitempty"`
+}

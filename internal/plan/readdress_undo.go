@@ -1,0 +1,56 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/run/action"
+)
+
+// undoInCluster restores the old addresses in the member list and in the ConfigMaps, while
+// the cluster still runs. After a rebuild, the old data dirs have them.
+func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
+	for _, s := range slices.Backward(p.Steps) {
+		if effects[s.ID] == EffectNone || p.replacesAll() || !b.reached(s.Host) {
+			continue
+		}
+		switch a := s.Action.(type) {
+		case action.ReaddressObjects:
+			needs = []StepID{b.addSpare(s.Host, s.Host, action.ReaddressObjects{Moves: a.Moves.Reverse()}, needs...)}
+		case action.UpdateMember:
+			needs = []StepID{b.add(s.Host, a.Name, action.Undo(a)[0], needs...)}
+		default:
+		}
+	}
+	return needs
+}
+
+// undoFiles restores the files whose addresses were changed, and restarts the kubelets that read them.
+func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (out []StepID) {
+	for _, s := range p.Steps {
+		a, ok := s.Action.(action.ReaddressFiles)
+		if !ok || effects[s.ID] == EffectNone || !b.reached(s.Host) {
+			continue
+		}
+		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.disabledRest)...)
+		if anyContains(a.Files, "kubelet") {
+			last = b.addSpare(s.Host, s.Host, action.RestartKubelet{}, last)
+		}
+		out = append(out, last)
+	}
+	return out
+}
+
+// readdresses reports whether a plan changes addresses in files or in the member list.
+func (p Plan) readdresses() bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return s.Action.Kind() == action.KindReaddressFiles || s.Action.Kind() == action.KindUpdateMember
+	})
+}
+
+// readdressesFile reports whether a plan changes the addresses in one file.
+func (p Plan) readdressesFile(host, path string) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		a, ok := s.Action.(action.ReaddressFiles)
+		return ok && s.Host == host && slices.Contains(a.Files, path)
+	})
+}

@@ -1,0 +1,33 @@
+package place
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/salvor-project/salvor/internal/durable"
+)
+
+// Rewrite gives a file new content, with the same mode and owner. It copies the old content
+// to keep first, unless an earlier attempt has done so.
+func Rewrite(path string, data []byte, keep string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if _, err = os.Lstat(keep); errors.Is(err, fs.ErrNotExist) {
+		if err = durable.MakeDir(filepath.Dir(keep)); err == nil {
+			err = copyOver(path, keep, info)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	uid, gid := os.Getuid(), os.Getgid()
+	if own, ok := info.Sys().(*syscall.Stat_t); ok {
+		uid, gid = int(own.Uid), int(own.Gid)
+	}
+	return writeFile(path, data, info.Mode().Perm(), uid, gid)
+}
