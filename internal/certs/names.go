@@ -2,6 +2,7 @@ package certs
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/pki"
 )
@@ -24,9 +26,7 @@ func (s Signer) AddNames(file []byte, names []string) ([]byte, error) {
 	old := all[0]
 	template := &x509.Certificate{RawSubject: old.RawSubject, NotBefore: old.NotBefore, NotAfter: old.NotAfter,
 		DNSNames: old.DNSNames, IPAddresses: old.IPAddresses, URIs: old.URIs, EmailAddresses: old.EmailAddresses}
-	template.ExtraExtensions = slices.DeleteFunc(old.Extensions, func(e pkix.Extension) bool {
-		return e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 17}) // subjectAltName (RFC 5280, 4.2.1.6)
-	})
+	template.ExtraExtensions = withoutNames(old.Extensions)
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)
@@ -46,4 +46,36 @@ func (s Signer) AddNames(file []byte, names []string) ([]byte, error) {
 		out = append(out, pem.EncodeToMemory(block)...)
 	}
 	return out, nil
+}
+
+// Sibling issues a certificate like another host's, for a new key. rename gives the new
+// common name, and the alternative names to add.
+func (s Signer) Sibling(of *x509.Certificate, rename map[string]string, now time.Time) (pki.Pair, error) {
+	like, subject := *of, of.Subject
+	subject.CommonName = cmp.Or(rename[subject.CommonName], subject.CommonName)
+	var err error
+	if like.RawSubject, err = asn1.Marshal(subject.ToRDNSequence()); err != nil {
+		return pki.Pair{}, err
+	}
+	like.Extensions = withoutNames(of.Extensions)
+	p, err := s.Successor(&like, now, Lifetime(of, s.Certificate, 0))
+	names := slices.Clone(of.DNSNames)
+	for _, ip := range of.IPAddresses {
+		names = append(names, ip.String())
+	}
+	if err != nil || len(names) == 0 {
+		return p, err
+	}
+	for _, name := range slices.Clone(names) {
+		if to := rename[name]; to != "" && !slices.Contains(names, to) {
+			names = append(names, to) // the other name may be the API endpoint, so it stays
+		}
+	}
+	p.Cert, err = s.AddNames(p.Cert, names)
+	return p, err
+}
+
+// withoutNames returns extensions without subjectAltName (RFC 5280, 4.2.1.6).
+func withoutNames(all []pkix.Extension) []pkix.Extension {
+	return slices.DeleteFunc(slices.Clone(all), func(e pkix.Extension) bool { return e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 17}) })
 }

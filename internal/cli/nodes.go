@@ -33,7 +33,7 @@ and exits with 3 unless all are ready and in service.
 			return a.withFleet(func(fleet *remote.Fleet) error { return a.showNodes(c.Context(), fleet) })
 		},
 	}
-	c.AddCommand(a.releaseCommand(), a.returnCommand(), a.task(&cobra.Command{
+	c.AddCommand(a.repairNodeCommand(), a.releaseCommand(), a.returnCommand(), a.task(&cobra.Command{
 		Use:   "hold",
 		Short: "Keep Kubernetes from evicting the pods of nodes that are down",
 		Long:  "Hold keeps the pods of many lost nodes from crowding onto the rest, until\n`salvor quarantine lift evictions`.",

@@ -20,7 +20,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		}
 		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings), OldPeerURLs: v.oldPeerURLs(m)})
 	}
-	d.Unknown = v.unknown()
+	d.Unknown = v.unknown(d.Findings)
 	d.Unjudged = v.unjudged()
 	d.Candidates = v.candidates()
 	v.doubtOtherLog(d.Candidates)
@@ -46,12 +46,12 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Level = v.level(d)
 	d.Summary = v.summary(d)
 	d.Allowed, d.Forbidden = v.advice(d)
-	d.Next = v.nextWithMoves(d, v.next(d, v.rightsMissing()))
+	d.Next = v.nextWithMoves(d, v.nextWithLostFiles(d, v.next(d, v.rightsMissing())))
 	return d
 }
 
 // unknown lists what could not be observed and matters.
-func (v view) unknown() []say.Text {
+func (v view) unknown(fs []Finding) []say.Text {
 	var out []say.Text
 	for _, h := range v.facts.Hosts {
 		if !h.Reached.OK {
@@ -59,7 +59,7 @@ func (v view) unknown() []say.Text {
 		}
 	}
 	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && h.ClientProblem != "" && len(h.Reset()) == 0 {
+		if h.Reached.OK && h.ClientProblem != "" && len(h.Reset()) == 0 && !v.lostFiles(h.Name, fs) {
 			out = append(out, say.New("unknown.client"+forWantOf(h.ClientReason), h.Name, h.ClientProblem))
 		}
 	}

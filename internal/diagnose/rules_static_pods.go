@@ -66,8 +66,8 @@ func staticPodRules() []rule {
 				"{subject}：{file} 引用的 {missing} 不存在：进程一启动就退出。",
 			},
 			repair: text{
-				"Copy that file back from a backup or from another control-plane node.",
-				"从备份或其他控制面节点拷贝该文件。",
+				"On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
+				"在 kubeadm 集群上，`salvor nodes repair HOST` 可根据其他控制面节点生成该文件；否则请从备份拷贝。",
 			},
 			wrong: text{
 				"Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",

@@ -17,7 +17,7 @@ import (
 func TestAMachineThatWasReset(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m2").Reset("m2"))
 	d := diagnose.Diagnose(w.Facts)
-	if d.Cause == nil || d.Cause.Code != diagnose.NodeReset || d.Next != "salvor recover" || len(d.Unknown) > 0 {
+	if d.Cause == nil || d.Cause.Code != diagnose.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
 		t.Errorf("cause %+v, next %q, unknown %v", d.Cause, d.Next, d.Unknown)
 	}
 	p, err := plan.Build(w.Facts, d, choices())
@@ -38,7 +38,7 @@ func TestAMachineThatWasReset(t *testing.T) {
 		l.Value = slices.DeleteFunc(slices.Clone(l.Value), func(e cluster.MemberEntry) bool { return e.Name == "m2" })
 	}
 	d = diagnose.Diagnose(w.Facts)
-	if _, err := plan.Build(w.Facts, d, choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "was reset") || d.Next != "salvor explain node-reset" {
+	if _, err := plan.Build(w.Facts, d, choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "was reset") || d.Next != "salvor nodes repair hm2" {
 		t.Errorf("once it is out of the list: %v, next %q", err, d.Next)
 	}
 

@@ -6,8 +6,8 @@ var advice = map[string]entry{
 		"Start the stopped members. No data changes.",
 		"启动已停止的成员。不会改动任何数据。"},
 	"allow.join-anew": {
-		"Go on without %[1]s: nothing on its machine could start it any more. `salvor recover` removes it from the member list. Then join the node again (`kubeadm join`), or put its files back (`salvor vault put-back`).",
-		"先不管 %[1]s：其机器上已没有能启动它的文件。`salvor recover` 会把它从成员列表移除；然后让该节点重新加入（`kubeadm join`），或放回它的文件（`salvor vault put-back`）。"},
+		"Go on without %[1]s: nothing on its machine could start it any more. `salvor recover` removes it from the member list. Restore its files from another node (`salvor nodes repair HOST`) or from a backup (`salvor vault put-back`), and `salvor recover` joins it again.",
+		"先不管 %[1]s：其机器上已没有能启动它的文件。`salvor recover` 会把它从成员列表移除；从其他节点（`salvor nodes repair HOST`）或备份（`salvor vault put-back`）恢复它的文件后，`salvor recover` 会让它重新加入。"},
 	"allow.replace-member": {
 		"Replace %[1]s: remove it from the member list first, then let it join as a learner. The others keep serving.",
 		"替换 %[1]s：先从成员列表移除，再以 learner 加入。其余成员继续服务。"},

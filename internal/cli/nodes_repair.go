@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/plan"
+)
+
+func (a *app) repairNodeCommand() *cobra.Command {
+	return a.task(&cobra.Command{
+		Use:   "repair HOST",
+		Short: "Restore the lost keys and manifests of a control plane node from another node",
+		Long: `Repair gives a kubeadm control plane node the certificates, kubeconfigs and static pod
+manifests that it has lost. It copies the CAs from another node, issues new certificates,
+and adapts that node's manifests. Files that exist stay, except for a certificate or key
+whose other half is lost. If the node has lost its etcd data too, run ` + "`salvor recover`" + `
+afterwards.`,
+		Args: args(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *request) (p plan.Plan, err error) {
+		p, r.files, err = r.PlanNodeRepair(ctx, r.fleet, r.args[0], r.name)
+		return p, err
+	})
+}

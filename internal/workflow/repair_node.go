@@ -1,0 +1,107 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/putback"
+	"github.com/salvor-project/salvor/internal/rekey"
+	"github.com/salvor-project/salvor/internal/remote"
+)
+
+// PlanNodeRepair makes the plan that gives a kubeadm control plane node the keys, kubeconfigs
+// and manifests that it has lost, derived from another node's. Bring takes the returned
+// files to the host.
+func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
+	host, err := fleet.Host(name)
+	if err != nil {
+		return p, r, UsageError{err}
+	}
+	if _, _, ok := kubeadmNode(fleet.Config, name); !ok {
+		return p, r, advise.With(fmt.Errorf("%w: %s is not a control plane node with etcd as a static pod", plan.ErrRefused, name),
+			"`salvor vault put-back --host %s` restores its files from a backup", name)
+	}
+	var why []error
+	for _, source := range fleet.Hosts() {
+		if _, _, ok := kubeadmNode(fleet.Config, source.Name); !ok || source == host || source.Gone {
+			continue
+		}
+		files, err := missingFiles(ctx, fleet.Config, source, host)
+		if err != nil {
+			why = append(why, fmt.Errorf("%s: %w", source.Name, err))
+			continue
+		}
+		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
+		p, err = plan.RepairNode(r, name, source.Name)
+		return p, r, err
+	}
+	return p, r, advise.With(errors.Join(fmt.Errorf("%w: no other node can provide the files of %s", plan.ErrRefused, name), errors.Join(why...)),
+		"`salvor vault put-back --host %s` restores its files from a backup", name)
+}
+
+// kubeadmNode returns the names and the manifests of a host that runs etcd and the API server
+// as static pods.
+func kubeadmNode(cfg cluster.Config, host string) (id rekey.Node, manifests []string, ok bool) {
+	n, _ := cfg.Node(host)
+	i := slices.IndexFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.StaticPod != "" })
+	if i < 0 || n.APIServer.StaticPod == "" {
+		return id, nil, false
+	}
+	m := cfg.Members[i]
+	peer, err := url.Parse(m.PeerURLs[0])
+	if err != nil {
+		return id, nil, false
+	}
+	manifests = []string{m.Run.StaticPod, n.APIServer.StaticPod, n.ControllerManager.StaticPod, n.Scheduler.StaticPod}
+	return rekey.Node{Name: n.NodeName(), Member: m.Name, Address: peer.Hostname()}, slices.DeleteFunc(manifests, func(s string) bool { return s == "" }), true
+}
+
+// missingFiles derives a host's files from another's, and returns those that it lacks.
+func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.Host) (out []bundle.File, err error) {
+	has, err := source.Bundle(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	c := rekey.Clone{InitialCluster: cluster.InitialCluster(cfg.Members), Now: time.Now()}
+	c.From, _, _ = kubeadmNode(cfg, source.Name)
+	c.To, c.Manifests, _ = kubeadmNode(cfg, host.Name)
+	groups, err := c.Files(has.Files)
+	if err != nil {
+		return nil, err
+	}
+	all := slices.Concat(groups...)
+	look, err := host.LookBare(ctx, cfg, all)
+	if err != nil {
+		return nil, fmt.Errorf("look at %s: %w", host.Name, err)
+	}
+	standing := map[string]putback.State{}
+	for _, s := range look.Files {
+		standing[s.Path] = s
+	}
+	for _, path := range append(c.Manifests, "/etc/kubernetes/pki/ca.key", "/etc/kubernetes/pki/etcd/ca.key") {
+		if _, ok := standing[path]; !ok {
+			return nil, fmt.Errorf("it lacks %s", path)
+		}
+	}
+	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rekey.IsShared(f) && standing[f.Path].Why == "content" }); i >= 0 {
+		return nil, fmt.Errorf("its %s differs from that of %s", all[i].Path, host.Name)
+	}
+	for _, group := range groups {
+		last := group[len(group)-1] // the target of a link has another name on each host
+		if last.Link != "" && standing[last.Path].Standing != putback.Missing {
+			continue
+		}
+		if slices.ContainsFunc(group, func(f bundle.File) bool { return standing[f.Path].Standing == putback.Missing }) {
+			out = append(out, group...)
+		}
+	}
+	return out, nil
+}
