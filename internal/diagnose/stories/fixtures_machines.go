@@ -64,9 +64,9 @@ func machineFixtures() []Fixture {
 		{Code: diagnose.AddressOnTwoHosts, Break: func(w *World) { // the others reach it at the hardware of a machine that nobody knows
 			w.Node("m2").Addresses.Value = append(w.Node("m2").Addresses.Value, "10.0.0.100")
 		}},
-		{Code: diagnose.AddressOutdated, Break: func(w *World) {
+		Fixture{Code: diagnose.AddressOutdated, Break: func(w *World) {
 			w.Node("m2").AddressUse = cluster.Is(cluster.AddressFacts{Outdated: []string{"/var/lib/kubelet/kubeadm-flags.env"}, NodeName: "m2"})
-		}},
+		}}.uncaptured(needsRuntime),
 		{Code: diagnose.AddressNotHere, Break: func(w *World) {
 			w.API("m2").Layer, w.API("m2").Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
 			w.Node("m2").Addresses.Value = []string{gone}
