@@ -37,8 +37,10 @@ func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) e
 		err = fmt.Errorf("%w: %s", err, why)
 	}
 	var lines []string
-	if len(d.Allowed) > 0 {
-		lines = append(lines, d.Allowed[0].Text.In(a.spoken()))
+	for i, advice := range d.Allowed {
+		if i == 0 || advice.Action == diagnose.ActGiveUp {
+			lines = append(lines, advice.Text.In(a.spoken()))
+		}
 	}
 	switch next := d.Next; {
 	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":

@@ -74,7 +74,9 @@ type Log struct {
 	// index make. Where that cannot be told from the files (the db was not read as a
 	// whole, or a request asks for more than single keys) it is an upper bound.
 	RevisionsBeyondDB int64 `json:"revisionsBeyondDB"`
-	// Exact tells that they are as many, and no upper bound.
+	// Writes counts the entries of the log that may have changed keys.
+	Writes int64 `json:"writes,omitempty"`
+	// Exact reports that RevisionsBeyondDB is no upper bound.
 	Exact bool `json:"exact,omitempty"`
 	// Whole is false when damage cuts the log before its real end.
 	Whole bool `json:"whole"`

@@ -1,5 +1,7 @@
 package cluster
 
+import "time"
+
 // NextStart is what a member's next start would be given, by the files from which
 // it is started: what is harmless while it runs decides then.
 type NextStart struct {
@@ -32,6 +34,9 @@ type NextStart struct {
 	// Reset tells that nothing of the member's files is left on its machine, neither
 	// what starts it nor its certificates, as after kubeadm reset.
 	Reset bool `json:"reset,omitempty"`
+	// Changed is when its unit or manifest, its program, its certificates, or the owners and
+	// modes of its data were last changed.
+	Changed time.Time `json:"changed,omitzero"`
 	// Refuses says why the member cannot be told to join a living cluster, as one
 	// that has lost its data must be; empty when it can.
 	Refuses string `json:"refuses,omitempty"`

@@ -263,12 +263,18 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		log.RevisionsBeyondDB, log.Exact = 0, false // they lead nowhere together
 	}
 	d.Log = cluster.Is(log)
-	if db := d.DB; db.OK && !live && log.Whole && log.LastIndex < db.Value.ConsistentIndex {
+	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || begunAfterDB(log, db.Value)) {
 		d.Damage = append(d.Damage, cluster.Damage{
 			Kind: cluster.DamageBehind, File: d.WALDir, Offset: -1,
 			What: fmt.Sprintf("the log ends at entry %d but the db has applied entry %d", log.LastIndex, db.Value.ConsistentIndex),
 		})
 	}
+}
+
+// begunAfterDB reports whether a running etcd has started a new log beside a db with data.
+// Its db may be ahead of its log for a moment, but then the log has writes or a snapshot.
+func begunAfterDB(log cluster.Log, db cluster.DB) bool {
+	return log.FirstIndex == 1 && log.SnapshotIndex == 0 && db.Revision > 2*(log.Writes+1)
 }
 
 func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
@@ -292,8 +298,11 @@ func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
 	}
 	log.Terms = first.terms(max(log.Commit, applied))
 	for _, r := range l.runs {
-		for i := max(applied, r.base) + 1; i <= r.last(); i++ {
-			if r.at(i).writes {
+		for i := r.base + 1; i <= r.last(); i++ {
+			if !r.at(i).writes {
+				continue
+			}
+			if log.Writes++; i > applied {
 				log.RevisionsBeyondDB++
 			}
 		}

@@ -21,7 +21,7 @@ import (
 // Source names what is salvaged: the db of one member and the log of the same
 // or of another member of the same cluster; the entries are the same on all.
 type Source struct {
-	// DB is the path of the db file.
+	// DB is the path of the db file; empty replays a log that goes back to the first entry.
 	DB string `json:"db"`
 	// WALDir is the folder of the log; empty salvages the db alone.
 	WALDir string `json:"walDir,omitempty"`
@@ -124,6 +124,9 @@ func salvage(ctx context.Context, s Source, out string, progress func(done, tota
 
 // extract makes the finished image of a db and its log at out.part.
 func extract(ctx context.Context, s Source, out string, progress func(done, total int64)) (Report, error) {
+	if s.DB == "" {
+		return Report{}, &brokenDB{errors.New("the db belongs to another history"), 0}
+	}
 	p, err := openPages(s.DB)
 	if err != nil {
 		if _, damaged := asDamage(s.DB, err); damaged {

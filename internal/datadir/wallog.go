@@ -13,12 +13,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
+	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/cluster"
 )
 
 // from finds the run that goes on from an applied index: it holds the entry
@@ -386,14 +388,32 @@ func readInto(path string, buf *[]byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	fresh := false
 	if info.Size() > int64(cap(*buf)) {
-		*buf = make([]byte, info.Size())
+		*buf, fresh = make([]byte, info.Size()), true
 	}
-	n, err := io.ReadFull(f, (*buf)[:info.Size()])
-	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		err = nil // it became shorter meanwhile
+	written := writtenLength(f, info.Size())
+	n, err := f.ReadAt((*buf)[:written], 0)
+	if errors.Is(err, io.EOF) {
+		return (*buf)[:n], nil // it became shorter meanwhile
 	}
-	return (*buf)[:n], err
+	if !fresh {
+		clear((*buf)[written:info.Size()])
+	}
+	return (*buf)[:info.Size()], err
+}
+
+// writtenLength returns where the preallocated space at the end of a file begins, or its
+// size if the file system cannot tell.
+func writtenLength(f *os.File, size int64) int64 {
+	hole, err := f.Seek(0, unix.SEEK_HOLE)
+	if err != nil || hole >= size {
+		return size
+	}
+	if _, err := f.Seek(hole, unix.SEEK_DATA); !errors.Is(err, unix.ENXIO) {
+		return size
+	}
+	return hole
 }
 
 // entry reads an entry again from its file. Its data lies in buf.

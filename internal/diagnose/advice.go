@@ -21,6 +21,7 @@ const (
 	ActDisarmFirst   = "disarm-alarm-first"
 	ActFreeSpace     = "free-disk-space"
 	ActReachHosts    = "reach-missing-hosts"
+	ActGiveUp        = "give-up-hosts"
 	ActReachVault    = "reach-vault"
 	ActReadRest      = "read-the-rest"
 	ActFollowLinks   = "follow-links"
@@ -31,6 +32,8 @@ const (
 	ActMount         = "mount-volume"
 	ActRaiseQuota    = "raise-quota"
 	ActReaddress     = "change-addresses" // or "change-addresses-unreached"
+	// ActChoose picks one of several copies of the data that conflict.
+	ActChoose = "choose-source"
 	// ActExtract takes single objects out of a backup, without a restore.
 	ActExtract = "extract-objects"
 	// ActRepair is the repair on the page of the root cause.
@@ -47,6 +50,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	forbid := func(a, why string, args ...any) {
 		forbidden = append(forbidden, Advice{a, say.New("forbid."+a+"."+why, args...)})
 	}
+	if command, source, ok := v.resolution(d); ok {
+		allow(ActChoose, source.ID, source.Revision.Value, command)
+	}
 	switch d.Scenario {
 	case Stopped:
 		allow(ActStart)
@@ -54,12 +60,12 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		v.allowReplace(allow)
 		forbid(ActRestartOthers, "quorum")
 	case MajorityLost, DataDamaged:
-		allowed = d.waysBack()
+		allowed = append(allowed, d.waysBack()...)
 		if _, waits := d.Waiting(); waits {
 			v.allowSearch(d, allow)
 		}
 	case AllLost:
-		allowed = d.waysBack()
+		allowed = append(allowed, v.withNewerPages(d, d.waysBack())...)
 		v.allowSearch(d, allow)
 	case NoSpace:
 		allow(outOfAlarm(d))
@@ -121,6 +127,19 @@ func (d Diagnosis) waysBack() (out []Advice) {
 	return out
 }
 
+// withNewerPages adds the readable pages of a damaged db to the advice, first if they keep more.
+func (v view) withNewerPages(d Diagnosis, advice []Advice) []Advice {
+	c, better := v.newerPages(d)
+	if c.ID == "" {
+		return advice
+	}
+	pages := Advice{ActRebuild, say.New("allow."+ActRebuild+".pages", c.Member, c.ID)}
+	if better {
+		return slices.Insert(advice, 0, pages)
+	}
+	return append(advice, pages)
+}
+
 // further finds the stored candidate that has more revisions than the chosen survivor.
 func (d Diagnosis) further() (Candidate, bool) {
 	chosen, _ := d.Chosen()
@@ -175,6 +194,9 @@ func (v view) allowSight(d Diagnosis, allow func(a string, args ...any)) {
 	}
 	if len(away) > 0 && d.Scenario == Unreachable { // else the host's finding says it
 		allow(ActReachHosts, strings.Join(away, ", "))
+		if hosts := v.awayHosts(); len(hosts) > 0 && !v.alive {
+			allow(ActGiveUp, strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone "))
+		}
 	}
 	if len(opaque) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		allow(ActReadRest, strings.Join(opaque, ", "))

@@ -9,9 +9,9 @@ import (
 )
 
 // copies gives one candidate for each data dir that somebody has copied, or moved out
-// of the way. Beside a quorum they are listed only if it has just started empty.
+// of the way. Beside a quorum they are listed only if that began anew.
 func (v view) copies(highest cluster.Known[int64]) []Candidate {
-	if v.alive && !v.newborn() {
+	if v.alive && !v.begunAnew() {
 		return nil
 	}
 	var out []Candidate
@@ -39,7 +39,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	if !d.DB.OK {
 		return c.refuse(say.New("candidate.copy-broken", d.DB.Why))
 	}
-	if !v.ofThisCluster(d.DB.Value.Members) {
+	if !v.ofThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members) {
 		return c.refuse(say.New("candidate.other-cluster"))
 	}
 	revision := d.DB.Value.Revision
@@ -56,6 +56,12 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	doubt := say.New("candidate.copy-doubt", f.Path)
 	c.Loss.Doubt = &doubt
 	return c
+}
+
+// restoredWithoutFlags reports whether a member list is etcdutl's default, which says
+// nothing about the cluster that the data came from.
+func restoredWithoutFlags(list []cluster.MemberEntry) bool {
+	return len(list) == 1 && list[0].Name == "default" && slices.Equal(list[0].PeerURLs, []string{"http://localhost:2380"})
 }
 
 // ahead is data that lies beside the members' and has writes that theirs lacks.
@@ -159,9 +165,12 @@ func (v view) unreadAside() (hosts []string) {
 	return hosts
 }
 
-// bornAnew finds the data of a newborn cluster's earlier life.
+// begunAnew reports whether the cluster has just started empty, or was restored by hand.
+func (v view) begunAnew() bool { return v.newborn() || v.restoredByHand() }
+
+// bornAnew finds the data that such a cluster had before.
 func (v view) bornAnew(own int64) (ahead, bool) {
-	if !v.newborn() || v.alive && !v.facts.AskedLast || !v.alive && len(v.sound()) < v.quorum {
+	if !v.begunAnew() || v.alive && !v.facts.AskedLast {
 		return ahead{}, false
 	}
 	last := uint64(0)

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/say"
@@ -117,6 +118,21 @@ func (v view) ofAnEarlierLife(db, c Candidate) bool {
 	return slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool {
 		return v.dated(b) && b.Revision < db.Revision.Value && later(b.Created, db.At)
 	})
+}
+
+// staleBackup is the age from which a backup loses more than a few damaged pages do.
+const staleBackup = 7 * 24 * time.Hour
+
+// newerPages returns a damaged db that is newer than the chosen backup, if there is one.
+// better reports that the backup is so old that the db's readable pages keep more.
+func (v view) newerPages(d Diagnosis) (pages Candidate, better bool) {
+	backup, chosen := d.Chosen()
+	c, found := d.PageRecovery()
+	db := v.named(c.Member).facts.Disk.Value.DB
+	if d.Scenario != AllLost || !chosen || !backup.stored() || !found || !c.Scattered || !db.OK || db.Value.Revision <= backup.Revision.Value {
+		return Candidate{}, false
+	}
+	return c, c.At.Sub(backup.At) > staleBackup
 }
 
 // hasDB tells whether there is a db file, in whatever state.

@@ -188,7 +188,7 @@ func (c Candidate) refuse(why say.Text) Candidate {
 	return c
 }
 
-// ofThisCluster tells whether a snapshot's member list shares a name or a peer
+// ofThisCluster tells whether a snapshot's member list shares a name, an ID or a peer
 // URL with the configured members. A snapshot without a list passes.
 func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 	if len(list) == 0 {
@@ -196,7 +196,7 @@ func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 	}
 	for _, e := range list {
 		for _, m := range v.members {
-			if e.Name == m.cfg.Name || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
+			if e.Name == m.cfg.Name || memberID(m) == cluster.Is(e.ID) && len(list) > 1 || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
 				return true
 			}
 		}

@@ -50,7 +50,7 @@ func (v view) weigh(c *Candidate, lesser bool) {
 		c.Loss.Proven, c.Loss.Doubt = false, &doubt
 		return
 	}
-	if !lesser && !c.Loss.Proven && v.testified(*c) {
+	if !lesser && !c.Loss.Proven && !c.LogAlone() && v.testified(*c) {
 		c.Loss.Proven, c.Loss.Doubt = true, nil
 	}
 }
@@ -134,6 +134,11 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 	case !ok && based:
 		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.host, Path: base.Path}
 		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
+		return c
+	case !ok && logOutweighsDB(m):
+		doubt := say.New("candidate.log-alone", m.cfg.Name)
+		c.Integrity, c.Revision = Partial, cluster.Is(1+m.facts.Disk.Value.Log.Value.Writes)
+		c.Loss.Proven, c.Loss.Doubt = false, &doubt
 		return c
 	case !ok:
 		c.Integrity = Unusable
@@ -244,6 +249,18 @@ func (v view) ofItsLife(b backup, m memberView) bool {
 func allInLog(m memberView) bool {
 	d := m.facts.Disk.Value
 	return d.Log.OK && d.Log.Value.FromBirth && (!d.DB.OK || d.DB.Value.ConsistentIndex <= d.Log.Value.LastIndex)
+}
+
+// logOutweighsDB reports whether a log that goes back to an empty cluster has more writes
+// than a db of another history that was put beside it.
+func logOutweighsDB(m memberView) bool {
+	d := m.facts.Disk.Value
+	return twoLives(m) && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
+}
+
+// LogAlone reports whether a survivor's data is made from its log, without any db.
+func (c Candidate) LogAlone() bool {
+	return c.Kind == FromSurvivor && c.Integrity != Unusable && c.DB == "" && c.Base == nil
 }
 
 // behindItsLog tells that the log of a member goes on only behind what its own db

@@ -30,8 +30,12 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	v.loseReplacement(d.Candidates)
 	v.loseOtherLives(d.Candidates, d.Findings)
 	if twoWays(d.Findings) {
-		d.Candidates = v.offerBothWays(d.Candidates, d.Findings)
+		doubtBothWays(d.Candidates, d.Findings)
 	}
+	if conflicting(d.Findings) {
+		d.Candidates = v.offerMembers(d.Candidates)
+	}
+	v.countSeparateWrites(d.Candidates)
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
 		if c.Kind == FromSnapshot { // a survivor's log has more than its db, which was read

@@ -54,7 +54,7 @@ func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].Hazards
 	}
-	if c.Scattered {
+	if c.Scattered || c.LogAlone() {
 		return cluster.Known[cluster.Hazards]{}
 	}
 	return v.named(c.DB).facts.Hazards

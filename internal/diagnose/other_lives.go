@@ -98,25 +98,15 @@ func (v view) aheadOfBump(own int64) (ahead, bool) {
 // twoWays tells that only the operator can say which data counts.
 func twoWays(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
 
-// offerBothWays then takes the promise from every candidate, and adds the data of members with
-// another cluster ID as what may be named. Revisions of two lives cannot be subtracted.
-func (v view) offerBothWays(cs []Candidate, fs []Finding) []Candidate {
-	doubt := say.New("candidate.other-life")
-	uncounted := Loss{Doubt: &doubt, Revisions: cluster.Unknown[int64]("there are two histories"), Objects: cluster.Unknown[int64]("there are two histories")}
+// doubtBothWays then takes the proof and the count from every candidate.
+func doubtBothWays(cs []Candidate, fs []Finding) {
+	uncounted := uncountedLoss()
 	for i, c := range cs {
 		if l := &cs[i].Loss; l.NoneKnown() || l.Revisions.OK && has(fs, OtherLife) {
-			l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, uncounted.Revisions, uncounted.Objects
+			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
 		}
 		if c.Chosen && !c.stored() {
 			cs[i].Why = say.New("candidate.one-history", c.ID)
 		}
 	}
-	for _, m := range v.members {
-		if v.foreign(m) && !v.alive && m.facts.Disk.Value.State == cluster.DirData && usableDB(m) && !behindItsLog(m) && !twoLives(m) {
-			c := v.survivor(m, uncounted)
-			c.Why = say.New("candidate.other-history", c.ID)
-			cs = append(cs, c)
-		}
-	}
-	return cs
 }

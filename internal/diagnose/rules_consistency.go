@@ -45,8 +45,8 @@ func consistencyRules() []rule {
 				"各成员在同一 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data counts, usually the majority's. Where one member alone differs and no alarm is raised, `salvor recover --hash --source quorum` keeps its data aside and replaces it. Upgrade if this version of etcd is known for it.",
-				"确定以哪一份数据为准，通常是多数一致的那份。若只有一个成员不一致且没有告警，`salvor recover --hash --source quorum` 会另存它的数据并替换该成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data counts; `salvor diagnose` prints the command that loses least. A single member that differs is replaced. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`. Upgrade etcd if its version has a known inconsistency bug.",
+				"确定以哪一份数据为准；`salvor diagnose` 会给出损失最小的命令。只有一个成员不一致时替换它，否则用 `salvor restore survivor:成员` 以某个成员的数据重建全部成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",
@@ -88,7 +88,9 @@ func (v view) outvoted(m memberView, fs []Finding) bool {
 			others = len(names)
 		}
 	}
-	return alone && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
+	// Equal hashes at the lowest revision say nothing about the revisions above it.
+	rest := slices.DeleteFunc(v.with(StateServing), func(o memberView) bool { return o.cfg.Name == m.cfg.Name })
+	return alone && !anyOutOfStep(rest) && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
 }
 
 // camps gives the members by their hash at a revision where they differ; none where they agree.

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -109,13 +110,24 @@ func findSilent(causes ...cluster.Cause) func(view) []sighting {
 				continue
 			}
 			for _, m := range v.members {
-				if m.cfg.Name == s.subject && m.state != StateServing && m.state != StateNoQuorum && m.state != StateLearner {
+				if m.cfg.Name == s.subject && m.state != StateServing && m.state != StateNoQuorum && m.state != StateLearner && !mayBeFixed(m, s.sign) {
 					out = append(out, s)
 				}
 			}
 		}
 		return gatherSigns(out)
 	}
+}
+
+// mayBeFixed reports whether a stopped member's setup has changed since it logged a fault of
+// that setup. Only another start can tell whether the fault is still there.
+func mayBeFixed(m memberView, s cluster.Sign) bool {
+	ofSetup := []cluster.Cause{cluster.SaidPermission, cluster.SaidTLSFile, cluster.SaidBadFlag, cluster.SaidDowngrade, cluster.SaidOldStore, cluster.SaidPortInUse}
+	logged := s.Last
+	if logged.Nanosecond() == 0 { // the journal's times are whole seconds
+		logged = logged.Add(time.Second)
+	}
+	return m.state == StateStopped && slices.Contains(ofSetup, s.Cause) && !s.Last.IsZero() && m.facts.Start.Value.Changed.After(logged)
 }
 
 // findBootstrapped finds the members that a start refused as already

@@ -26,8 +26,8 @@ func historyRules() []rule {
 				"存在两段历史：集群 {cluster} 最高到 revision {revision}，而 {who} 见过 {seen}。该集群曾被重新引导，或由旧数据恢复。以哪一段为准，需要由你决定。",
 			},
 			repair: text{
-				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Where nothing serves, choose with `salvor recover --source CANDIDATE`, named as `salvor diagnose` lists it.",
-				"在有新的写入之前做决定，两份都留副本；`salvor snapshot diff` 可以对比。若没有成员在提供服务，用 `salvor recover --source 候选` 指定，名称见 `salvor diagnose`。",
+				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose with `salvor restore SOURCE`, named as `salvor diagnose` lists it.",
+				"在有新的写入之前做决定，两份都留副本；`salvor snapshot diff` 可以对比。用 `salvor restore 来源` 指定，名称见 `salvor diagnose`。",
 			},
 			wrong: text{
 				"Letting both run.",
@@ -43,8 +43,8 @@ func historyRules() []rule {
 				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
 			},
 			repair: text{
-				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor recover --source CANDIDATE`. A copy that you do not need counts no longer once it is moved elsewhere.",
-				"先对比两份数据（`salvor snapshot diff`），再用 `salvor recover --source 候选` 指定以哪一份为准。不需要的副本移到别处后即不再计入。",
+				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor restore SOURCE`. A copy that you do not need counts no longer once it is moved elsewhere.",
+				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。不需要的副本移到别处后即不再计入。",
 			},
 			wrong: text{
 				"Taking the higher revision for the newer data.",

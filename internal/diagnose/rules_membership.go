@@ -43,8 +43,8 @@ func membershipRules() []rule {
 				"{subject} 已作为投票成员加入，但从未启动：现在 {voters} 个成员中需要 {quorum} 个。启动它的 etcd，或将其移除：`etcdctl member remove {id}`。",
 			},
 			repair: text{
-				"While there is a quorum: `etcdctl member remove ID`, then add it as a learner (`--learner`). Without one: if the other members are intact, start its etcd with --initial-cluster-state=existing, which brings the missing vote; if not, `salvor recover`.",
-				"quorum 还在时：`etcdctl member remove ID`，再以 learner 加入（`--learner`）。quorum 已丢失时：若其余成员完好，用 --initial-cluster-state=existing 启动它的 etcd，即可补上缺的一票；否则执行 `salvor recover`。",
+				"While there is a quorum, `salvor recover` removes it; then add it as a learner (`--learner`). Without one: if the other members are intact, start its etcd with --initial-cluster-state=existing, which brings the missing vote; if not, `salvor recover`.",
+				"quorum 还在时，`salvor recover` 会移除它；再以 learner 加入（`--learner`）。quorum 已丢失时：若其余成员完好，用 --initial-cluster-state=existing 启动它的 etcd，即可补上缺的一票；否则执行 `salvor recover`。",
 			},
 			wrong: text{
 				"Replacing a member by adding the new one first; stopping or wiping another member before the new one has started.",
@@ -80,8 +80,8 @@ func membershipRules() []rule {
 				"位于 {subject} 的 learner {id} 从未启动：请检查它的 Pod 或 unit。",
 			},
 			repair: text{
-				"Remove that learner, fix what keeps it from starting, add it again.",
-				"移除该 learner，解决它无法启动的问题，再重新添加。",
+				"`salvor recover` removes that learner. Fix what keeps it from starting, then join the node again.",
+				"`salvor recover` 会移除该 learner。解决它无法启动的问题后，再重新加入节点。",
 			},
 			wrong: text{
 				"Running `kubeadm join` again and again: it ends in \"too many learner members\".",
@@ -110,6 +110,9 @@ func membershipRules() []rule {
 		},
 	}
 }
+
+// FailedJoin reports whether the member list has an entry that was added and never started.
+func (d Diagnosis) FailedJoin() bool { return has(d.Findings, LearnerUnstarted, VoterUnstarted) }
 
 func findStrangers(v view) []sighting {
 	var out []sighting

@@ -29,6 +29,9 @@ func (v view) summary(d Diagnosis) say.Text {
 		}
 		return say.New("scenario.vault-silent", len(v.members))
 	}
+	if c, _ := v.newerPages(d); c.ID != "" {
+		return say.New("scenario.pages-newer", c.Member)
+	}
 	if c, _ := d.Chosen(); s == AllLost && d.fromDB() {
 		return say.New("scenario.logs-gone", c.Member)
 	}
@@ -66,6 +69,9 @@ func (v view) summary(d Diagnosis) say.Text {
 	case Unreachable:
 		if v.alive && len(v.hidden()) > 0 {
 			return say.New("scenario.hidden", strings.Join(v.hidden(), ", "))
+		}
+		if away := v.awayNames(); len(away) > 0 && v.unseen() < v.quorum && len(v.opaqueNames()) == 0 && !v.alive {
+			return say.New("scenario.quorum-needs", strings.Join(away, ", "))
 		}
 		return say.New("scenario.unreachable", strings.Join(slices.Concat(v.awayNames(), called(v.strangers...), v.opaqueNames()), ", "))
 	}
@@ -118,6 +124,15 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	}
 	if c, ok := d.Chosen(); ok && v.replacementMayCount() {
 		return RestoreCommand(c.ID)
+	}
+	if command, _, ok := v.resolution(d); ok {
+		return command
+	}
+	if c, better := v.newerPages(d); better {
+		return "salvor recover --source " + c.ID
+	}
+	if (d.Scenario == Healthy || d.Scenario == Degraded && !ailing(d.Findings)) && d.FailedJoin() {
+		return "salvor recover"
 	}
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		return "sudo salvor diagnose"

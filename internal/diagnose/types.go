@@ -196,6 +196,9 @@ type Loss struct {
 	// Running are the pods that run on the machines and are not in the data: they tell
 	// of what was rolled out since, even where no disk does.
 	Running []Witness `json:"running,omitempty"`
+	// Separate is the number of writes that members have accepted as clusters of their own.
+	// They are set aside with those members' data, and are not counted in Revisions.
+	Separate int64 `json:"separate,omitempty"`
 	// Since is the moment from which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
 	// Proven is true when no acknowledged write outside this count can exist.

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -16,6 +17,16 @@ func (v view) awayNames() []string {
 		}
 	}
 	return out
+}
+
+// awayHosts returns the hosts of those members.
+func (v view) awayHosts() (hosts []string) {
+	for _, name := range v.awayNames() {
+		if host := v.named(name).cfg.Host; !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
 // called is what members are named by: one that was added and never started has no

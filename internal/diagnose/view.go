@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -311,6 +312,15 @@ func crippled(m memberView) bool {
 	return olderThanLog(m)
 }
 
+// lostItsLog reports whether a db has applied entries that the log beside it lacks. etcd
+// starts on such a data dir and hangs, so a restart does not help.
+func lostItsLog(m memberView) bool {
+	d := m.facts.Disk.Value
+	return d.DB.Value.ConsistentIndex > 0 && slices.ContainsFunc(d.Damage, func(x cluster.Damage) bool {
+		return x.Kind == cluster.DamageBehind || x.Kind == cluster.DamageWALMissing
+	})
+}
+
 // readsOldMembers tells an etcd that takes its members from beside the db: up to 3.5
 // (server/etcdserver/api/membership/cluster.go, Recover).
 func readsOldMembers(m memberView) bool {
@@ -345,7 +355,7 @@ func (v view) stateOf(m memberView) State {
 		return StateUnknown // it serves an API server, whatever kept it from answering us
 	case m.facts.Process.OK && m.facts.Process.Value.Running && !barred(m) && (m.blind || !hangs(m.facts)):
 		return StateUnknown // it is there, and was not asked, or does not want to talk to us
-	case m.facts.Process.OK && m.facts.Process.Value.Running:
+	case m.facts.Process.OK && m.facts.Process.Value.Running && !lostItsLog(m):
 		return StateStuck
 	case !m.facts.Disk.OK || !m.facts.Process.OK:
 		return StateUnknown

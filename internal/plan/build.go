@@ -59,7 +59,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 		b.rebuild()
 	case source.Kind == diagnose.FromVault:
 		return Plan{}, fmt.Errorf("%w: %s has not been fetched; `salvor recover` and `salvor plan` fetch it first", ErrNoCandidate, source.ID)
-	case d.Scenario == diagnose.Rewound, d.Scenario == diagnose.Stopped || d.Scenario == diagnose.MemberLost || d.Scenario == diagnose.OtherCluster, d.Scenario == diagnose.Degraded, d.Scenario == diagnose.Readdressed:
+	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
 		b.living()
 	case d.Scenario == diagnose.NoSpace:
 		b.makeRoom()
@@ -96,6 +96,9 @@ func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	}
 	switch d.Scenario {
 	case diagnose.Healthy:
+		if d.FailedJoin() && c.Source == "" {
+			return nil
+		}
 		return ErrHealthy
 	case diagnose.Degraded:
 		if waiting(d) || forceLeft(d) || c.Source == "quorum" && (len(strays(d)) > 0 || outvoted(d) != "") {

@@ -24,7 +24,7 @@ func (b *builder) living() {
 	b.count()
 	needs := b.readdressLiving(b.startAll(b.correctStartups()))
 	worst, unlisted := b.parted(b.order(append(b.within(bad()...), b.condemned()...)))
-	if len(worst)+len(unlisted) > 0 && b.err == nil {
+	if len(worst)+len(unlisted)+len(b.failedJoins()) > 0 && b.err == nil {
 		needs = b.forget(b.secure(needs))
 	}
 	needs = b.unlist(unlisted, needs)
@@ -171,7 +171,10 @@ func (b *builder) startAll(needs []StepID) []StepID {
 		return nil
 	}
 	for _, m := range stuck {
-		if err := b.patient(m); err != nil {
+		if err := b.patient(m); err != nil && len(stopped) > 0 && !b.alive() {
+			b.answering++ // etcd answers no client until it has had a quorum, which the others bring
+			continue
+		} else if err != nil {
 			b.err = err
 			return nil
 		}
@@ -254,17 +257,23 @@ func (b *builder) secure(needs []StepID) []StepID {
 	return []StepID{b.add(through.Host, through.Name, action.SaveSnapshot{Member: through.Name, Out: b.caseFile(through.Host, "before.db")}, needs...)}
 }
 
-// forget takes voters out that were added and have never started, and that salvor.yaml
-// does not name: they hold nothing, and without them fewer members are a quorum.
+// failedJoins returns the members that were added and never started, unless salvor.yaml
+// names them. They hold no data. A voter among them raises the quorum, and a learner keeps
+// every other member from joining.
+func (b *builder) failedJoins() []cluster.MemberEntry {
+	return slices.DeleteFunc(slices.Clone(b.memberList()), func(e cluster.MemberEntry) bool {
+		return e.Name != "" || slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
+	})
+}
+
+// forget removes the failed joins from the member list.
 func (b *builder) forget(needs []StepID) []StepID {
-	for _, e := range b.memberList() {
-		named := e.Learner || e.Name != "" || slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
-		if named || b.err != nil {
-			continue
-		}
+	for _, e := range b.failedJoins() {
 		through := b.voice()
 		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: strings.Join(e.PeerURLs, ",")}, needs...)}
-		b.voters--
+		if !e.Learner {
+			b.voters--
+		}
 	}
 	return needs
 }
@@ -298,7 +307,7 @@ func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
 	}
 	for _, e := range b.memberList() {
 		// Its own, from an attempt that did not come to its end, is replaced.
-		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) {
+		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) && !slices.ContainsFunc(b.failedJoins(), func(j cluster.MemberEntry) bool { return j.ID == e.ID }) {
 			b.err = fmt.Errorf("%w: member %s is a learner already, and etcd takes one at a time: `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}

@@ -93,6 +93,9 @@ func (b *builder) salvage(stops []StepID) StepID {
 	if src.Base != nil {
 		db.Name, db.Host, s.DB = "vault", src.Base.Host, src.Base.Path
 	}
+	if src.LogAlone() {
+		db.Host, s.DB = log.Host, ""
+	}
 	needs := stops
 	if from := s.DB; db.Host != log.Host {
 		s.DB = b.caseFile(log.Host, "source.db")

@@ -27,7 +27,9 @@ func (o Options) lossText(l diagnose.Loss) string {
 	switch {
 	case !l.Revisions.OK:
 		parts = append(parts, o.say("loss.unknown", l.Revisions.Why))
-	case l.NoneKnown() && l.Proven:
+	case l.None() && l.Separate > 0:
+		return o.say("loss.only-separate", l.Separate)
+	case l.None():
 		return o.say("loss.none")
 	case l.NoneKnown():
 		parts = append(parts, o.say("loss.none-known"))

@@ -50,6 +50,15 @@ var advice = map[string]entry{
 	"allow.read-the-rest": {
 		"Find out why %[1]s could not be read completely (see NOT KNOWN), then diagnose again: as root, with more time (--budget), or with a client certificate that etcd accepts.",
 		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},
+	"allow.choose-source": {
+		"Choose the data to keep. `%[3]s` keeps %[1]s, which loses least (revision %[2]s); other data dirs are renamed, not deleted. `salvor snapshot diff` compares two sources.",
+		"请选择要保留的数据。`%[3]s` 保留 %[1]s，它的损失最小（revision %[2]s）；其他数据目录只改名，不删除。`salvor snapshot diff` 可对比两个来源。"},
+	"allow.rebuild-from-survivor.pages": {
+		"The damaged db of %[1]s is newer than the backup. `salvor recover --source %[2]s` keeps its readable pages, and reports what is missing.",
+		"%[1]s 损坏的 db 比备份更新。`salvor recover --source %[2]s` 会保留其中可读的页，并报告缺失的内容。"},
+	"allow.give-up-hosts": {
+		"If %[1]s will never come back, make sure that it stays off, and recover without it: `salvor recover %[2]s`.",
+		"如果 %[1]s 不会再恢复，请确保它保持关机，然后在没有它的情况下恢复：`salvor recover %[2]s`。"},
 	"allow.reach-missing-hosts": {
 		"Reach %[1]s first: power, network, SSH. Then diagnose again.",
 		"先恢复对 %[1]s 的访问：电源、网络、SSH。然后重新诊断。"},
@@ -89,8 +98,8 @@ var advice = map[string]entry{
 		"Do not restore a snapshot: the data is intact (D0), and a restore would throw away acknowledged writes.",
 		"不要恢复快照：数据完好（D0），恢复会丢掉已确认的写入。"},
 	"forbid.restore-snapshot.split": {
-		"Do not restore a snapshot yet: the members may hold different data, and it is not known which is right. Keep a copy of every data dir, compare them, and decide.",
-		"暂时不要恢复快照：各成员的数据可能不一致，还无法判断哪一份正确。请保留每个数据目录的副本，比较后再决定。"},
+		"Do not restore a snapshot by hand: the members may hold different data, and each copy may have writes that the others lack.",
+		"不要手工恢复快照：各成员的数据可能不一致，每一份都可能有其他副本缺少的写入。"},
 	"forbid.restore-snapshot.survivor": {
 		"Do not restore a snapshot: the surviving disks have newer writes (D1), which a restore would throw away.",
 		"不要恢复快照：幸存的磁盘上有更新的写入（D1），恢复会丢掉它们。"},

@@ -74,6 +74,12 @@ var scenarios = map[string]entry{
 	"scenario.unreachable": {
 		"Too little can be seen: %[1]s may still have a quorum. Whether data is lost is not known, and nothing may be rebuilt until it is.",
 		"可见信息太少：%[1]s 可能仍有 quorum。无法判断数据是否丢失；查明之前，不得重建任何成员。"},
+	"scenario.quorum-needs": {
+		"etcd has no quorum without %[1]s, which cannot be reached. Its data may be intact, so nothing is rebuilt unless you say that it is gone.",
+		"没有 %[1]s，etcd 就没有 quorum，而它无法访问。它的数据可能完好，因此除非你确认它已永久丢失，否则不会重建。"},
+	"scenario.pages-newer": {
+		"No member has intact data. The db of %[1]s is damaged but newer than the backup: you can keep its readable pages, or restore the backup and lose everything after it.",
+		"没有成员的数据完好。%[1]s 的 db 已损坏，但比备份更新：可以保留其中可读的页，也可以恢复备份并丢失此后的全部写入。"},
 	"scenario.hidden": {
 		"All members serve, but something important on %[1]s could not be read: it may hide a fault.",
 		"全部成员正常服务，但 %[1]s 上有重要信息读不到：可能掩盖故障。"},

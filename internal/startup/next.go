@@ -27,7 +27,9 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 	if err != nil {
 		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
 	}
-	return s.Next(m)
+	next, err := s.Next(m)
+	next.Changed = s.lastChange(m)
+	return next, err
 }
 
 // bare tells of a member that nothing starts. A machine from which its certificates

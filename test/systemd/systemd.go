@@ -103,3 +103,20 @@ func Service(t *testing.T, name string, lines ...string) {
 		t.Fatalf("%v: %s", err, out)
 	}
 }
+
+// Journal starts a journald that keeps the units' logs in memory.
+func Journal(t *testing.T) {
+	t.Helper()
+	if os.Getenv(inside) == "" {
+		t.Fatal("this is the machine's own systemd")
+	}
+	const start = `set -e
+mount -t tmpfs none /var/log
+mkdir -p /run/systemd/journald.conf.d
+printf '[Journal]\nReadKMsg=no\nAudit=\nRuntimeMaxFileSize=2M\n' >/run/systemd/journald.conf.d/test.conf
+/lib/systemd/systemd-journald >/dev/null 2>&1 &
+timeout 60 sh -c 'until test -S /run/systemd/journal/stdout; do sleep 0.05; done'`
+	if out, err := exec.Command("sh", "-c", start).CombinedOutput(); err != nil {
+		t.Fatalf("start journald: %v: %s", err, out)
+	}
+}

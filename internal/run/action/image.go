@@ -22,6 +22,7 @@ const KindSalvage Kind = "salvage"
 // Salvage rebuilds the best provable state from a db and a log at rest and
 // writes it as a clean snapshot. The sources stay as they are.
 type Salvage struct {
+	// DB is empty where everything is made from the log.
 	DB string `json:"db"`
 	// WALDir is empty where there is no log.
 	WALDir string `json:"walDir"`
@@ -45,6 +46,8 @@ func (a Salvage) Text() say.Text {
 	switch {
 	case a.Scattered:
 		return say.New("action.scavenge", a.DB)
+	case a.DB == "":
+		return say.New("action.salvage-log", a.WALDir)
 	case a.WALDir == "":
 		return say.New("action.salvage-alone", a.DB)
 	}

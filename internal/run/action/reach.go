@@ -65,7 +65,7 @@ func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etc
 	defer cancel()
 	list, err := c.MemberList(ctx)
 	if err == nil {
-		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok {
+		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok && m.Name != named.Name {
 			err = fmt.Errorf("it is in a cluster that does not know %s", named.Name)
 		}
 	}

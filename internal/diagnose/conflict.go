@@ -1,0 +1,147 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// When copies of the data conflict, Salvor does not choose one by itself. It lists every
+// copy as a source, and prints the command for the one with the most writes.
+
+// conflicting reports whether no copy of the data is known to include all the others.
+func conflicting(fs []Finding) bool { return twoWays(fs) || split(fs) || has(fs, RestoredAlone) }
+
+// offerMembers adds the data dir of every member that is not a candidate yet, whatever its
+// cluster ID, and whether it runs or not.
+func (v view) offerMembers(cs []Candidate) []Candidate {
+	for _, m := range v.members {
+		listed := slices.ContainsFunc(cs, func(c Candidate) bool {
+			return c.Member == m.cfg.Name && (c.Kind == FromSurvivor || c.Kind == FromPages)
+		})
+		if listed || m.replaced || m.facts.Disk.Value.State != cluster.DirData {
+			continue
+		}
+		if v.logless(m) {
+			cs = append(cs, pageRecoveryOf(m))
+			continue
+		}
+		// Another member's db may belong to another history, so it must not be borrowed.
+		c := v.survivor(m, uncountedLoss())
+		if c.Integrity == Unusable || c.Base != nil || c.DB != "" && c.DB != m.cfg.Name {
+			continue
+		}
+		c.Loss, c.Why = uncountedLoss(), say.New("candidate.one-history", c.ID)
+		if v.foreign(m) {
+			c.Why = say.New("candidate.other-history", c.ID)
+		}
+		cs = append(cs, c)
+	}
+	return cs
+}
+
+// uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
+func uncountedLoss() Loss {
+	doubt, unknown := say.New("candidate.other-life"), cluster.Unknown[int64]("there are two histories")
+	return Loss{Doubt: &doubt, Revisions: unknown, Objects: unknown}
+}
+
+// resolution returns the command that ends a conflict with the least loss, and its source.
+func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
+	if !conflicting(d.Findings) || d.Replaced() {
+		return "", source, false
+	}
+	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && !anyOutOfStep(v.with(StateServing)) {
+		return v.resolveByMajority(d)
+	}
+	if source, ok = v.fullest(d); !ok {
+		return "", source, false
+	}
+	if source.Kind != FromQuorum {
+		return RestoreCommand(source.ID), source, true
+	}
+	if onlyReplacements(d) {
+		return "salvor recover --source quorum", source, true
+	}
+	source, ok = d.survivorOn(source.Member)
+	return RestoreCommand(source.ID), source, ok
+}
+
+// resolveByMajority handles members that have applied the same writes and hold different
+// data. Their revisions cannot show which is damaged, but a majority of hashes can.
+func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, ok bool) {
+	if slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted }) {
+		source, ok = d.Chosen()
+		return "salvor recover --hash --source quorum", source, ok
+	}
+	_, camps := v.camps()
+	for _, names := range camps {
+		if len(names) >= v.quorum {
+			source, ok = d.survivorOn(names[0])
+			return RestoreCommand(source.ID), source, ok
+		}
+	}
+	return "", source, false
+}
+
+// fullest returns the usable source with the highest revision, the first of equals.
+func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
+	// A quorum stands for its members only if they agree.
+	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	for _, c := range d.Candidates {
+		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
+		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
+			continue
+		}
+		if c.Revision.OK && (!found || c.Revision.Value > best.Revision.Value) {
+			best, found = c, true
+		}
+	}
+	return best, found
+}
+
+// onlyReplacements reports whether some members have to be replaced, and all others serve.
+func onlyReplacements(d Diagnosis) bool {
+	replaceable := []State{StateLost, StateDamaged, StateOtherCluster, StateRemoved, StateReverted, StateHeld}
+	others := slices.DeleteFunc(slices.Clone(d.Members), func(m MemberState) bool { return m.State == StateServing })
+	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
+}
+
+func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
+	for _, c := range d.Candidates {
+		if c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable {
+			return c, true
+		}
+	}
+	return Candidate{}, false
+}
+
+// anyOutOfStep reports whether the revisions of two running members cannot come from one
+// log. An entry adds one revision at most, and never takes one back.
+func anyOutOfStep(members []memberView) bool {
+	for _, a := range members {
+		for _, b := range members {
+			early, late := a.facts.Live.Value, b.facts.Live.Value
+			if late.AppliedIndex < early.AppliedIndex {
+				continue
+			}
+			if gain := late.Revision - early.Revision; gain < 0 || uint64(gain) > late.AppliedIndex-early.AppliedIndex {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// countSeparateWrites adds to every loss the writes that members have accepted as clusters
+// of one. Replacing such a member sets them aside.
+func (v view) countSeparateWrites(cs []Candidate) {
+	for _, m := range v.with(StateOtherCluster) {
+		for i := range cs {
+			if len(memberList(m)) == 1 && cs[i].Member != m.cfg.Name {
+				cs[i].Loss.Separate += m.facts.Disk.Value.Log.Value.Writes
+			}
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package startup
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/durable"
+)
+
+// lastChange returns when anything that a start depends on was last changed. It uses inode
+// change times, so that chown and chmod count.
+func (s Start) lastChange(m cluster.Member) (last time.Time) {
+	paths := append(s.Files(), m.DataDir, filepath.Dir(m.DB()), m.DB(), m.WAL())
+	if len(s.etcd) > 0 && m.Run.StaticPod == "" {
+		paths = append(paths, s.etcd[0])
+	}
+	for _, cert := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
+		if cert == "" {
+			continue
+		}
+		entries, _ := os.ReadDir(filepath.Dir(cert)) // the keys are usually beside it
+		for _, e := range entries {
+			paths = append(paths, filepath.Join(filepath.Dir(cert), e.Name()))
+		}
+	}
+	for _, path := range paths {
+		if id, err := durable.Identify(path); err == nil && time.Unix(0, id.Changed).After(last) {
+			last = time.Unix(0, id.Changed).UTC()
+		}
+	}
+	return last
+}

@@ -1,0 +1,89 @@
+package mistakes
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// keyPrefix begins every key of the ledger. A number of four digits follows.
+const keyPrefix = "/registry/configmaps/default/ledger-"
+
+// writes is a set of keys of the ledger.
+type writes map[string]bool
+
+// without returns the numbers of the writes that other lacks.
+func (w writes) without(other writes) (missing []string) {
+	for _, key := range slices.Sorted(maps.Keys(w)) {
+		if !other[key] {
+			missing = append(missing, strings.TrimPrefix(key, keyPrefix))
+		}
+	}
+	return missing
+}
+
+// ledger records the acknowledged writes, outside the cluster.
+type ledger struct {
+	mu           sync.Mutex
+	attempts     int
+	acknowledged writes
+}
+
+// write writes a new key through a member.
+func (l *ledger) write(site Site, member int) error {
+	l.mu.Lock()
+	l.attempts++
+	n := l.attempts
+	l.mu.Unlock()
+	key := fmt.Sprintf("%s%04d", keyPrefix, n)
+	value := fmt.Sprintf(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ledger-%04d","namespace":"default","uid":"ledger-%[1]d"}}`, n)
+	if _, err := site.Shell(member, fmt.Sprintf("etcdctl put %s '%s'", key, value)); err != nil {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.acknowledged[key] = true
+	return nil
+}
+
+var keyPattern = regexp.MustCompile(keyPrefix + `\d{4}`)
+
+// in returns the acknowledged writes that a text names.
+func (l *ledger) in(text string) writes {
+	found := writes{}
+	for _, key := range keyPattern.FindAllString(text, -1) {
+		if l.acknowledged[key] {
+			found[key] = true
+		}
+	}
+	return found
+}
+
+// served returns the acknowledged writes that a member serves.
+func (l *ledger) served(site Site, member int) (writes, error) {
+	out, err := site.Shell(member, "etcdctl get --keys-only --prefix "+keyPrefix)
+	return l.in(out), err
+}
+
+// available returns the writes in every data dir and snapshot that is left, by place. It
+// searches their bytes for the keys, so it shares no code with Salvor or etcd.
+func (l *ledger) available(site Site) map[string]writes {
+	// Most of a WAL file is preallocated space. A site with larger files sets SEARCH_BYTES.
+	const search = `for p in "$DATA" "$DATA".bak* "$BACKUP"/*.db; do
+		echo "$p" $(find "$p" -type f -exec head -c "${SEARCH_BYTES:-1M}" {} + | LC_ALL=C grep -aoE '` + keyPrefix + `[0-9]{4}' | sort -u)
+	done`
+	places := map[string]writes{}
+	for m := range Members {
+		out, _ := site.Shell(m, search)
+		for line := range strings.Lines(out) {
+			path, keys, _ := strings.Cut(line, " ")
+			if found := l.in(keys); len(found) > 0 {
+				places[fmt.Sprintf("%s of member %d", path, m)] = found
+			}
+		}
+	}
+	return places
+}

@@ -1,0 +1,57 @@
+package mistakes_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	_ "github.com/salvor-project/salvor/internal/cli" //nolint:depguard // so that a change of salvor invalidates cached test results
+	"github.com/salvor-project/salvor/test/mistakes"
+	"github.com/salvor-project/salvor/test/sample"
+	"github.com/salvor-project/salvor/test/systemd"
+)
+
+// programVariable names the salvor binary under test. TestMain builds one unless it is set.
+const programVariable = "SALVOR_E2E_PROGRAM"
+
+func TestMain(m *testing.M) {
+	code, err := runWithProgram(m)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+	}
+	os.Exit(code)
+}
+
+func runWithProgram(m *testing.M) (int, error) {
+	if os.Getenv(programVariable) != "" {
+		return m.Run(), nil
+	}
+	dir, err := os.MkdirTemp("", "salvor-mistakes-")
+	if err != nil {
+		return 1, err
+	}
+	defer os.RemoveAll(dir)
+	program := filepath.Join(dir, "salvor")
+	build := exec.Command("go", "build", "-o", program, "../../cmd/salvor")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		return 1, fmt.Errorf("build salvor: %w\n%s", err, out)
+	}
+	if err := os.Setenv(programVariable, program); err != nil {
+		return 1, err
+	}
+	return m.Run(), nil
+}
+
+// TestIntegrationRandomMistakes runs a few seeds, or 300 with SALVOR_EXHAUSTIVE.
+func TestIntegrationRandomMistakes(t *testing.T) {
+	for seed := range uint64(sample.Size(6, 300)) { //nolint:gosec // a small constant
+		t.Run(fmt.Sprintf("seed-%03d", seed), func(t *testing.T) {
+			if systemd.Inside(t) {
+				mistakes.Run(t, startUnits(t), seed)
+			}
+		})
+	}
+}

@@ -1,0 +1,119 @@
+package mistakes
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/diagnose"
+)
+
+// maxCommands is how many commands a recovery may take, not counting the diagnoses that print them.
+const maxCommands = 3
+
+// recoverCluster runs the commands that Salvor prints, and checks the result against the ledger.
+func (t *trial) recoverCluster() {
+	available := t.ledger.available(t.site)
+	next := t.diagnose()
+	for n := 0; next != ""; n++ {
+		if n == maxCommands {
+			t.Fatalf("not recovered after %d commands; the next would be `%s`", n, next)
+		}
+		if next = t.run(next); next == "" {
+			next = t.diagnose()
+		}
+	}
+	result := t.agreed()
+	for place, writes := range available {
+		if len(writes) > len(result) {
+			t.Errorf("the cluster has %d acknowledged writes, but %s had %d; missing: %v", len(result), place, len(writes), writes.without(result))
+		}
+	}
+}
+
+// diagnose returns the next command, or nothing if Salvor finds the cluster healthy.
+func (t *trial) diagnose() string {
+	out, stderr, code := t.site.Salvor("diagnose", "-o", "json")
+	var d struct {
+		Scenario diagnose.Scenario
+		Next     string
+		Findings []struct{ Code, Subject string }
+	}
+	if err := json.Unmarshal([]byte(out), &d); err != nil {
+		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
+	}
+	t.Logf("diagnosis: %s, next `%s`, %v", d.Scenario, d.Next, d.Findings)
+	if d.Scenario == diagnose.Healthy {
+		return ""
+	}
+	if d.Next == "" {
+		t.Fatal("the cluster is not healthy, and there is no next command")
+	}
+	return d.Next
+}
+
+var (
+	hintedCommand = regexp.MustCompile("→ .*?`(salvor [^`]+)`")
+	reportPath    = regexp.MustCompile(`\S+/report\.md`)
+)
+
+// run runs a printed command and approves its plan. If it fails, run returns the command
+// that its error message names.
+func (t *trial) run(command string) (hint string) {
+	args := strings.Fields(command)[1:]
+	if args[0] == "plan" { // the same plan, with its approval
+		args[0] = "recover"
+	}
+	if args[0] == "recover" || args[0] == "restore" {
+		args = append(args, "--accept-loss", "unknown")
+	}
+	before := t.ledger.available(t.site)
+	out, stderr, code := t.site.Salvor(args...)
+	t.Logf("$ %s: exit %d\n%s%s", command, code, out, stderr)
+	if report := reportPath.FindString(out); code == 0 && report != "" {
+		t.checkLoss(filepath.Dir(report), before)
+	}
+	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// checkLoss compares what a plan said about loss with the writes that were left before it ran.
+func (t *trial) checkLoss(caseDir string, before map[string]writes) {
+	var p struct{ Loss diagnose.Loss }
+	data, err := os.ReadFile(filepath.Join(caseDir, "plan.json"))
+	if err == nil {
+		err = json.Unmarshal(data, &p)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	existed := writes{}
+	for _, w := range before {
+		maps.Copy(existed, w)
+	}
+	lost := existed.without(t.agreed())
+	if l := p.Loss; l.Proven && l.Revisions.OK && int64(len(lost)) > l.Revisions.Value+l.Separate {
+		t.Errorf("the plan called a loss of %d revisions proven, but these writes are lost: %v", l.Revisions.Value, lost)
+	}
+}
+
+// agreed returns the writes that the cluster serves. All members must serve the same.
+func (t *trial) agreed() (result writes) {
+	for m := range Members {
+		served, err := t.ledger.served(t.site, m)
+		if err != nil {
+			t.Fatalf("member %d does not serve: %v", m, err)
+		}
+		if m > 0 && !maps.Equal(served, result) {
+			t.Fatalf("members %d and %d differ in the writes %v", m-1, m, slices.Concat(served.without(result), result.without(served)))
+		}
+		result = served
+	}
+	return result
+}

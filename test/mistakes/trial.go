@@ -1,0 +1,87 @@
+package mistakes
+
+import (
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// trial is one seed on one site.
+type trial struct {
+	testing.TB
+	site   Site
+	ledger ledger
+}
+
+// Run gives a healthy cluster a history, makes one to three mistakes, and recovers it.
+func Run(tb testing.TB, site Site, seed uint64) {
+	tb.Helper()
+	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
+	t.makeHistory()
+	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed always makes the same mistakes
+	all := mistakesOn(site)
+	for range 1 + r.IntN(3) {
+		m, members := all[r.IntN(len(all))], someMembers(r)
+		t.Logf("mistake: %s, members %v", m.name, members)
+		m.do(t, members)
+		t.keepWorking()
+	}
+	t.recoverCluster()
+}
+
+// makeHistory leaves an old copy of each disk, a nightly snapshot, and a later snapshot of
+// each member, with writes between them all.
+func (t *trial) makeHistory() {
+	t.write(6)
+	for m := range Members {
+		t.site.Signal(m, "STOP")
+		t.must(m, `cp -a --sparse=always "$DATA" "$HIDDEN/disk"`)
+		t.site.Signal(m, "CONT")
+	}
+	t.write(6)
+	for m := range Members {
+		t.must(m, `etcdctl snapshot save "$BACKUP/nightly.db"`)
+	}
+	for m := range Members {
+		t.write(2)
+		t.must(m, `etcdctl snapshot save "$HIDDEN/own.db"`)
+	}
+	t.write(6)
+}
+
+// write adds writes to the ledger and waits until every member has them.
+func (t *trial) write(count int) {
+	for range count {
+		wait.Until(t, "a write", func() error { return t.ledger.write(t.site, 0) })
+	}
+	for m := range Members {
+		t.must(m, "etcdctl get "+keyPrefix)
+	}
+}
+
+// keepWorking tries one write through each member, as clients do that know of no mistake.
+// A write that fails has given the supervisors time to restart what they can.
+func (t *trial) keepWorking() {
+	var wg sync.WaitGroup
+	for m := range Members {
+		wg.Go(func() { _ = t.ledger.write(t.site, m) })
+	}
+	wg.Wait()
+}
+
+func (t *trial) must(member int, script string) {
+	t.Helper()
+	wait.Until(t, script, func() error {
+		_, err := t.site.Shell(member, script)
+		return err
+	})
+}
+
+// try runs an operator's command, which an earlier mistake may make fail.
+func (t *trial) try(member int, script string) {
+	if _, err := t.site.Shell(member, script); err != nil {
+		t.Logf("member %d: %v", member, err)
+	}
+}
