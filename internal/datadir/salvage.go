@@ -25,6 +25,9 @@ type Source struct {
 	DB string `json:"db"`
 	// WALDir is the folder of the log; empty salvages the db alone.
 	WALDir string `json:"walDir,omitempty"`
+	// Served skips the check that the db and the log belong together, because an etcd has
+	// been serving from both.
+	Served bool `json:"served,omitempty"`
 	// Until ends the replay with a revision; 0 replays all.
 	Until int64 `json:"until,omitempty"`
 }
@@ -304,7 +307,7 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (tail, error) {
 	if len(strange) == 0 {
 		strange = l.planted(ctx, s.DB, db)
 	}
-	if len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog {
+	if len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog && !s.Served {
 		return t, fmt.Errorf("the log is of another history: %s", strange[0].What)
 	}
 	t.run, t.next, t.revoked = r, applied+1, map[int64]bool{}

@@ -194,7 +194,7 @@ func (v view) allowSight(d Diagnosis, allow func(a string, args ...any)) {
 	}
 	if len(away) > 0 && d.Scenario == Unreachable { // else the host's finding says it
 		allow(ActReachHosts, strings.Join(away, ", "))
-		if hosts := v.awayHosts(); len(hosts) > 0 && !v.alive {
+		if hosts := v.awayHosts(); len(hosts) > 0 && !v.alive && len(v.usable()) > 0 {
 			allow(ActGiveUp, strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone "))
 		}
 	}

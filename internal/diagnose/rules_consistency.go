@@ -46,7 +46,7 @@ func consistencyRules() []rule {
 			},
 			repair: text{
 				"Decide which data counts; `salvor diagnose` prints the command that loses least. A single member that differs is replaced. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`. Upgrade etcd if its version has a known inconsistency bug.",
-				"确定以哪一份数据为准；`salvor diagnose` 会给出损失最小的命令。只有一个成员不一致时替换它，否则用 `salvor restore survivor:成员` 以某个成员的数据重建全部成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"确定以哪一份数据为准；`salvor diagnose` 会给出损失最小的命令。只有一个成员不一致时替换它，否则用 `salvor restore survivor:MEMBER` 以某个成员的数据重建全部成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",

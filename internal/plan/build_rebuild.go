@@ -89,6 +89,7 @@ func (b *builder) salvage(stops []StepID) StepID {
 	s := action.Salvage{DB: db.DB(), Out: b.caseFile(log.Host, imageName), Scattered: src.Scattered}
 	if has {
 		s.WALDir = log.WAL()
+		s.Served = src.DB == src.Log && b.memberFacts(log.Name).Live.Value.Linearizable.Value
 	}
 	if src.Base != nil {
 		db.Name, db.Host, s.DB = "vault", src.Base.Host, src.Base.Path

@@ -72,8 +72,10 @@ func (l *ledger) served(site Site, member int) (writes, error) {
 // searches their bytes for the keys, so it shares no code with Salvor or etcd.
 func (l *ledger) available(site Site) map[string]writes {
 	// Most of a WAL file is preallocated space. A site with larger files sets SEARCH_BYTES.
-	const search = `for p in "$DATA" "$DATA".bak* "$BACKUP"/*.db; do
-		echo "$p" $(find "$p" -type f -exec head -c "${SEARCH_BYTES:-1M}" {} + | LC_ALL=C grep -aoE '` + keyPrefix + `[0-9]{4}' | sort -u)
+	// A db and a WAL that were mixed count separately, the WAL only if it has the first write.
+	const search = `keys() { echo "$1" $(find "$1" -type f -exec head -c "${SEARCH_BYTES:-1M}" {} + | LC_ALL=C grep -aoE '` + keyPrefix + `[0-9]{4}' | sort -u); }
+	for p in "$DATA" "$DATA".bak* "$BACKUP"/*.db; do
+		if [ -e "$p/member/mixed" ]; then keys "$p/member/snap"; keys "$p/member/wal" | grep -F ` + keyPrefix + `0001; else keys "$p"; fi
 	done`
 	places := map[string]writes{}
 	for m := range Members {

@@ -48,16 +48,19 @@ const restore = `etcdutl snapshot restore --name "$NAME" --data-dir "$DATA" --in
 // aside renames the data dir.
 const aside = `mv "$DATA" "$DATA.bak$(date +%N)"; `
 
+// mixed marks a data dir whose db and WAL may belong to different histories.
+const mixed = `touch "$DATA/member/mixed"`
+
 func mistakesOn(site Site) []mistake {
 	all := []mistake{
 		{"delete the data", running(`rm -rf "$DATA"/*`)},
 		{"move the data dir aside", running(aside + `mkdir -m 700 "$DATA"`)},
-		{"delete the WAL", running(`rm -f "$DATA"/member/wal/* "$DATA"/member/snap/*.snap`)},
+		{"delete the WAL", running(`rm -f "$DATA"/member/wal/* "$DATA"/member/snap/*.snap; ` + mixed)},
 		{"restore by hand", stopped(`rm -rf "$DATA"; ` + restore + `"$BACKUP/nightly.db"`)},
 		{"restore by hand and keep the old data", stopped(aside + restore + `"$BACKUP/nightly.db"`)},
 		{"restore each from its own snapshot", stopped(`rm -rf "$DATA"; ` + restore + `"$HIDDEN/own.db"`)},
 		{"restore with only --data-dir", stopped(aside + `etcdutl snapshot restore --data-dir "$DATA" "$BACKUP/nightly.db"`)},
-		{"copy a snapshot over the db", stopped(`mkdir -p "$DATA/member/snap"; cp "$BACKUP/nightly.db" "$DATA/member/snap/db"`)},
+		{"copy a snapshot over the db", stopped(`mkdir -p "$DATA/member/snap"; cp "$BACKUP/nightly.db" "$DATA/member/snap/db"; ` + mixed)},
 		{"go back to an old disk", stopped(`rm -rf "$DATA"; cp -a --sparse=always "$HIDDEN/disk" "$DATA"`)},
 		{"remove from the cluster", removeMember},
 	}

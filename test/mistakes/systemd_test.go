@@ -57,7 +57,7 @@ func (u *units) check(err error) {
 func unit(m int) string { return fmt.Sprint("etcd-", m) }
 
 func (u *units) path(m int, name string) string {
-	return filepath.Join(u.dir, fmt.Sprint("host", m), name)
+	return filepath.Join(u.dir, fmt.Sprint("member", m), name)
 }
 func (u *units) hidden(m int) string    { return filepath.Join(u.dir, "hidden", fmt.Sprint(m)) }
 func (u *units) clientURL(m int) string { return "http://" + u.addresses[m] + ":2379" }
@@ -73,7 +73,7 @@ func (u *units) initialCluster() string {
 
 // reconfigure writes all units and salvor.yaml, and restarts some members.
 func (u *units) reconfigure(restart []int) {
-	var hosts, members, snapshots string
+	var members, snapshots string
 	for m, name := range u.names {
 		systemd.Service(u.t, unit(m), "Restart=always", "RestartSec=1", "TimeoutStopSec=2", "EnvironmentFile="+u.path(m, "etcd.env"), "ExecStart="+u.etcd,
 			"StandardOutput=journal", "[Unit]", "StartLimitIntervalSec=0")
@@ -81,12 +81,11 @@ func (u *units) reconfigure(restart []int) {
 			"LISTEN_PEER_URLS=" + u.peerURL(m), "INITIAL_ADVERTISE_PEER_URLS=" + u.peerURL(m), "INITIAL_CLUSTER=" + u.initialCluster(),
 			"INITIAL_CLUSTER_STATE=new", "HEARTBEAT_INTERVAL=50", "ELECTION_TIMEOUT=500"}
 		u.check(os.WriteFile(u.path(m, "etcd.env"), []byte("ETCD_"+strings.Join(env, "\nETCD_")+"\n"), 0o600))
-		hosts += fmt.Sprintf("  - {name: host%d, via: child, stateDir: %q}\n", m, u.path(m, "state"))
-		members += fmt.Sprintf("  - {name: %s, host: host%d, dataDir: %q, clientURLs: [%q], peerURLs: [%q], run: {systemd: %s.service}}\n",
-			name, m, u.path(m, "etcd"), u.clientURL(m), u.peerURL(m), unit(m))
-		snapshots += fmt.Sprintf("  - {host: host%d, path: %q}\n", m, u.path(m, "backup"))
+		members += fmt.Sprintf("  - {name: %s, host: here, dataDir: %q, clientURLs: [%q], peerURLs: [%q], run: {systemd: %s.service}}\n",
+			name, u.path(m, "etcd"), u.clientURL(m), u.peerURL(m), unit(m))
+		snapshots += fmt.Sprintf("  - {host: here, path: %q}\n", u.path(m, "backup"))
 	}
-	config := "cluster: mistakes\nhosts:\n" + hosts + "members:\n" + members + "snapshots:\n" + snapshots
+	config := fmt.Sprintf("cluster: mistakes\nhosts: [{name: here, via: local, stateDir: %q}]\nmembers:\n%ssnapshots:\n%s", filepath.Join(u.dir, "state"), members, snapshots)
 	u.check(os.WriteFile(filepath.Join(u.dir, "salvor.yaml"), []byte(config), 0o600))
 	for _, m := range restart {
 		u.systemctl("restart", unit(m))

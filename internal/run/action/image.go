@@ -28,6 +28,8 @@ type Salvage struct {
 	WALDir string `json:"walDir"`
 	// Out is the snapshot file that is written.
 	Out string `json:"out"`
+	// Served reports that the member was answering from this db and log when the plan was made.
+	Served bool `json:"served,omitempty"`
 	// Scattered collects records page by page from a db whose tree is broken.
 	Scattered bool `json:"scattered,omitempty"`
 }
@@ -104,7 +106,7 @@ func (a Salvage) do(ctx context.Context, _ Env, progress Progress) (any, error) 
 	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
 		return nil, fmt.Errorf("salvage: %w", err)
 	}
-	source := datadir.Source{DB: a.DB, WALDir: a.WALDir}
+	source := datadir.Source{DB: a.DB, WALDir: a.WALDir, Served: a.Served}
 	if a.Scattered {
 		return datadir.RecoverPages(ctx, source, a.Out, progress.bytes)
 	}
