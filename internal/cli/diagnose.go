@@ -95,6 +95,7 @@ func (d diagnosing) check(a *app) error {
 // answer writes one diagnosis in every form that was asked for and gives the
 // error that stands for the exit code.
 func (a *app) answer(s workflow.Seen, d diagnosing) error {
+	s.Diagnosis = a.withFlags(s.Diagnosis)
 	if d.prometheus != "" {
 		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
 			return fmt.Errorf("write metrics: %w", err)

@@ -3,12 +3,15 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -41,6 +44,7 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 	if s.budget <= 0 {
 		return cfg, usageError{fmt.Errorf("--budget %s: give a time such as 30s", s.budget)}
 	}
+	a.repeatFlags = s.repeated()
 	if a.budget = s.budget; s.hash {
 		a.hashes = observe.HashAll
 	}
@@ -63,6 +67,29 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 		}
 	}
 	return cfg, nil
+}
+
+// repeated returns the flags that the next command needs in order to see what this one sees.
+func (s observeFlags) repeated() (args []string) {
+	for _, name := range s.gone {
+		args = append(args, "--gone", cmdline.QuoteShell(name))
+	}
+	for _, target := range s.vault.targets {
+		args = append(args, "--target", cmdline.QuoteShell(target))
+	}
+	if s.vault.identity != "" {
+		args = append(args, "--identity", cmdline.QuoteShell(s.vault.identity))
+	}
+	return args
+}
+
+// withFlags returns a diagnosis whose next command repeats the flags of the current one.
+func (a *app) withFlags(d diagnose.Diagnosis) diagnose.Diagnosis {
+	words := strings.Fields(strings.TrimPrefix(d.Next, "sudo "))
+	if len(words) > 1 && slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]) {
+		d.Next = strings.Join(append([]string{d.Next}, a.repeatFlags...), " ")
+	}
+	return d
 }
 
 // where gives the configuration with the vault of the flags: on a blank machine

@@ -81,7 +81,9 @@ func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, 
 	}
 	r.Approve, r.Progress = a.approver(a.textOut(), k), a.showProgress
 	if a.output == "text" {
-		r.Diagnosed = func(s workflow.Seen) error { return report.Diagnosis(a.out, s.Diagnosis, s.Facts, a.style()) }
+		r.Diagnosed = func(s workflow.Seen) error {
+			return report.Diagnosis(a.out, a.withFlags(s.Diagnosis), s.Facts, a.style())
+		}
 	}
 	result, err := a.workflow().Recover(ctx, fleet, r)
 	var refused *workflow.NoPlanError
@@ -89,7 +91,7 @@ func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, 
 		return errors.Join(a.showResult(result), err)
 	}
 	if a.output == "json" { // the diagnosis is the whole answer then
-		if err := report.JSON(a.out, "Diagnosis", refused.Diagnosis); err != nil {
+		if err := report.JSON(a.out, "Diagnosis", a.withFlags(refused.Diagnosis)); err != nil {
 			return err
 		}
 	}

@@ -44,7 +44,7 @@ func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) e
 	}
 	switch next := d.Next; {
 	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":
-		lines = append(lines, fmt.Sprintf("the next command: `%s`", next))
+		lines = append(lines, fmt.Sprintf("the next command: `%s`", a.withFlags(d).Next))
 	case d.Cause != nil:
 		lines = append(lines, fmt.Sprintf("`salvor explain %s` tells more, and `salvor diagnose` looks again", d.Cause.Code))
 	default:

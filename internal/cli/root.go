@@ -47,6 +47,8 @@ type app struct {
 	budget time.Duration
 	// hashes tells for a look whether members are asked for hashes.
 	hashes observe.Hashes
+	// repeatFlags are the flags that a printed next command repeats.
+	repeatFlags []string
 	// at is handed to run; only tests set it.
 	at func(run.Point, plan.StepID)
 	// turnTTL is how long an agent that stands still keeps its turn; 0 is the

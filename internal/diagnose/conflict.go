@@ -49,7 +49,7 @@ func uncountedLoss() Loss {
 
 // resolution returns the command that ends a conflict with the least loss, and its source.
 func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
-	if !conflicting(d.Findings) || d.Replaced() {
+	if !conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
 		return "", source, false
 	}
 	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && !anyOutOfStep(v.with(StateServing)) {

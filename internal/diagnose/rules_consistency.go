@@ -41,8 +41,8 @@ func consistencyRules() []rule {
 			find: findDiverged, gives: []string{"revision", "groups"},
 			title: text{"Members hold different data", "各成员数据不一致"},
 			finding: text{
-				"The members hold different data at the same revision {revision} ({groups}). What a client reads depends on the member that it asks, and there may be no alarm.",
-				"各成员在同一 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
+				"The members hold different data at revision {revision} ({groups}). What a client reads depends on the member that it asks, and there may be no alarm.",
+				"各成员在 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
 				"Decide which data counts; `salvor diagnose` prints the command that loses least. A single member that differs is replaced. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`. Upgrade etcd if its version has a known inconsistency bug.",
@@ -57,14 +57,12 @@ func consistencyRules() []rule {
 	}
 }
 
-// findDiverged finds members whose hashes differ at the same revision and
-// compaction: nothing else proves divergence, and no alarm need be raised. Two
-// hashes of each member count: at its newest revision, and at the lowest of
-// all, which can be compared although writes go on.
+// findDiverged finds members whose hashes differ at the same revision and compaction, or
+// whose revisions cannot come from one log. etcd raises no alarm for either by default.
 func findDiverged(v view) []sighting {
 	revision, camps := v.camps()
 	if len(camps) == 0 {
-		return nil
+		return findOutOfStep(v)
 	}
 	var groups []string
 	for h, ms := range camps {
@@ -72,6 +70,25 @@ func findDiverged(v view) []sighting {
 	}
 	sort.Strings(groups)
 	return []sighting{{"etcd", []any{revision, strings.Join(groups, "; ")}, groups}}
+}
+
+// findOutOfStep compares the revisions of idle members with their applied indexes. It needs
+// no hash, so it also works where the data is too large to be hashed.
+func findOutOfStep(v view) []sighting {
+	idle := slices.DeleteFunc(v.with(StateServing), func(m memberView) bool {
+		return !m.facts.Live.Value.Idle || m.facts.Live.Value.AppliedIndex == 0
+	})
+	if !anyOutOfStep(idle) {
+		return nil
+	}
+	var highest int64
+	var positions []string
+	for _, m := range idle {
+		live := m.facts.Live.Value
+		highest = max(highest, live.Revision)
+		positions = append(positions, fmt.Sprintf("%s: revision %d at raft index %d", m.cfg.Name, live.Revision, live.AppliedIndex))
+	}
+	return []sighting{{"etcd", []any{highest, strings.Join(positions, "; ")}, positions}}
 }
 
 // outvoted tells a member whose data alone differs from that of a quorum, while all serve.
@@ -93,7 +110,8 @@ func (v view) outvoted(m memberView, fs []Finding) bool {
 	return alone && !anyOutOfStep(rest) && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
 }
 
-// camps gives the members by their hash at a revision where they differ; none where they agree.
+// camps groups the members by their hash at a revision where they differ. It compares each
+// member's newest hash, and the one at the lowest revision of all, which writes do not change.
 func (v view) camps() (revision int64, byHash map[uint32][]string) {
 	type at struct{ rev, compact int64 }
 	seen := map[at]map[uint32][]string{}

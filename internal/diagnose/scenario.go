@@ -209,7 +209,8 @@ func (v view) startable(m memberView, fs []Finding) bool {
 		return false
 	}
 	for _, f := range fs {
-		if v.hostOf(f.Subject) != m.cfg.Host || f.Confidence == Possible {
+		ofNeighbor := f.Subject != m.cfg.Name && f.Subject != m.cfg.Host && v.named(f.Subject).cfg.Name != ""
+		if v.hostOf(f.Subject) != m.cfg.Host || ofNeighbor || f.Confidence == Possible {
 			continue
 		}
 		switch f.Code {

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -225,21 +226,43 @@ func begins(line string) bool {
 	return false
 }
 
-// scan counts the causes that the last run of a log names. Lines of earlier
-// runs in the same file do not count.
-func scan(f *cluster.LogFacts, b []byte) {
-	lines := strings.Split(strings.ToValidUTF8(string(b), "?"), "\n")
-	from := 0
+// crashWithin is how long after its start an etcd in a crash loop may still be running.
+const crashWithin = 15 * time.Second
+
+// lastRun returns the lines of a component's last run. If etcd has only just been restarted
+// after a fatal error, it returns the run before too, since the error may not have recurred yet.
+func lastRun(component string, lines []string, now time.Time) []string {
+	if component != "etcd" && component != "kubelet" && component != "containerd" {
+		return lines
+	}
+	const serves = "ready to serve client requests"
+	last, crashed := 0, -1
 	for i, l := range lines {
-		if begins(l) && (f.Component == "etcd" || f.Component == "kubelet" || f.Component == "containerd") {
-			from = i
+		if begins(l) {
+			// A run has several first lines, so the fatal one decides where the crashed run began.
+			if slices.ContainsFunc(lines[last:i], fatal) {
+				crashed = last
+			} else if timeOf(l).Sub(timeOf(lines[last])) > crashWithin {
+				crashed = -1
+			}
+			last = i
 		}
 	}
+	undecided := !slices.ContainsFunc(lines[last:], func(l string) bool { return fatal(l) || strings.Contains(l, serves) })
+	if component == "etcd" && crashed >= 0 && undecided && now.Sub(timeOf(lines[last])) < crashWithin {
+		return lines[crashed:]
+	}
+	return lines[last:]
+}
+
+// scan counts the causes that the last run of a log names.
+func scan(f *cluster.LogFacts, b []byte) {
+	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
 	counts := map[cluster.Cause]*cluster.Sign{}
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
 	table, last := patterns(), ""
-	for _, l := range lines[from:] {
+	for _, l := range lines {
 		if l == "" {
 			continue
 		}

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -170,5 +171,29 @@ func TestScanTellsEarlierLines(t *testing.T) {
 	scan(&f, []byte("no time\n"+log))
 	if s := f.Signs.Value[0]; s.Count != 4 || s.Earlier != 2 || f.Oldest.Day() != 1 {
 		t.Errorf("%+v from %s on, want 4 lines, 2 earlier, from the first day on", s, f.Oldest)
+	}
+}
+
+func TestLastRunOfACrashLoop(t *testing.T) {
+	const (
+		first  = `{"ts":"2026-01-02T03:00:00Z","msg":"Running: "}`
+		crash  = `{"level":"panic","ts":"2026-01-02T03:00:01Z","msg":"tocommit(47) is out of range"}`
+		again  = `{"ts":"2026-01-02T03:00:05Z","msg":"Running: "}`
+		starts = `{"ts":"2026-01-02T03:00:05Z","msg":"starting etcd"}`
+		serves = `{"ts":"2026-01-02T03:00:06Z","msg":"ready to serve client requests"}`
+	)
+	restarted := time.Date(2026, 1, 2, 3, 0, 5, 0, time.UTC)
+	for name, c := range map[string]struct {
+		lines     []string
+		after     time.Duration
+		wantCrash bool
+	}{
+		"just restarted":         {[]string{first, crash, again, starts}, time.Second, true},
+		"has kept running":       {[]string{first, crash, again, starts}, time.Minute, false},
+		"serves since the crash": {[]string{first, crash, again, starts, serves}, time.Second, false},
+	} {
+		if got := lastRun("etcd", c.lines, restarted.Add(c.after)); slices.Contains(got, crash) != c.wantCrash {
+			t.Errorf("%s: got %q, want the crash among them: %v", name, got, c.wantCrash)
+		}
 	}
 }

@@ -113,7 +113,7 @@ var errorTexts = []entry{
 	{"how much it loses is not known: to accept that, add --accept-loss unknown", "丢失多少未知：若接受，加 --accept-loss unknown"},
 	{"it loses %s revisions: to accept that, add --accept-loss %s", "会丢失 %s 个 revision：若接受，加 --accept-loss %s"},
 	{"nothing was agreed to, nothing was done", "没有得到同意，未做任何改动"},
-	{"`salvor recover` looks again and makes a new plan", "用 `salvor recover` 重新诊断并制定新方案"},
+	{"`%s` looks again and makes a new plan", "用 `%s` 重新诊断并制定新方案"},
 	{"`salvor diagnose` says why it ends: mend that first, or the next plan goes stale too", "`salvor diagnose` 说明它为何退出：请先排除原因，否则新方案也会过期"},
 	{"nothing was done yet: begin again with `salvor recover`, or `salvor apply %s`", "尚未改动任何东西：用 `salvor recover` 重新开始，或执行 `salvor apply %s`"},
 	{"bring one up, then again", "先启动其中一台，再重试"},

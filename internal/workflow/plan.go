@@ -16,8 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 )
 
-// StillHolds looks again and refuses a plan that answers something else than
-// what is there now.
+// StillHolds observes the cluster again, and refuses a plan that no longer fits it.
 func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
 	var was Seen
 	unread, again := folder.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
@@ -25,16 +24,20 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 		again.Hashes = observe.HashAll // nothing else shows it
 	}
 	s := again.Look(ctx, fleet)
-	if s.Diagnosis.Fingerprint() == p.Basis {
-		return nil
-	}
 	if unread != nil {
 		was.Diagnosis = s.Diagnosis // a case without one: what is there now has to do
 	}
 	if folder.Read(casefile.FactsFile, &was.Facts) != nil {
 		was.Facts = s.Facts
 	}
-	return stale(was, s, w.Lang)
+	if p.Holds(was.Facts, s.Facts, s.Diagnosis) {
+		return nil
+	}
+	command := "salvor recover"
+	if p.Rewinds() {
+		command = diagnose.RestoreCommand(p.Source.ID)
+	}
+	return stale(was, s, command, w.Lang)
 }
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,

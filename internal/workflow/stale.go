@@ -21,9 +21,9 @@ const (
 	briefRun    = 60
 )
 
-// stale is the refusal of a plan that was made for something else than what is there: a
-// line for each change.
-func stale(was, is Seen, l say.Language) error {
+// stale returns the error for a plan that no longer fits the cluster, with a line for each
+// change. command is the one that makes a new plan.
+func stale(was, is Seen, command string, l say.Language) error {
 	c := changes{was: was, is: is, lang: l, told: map[string]bool{}}
 	looping := c.restarting()
 	c.appeared(looping)
@@ -38,7 +38,7 @@ func stale(was, is Seen, l say.Language) error {
 		c.add(say.New("changed.more", more))
 	}
 	err := fmt.Errorf("%w\n%s", ErrStale, strings.Join(c.lines, "\n"))
-	next := "`salvor recover` looks again and makes a new plan"
+	next := fmt.Sprintf("`%s` looks again and makes a new plan", command)
 	if len(looping) > 0 {
 		next = "`salvor diagnose` says why it ends: mend that first, or the next plan goes stale too\n" + next
 	}

@@ -18,7 +18,7 @@ func seenIn(w *stories.World) Seen {
 // refusalOf is all that is said of a stale plan.
 func refusalOf(t *testing.T, was, is *stories.World, l say.Language) string {
 	t.Helper()
-	err := stale(seenIn(was), seenIn(is), l)
+	err := stale(seenIn(was), seenIn(is), "salvor recover", l)
 	var advice interface{ Hint() string }
 	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
 		t.Fatalf("no stale plan with advice: %v", err)
@@ -53,7 +53,7 @@ func TestEveryChangeHasWords(t *testing.T) {
 			if seen[from].Diagnosis.Fingerprint() == is.Diagnosis.Fingerprint() {
 				continue
 			}
-			if got := stale(seen[from], is, say.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
+			if got := stale(seen[from], is, "salvor recover", say.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
 				t.Errorf("from %s to %s: %s", from, to, got)
 			}
 		}

@@ -77,7 +77,7 @@ func (t *trial) run(command string) (hint string) {
 	if report := reportPath.FindString(out); code == 0 && report != "" {
 		t.checkLoss(filepath.Dir(report), before)
 	}
-	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil {
+	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && m[1] != "salvor diagnose" {
 		return m[1]
 	}
 	return ""

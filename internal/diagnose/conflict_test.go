@@ -1,0 +1,80 @@
+package diagnose_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+)
+
+// positions returns three serving members at the given revisions and applied indexes.
+func positions(idle bool, revisions [3]int64, indexes [3]uint64) *stories.World {
+	w := stories.Serving()
+	for i, name := range []string{"m1", "m2", "m3"} {
+		live := &w.M(name).Live.Value
+		live.Revision, live.AppliedIndex, live.Idle = revisions[i], indexes[i], idle
+	}
+	return w
+}
+
+func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
+	for name, c := range map[string]struct {
+		world *stories.World
+		next  string // empty if the members agree
+	}{
+		"equal":                       {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is behind":               {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
+		"read while applying":         {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"same index, other revision":  {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"later index, lower revision": {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
+		"more revisions than entries": {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
+	} {
+		d := diagnose.Diagnose(c.world.Facts)
+		if has(d.Findings, diagnose.Diverged) != (c.next != "") || d.Next != c.next {
+			t.Errorf("%s: next is %q, want %q; findings: %v", name, d.Next, c.next, codesOf(d))
+		}
+	}
+}
+
+// Each member was restored from a snapshot of its own. Two agree at the lowest revision only.
+func TestThreeStatesHaveNoMajority(t *testing.T) {
+	w := positions(true, [3]int64{70, 80, 90}, [3]uint64{101, 101, 101})
+	for name, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
+		w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 70, Hash: hash})
+	}
+	d := diagnose.Diagnose(w.Facts)
+	if d.Members[0].Outvoted || d.Next != "salvor restore survivor:m3" {
+		t.Errorf("m1 is outvoted: %v; next is %q, want a restore from m3", d.Members[0].Outvoted, d.Next)
+	}
+}
+
+func TestMemberThatRunsWithoutItsWAL(t *testing.T) {
+	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
+	w.M("m3").Process.Value.Running = true
+	d := diagnose.Diagnose(w.Facts)
+	if d.Members[2].State != diagnose.StateDamaged || d.Scenario != diagnose.MemberLost {
+		t.Errorf("m3 is %s in scenario %s, want it damaged and replaced", d.Members[2].State, d.Scenario)
+	}
+}
+
+func TestUnreachedMajorityNamesGone(t *testing.T) {
+	d := diagnose.Diagnose(stories.Serving().Unreached("m2", "m3").Alone("m1").Facts)
+	for _, a := range d.Allowed {
+		if a.Action == diagnose.ActGiveUp && strings.Contains(a.Text.String(), "--gone hm2 --gone hm3") {
+			return
+		}
+	}
+	t.Errorf("no advice names --gone: %v", d.Allowed)
+}
+
+func TestNextNamesTheSnapshotThatHasMore(t *testing.T) {
+	for revision, want := range map[int64]string{50: "salvor recover", 500: "salvor recover --source snapshot:hm1:/b/s.db"} {
+		w := stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(revision)
+		w.Facts.Hosts[0].Snapshots[0].DB.Value.Term = 1 // it may be of a history that was given up
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("beside a snapshot at revision %d next is %q, want %q", revision, d.Next, want)
+		}
+	}
+}

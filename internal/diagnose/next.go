@@ -1,0 +1,95 @@
+package diagnose
+
+import (
+	"github.com/salvor-project/salvor/internal/cmdline"
+)
+
+// next is the command to type now; none when there is nothing to do.
+func (v view) next(d Diagnosis, asRoot bool) string {
+	if has(d.Findings, LeftDisabled) {
+		return "salvor resume" // a case is open: a second one beside it would start from its middle
+	}
+	if c, ok := d.Chosen(); ok && v.replacementMayCount() {
+		return RestoreCommand(c.ID)
+	}
+	if command, _, ok := v.resolution(d); ok {
+		return command
+	}
+	if c, ok := v.keepsMore(d); ok {
+		return "salvor recover --source " + cmdline.QuoteShell(c.ID)
+	}
+	if (d.Scenario == Healthy || d.Scenario == Degraded && !ailing(d.Findings)) && d.FailedJoin() {
+		return "salvor recover"
+	}
+	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
+		return "sudo salvor diagnose"
+	}
+	if d.Scenario == NoSpace && has(d.Findings, DiskFull) {
+		return "salvor explain " + string(DiskFull) // a plan would be refused
+	}
+	if d.Scenario == Stopped && v.perhapsSlow() {
+		return "salvor diagnose" // again, before anything is restarted
+	}
+	if d.Scenario == Degraded && v.alive && (forceIsAll(d.Findings) || v.onlyLearners() && !ailing(d.Findings)) {
+		return "salvor recover"
+	}
+	if d.Scenario == MemberLost && v.awaitsOthers() {
+		return "salvor explain " + string(NodeReset)
+	}
+	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
+		return d.lookAgain()
+	}
+	switch d.Scenario {
+	case Healthy:
+		if d.Cause == nil {
+			return ""
+		}
+	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
+		return "salvor recover"
+	case AllLost:
+		_, waits := d.Waiting()
+		if _, packed := v.packed(); waits || packed && d.Level.Data == DUnknown {
+			return d.lookAgain()
+		}
+		if d.Level.Data == DUnknown && v.vaultHides() {
+			return "salvor vault ls"
+		}
+		if d.Level.Data == DUnknown {
+			return "salvor diagnose --verbose"
+		}
+		if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
+			return "salvor recover --source " + c.ID
+		}
+		if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
+			return RestoreCommand(c.ID)
+		}
+		return "salvor plan"
+	case CertsExpired:
+		return "salvor certs renew"
+	case Unreachable:
+		return "salvor diagnose --verbose"
+	}
+	if d.Cause == nil {
+		return "salvor diagnose --verbose"
+	}
+	return "salvor explain " + string(d.Cause.Code)
+}
+
+// lookAgain is the command that sees a snapshot which could not be read.
+func (d Diagnosis) lookAgain() string {
+	if _, ok := d.waitsFor(); ok {
+		return "salvor diagnose --budget 5m"
+	}
+	return "salvor diagnose" // once it is unpacked, which the advice says how to do
+}
+
+// keepsMore returns a source that has more of this cluster's data than the chosen one, but
+// is not certain enough to be used without being named.
+func (v view) keepsMore(d Diagnosis) (Candidate, bool) {
+	if c, better := v.newerPages(d); better {
+		return c, true
+	}
+	chosen, _ := d.Chosen()
+	c, ok := d.further()
+	return c, ok && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) && !v.ageOf(chosen).foreign(v.ageOf(c))
+}

@@ -1,0 +1,56 @@
+package plan
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/say"
+)
+
+// Holds reports whether a plan that was made for earlier facts may still run.
+//
+// Most plans need the same diagnosis. A rebuild stops and replaces every member, so it does
+// not depend on what each is doing, which keeps changing while they crash and restart. It
+// holds as long as the new facts lead to the same steps and lose no more.
+func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
+	if d.Fingerprint() == p.Basis {
+		return true
+	}
+	if p.Expect.BuiltBy == "" {
+		return false
+	}
+	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds()}
+	if c.Rewind || !p.Source.Chosen {
+		c.Source = p.Source.ID
+	}
+	earlier := diagnose.Diagnose(before)
+	if earlier.Fingerprint() != p.Basis || alive(d) && !alive(earlier) {
+		return false
+	}
+	was, errBefore := Build(before, earlier, c)
+	is, errNow := Build(now, d, c)
+	return errBefore == nil && errNow == nil && sameSteps(was, is) && keepsAsMuch(was, is)
+}
+
+// Rewinds reports whether the operator has asked for the plan's source in place of the cluster's data.
+func (p Plan) Rewinds() bool {
+	return slices.ContainsFunc(p.Warnings, func(t say.Text) bool { return t.Key == "warning.rewind" })
+}
+
+func sameSteps(a, b Plan) bool {
+	return slices.EqualFunc(a.Steps, b.Steps, func(x, y Step) bool { return x.ID == y.ID && reflect.DeepEqual(x.Action, y.Action) })
+}
+
+// keepsAsMuch reports whether the source is no older and the loss no larger than was shown.
+func keepsAsMuch(was, is Plan) bool {
+	if is.Source.ID != was.Source.ID || is.Source.Revision.Value < was.Source.Revision.Value {
+		return false
+	}
+	shown, loss := was.Loss, is.Loss
+	if !shown.Revisions.OK {
+		return true // any loss was accepted
+	}
+	return loss.Revisions.OK && loss.Revisions.Value <= shown.Revisions.Value && loss.Separate <= shown.Separate && (loss.Proven || !shown.Proven)
+}
