@@ -113,6 +113,8 @@ type ledger struct {
 	b     *bench
 	mu    sync.Mutex
 	names []string
+	// acked is when each object was acknowledged, counted from begin.
+	acked map[string]time.Duration
 	stop  context.CancelFunc
 	done  chan struct{}
 	// outage is the longest time between two acknowledged writes.
@@ -125,7 +127,7 @@ const configMaps = "/api/v1/namespaces/default/configmaps"
 // newLedger begins to write, about ten objects a second, until told to stop.
 func newLedger(b *bench) *ledger {
 	ctx, stop := context.WithCancel(b.ctx)
-	l := &ledger{b: b, stop: stop, done: make(chan struct{}), begin: time.Now()}
+	l := &ledger{b: b, acked: map[string]time.Duration{}, stop: stop, done: make(chan struct{}), begin: time.Now()}
 	go func() {
 		defer close(l.done)
 		c, err := kube.Open(state.Kubeconfig(), "")
@@ -164,7 +166,7 @@ func (l *ledger) ack(name string) {
 	if l.lastAck > 0 {
 		l.outage = max(l.outage, now-l.lastAck)
 	}
-	l.lastAck = now
+	l.lastAck, l.acked[name] = now, now
 	l.names = append(l.names, name)
 }
 
@@ -180,6 +182,13 @@ func (l *ledger) acknowledged() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.names)
+}
+
+// span returns the time between the first and the last of some acknowledged writes.
+func (l *ledger) span(names []string) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.acked[names[len(names)-1]] - l.acked[names[0]]
 }
 
 // gap is the longest time without an acknowledged write.
