@@ -128,9 +128,8 @@ func (b *bench) changeAddresses(moves cluster.Moves) {
 			b.shell(m.Name, fmt.Sprintf(change, m.Addr, to))
 			b.lab.Machines[i].Addr = to
 		}
-		routes, err := b.on(m.Name, "cat /etc/lab-routes")
-		b.must(err)
-		b.shell(m.Name, moves.Replace(routes))
+		b.rewrite(filepath.Join(state.Site().Root(m), "etc", "lab-routes"), moves.Replace)
+		b.shell(m.Name, "/etc/lab-routes")
 	}
 	b.knowHosts(moves)
 	b.must(layout.StopBalancer())

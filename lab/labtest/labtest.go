@@ -4,6 +4,7 @@ package labtest
 import (
 	"cmp"
 	"os"
+	"strconv"
 	"testing"
 	"time"
 
@@ -37,6 +38,16 @@ func Only(t testing.TB, layout string) {
 	if Layout(t) != layout {
 		t.Skip("applies to the " + layout + " layout only")
 	}
+}
+
+// Seed returns the seed to run, for a test with the directive "//lab:seeds FEW ALL".
+func Seed(t testing.TB) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SALVOR_LAB_SEED"), "0"), 10, 64)
+	if err != nil {
+		t.Fatalf("SALVOR_LAB_SEED: %v", err)
+	}
+	return seed
 }
 
 // Poller returns a poller with the lab's stall limit.

@@ -11,12 +11,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // Test is one top-level Go test on one layout.
@@ -25,6 +27,8 @@ type Test struct {
 	// Name is the function's name in kebab case: majority-lost for TestMajorityLost.
 	Name          string
 	pkg, function string
+	// seed is set for one seed of a function that has several.
+	seed string
 }
 
 // Suite is the lab tests of a checkout.
@@ -37,7 +41,7 @@ type Suite struct {
 }
 
 var (
-	testFunction = regexp.MustCompile(`(?m)^func (Test\w+)\(t \*testing\.T\)`)
+	testFunction = regexp.MustCompile(`(?m)^(?://lab:seeds (\d+) (\d+)\n)?func (Test\w+)\(t \*testing\.T\)`)
 	wordStart    = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
@@ -55,8 +59,8 @@ func (s Suite) Tests(layouts []string) ([]Test, error) {
 				return nil, err
 			}
 			for _, match := range testFunction.FindAllStringSubmatch(string(source), -1) {
-				name := strings.ToLower(wordStart.ReplaceAllString(strings.TrimPrefix(match[1], "Test"), "$1-$2"))
-				functions = append(functions, Test{Name: name, pkg: pkg, function: match[1]})
+				name := strings.ToLower(wordStart.ReplaceAllString(strings.TrimPrefix(match[3], "Test"), "$1-$2"))
+				functions = append(functions, withSeeds(Test{Name: name, pkg: pkg, function: match[3]}, match[1], match[2])...)
 			}
 		}
 	}
@@ -71,11 +75,29 @@ func (s Suite) Tests(layouts []string) ([]Test, error) {
 	return tests, nil
 }
 
-// Named returns the tests that have one of the names, in the order of the names.
+// withSeeds returns one test for each seed of a function with the directive
+// "//lab:seeds FEW ALL", so that each seed is recorded and resumed on its own.
+func withSeeds(test Test, few, all string) (tests []Test) {
+	if all == "" {
+		return []Test{test}
+	}
+	nFew, _ := strconv.Atoi(few) // the pattern matches only digits
+	nAll, _ := strconv.Atoi(all)
+	for n := range sample.Size(nFew, nAll) {
+		seeded := test
+		seeded.seed = fmt.Sprintf("%02d", n)
+		seeded.Name += "-" + seeded.seed
+		tests = append(tests, seeded)
+	}
+	return tests
+}
+
+// Named returns the tests that have one of the names, in the order of the names. A name
+// without a seed selects all seeds.
 func Named(tests []Test, names []string) ([]Test, error) {
 	var selected []Test
 	for _, name := range names {
-		matches := slices.DeleteFunc(slices.Clone(tests), func(t Test) bool { return t.Name != name })
+		matches := slices.DeleteFunc(slices.Clone(tests), func(t Test) bool { return t.Name != name && t.Name != name+"-"+t.seed })
 		if len(matches) == 0 {
 			return nil, fmt.Errorf("there is no lab test %q: \"go run ./lab results\" lists them", name)
 		}
@@ -169,7 +191,7 @@ func (s Suite) execute(ctx context.Context, test Test, logFile, scratch string) 
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "go", "test", "-trimpath", "-vet=off", "-count=1", "-v", "-timeout", hangLimit, "-run", "^"+test.function+"$", ".")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(s.Tree, test.pkg), log, log
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout, "SALVOR_LAB_SEED="+test.seed)
 	// An interrupt has to end the test binary and its children too, not only the go command.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

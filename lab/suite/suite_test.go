@@ -184,3 +184,29 @@ func TestSelection(t *testing.T) {
 		t.Error("an unknown name is accepted")
 	}
 }
+
+func TestSeeds(t *testing.T) {
+	s, _ := checkout(t)
+	write(t, s, "stories_test.go", stories+`
+//lab:seeds 2 3
+func TestRandom(t *testing.T) {
+	if os.Getenv("SALVOR_LAB_SEED") == "01" {
+		t.Fatal("broken")
+	}
+}
+`)
+	commitAll(t, s)
+	seeds := func(exhaustive string) []Test {
+		t.Setenv("SALVOR_EXHAUSTIVE", exhaustive)
+		tests, err := s.Tests([]string{"kubeadm"})
+		if err == nil {
+			tests, err = Named(tests, []string{"random"})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return tests
+	}
+	resume(t, s, seeds(""), "random-00 random-01")
+	resume(t, s, seeds("1"), "random-01 random-02")
+}
