@@ -78,8 +78,27 @@ func (v view) contradicted(m memberView) bool {
 		return startedEmpty && v.podsOlderThan(m) > 0
 	}
 	uid, known := dataUID(m)
+	known = known || v.quorumIsEmpty(m)
 	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial)
 	return known && uid != expected.KubeSystemUID && (startedEmpty || !mayBeOutdated)
+}
+
+// quorumIsEmpty reports whether a member and a quorum of its etcd cluster were bootstrapped
+// and have no kube-system namespace on disk. Such a member is not merely catching up.
+func (v view) quorumIsEmpty(m memberView) bool {
+	id, _ := identity(m)
+	isEmpty := func(o memberView) bool {
+		its, _ := identity(o)
+		log, objects := o.facts.Disk.Value.Log.Value, o.facts.Hazards
+		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && revisionOf(o).Value < cluster.Young
+	}
+	list, empty := m.facts.Disk.Value.DB.Value.Members, 0
+	for _, e := range list {
+		if slices.ContainsFunc(v.members, func(o memberView) bool { return memberID(o) == cluster.Is(e.ID) && isEmpty(o) }) {
+			empty++
+		}
+	}
+	return isEmpty(m) && empty > len(list)/2
 }
 
 // podsOlderThan returns the number of running pods if all of them started before a member's
