@@ -13,7 +13,7 @@ import (
 )
 
 // HomeOf describes the configured cluster to policy.Origins.
-func HomeOf(cfg cluster.Config) policy.Home { return policy.Home{PeerURLs: cfg.PeerURLs()} }
+func HomeOf(cfg cluster.Config) policy.Home { return policy.Home{PeerURLs: cfg.KnownPeerURLs()} }
 
 // Origin says whether the backup is of the cluster that listed it. It is policy.Own for a
 // backup that was listed by its ID.

@@ -141,6 +141,18 @@ func (c Config) Moved(ms Moves) (Config, error) {
 	return out, nil
 }
 
+// KnownPeerURLs returns the members' peer URLs, and those from before the moves, which are
+// the ones in backups.
+func (c Config) KnownPeerURLs() []string {
+	urls := c.PeerURLs()
+	for _, url := range c.PeerURLs() {
+		if old := c.Moves.Reverse().Replace(url); old != url {
+			urls = append(urls, old)
+		}
+	}
+	return urls
+}
+
 // AddressFacts are the addresses and the node name in a host's files.
 type AddressFacts struct {
 	// NodeIPs are the values of the kubelet's --node-ip.

@@ -95,3 +95,12 @@ func TestReaddressOrderAndRollback(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotFromOldAddressesIsOurs(t *testing.T) {
+	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)
+	w.Facts.Hosts[0].Snapshots[0].DB.Value.Members = []cluster.MemberEntry{{ID: 99, Name: "m1", PeerURLs: []string{"https://old:2380"}}}
+	w.Facts.Config.Moves = cluster.Moves{{From: "old", To: "m1"}}
+	if p := kubePlan(t, w); strings.Contains(p.Loss.Revisions.Why, "another cluster") {
+		t.Errorf("the loss is unknown because %s", p.Loss.Revisions.Why)
+	}
+}

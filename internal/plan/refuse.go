@@ -126,10 +126,10 @@ func lossOf(f cluster.Facts, s diagnose.Candidate) diagnose.Loss {
 // that is left.
 func related(f cluster.Facts, list []cluster.MemberEntry) bool {
 	for _, e := range list {
+		if cluster.SharesURL(e.PeerURLs, f.Config.KnownPeerURLs()) {
+			return true
+		}
 		for _, m := range f.Config.Members {
-			if cluster.SharesURL(e.PeerURLs, m.PeerURLs) {
-				return true
-			}
 			mf, ok := f.Member(m.Name)
 			if !ok || !mf.Disk.OK || !mf.Disk.Value.DB.OK {
 				continue

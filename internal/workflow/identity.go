@@ -59,7 +59,7 @@ func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
 		if err != nil || folder.Read(casefile.FactsFile, &f) != nil {
 			continue
 		}
-		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.PeerURLs()) {
+		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.KnownPeerURLs()) {
 			if uid = f.ExpectedIdentity().KubeSystemUID; uid == "" {
 				uid = diagnose.FoundIdentity(f).KubeSystemUID
 			}
