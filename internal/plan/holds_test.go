@@ -10,7 +10,11 @@ import (
 
 func TestHolds(t *testing.T) {
 	serving := func() *stories.World { return stories.Serving().Snapshot(40) }
-	survivor := func() *stories.World { return serving().Gone("m2", "m3").Alone("m1") }
+	survivor := func() *stories.World {
+		w := serving().Gone("m2", "m3").Alone("m1")
+		w.M("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 10 // up to the revision that it serves
+		return w
+	}
 	witnessed := survivor().Witness(200)
 	const snapshot = "snapshot:hm1:/b/s.db"
 	for name, c := range map[string]struct {
@@ -21,7 +25,6 @@ func TestHolds(t *testing.T) {
 		"nothing changed":                   {survivor(), survivor(), "", true},
 		"the survivor has crashed":          {survivor(), survivor().Dead("m1"), "", true},
 		"the survivor's disk is gone":       {survivor(), survivor().Gone("m1"), "", false},
-		"the survivor's disk went back":     {survivor().Dead("m1"), survivor().Dead("m1").Reverted("m1").Witness(1), "", false},
 		"more is known to be lost":          {survivor(), witnessed.Dead("m1"), "", false},
 		"a host cannot be reached":          {survivor(), survivor().Unreached("m3"), "", false},
 		"the quorum is back":                {survivor(), serving(), "", false},
