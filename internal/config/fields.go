@@ -125,7 +125,7 @@ func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
 		if n.Kind != yaml.ScalarNode || n.Tag != "!!bool" {
 			c.add(n, path, "must be true or false")
 		}
-	case reflect.Int:
+	case reflect.Int, reflect.Int64:
 		if n.Kind != yaml.ScalarNode || n.Tag != "!!int" {
 			c.add(n, path, "must be a whole number")
 		}
@@ -180,16 +180,21 @@ func yamlName(f reflect.StructField) string {
 	return name
 }
 
+// yamlFields returns the fields of a struct that can be set in the file.
+func yamlFields(t reflect.Type) []reflect.StructField {
+	return slices.DeleteFunc(slices.Collect(t.Fields()), func(f reflect.StructField) bool { return yamlName(f) == "-" })
+}
+
 func fieldNames(t reflect.Type) []string {
 	var names []string
-	for f := range t.Fields() {
+	for _, f := range yamlFields(t) {
 		names = append(names, yamlName(f))
 	}
 	return names
 }
 
 func fieldByName(t reflect.Type, name string) (reflect.StructField, bool) {
-	for f := range t.Fields() {
+	for _, f := range yamlFields(t) {
 		if yamlName(f) == name {
 			return f, true
 		}

@@ -74,7 +74,7 @@ func TestTheSchemaKnowsExactlyTheFieldsOfTheConfiguration(t *testing.T) {
 				t.Errorf("%s: want an object without additional properties", path)
 			}
 			var fields, required []string
-			for f := range typ.Fields() {
+			for _, f := range yamlFields(typ) {
 				fields = append(fields, yamlName(f))
 				if !strings.Contains(f.Tag.Get("yaml"), "omitempty") {
 					required = append(required, yamlName(f))
@@ -110,7 +110,7 @@ func TestTheSchemaKnowsExactlyTheFieldsOfTheConfiguration(t *testing.T) {
 			if n.Type != "string" && len(n.Enum) == 0 {
 				t.Errorf("%s is %q, want a string", path, n.Type)
 			}
-		case reflect.Int:
+		case reflect.Int, reflect.Int64:
 			if n.Type != "integer" {
 				t.Errorf("%s is %q, want an integer", path, n.Type)
 			}
@@ -179,7 +179,7 @@ func TestTheDocumentNamesEveryFieldAndItsExamplesLoad(t *testing.T) {
 				t.Errorf("docs/CONFIG.md has no line for %s", at)
 			}
 		case reflect.Struct:
-			for f := range typ.Fields() {
+			for _, f := range yamlFields(typ) {
 				paths(f.Type, strings.TrimPrefix(at+"."+yamlName(f), "."))
 			}
 		}
