@@ -14,7 +14,8 @@ type history struct {
 	backups []string // their IDs
 	// peers are the peer URLs of its members. Manifests of early releases record none.
 	peers []string
-	// began is when it first appeared in the vault, and active when it last took writes.
+	// began is when it first appeared in the vault, and active when it last took writes or
+	// was accepted.
 	began, active time.Time
 	// accepted is when `salvor backup --new-cluster` last ran on it.
 	accepted time.Time
@@ -42,7 +43,7 @@ func histories(entries []catalog.Entry, logEnds map[string]time.Time, now time.T
 		}
 		h.add(m, logEnds, now)
 	}
-	slices.SortStableFunc(all, func(a, b *history) int { return a.start().Compare(b.start()) })
+	slices.SortStableFunc(all, func(a, b *history) int { return a.began.Compare(b.began) })
 	return all
 }
 
@@ -55,6 +56,7 @@ func (h *history) add(m catalog.Manifest, logEnds map[string]time.Time, now time
 	}
 	h.recognized = h.recognized || !m.OfOtherCluster()
 	h.accepted = later(h.accepted, m.History.Accepted)
+	h.active = later(h.active, h.accepted)
 	if m.TookWrites() && !catalog.Misdated(m.Created, now) {
 		h.active = later(h.active, m.Created)
 	}

@@ -116,7 +116,7 @@ func (s *succession) prevails(fork, parent *history) bool {
 // contends reports whether only the operator can choose between a fork and its parent.
 func (s *succession) contends(fork, parent *history) bool {
 	switch {
-	case s.home.holds(parent):
+	case s.home.holds(parent), parent.accepted.After(fork.start()):
 		return false
 	case fork.apartFrom(parent):
 		// These may be the machines of an old rehearsal, to which production is now restored.
