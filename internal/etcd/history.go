@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -43,7 +44,7 @@ func (c *Client) History(ctx context.Context, since int64, fn func(Change) error
 		if err != nil || empty {
 			return Reach{From: r.To, To: r.To}, err
 		}
-		compacted, err := c.replay(ctx, r, fn)
+		compacted, err := c.replay(ctx, r, ordersProgress(now.Version), fn)
 		if err != nil || compacted == 0 {
 			return r, err
 		}
@@ -55,19 +56,25 @@ func (c *Client) History(ctx context.Context, since int64, fn func(Change) error
 // replay watches the revisions in r. If r.From is compacted, it returns the oldest revision
 // that remains.
 //
-// It watches all keys without a filter, so that the event of r.To marks the end. A progress
-// notification cannot: etcd before 3.4.25 and 3.5.8 sends it ahead of pending events
-// (https://github.com/etcd-io/etcd/issues/15220).
-func (c *Client) replay(ctx context.Context, r Reach, fn func(Change) error) (compacted int64, err error) {
+// It watches all keys without a filter, so that the event of r.To marks the end. A revision that
+// a restore has raised has no event, so a progress notification ends it too, if useProgress is set.
+func (c *Client) replay(ctx context.Context, r Reach, useProgress bool, fn func(Change) error) (compacted int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	what := fmt.Sprintf("read the history from revision %d", r.From)
-	for a := range c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment()) {
+	answers := c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
+	if useProgress {
+		go c.requestProgress(ctx)
+	}
+	for a := range answers {
 		if a.CompactRevision != 0 {
 			return a.CompactRevision, nil
 		}
 		if a.Err() != nil {
 			return 0, failed(what, a.Err())
+		}
+		if useProgress && a.IsProgressNotify() && a.Header.Revision >= r.To {
+			return 0, nil
 		}
 		for _, e := range a.Events {
 			if e.Kv.ModRevision > r.To {
@@ -83,6 +90,32 @@ func (c *Client) replay(ctx context.Context, r Reach, fn func(Change) error) (co
 		}
 	}
 	return 0, fmt.Errorf("%s: %w", what, errNoAnswer(ctx))
+}
+
+// ordersProgress reports whether an etcd version sends a progress notification only after all
+// pending events. See https://github.com/etcd-io/etcd/issues/15220 and
+// https://github.com/etcd-io/etcd/issues/17507.
+func ordersProgress(version string) bool {
+	var major, minor, patch int
+	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil || major < 3 {
+		return false
+	}
+	return major > 3 || minor > 5 || minor == 5 && patch >= 13 || minor == 4 && patch >= 31
+}
+
+// requestProgress asks for progress notifications until ctx ends. etcd ignores the request
+// while a watcher is catching up.
+func (c *Client) requestProgress(ctx context.Context) {
+	tick := time.NewTicker(500 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			_ = c.c.RequestProgress(ctx) // the watch reports a broken stream
+		}
+	}
 }
 
 func change(e *clientv3.Event) Change {

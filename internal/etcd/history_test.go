@@ -3,10 +3,15 @@ package etcd_test
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -84,4 +89,46 @@ func TestHistory(t *testing.T) {
 	}
 	expect(0, "{11 11}")
 	expect(11, "{11 11}")
+}
+
+// TestHistoryEndsAtARaisedRevision raises the revision as `etcdutl snapshot restore
+// --bump-revision` does, with an empty record, but marks nothing as compacted.
+func TestHistoryEndsAtARaisedRevision(t *testing.T) {
+	t.Parallel()
+	all, start := nodes(t, 1)
+	m, ctx := all[0], wait.Context(t)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	up := func() {
+		must(start(0, cluster.InitialCluster([]cluster.Member{m.Member}), "new"))
+		m.closed = false
+		select {
+		case <-m.server.Server.ReadyNotify():
+		case <-ctx.Done():
+			t.Fatal("the member is not ready")
+		}
+	}
+	up()
+	_, err := plainClient(t, m.Member).Put(ctx, "/r/a", "1")
+	must(err)
+	m.stop()
+	db, err := bolt.Open(filepath.Join(m.DataDir, "member", "snap", "db"), 0o600, nil)
+	must(err)
+	must(errors.Join(db.Update(func(tx *bolt.Tx) error {
+		return tx.Bucket([]byte("key")).Put(mvcc.RevToBytes(mvcc.Revision{Main: 1000}, mvcc.NewRevBytes()), []byte{})
+	}), db.Close()))
+	up()
+
+	var keys []string
+	reach, err := dial(t, m.Member).History(ctx, 0, func(x etcd.Change) error {
+		keys = append(keys, x.Key)
+		return nil
+	})
+	if err != nil || reach.To != 1000 || !slices.Equal(keys, []string{"/r/a"}) {
+		t.Errorf("got %q up to revision %d, error %v; want /r/a up to 1000", keys, reach.To, err)
+	}
 }
