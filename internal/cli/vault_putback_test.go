@@ -104,3 +104,25 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 		t.Errorf("a host key that nobody knows:\n%s", e.out)
 	}
 }
+
+func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
+	k := newKeeping(t)
+	key := k.path("plane", "ca.key")
+	check(t, os.Mkdir(k.path("plane"), 0o755))
+	check(t, os.WriteFile(key, []byte("of the backup"), 0o600))
+	k.configure(func(c *cluster.Config) { c.Backup.Files = []string{k.path("plane")} })
+	k.must(codeOK, "vault", "init")
+	k.backUp(codeOK)
+	check(t, k.cluster.KillAll())
+	check(t, os.Remove(key))
+	broken, other := k.cluster.Config().Hosts[0], k.cluster.Config().Hosts[1]
+	check(t, os.MkdirAll(broken.State(), 0o700))
+	check(t, os.WriteFile(broken.Fetched(), nil, 0o600)) // a file where the directory belongs
+
+	k.must(codeUnseen, "vault", "put-back", "--yes", "--host", broken.Name).prints(t, "NOT DONE "+broken.Name)
+	k.must(codeFindings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).
+		prints(t, "NOT DONE "+broken.Name, other.Name+": 1 written")
+	if !exists(key) {
+		t.Error("the file was not put back")
+	}
+}

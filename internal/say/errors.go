@@ -84,8 +84,6 @@ var errorTexts = []entry{
 	{"no API server answers: it has to serve before objects can be brought back", "没有 API server 应答：须先恢复其服务，才能找回对象"},
 	{"not all requested objects were restored", "并非所有请求的对象都已恢复"},
 	{"fix the cause, then run the same `salvor undelete` command again", "排除原因后，再次执行相同的 `salvor undelete` 命令"},
-	{"copy the files to %s", "将文件复制到 %s"},
-	{"no file was put back: fix the cause, or name the other hosts with --host", "未放回任何文件：请排除原因，或用 --host 指定其他主机"},
 	{"nothing of it can be brought back", "其中没有可以恢复的对象"},
 	{"%s is of another cluster: its kube-system is %s, here it is %s", "%s 属于另一个集群：其 kube-system 为 %s，此处为 %s"},
 	{"context deadline exceeded", "超时"},

@@ -24,6 +24,9 @@ type Case struct {
 	Approve Approver
 	// Prepare runs after the approval, before there is a case that could be resumed.
 	Prepare func(context.Context) error
+	// Narrow runs after Prepare. It returns the approved plan without the hosts that could not
+	// be prepared, and must not add to it.
+	Narrow func() (plan.Plan, error)
 	// Save stores the approved plan. By default it goes into the case's folder in Cases.
 	Save func(plan.Plan) (casefile.Folder, error)
 	// Progress is called when the plan starts to run. Its done is called when the run ends.
@@ -60,6 +63,11 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *remote.Fleet, c Case) (r 
 	}
 	if c.Prepare != nil {
 		if err := c.Prepare(ctx); err != nil {
+			return r, err
+		}
+	}
+	if c.Narrow != nil {
+		if r.Plan, err = c.Narrow(); err != nil {
 			return r, err
 		}
 	}

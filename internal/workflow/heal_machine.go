@@ -36,8 +36,8 @@ func (h *healer) planFiles(ctx context.Context, fleet *remote.Fleet, seen Seen, 
 	if len(own) == 0 {
 		return plan.Plan{}, errors.New(cmp.Or(lines[0].Why, "the backup has none of the files that the machine lacks"))
 	}
-	if err := bringFiles(ctx, lines, nil, name); err != nil {
-		return plan.Plan{}, err
+	if bringFiles(ctx, lines, nil, name); lines[0].Why != "" {
+		return plan.Plan{}, errors.New(lines[0].Why)
 	}
 	own[0].Units = true
 	return plan.PutBack(h.cfg, own, name)

@@ -37,7 +37,7 @@ type PutBackLine struct {
 
 // PutBackRequest describes a run of PutBack.
 type PutBackRequest struct {
-	// Case has the approver and the other settings of the run. PutBack sets Plan and Prepare.
+	// Case has the approver and the other settings of the run. PutBack sets Plan, Prepare and Narrow.
 	Case
 	// Lines are the hosts. PutBack records in them what it finds and does.
 	Lines []*PutBackLine
@@ -50,22 +50,21 @@ type PutBackRequest struct {
 }
 
 // PutBack compares the files of a backup with the hosts, and restores them in a case. A host
-// that is refused or fails a step is not an error: its line has the reason. If the files
-// cannot be copied to a host, PutBack stops before any host is changed.
+// that is refused, cannot receive its files or fails a step is not an error: its line has the
+// reason.
 func (w *Workflow) PutBack(ctx context.Context, fleet *remote.Fleet, r PutBackRequest) (Result, error) {
+	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, refills(r.Lines, r.Replace), r.Name) }
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name
 		lookBare(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)
 		if err := r.Compared(); err != nil {
 			return plan.Plan{}, err
 		}
-		return plan.PutBack(fleet.Config, refills(r.Lines, r.Replace), name)
+		return r.Narrow()
 	}
 	r.Prepare = func(ctx context.Context) error {
-		if err := bringFiles(ctx, r.Lines, r.Replace, r.Name); err != nil {
-			return advise.With(err, "no file was put back: fix the cause, or name the other hosts with --host")
-		}
-		return nil
+		bringFiles(ctx, r.Lines, r.Replace, r.Name)
+		return ctx.Err()
 	}
 	result, err := w.RunCase(ctx, fleet, r.Case)
 	if errors.Is(err, plan.ErrNothingToDo) {
@@ -166,19 +165,19 @@ func refills(lines []*PutBackLine, replace []string) []plan.Refill {
 	return all
 }
 
-// bringFiles copies the contents of the refills to the hosts' state directories.
-func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) error {
+// bringFiles copies the contents of the refills to the hosts' state directories. If that fails
+// for a host, its line gets the reason.
+func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) {
 	for _, l := range lines {
 		if l.Why != "" {
 			continue
 		}
 		if files := l.chosen(replace); len(files) > 0 {
 			if err := run.Bring(ctx, l.machine, caseName, files); err != nil {
-				return fmt.Errorf("copy the files to %s: %w", l.Host, err)
+				l.Why = err.Error() + "; nothing was written there"
 			}
 		}
 	}
-	return nil
 }
 
 // chosen are the files of the backup that would be written.
