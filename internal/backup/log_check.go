@@ -36,7 +36,7 @@ type LogCheckOptions struct {
 }
 
 // CheckLog reads the log that follows some backups, up to the next backup or the end. It
-// returns nothing for a target that has no such log or cannot be listed.
+// returns nothing for a target that cannot be listed, or whose log may have been pruned.
 func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogCheckOptions) (results []LogCheck, err error) {
 	byTimeline := map[raftlog.Timeline][]catalog.Manifest{}
 	for _, e := range backups {
@@ -63,7 +63,9 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		if err != nil {
 			return nil, err
 		}
-		c := logChecker{store, keys, timeline, spanAfter(chosen, Bases(all, timeline)), Bases(all, timeline)}
+		bases := Bases(all, timeline)
+		c := logChecker{store: store, keys: keys, timeline: timeline, span: spanAfter(chosen, bases), bases: bases, backups: all,
+			expected: v.Config.Log.Every > 0 && newestTimeline(all, store.Cluster) == timeline}
 		found := make([]LogCheck, len(store.Targets))
 		var wg sync.WaitGroup
 		for i, t := range store.Targets {
@@ -75,6 +77,17 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		results = append(results, slices.DeleteFunc(found, func(r LogCheck) bool { return r.Target == "" })...)
 	}
 	return results, ctx.Err()
+}
+
+// newestTimeline returns the timeline of the cluster's newest backup, which may have none.
+func newestTimeline(all []Candidate, name string) raftlog.Timeline {
+	var newest Candidate
+	for _, c := range all {
+		if c.Cluster.Name == name && !c.origin.Excluded() && c.Created.After(newest.Created) {
+			newest = c
+		}
+	}
+	return newest.Timeline()
 }
 
 // spanAfter returns the entries from the oldest chosen backup to the first of bases that
@@ -100,19 +113,31 @@ type logChecker struct {
 	timeline raftlog.Timeline
 	span     raftlog.Span
 	bases    []Candidate // newest first
+	backups  []Candidate // of all timelines
+	// expected is true if the log is being shipped, and the newest backup is on this timeline.
+	expected bool
 }
 
 // check returns the zero value if the target has nothing to check.
 func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	all, err := c.store.List(ctx, t)
-	own := all.Of(c.timeline)
-	if err != nil || len(own) == 0 {
+	if err != nil {
 		return LogCheck{}
+	}
+	own, timelines := all.Of(c.timeline), withoutOtherClusters(all, c.backups, "").Timelines()
+	current := len(c.bases) > 0 && (len(timelines) == 0 || timelines[0] <= c.timeline)
+	if len(own) == 0 {
+		if !current || !c.expected {
+			return LogCheck{}
+		}
+		first := c.bases[0].Index()
+		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: first, Last: first,
+			Problems: []string{"the target has none of it: check that `salvor agent` is running"}}
 	}
 	// A recovery needs every entry from the newest backup on. Before that, entries may have
 	// been pruned or never shipped.
 	needed := uint64(math.MaxUint64)
-	if len(c.bases) > 0 && all.Timelines()[0] == c.timeline {
+	if current && !c.bases[0].origin.Excluded() {
 		needed = c.bases[0].Index()
 	}
 	span := raftlog.Span{First: max(c.span.First, min(own[0].First, needed)), Last: min(c.span.Last, own.Furthest().Last)}

@@ -76,7 +76,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	if err != nil {
 		return s, err
 	}
-	all = j.withoutOtherClusters(all)
+	all = withoutOtherClusters(all, j.backups, j.live.Value.ClusterID.String())
 	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
 		return s, errors.New("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
 	}
@@ -102,11 +102,12 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	return s, nil
 }
 
-// withoutOtherClusters drops the timelines of rehearsals and of second clusters.
-func (j logJudge) withoutOtherClusters(all raftlog.Segments) raftlog.Segments {
+// withoutOtherClusters drops the timelines of rehearsals and of second clusters, except for
+// those of the etcd cluster with the ID keep.
+func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string) raftlog.Segments {
 	other := map[raftlog.Timeline]bool{}
-	for _, c := range j.backups {
-		other[c.Timeline()] = c.origin.Excluded() && c.Cluster.ID != j.live.Value.ClusterID.String()
+	for _, c := range backups {
+		other[c.Timeline()] = c.origin.Excluded() && c.Cluster.ID != keep
 	}
 	return all.Where(func(s raftlog.Segment) bool { return !other[s.Timeline] })
 }

@@ -52,6 +52,11 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	s.kill(0)
 	s.must(codeOK, "vault", "check", "--all").prints(t, "target disk1 is readable", "target disk2 is readable")
 
+	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
+	s.must(codeFindings, "vault", "check").prints(t, "disk1 CANNOT BE REPLAYED: the target has none of it", "target disk2 is readable")
+	s.must(codeVerdict, "vault", "prove", "--from", "disk1").prints(t, "the target has none of it")
+	check(t, os.Rename(s.path("log-away"), s.path("disk1", "log")))
+
 	s.damage("disk1", damaged)
 	s.must(codeFindings, "vault", "check").prints(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
 	s.restores("newest@end", end)
