@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
@@ -84,7 +85,9 @@ func (l Listing) origins(home policy.Home) map[string]policy.Origin {
 // Ahead reports whether the newest backup or timeline of an etcd cluster goes beyond a raft
 // index or a revision.
 func (l Listing) Ahead(index uint64, revision int64, clusterID string) bool {
-	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool { return e.Manifest.Cluster.ID == clusterID })
+	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool {
+		return e.Manifest.Cluster.ID == clusterID && !catalog.Misdated(e.Manifest.Created, l.at)
+	})
 	if i < 0 {
 		return false
 	}
@@ -135,4 +138,13 @@ func (v *Vault) ListOwn(ctx context.Context) (vault.Catalogue, error) {
 	origins, err := v.origins(ctx, cat)
 	cat.Entries = slices.DeleteFunc(cat.Entries, func(e catalog.Entry) bool { return origins[e.Manifest.ID].Excluded() })
 	return cat, err
+}
+
+// ListFor lists the vault for a command that takes backup IDs. If only the newest backup is
+// asked for, it is ListOwn.
+func (v *Vault) ListFor(ctx context.Context, ids ...string) (vault.Catalogue, error) {
+	if slices.ContainsFunc(ids, func(id string) bool { return id != "" && id != cluster.NewestBackup }) {
+		return v.List(ctx)
+	}
+	return v.ListOwn(ctx)
 }

@@ -37,12 +37,26 @@ func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
 	rehearsal.marker("rehearsal")
 	rehearsal.must(codeOK, "backup", "--prove").says(t, "other machines")
 	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).prints(t, id)
+	prod.must(codeOK, "vault", "check").prints(t, id)
+	prod.must(codeOK, "vault", "prove").prints(t, id)
 
 	prod.loseAll()
 	prod.must(codeOK, "recover", "--accept-loss", "unknown").prints(t, "rehearsal or a second cluster")
 	if got := prod.marker(""); got != "production" {
 		t.Fatalf("production was recovered with the data of the %s", got)
 	}
+}
+
+// TestIntegrationRenamedRehearsalIsNotTheNewest: it keeps production's kube-system UID.
+func TestIntegrationRenamedRehearsalIsNotTheNewest(t *testing.T) {
+	prod := newKeeping(t)
+	prod.must(codeOK, "vault", "init")
+	prod.startEmpty("production")
+	id := prod.backUp(codeOK)
+	prod.configure(func(c *cluster.Config) { c.Cluster = "rehearsal" })
+	prod.backUp(codeOK)
+	prod.configure(func(*cluster.Config) {})
+	prod.must(codeStopped, "restore", "vault:newest").says(t, "fetching backup "+id)
 }
 
 // TestIntegrationRestoreOntoRehearsalMachines: their own backups are not production's.

@@ -49,7 +49,13 @@ It also reads the shipped log that follows those backups, up to the next backup.
 	c.Flags().BoolVar(&all, "all", false, "all backups")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
-			cat, err := v.List(ctx)
+			var cat vault.Catalogue
+			var err error
+			if all {
+				cat, err = v.List(ctx)
+			} else {
+				cat, err = v.ListFor(ctx, list...)
+			}
 			if err != nil {
 				return err
 			}
@@ -153,7 +159,7 @@ that log intact.
 			name = list[0]
 		}
 		return a.withVault(c.Context(), o, backup.Options{Write: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			cat, err := v.List(ctx)
+			cat, err := v.ListFor(ctx, name)
 			if err != nil {
 				return err
 			}

@@ -190,7 +190,7 @@ func (a *app) vaultReleaseCommand(o *vaultFlags) *cobra.Command {
 // onBackup runs a command on one backup, with the signing key.
 func (a *app) onBackup(ctx context.Context, o *vaultFlags, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
 	return a.withVault(ctx, o, backup.Options{Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
-		cat, err := v.List(ctx)
+		cat, err := v.ListFor(ctx, name)
 		if err != nil {
 			return err
 		}

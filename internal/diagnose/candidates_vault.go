@@ -47,10 +47,9 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 	return out
 }
 
-// strangeBackups says which backups are another cluster's that bears the same
-// name, as after a cluster was built anew under the same salvor.yaml. The
-// cluster is that of the members' remains, and where they do not tell, that of
-// the newest backup: revisions of two clusters cannot be compared.
+// strangeBackups returns the backups of other clusters with the same name, each with the reason.
+// The cluster that counts is the one that the vault has accepted, else the one with the members'
+// etcd cluster ID, else the recorded one, else that of the newest backup.
 func (v view) strangeBackups() map[string]say.Text {
 	keys := backupKeys(v.facts.Backups.Value)
 	ours, newest := "", cluster.BackupFacts{}
@@ -68,10 +67,7 @@ func (v view) strangeBackups() map[string]say.Text {
 			ours, newest = keys[b.ID], b
 		}
 	}
-	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
-	id := v.facts.ExpectedIdentity()
-	i := slices.IndexFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
-	if backedUp := i >= 0 || id.Backup != ""; id.KubeSystemUID != "" && (!v.lineage.OK && backedUp || len(v.replaced()) > 0) {
+	if id := v.facts.ExpectedIdentity(); v.wantsExpected(id) {
 		ours, newest.ID = "kube-system "+id.KubeSystemUID, cmp.Or(id.Backup, "-")
 	}
 	out := map[string]say.Text{}
@@ -84,6 +80,23 @@ func (v view) strangeBackups() map[string]say.Text {
 		}
 	}
 	return out
+}
+
+// wantsExpected reports whether only the backups of the expected cluster count.
+func (v view) wantsExpected(id cluster.Identity) bool {
+	switch {
+	case id.KubeSystemUID == "":
+		return false
+	case len(v.replaced()) > 0:
+		return true
+	case HoldsUnexpected(v.facts):
+		return false // the operator has restored it
+	case id.Backup != "":
+		return true // the etcd cluster ID proves nothing: an empty replacement has the same
+	}
+	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
+	backedUp := slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
+	return backedUp && (!v.lineage.OK || v.restoredSince())
 }
 
 // backupKeys gives the identity of each backup's cluster: the UID of its

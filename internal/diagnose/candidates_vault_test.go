@@ -61,6 +61,24 @@ func TestTheOldLifeIsNotTaken(t *testing.T) {
 	}
 }
 
+// TestAReplacementsBackupIsNotTaken leaves only the etcd cluster ID on the members' disks.
+func TestAReplacementsBackupIsNotTaken(t *testing.T) {
+	at := stories.Serving().Facts.At
+	kept := cluster.BackupFacts{ID: "real", Created: at.Add(-2 * time.Hour), Revision: 9000, ClusterID: "a", KubeSystemUID: "u1"}
+	empty := cluster.BackupFacts{ID: "empty", Created: at.Add(-time.Hour), Revision: 50, ClusterID: "a", KubeSystemUID: "u2"}
+	for name, lineage := range map[string]cluster.ID{"of the replacement": 0xa, "of a later restore": 0xb} {
+		w := lost(empty, kept)
+		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "u1", Backup: "real"})
+		m := w.M("m1")
+		m.Hazards = cluster.Known[cluster.Hazards]{}
+		m.Disk.Value.State, m.Disk.Value.ClusterID = cluster.DirData, cluster.Is(lineage)
+		m.Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "vault:real" {
+			t.Errorf("the ID %s: chose %q, want vault:real", name, c.ID)
+		}
+	}
+}
+
 // TestRemainsOfAnotherIDAreADoubt has backups, none of which is of the etcd
 // cluster ID that the remains show: a restore gives a new one.
 func TestRemainsOfAnotherIDAreADoubt(t *testing.T) {

@@ -87,6 +87,9 @@ func (v view) contradicted(m memberView) bool {
 func (v view) podsOlderThan(m memberView) (n int) {
 	const clockSkew = time.Minute
 	created := m.facts.Live.Value.KubeSystemCreated
+	if created.After(v.facts.At.Add(clockSkew)) {
+		return 0 // a wrong clock has dated it
+	}
 	for _, h := range v.facts.Hosts {
 		for _, p := range h.Node.Pods.Value {
 			if p.Created.IsZero() || !p.Created.Add(clockSkew).Before(created) {
@@ -117,6 +120,13 @@ func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
 		id.CA = cas[0]
 	}
 	return id
+}
+
+// HoldsUnexpected reports whether the members' data shows another kube-system UID than the
+// expected one.
+func HoldsUnexpected(f cluster.Facts) bool {
+	found := FoundIdentity(f).KubeSystemUID
+	return found != "" && found != f.ExpectedIdentity().KubeSystemUID
 }
 
 // reinstalled reports whether the hosts have lost the recorded CA to another, as after

@@ -29,6 +29,7 @@ func vaultTexts() []entry {
 		{"the vault holds no backup that can be reached", "备份库中没有可访问的备份"},
 		{"there is no backup in the vault that can be reached", "备份库中没有可访问的备份"},
 		{"there is no backup of this cluster in the vault", "备份库中没有本集群的备份"},
+		{"there is no backup \"%s\" on the targets that responded", "已响应的目标上没有备份 \"%s\""},
 		{"there is no backup \"%s\"{ in the vault}", "没有备份 \"%s\""},
 		{"it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", "其中没有集群 %s 的备份，只有 %s 的：salvor.yaml 中的集群名是否正确？"},
 		{"no backup in it is believed", "其中没有可信的备份"},

@@ -115,7 +115,9 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (fo
 		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
 	}
 	log := replay.Of(listed.vault, listed.Listing)
-	if uid := s.Facts.ExpectedIdentity().KubeSystemUID; listed.vault.Home.ClusterID == "" && backedUp(all, uid) {
+	expected := s.Facts.ExpectedIdentity()
+	accepted := expected.Backup != "" && !diagnose.HoldsUnexpected(s.Facts)
+	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
 		log.Only(sameCluster(all[i].Cluster))
@@ -222,7 +224,7 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 	v.Home = homeOf(s)
 	want := Choice{Name: id, Any: true}
 	if expected := s.Facts.Identity.Value; id == "newest" && expected.Backup != "" {
-		want = Choice{Of: catalog.Cluster{KubeSystemUID: expected.KubeSystemUID}}
+		want = Choice{Of: catalog.Cluster{Name: fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
 	} else if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {

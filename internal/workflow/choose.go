@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/advise"
@@ -53,7 +54,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		}
 	}
 	if want.Name == "" {
-		if all, err = backup.Own(all); err != nil {
+		if all, err = backup.Own(preferName(all, want.Of.Name)); err != nil {
 			return backup.Candidate{}, err
 		}
 	}
@@ -80,8 +81,21 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 			return c, advise.With(fmt.Errorf("backup %s lies on media that are not in: %v", c.ID, c.Away), "put one in")
 		}
 	}
+	if down, _ := backup.Down(cat); len(down) > 0 && want.Name != "" {
+		return backup.Candidate{}, advise.With(fmt.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists what there is and what is wrong")
+	}
 	_, err = PickBackup(vault.Catalogue{}, want.Name)
 	return backup.Candidate{}, err
+}
+
+// preferName returns the backups under a cluster name, or all if it has none. A rehearsal
+// under another name has the same kube-system UID.
+func preferName(all []backup.Candidate, name string) []backup.Candidate {
+	named := slices.DeleteFunc(slices.Clone(all), func(c backup.Candidate) bool { return c.Cluster.Name != name })
+	if name == "" || len(named) == 0 {
+		return all
+	}
+	return named
 }
 
 // noteFurther names the backup whose data goes furthest beyond that of the chosen
