@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // addIdentity records the cluster's identity in what init has found. Unless accept is set, it
@@ -27,11 +28,10 @@ func (a *app) addIdentity(ctx context.Context, found *config.Found, path string,
 		found.Warnings = append(found.Warnings, fmt.Sprintf("the cluster's identity could not be read (%v); `salvor init --new-cluster` records it later", err))
 		return ctx.Err()
 	}
-	expected := cmp.Or(seen.Facts.ExpectedIdentity().KubeSystemUID, id.KubeSystemUID)
-	switch differs := id.KubeSystemUID != "" && id.KubeSystemUID != expected; {
+	switch {
 	case accept:
 		found.Config.Identity = id
-	case differs || seen.Diagnosis.Replaced():
+	case contradictsRecord(seen):
 		found.Warnings = append(found.Warnings, "the members hold another cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose")
 		if kept := seen.Facts.ExpectedIdentity().KubeSystemUID; kept != cfg.Identity.KubeSystemUID {
 			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: kept}
@@ -43,6 +43,15 @@ func (a *app) addIdentity(ctx context.Context, found *config.Found, path string,
 		found.Config.Identity = id
 	}
 	return nil
+}
+
+// contradictsRecord reports whether the members hold another cluster than the recorded one. An
+// earlier case may be about a cluster that was retired long ago, so it counts only if the
+// diagnosis accepts it as evidence.
+func contradictsRecord(s workflow.Seen) bool {
+	expected := s.Facts.ExpectedIdentity()
+	recorded := expected.KubeSystemUID != "" && expected.Case == ""
+	return s.Diagnosis.Replaced() || recorded && diagnose.HoldsUnexpected(s.Facts)
 }
 
 // configFile returns the path of the configuration that a.load reads, or "" if there is none.

@@ -62,6 +62,8 @@ func (v view) missing(n Need) []miss {
 			out = append(out, miss{"vault", v.facts.Backups.Why})
 		} else if why := v.facts.Identity.Why; why != "" {
 			out = append(out, miss{"vault", why})
+		} else if id := v.facts.Identity.Value; id.Partial && id.Backup == "" {
+			out = append(out, miss{"vault", "a target did not respond"})
 		}
 		return out
 	}

@@ -63,7 +63,7 @@ func (v view) testimonies() (witnesses, snapshots []int64) {
 			}
 		}
 	}
-	if r := v.facts.ExpectedIdentity().Revision; r > 0 {
+	if r, _ := v.reachedBefore(); r > 0 {
 		snapshots, base = append(snapshots, r), max(base, r)
 	}
 	for _, b := range v.ownBackups() {

@@ -117,10 +117,25 @@ func findRewound(v view) []sighting {
 			s.args = []any{v.lineage.Value, revisionOf(less).Value, more.cfg.Name, revisionOf(more).Value}
 		}
 	}
+	for _, pods := range v.podsLostByRestore() {
+		s.evidence = append(s.evidence, pods.evidence...)
+		if len(s.args) == 0 {
+			s.args = []any{v.lineage.Value, own, pods.subject, pods.args[1]}
+		}
+	}
 	if len(s.evidence) == 0 {
 		return nil
 	}
 	return []sighting{s}
+}
+
+// podsLostByRestore returns the running pods that a cluster does not know after a restore by
+// hand. On other clusters, such pods are more likely to have just been deleted.
+func (v view) podsLostByRestore() []sighting {
+	if !v.alive || !v.restoredByHand() {
+		return nil
+	}
+	return findPhantoms(v)
 }
 
 // ownRevision is the highest revision to which the files or the answer of a member of the

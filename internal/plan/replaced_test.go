@@ -66,6 +66,20 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 	newCA := func(w *stories.World) {
 		w.Node("m1").Kubernetes.Value.Identity = []cluster.Fingerprint{{Name: "ca", Digest: cluster.Is("new CA")}}
 	}
+	future := func(w *stories.World) {
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Live.Value.KubeSystemCreated = w.Facts.At.Add(8 * time.Hour)
+		}
+	}
+	unknownToAPI := func(w *stories.World) {
+		w.Node("m1").Objects = cluster.Is(cluster.APIObjects{Pods: cluster.Is([]string{})})
+		w.Node("m1").Pods = cluster.Is([]cluster.RunningPod{{Namespace: "shop", Name: "web", UID: "p", Created: w.Facts.At.Add(-time.Minute)}})
+	}
+	restoredByHand := func(w *stories.World) {
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Disk.Value.Log.Value.Restored = 3
+		}
+	}
 	const healthy, discarded = "nothing to recover", ""
 	for name, c := range map[string]struct {
 		changes changes
@@ -80,6 +94,10 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 		"an earlier case":                   {changes{earlier}, discarded},
 		"a case of long ago":                {changes{earlier, inUse}, healthy},
 		"older pods":                        {changes{pods(time.Hour, 2*time.Hour)}, discarded},
+		"kube-system with a wrong time":     {changes{pods(time.Hour), future}, healthy},
+		"a pod that was just deleted":       {changes{unknownToAPI}, healthy},
+		"a pod that a restore has lost":     {changes{unknownToAPI, restoredByHand}, "two histories"},
+		"a restore that has lost no pod":    {changes{restoredByHand}, healthy},
 		"a pod with a wrong time":           {changes{pods(time.Hour, 0)}, healthy},
 	} {
 		w := stories.Serving().Snapshot(70).Witness(70)

@@ -36,11 +36,11 @@ func (w *Workflow) identityIn(l *listedVault) (id cluster.Known[cluster.Identity
 	if l.cfg.Vault != nil {
 		id = cluster.From(l.Identity(backup.HomeOf(l.cfg)), l.err)
 	}
-	if l.err != nil || id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
+	if id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
 		return id
 	}
 	if uid, name := w.identityInCases(l.cfg); uid != "" {
-		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial})
+		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial || l.err != nil})
 	}
 	return id
 }
@@ -48,8 +48,8 @@ func (w *Workflow) identityIn(l *listedVault) (id cluster.Known[cluster.Identity
 // casesSearched limits how many of the newest cases are read for an identity.
 const casesSearched = 5
 
-// identityInCases returns the kube-system UID that the newest case of this cluster expected
-// or found, and the name of that case.
+// identityInCases returns the kube-system UID of the newest case of this cluster, and the name
+// of that case.
 func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
 	entries, _ := os.ReadDir(w.Cases) // without cases there is no evidence
 	read := 0
@@ -60,15 +60,23 @@ func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
 			continue
 		}
 		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.PeerURLs()) {
-			if uid = f.ExpectedIdentity().KubeSystemUID; uid == "" {
-				uid = diagnose.FoundIdentity(f).KubeSystemUID
-			}
+			uid = identityOfCase(f)
 		}
 		if read++; uid != "" || read == casesSearched {
 			return uid, e.Name()
 		}
 	}
 	return "", ""
+}
+
+// identityOfCase returns the kube-system UID that a case found, unless that was a replacement.
+// What the case expected may have come from a much older one.
+func identityOfCase(f cluster.Facts) string {
+	found := diagnose.FoundIdentity(f).KubeSystemUID
+	if found == "" || diagnose.Diagnose(f).Replaced() {
+		return f.ExpectedIdentity().KubeSystemUID
+	}
+	return found
 }
 
 // revisionInVault returns the newest backup or end of the log that has a higher revision than

@@ -1,0 +1,42 @@
+package workflow
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose/stories"
+)
+
+func TestIdentityFromAnEarlierCase(t *testing.T) {
+	for name, c := range map[string]struct {
+		revision int64
+		vault    error
+		want     string
+	}{
+		"it found a replacement":    {90, nil, "expected"},
+		"it found a cluster in use": {cluster.Young, nil, "found"},
+		"the vault is down":         {90, errors.New("no route"), "expected"},
+	} {
+		s := stories.Serving()
+		s.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "expected", Case: "older"})
+		for _, n := range []string{"m1", "m2", "m3"} {
+			s.M(n).Live.Value.KubeSystemUID, s.M(n).Live.Value.Revision = cluster.Is("found"), c.revision
+		}
+		w := &Workflow{Cases: t.TempDir()}
+		folder, err := casefile.Create(w.Cases, casefile.NewName(s.Facts.At, "prod", "0000"))
+		if err == nil {
+			err = folder.Write(casefile.FactsFile, s.Facts)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg := s.Facts.Config
+		cfg.Vault = &cluster.Vault{}
+		got := w.identityIn(&listedVault{cfg: cfg, err: c.vault}).Value
+		if got.KubeSystemUID != c.want || got.Partial != (c.vault != nil) {
+			t.Errorf("%s: got %+v, want the UID %q", name, got, c.want)
+		}
+	}
+}
