@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
@@ -127,4 +128,28 @@ func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
+	const replaced = string(diagnose.ClusterReplaced) + " etcd"
+	k := newKeeping(t)
+	k.must(codeOK, "vault", "init")
+	k.startEmpty("real")
+	k.backUp(codeOK)
+	k.startEmpty("accident")
+
+	came := k.events()
+	k.configure(func(c *cluster.Config) { c.Backup.WebhookFile, c.Backup.StateDir = k.path("hook"), k.path("agent") })
+	k.must(codeOK, "agent", "--once")
+	came("finding", replaced)
+
+	came = k.events()
+	k.always = func(c *cluster.Config) {
+		c.Watch.Every, c.Backup.WebhookFile = cluster.Duration(2*time.Second), k.path("hook")
+	}
+	k.agent(0, orders{}, func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" })
+	came("finding", replaced)
+	k.configure(func(*cluster.Config) {})
+	k.must(codeOK, "backup", "--new-cluster")
+	came("finding-recovery", replaced)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/agent"
@@ -22,6 +23,8 @@ type agentWork struct {
 
 	mu   sync.Mutex
 	text string // the vault's metrics, as of the last look
+	// replaced is true from the alert about a replaced cluster until its end is sent.
+	replaced atomic.Bool
 }
 
 // proves tells whether backups are proven here: proofs are wanted, and the
@@ -86,6 +89,7 @@ func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 	for _, n := range done.Manifest.Missing {
 		w.log("backup %s: %s", id, backup.NoteText(n))
 	}
+	w.alertIfReplaced(ctx, done.Manifest)
 	err = w.prove(ctx, v, id)
 	w.care(ctx, v)
 	return w.made(ctx, v, id, done.Failed), err
