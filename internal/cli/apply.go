@@ -61,6 +61,7 @@ it does nothing and exits with 12.
 				return p, cmp.Or(a.workflow().StillHolds(ctx, fleet, folder, p), a.workflow().Later(p))
 			},
 			Approve: a.approver(a.textOut(), k),
+			Prepare: func(context.Context) error { return a.saveCaseMoves(p, p.Config.Moves) },
 			Save:    func(plan.Plan) (casefile.Folder, error) { return folder, nil },
 		})
 		return err

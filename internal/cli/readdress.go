@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -47,11 +48,20 @@ func (a *app) saveMoves(moves cluster.Moves) (err error) {
 // unsaveMoves restores the old addresses in salvor.yaml after the rollback of a case.
 func (a *app) unsaveMoves(caseName string) error {
 	_, p, err := a.workflow().OpenPlan(caseName)
-	if err != nil || len(p.Config.Moves) == 0 {
+	if err != nil {
 		return err
 	}
-	if cfg, _ := a.load(); cfg.Cluster != p.Config.Cluster { // a rollback needs no salvor.yaml
+	return a.saveCaseMoves(p, p.Config.Moves.Reverse())
+}
+
+// saveCaseMoves is saveMoves for a stored plan. Such a plan has its own configuration, so
+// salvor.yaml may be missing or describe another cluster.
+func (a *app) saveCaseMoves(p plan.Plan, moves cluster.Moves) error {
+	if len(moves) == 0 {
 		return nil
 	}
-	return a.saveMoves(p.Config.Moves.Reverse())
+	if cfg, _ := a.load(); cfg.Cluster != p.Config.Cluster {
+		return nil
+	}
+	return a.saveMoves(moves)
 }

@@ -37,6 +37,9 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 	if p.Rewinds() {
 		command = diagnose.RestoreCommand(p.Source.ID)
 	}
+	if moves := p.Config.Moves; len(moves) > 0 {
+		command += " --readdress " + moves.String()
+	}
 	return stale(was, s, command, w.Lang)
 }
 
