@@ -3,6 +3,7 @@ package diagnose_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -113,6 +114,19 @@ func TestADBThatWasSentStaysWithItsLog(t *testing.T) {
 			if c.ID == "survivor:m2" && c.Integrity == diagnose.Unusable {
 				t.Errorf("sent %q: m2's own is not used", received)
 			}
+		}
+	}
+}
+
+// The readable pages of a damaged db keep more than a backup that is weeks older.
+func TestPagesOrOldBackup(t *testing.T) {
+	for age, want := range map[time.Duration]string{time.Hour: "salvor plan", 30 * 24 * time.Hour: "salvor recover --source remains:m1"} {
+		w := withoutLogs(stories.Serving().Gone("m2", "m3").Dead("m1")).Snapshot(20)
+		disk := &w.M("m1").Disk.Value
+		disk.Damage = append(disk.Damage, cluster.Damage{Kind: cluster.DamageDB, What: "a torn page"})
+		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-age)
+		if d := diagnose.Diagnose(w.Facts); d.Next != want || !allows(d, diagnose.ActRebuild) || !allows(d, diagnose.ActRestore) {
+			t.Errorf("with a backup %s old: next is %q, want %q; advice: %v", age, d.Next, want, d.Allowed)
 		}
 	}
 }

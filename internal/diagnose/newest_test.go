@@ -129,3 +129,13 @@ func TestDeadLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestCopiedSnapshotIsStillStale(t *testing.T) {
+	for age, want := range map[time.Duration]bool{2 * time.Hour: false, 30 * 24 * time.Hour: true} {
+		w := stories.Serving().Snapshot(40)
+		w.Facts.Hosts[0].Snapshots[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
+		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.BackupStale); got != want {
+			t.Errorf("data %s old in a new file: stale is %v, want %v", age, got, want)
+		}
+	}
+}

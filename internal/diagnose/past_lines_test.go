@@ -235,3 +235,25 @@ func TestAnOldTokenIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
+	for changed, want := range map[time.Duration]diagnose.State{-time.Minute: diagnose.StateHeld, time.Minute: diagnose.StateStopped} {
+		w := stories.Control().Dead("m2")
+		logged := w.Facts.At.Add(-5 * time.Minute)
+		w.SaidAt("m2", "etcd", cluster.SaidPermission, 1, logged)
+		w.M("m2").Start.Value.Changed = logged.Add(changed)
+		if got := diagnose.Diagnose(w.Facts).Members[1].State; got != want {
+			t.Errorf("files changed %s after the line: m2 is %s, want %s", changed, got, want)
+		}
+	}
+}
+
+func TestFaultOfOneMemberDoesNotHoldItsNeighbor(t *testing.T) {
+	w := stories.Control().Dead("m1", "m2")
+	w.Facts.Config.Members[1].Host = "hm1"
+	w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members = append(w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members...), nil
+	w.Said("m1", "etcd", cluster.SaidPermission, 1)
+	if m := diagnose.Diagnose(w.Facts).Members; m[0].State != diagnose.StateHeld || m[1].State != diagnose.StateStopped {
+		t.Errorf("got %v, want m1 held and m2 stopped", m)
+	}
+}

@@ -238,18 +238,24 @@ func findBackupStale(v view) []sighting {
 	limit := v.promised()
 	var newest *backup
 	for _, b := range v.backups() {
-		if v.soundBackup(b) && (newest == nil || b.Modified.After(newest.Modified)) {
+		if v.soundBackup(b) && (newest == nil || b.saved().After(newest.saved())) {
 			newest = &b
 		}
 	}
-	if newest == nil || v.facts.At.Sub(newest.Modified) <= limit {
+	if newest == nil || v.facts.At.Sub(newest.saved()) <= limit {
 		return nil
 	}
 	for _, b := range v.backups() {
-		if b.perhapsSound() && v.facts.At.Sub(b.Modified) <= limit {
+		if b.perhapsSound() && v.facts.At.Sub(b.saved()) <= limit {
 			return nil
 		}
 	}
-	age := v.facts.At.Sub(newest.Modified).Round(time.Minute)
+	age := v.facts.At.Sub(newest.saved()).Round(time.Minute)
 	return []sighting{{newest.id(), []any{age, limit}, []string{fmt.Sprintf("%s was written %s ago, the limit is %s", newest.Path, age, limit)}}}
+}
+
+// saved returns when a snapshot was taken. Copying it changes the file's time, but not the
+// last lease renewal in its data.
+func (b backup) saved() time.Time {
+	return age{renewed: b.Hazards.Value.Renewed}.caps(b.Modified, packing)
 }

@@ -47,10 +47,28 @@ func runWithProgram(m *testing.M) (int, error) {
 
 // TestIntegrationRandomMistakes runs a few seeds, or 300 with SALVOR_EXHAUSTIVE.
 func TestIntegrationRandomMistakes(t *testing.T) {
-	for seed := range uint64(sample.Size(6, 300)) { //nolint:gosec // a small constant
+	for seed := range uint64(sample.Size(2, 300)) { //nolint:gosec // a small constant
 		t.Run(fmt.Sprintf("seed-%03d", seed), func(t *testing.T) {
 			if systemd.Inside(t) {
 				mistakes.Run(t, startUnits(t), seed)
+			}
+		})
+	}
+}
+
+// TestIntegrationKnownMistakes replays the mistakes that public bug reports describe most often.
+func TestIntegrationKnownMistakes(t *testing.T) {
+	all := []int{0, 1, 2}
+	for name, step := range map[string]mistakes.Step{
+		"only-data-dir":       {Mistake: "restore with only --data-dir", Members: []int{0}},
+		"wal-deleted":         {Mistake: "delete the WAL", Members: all},
+		"three-snapshots":     {Mistake: "restore each from its own snapshot", Members: all},
+		"snapshot-over-db":    {Mistake: "copy a snapshot over the db", Members: all},
+		"started-empty-again": {Mistake: "move the data dir aside", Members: all},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if systemd.Inside(t) {
+				mistakes.Replay(t, startUnits(t), []mistakes.Step{step})
 			}
 		})
 	}

@@ -1,7 +1,7 @@
 package mistakes
 
 import (
-	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 
@@ -18,14 +18,34 @@ type trial struct {
 // Run gives a healthy cluster a history, makes one to three mistakes, and recovers it.
 func Run(tb testing.TB, site Site, seed uint64) {
 	tb.Helper()
-	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
-	t.makeHistory()
 	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed always makes the same mistakes
 	all := mistakesOn(site)
-	for range 1 + r.IntN(3) {
-		m, members := all[r.IntN(len(all))], someMembers(r)
-		t.Logf("mistake: %s, members %v", m.name, members)
-		m.do(t, members)
+	steps := make([]Step, 1+r.IntN(3))
+	for i := range steps {
+		steps[i] = Step{all[r.IntN(len(all))].name, someMembers(r)}
+	}
+	Replay(tb, site, steps)
+}
+
+// Step is one mistake, by its name, on some members.
+type Step struct {
+	Mistake string
+	Members []int
+}
+
+// Replay is Run with chosen mistakes.
+func Replay(tb testing.TB, site Site, steps []Step) {
+	tb.Helper()
+	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
+	t.makeHistory()
+	all := mistakesOn(site)
+	for _, s := range steps {
+		i := slices.IndexFunc(all, func(m mistake) bool { return m.name == s.Mistake })
+		if i < 0 {
+			t.Fatalf("unknown mistake %q", s.Mistake)
+		}
+		t.Logf("mistake: %s, members %v", s.Mistake, s.Members)
+		all[i].do(t, s.Members)
 		t.keepWorking()
 	}
 	t.recoverCluster()
