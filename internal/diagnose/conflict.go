@@ -41,6 +41,38 @@ func (v view) offerMembers(cs []Candidate) []Candidate {
 	return cs
 }
 
+// MemberSources returns the data dir of every member as a source, for a restore that names
+// one which the diagnosis has no reason to list.
+func MemberSources(f cluster.Facts) []Candidate { return newView(f).offerMembers(nil) }
+
+// doubtForked takes the proof from the members' disks if a snapshot has an entry that their
+// logs contradict. All disks have then gone back, and other writes have taken its place.
+func (v view) doubtForked(cs []Candidate) {
+	for _, b := range v.backups() {
+		if !v.soundBackup(b) || !slices.ContainsFunc(v.members, func(m memberView) bool { return v.forkedFrom(b, m) }) {
+			continue
+		}
+		doubt := say.New("candidate.forked", b.id())
+		for i, c := range cs {
+			if c.Loss.Proven && (c.Kind == FromDisks || c.Kind == FromSurvivor) {
+				cs[i].Loss.Proven, cs[i].Loss.Doubt = false, &doubt
+			}
+		}
+	}
+}
+
+// forkedFrom reports whether a member has committed a snapshot's last entry in another term.
+// A restore or a new bootstrap counts entries and terms anew, so neither is compared.
+func (v view) forkedFrom(b backup, m memberView) bool {
+	db, log := b.DB.Value, m.facts.Disk.Value.Log.Value
+	otherCluster := age{system: m.facts.Hazards.Value.System}.foreign(age{system: b.Hazards.Value.System})
+	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.ConsistentIndex > settledUpTo(m) {
+		return false
+	}
+	term := log.TermAt(db.ConsistentIndex)
+	return db.Term > 0 && term > 0 && term != db.Term
+}
+
 // uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
 func uncountedLoss() Loss {
 	doubt, unknown := say.New("candidate.other-life"), cluster.Unknown[int64]("there are two histories")

@@ -78,3 +78,26 @@ func TestNextNamesTheSnapshotThatHasMore(t *testing.T) {
 		}
 	}
 }
+
+// All WALs were deleted, and two members got an old snapshot. They serve; the third has more.
+func TestDamagedMemberHasMoreThanTheQuorum(t *testing.T) {
+	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
+	w.M("m3").Process.Value.Running = true
+	w.M("m3").Disk.Value.DB.Value.Revision = 200
+	d := diagnose.Diagnose(w.Facts)
+	if c, _ := d.Chosen(); d.Scenario != diagnose.Rewound || c.Loss.Proven || !strings.HasSuffix(d.Next, ":m3") {
+		t.Errorf("scenario %s, next %q, loss %+v; want a choice, and m3 named", d.Scenario, d.Next, c.Loss)
+	}
+}
+
+func TestSnapshotOfARevertedPast(t *testing.T) {
+	for term, proven := range map[uint64]bool{3: true, 2: false} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(40)
+		db := &w.Facts.Hosts[0].Snapshots[0].DB.Value
+		db.ConsistentIndex, db.Term = 50, term
+		w.M("m1").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 10}}
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromDisks || c.Loss.Proven != proven {
+			t.Errorf("beside a snapshot of term %d, %s is chosen with %+v; want proven %v", term, c.ID, c.Loss, proven)
+		}
+	}
+}

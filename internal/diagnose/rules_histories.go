@@ -144,12 +144,16 @@ func (v view) podsLostByRestore() []sighting {
 func (v view) ownRevision() int64 {
 	own := int64(-1)
 	for _, m := range v.members {
-		if r := revisionOf(m); v.sameLineage(m) && !v.apart(m) && r.OK {
+		if r := revisionOf(m); v.sameLineage(m) && !v.apart(m) && !v.leftWithDB(m) && r.OK {
 			own = max(own, r.Value)
 		}
 	}
 	return own
 }
+
+// leftWithDB reports whether a member beside a quorum has a db that its log does not lead to.
+// It applies nothing, even if it runs, so its db says what the cluster once had.
+func (v view) leftWithDB(m memberView) bool { return v.alive && !m.facts.Live.OK && lostItsLog(m) }
 
 // lead is how far somebody outside may be ahead of the members and prove nothing: they
 // may have written since they were looked at.
@@ -178,7 +182,9 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 		}
 	}
 	for _, m := range v.members {
-		if r := revisionOf(m).Value; v.logless(m) && (r > own+lead || r > own && !moving(m) && v.facts.AskedLast) {
+		r, atRest := revisionOf(m).Value, !moving(m) || v.leftWithDB(m)
+		ahead := r > own+lead || r > own && atRest && v.facts.AskedLast
+		if ahead && (v.logless(m) || v.leftWithDB(m) && v.sameLineage(m)) {
 			note(r, m.cfg.Name)
 		}
 	}

@@ -39,6 +39,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := refusal(f, d, c); err != nil {
 		return Plan{}, err
 	}
+	if cluster.ParseSource(c.Source).Kind == cluster.SourceSurvivor && c.Rewind {
+		d.Candidates = slices.Concat(d.Candidates, diagnose.MemberSources(f))
+	}
 	source, err := pick(d, c)
 	if err != nil {
 		return Plan{}, err

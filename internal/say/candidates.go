@@ -41,6 +41,9 @@ var candidates = map[string]entry{
 	"candidate.other-life": {
 		"the other history may have writes that this one lacks; they are kept, and nobody can count them",
 		"另一段历史中可能有这份数据所没有的写入；它们会被保留在一旁，数量无法统计"},
+	"candidate.forked": {
+		"%[1]s has writes that the members never had or have lost, as when all disks are reverted.",
+		"%[1]s 含有各成员从未有过或已经丢失的写入，例如所有磁盘都被回退过。"},
 	"candidate.log-alone": {
 		"The db of %[1]s belongs to another history than its WAL. Only the WAL is used, so writes that only the db has are lost.",
 		"%[1]s 的 db 与其 WAL 不属于同一段历史。只使用 WAL，因此仅存在于 db 中的写入会丢失。"},

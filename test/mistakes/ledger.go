@@ -30,6 +30,19 @@ type ledger struct {
 	mu           sync.Mutex
 	attempts     int
 	acknowledged writes
+	// states are the sets of writes that a member has served.
+	states []writes
+}
+
+// bestIn returns the largest state that can be made of some writes. A WAL can also hold
+// entries of another history, which no restore can combine with the rest.
+func (l *ledger) bestIn(found writes) (best writes) {
+	for _, state := range l.states {
+		if len(state) > len(best) && len(state.without(found)) == 0 {
+			best = state
+		}
+	}
+	return best
 }
 
 // write writes a new key through a member.
@@ -82,7 +95,7 @@ func (l *ledger) available(site Site) map[string]writes {
 		out, _ := site.Shell(m, search)
 		for line := range strings.Lines(out) {
 			path, keys, _ := strings.Cut(line, " ")
-			if found := l.in(keys); len(found) > 0 {
+			if found := l.bestIn(l.in(keys)); len(found) > 0 {
 				places[fmt.Sprintf("%s of member %d", path, m)] = found
 			}
 		}

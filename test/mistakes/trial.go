@@ -1,6 +1,7 @@
 package mistakes
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -75,6 +76,7 @@ func (t *trial) makeHistory() {
 func (t *trial) write(count int) {
 	for range count {
 		wait.Until(t, "a write", func() error { return t.ledger.write(t.site, 0) })
+		t.ledger.states = append(t.ledger.states, maps.Clone(t.ledger.acknowledged))
 	}
 	for m := range Members {
 		t.must(m, "etcdctl get "+keyPrefix)
@@ -85,10 +87,19 @@ func (t *trial) write(count int) {
 // A write that fails has given the supervisors time to restart what they can.
 func (t *trial) keepWorking() {
 	var wg sync.WaitGroup
+	var failed [Members]error
 	for m := range Members {
-		wg.Go(func() { _ = t.ledger.write(t.site, m) })
+		wg.Go(func() { failed[m] = t.ledger.write(t.site, m) })
 	}
 	wg.Wait()
+	for m := range Members {
+		if failed[m] != nil {
+			continue
+		}
+		if state, err := t.ledger.served(t.site, m); err == nil {
+			t.ledger.states = append(t.ledger.states, state)
+		}
+	}
 }
 
 func (t *trial) must(member int, script string) {
