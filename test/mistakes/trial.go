@@ -2,6 +2,7 @@ package mistakes
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
