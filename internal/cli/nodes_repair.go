@@ -14,9 +14,9 @@ func (a *app) repairNodeCommand() *cobra.Command {
 		Short: "Restore the lost keys and manifests of a control plane node from another node",
 		Long: `Repair gives a kubeadm control plane node the certificates, kubeconfigs and static pod
 manifests that it has lost. It copies the CAs from another node, issues new certificates,
-and adapts that node's manifests. Files that exist stay, except for a certificate or key
-whose other half is lost. If the node has lost its etcd data too, run ` + "`salvor recover`" + `
-afterwards.`,
+adapts that node's manifests, and restarts the static pods. Files that exist stay, except
+for empty ones, and a certificate or key whose other half is lost. If the node has lost
+its etcd data too, run ` + "`salvor recover`" + ` afterwards.`,
 		Args: args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, r *request) (p plan.Plan, err error) {
 		p, r.files, err = r.PlanNodeRepair(ctx, r.fleet, r.args[0], r.name)

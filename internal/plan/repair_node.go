@@ -1,6 +1,12 @@
 package plan
 
 import (
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/run/action"
 	"github.com/salvor-project/salvor/internal/say"
 )
@@ -8,10 +14,54 @@ import (
 // TaskRepairNode gives a control plane node the files that it has lost.
 const TaskRepairNode Task = "repair-node"
 
-// RepairNode makes the plan that writes one stage of files, derived from those of source, to a host.
-func RepairNode(r Rekeying, host, source string) (Plan, error) {
-	if r.files(0); len(r.steps) > 0 {
-		r.then(host, host, action.RestartKubelet{})
+// RepairNode makes the plan that writes one stage of files, derived from those of source, to
+// a host. It restarts the static pods that run there, because a container keeps seeing the
+// deleted file or directory that was mounted into it.
+func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source string) (Plan, error) {
+	if r.files(0); len(r.steps) == 0 {
+		return Compose(TaskRepairNode, r.Config, r.Case, nil)
+	}
+	r.then(host, host, action.RestartKubelet{})
+	serves := false
+	for _, m := range r.Config.Members {
+		if m.Host == host && keepsData(f, d, m) {
+			r.startRepaired(f, m)
+			if serves = alive(d); serves {
+				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
+			}
+		}
+	}
+	h, _ := f.Host(host)
+	for _, role := range cluster.Roles() {
+		if _, runs := h.Node.Kubernetes.Value.Running.Value[string(role)]; runs {
+			r.then(host, string(role)+"."+host, action.RestartComponent{Role: role})
+		}
+	}
+	if serves {
+		r.then(host, host, action.AwaitAPI{})
 	}
 	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, say.New("warning.repair-node", host, source))
+}
+
+// keepsData reports whether a member can start from its disk. One that runs on deleted files
+// must not be stopped here: it may have the only copy of the data.
+func keepsData(f cluster.Facts, d diagnose.Diagnosis, m cluster.Member) bool {
+	facts, _ := f.Member(m.Name)
+	isBad := slices.ContainsFunc(d.Members, func(s diagnose.MemberState) bool { return s.Name == m.Name && slices.Contains(bad(), s.State) })
+	return !isBad && facts.Disk.Value.Log.OK && facts.Disk.Value.DB.OK
+}
+
+// startRepaired starts a member. If it runs, it is restarted only for new certificates.
+func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) {
+	facts, _ := f.Member(m.Name)
+	newCertificates := slices.ContainsFunc(r.Stages[0][m.Host], func(file bundle.File) bool {
+		return filepath.Dir(file.Path) == filepath.Dir(m.Certificates.Peer)
+	})
+	if facts.Process.Value.Running {
+		if !newCertificates {
+			return
+		}
+		r.then(m.Host, m.Name, action.StopMember{Member: m.Name})
+	}
+	r.then(m.Host, m.Name, action.StartMember{Member: m.Name})
 }

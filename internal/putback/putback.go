@@ -64,6 +64,9 @@ type State struct {
 	Aside    string   `json:"aside,omitempty"` // where what was there is now
 }
 
+// Empty is the Why of a file that has lost all its content.
+const Empty = "it is empty"
+
 // Compare holds files against the machine; it changes nothing.
 func Compare(all []Entry) ([]State, error) {
 	out := make([]State, 0, len(all))
@@ -109,6 +112,9 @@ func (e Entry) Compare() State {
 		return differs(err.Error())
 	}
 	if Digest(b) != e.SHA256 {
+		if len(b) == 0 {
+			return differs(Empty)
+		}
 		return differs("content")
 	}
 	var why []string

@@ -40,7 +40,8 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 			continue
 		}
 		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
-		p, err = plan.RepairNode(r, name, source.Name)
+		seen := w.Look(ctx, fleet)
+		p, err = plan.RepairNode(r, seen.Facts, seen.Diagnosis, name, source.Name)
 		return p, r, err
 	}
 	return p, r, advise.With(errors.Join(fmt.Errorf("%w: no other node can provide the files of %s", plan.ErrRefused, name), errors.Join(why...)),
@@ -99,9 +100,13 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 		if last.Link != "" && standing[last.Path].Standing != putback.Missing {
 			continue
 		}
-		if slices.ContainsFunc(group, func(f bundle.File) bool { return standing[f.Path].Standing == putback.Missing }) {
+		if slices.ContainsFunc(group, func(f bundle.File) bool { return isLost(standing[f.Path]) }) {
 			out = append(out, group...)
 		}
 	}
 	return out, nil
 }
+
+// isLost reports whether a file is missing or empty. A kubelet creates an empty file in place
+// of a missing one that a static pod mounts.
+func isLost(s putback.State) bool { return s.Standing == putback.Missing || s.Why == putback.Empty }

@@ -24,7 +24,9 @@ func TestRepairNode(t *testing.T) {
 		})
 		b.run("salvor", "nodes", "repair", host, "--yes")
 	}
+	b.shell("cp-2", ": >/etc/kubernetes/scheduler.conf") // as a kubelet leaves a missing file
 	repair("cp-2", "/etc/kubernetes/pki")
+	b.shell("cp-2", "test -s /etc/kubernetes/scheduler.conf")
 	b.sees("healthy")
 	repair("cp-1", "/etc/kubernetes/* /var/lib/kubelet/pki /var/lib/etcd/member")
 	b.sees("member-lost")
