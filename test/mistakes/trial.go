@@ -1,7 +1,8 @@
 package mistakes
 
 import (
-	"math/rand/v2"
+	"maps"
+	"slices"
 	"sync"
 	"testing"
 
@@ -18,14 +19,34 @@ type trial struct {
 // Run gives a healthy cluster a history, makes one to three mistakes, and recovers it.
 func Run(tb testing.TB, site Site, seed uint64) {
 	tb.Helper()
-	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
-	t.makeHistory()
 	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed always makes the same mistakes
 	all := mistakesOn(site)
-	for range 1 + r.IntN(3) {
-		m, members := all[r.IntN(len(all))], someMembers(r)
-		t.Logf("mistake: %s, members %v", m.name, members)
-		m.do(t, members)
+	steps := make([]Step, 1+r.IntN(3))
+	for i := range steps {
+		steps[i] = Step{all[r.IntN(len(all))].name, someMembers(r)}
+	}
+	Replay(tb, site, steps)
+}
+
+// Step is one mistake, by its name, on some members.
+type Step struct {
+	Mistake string
+	Members []int
+}
+
+// Replay is Run with chosen mistakes.
+func Replay(tb testing.TB, site Site, steps []Step) {
+	tb.Helper()
+	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
+	t.makeHistory()
+	all := mistakesOn(site)
+	for _, s := range steps {
+		i := slices.IndexFunc(all, func(m mistake) bool { return m.name == s.Mistake })
+		if i < 0 {
+			t.Fatalf("unknown mistake %q", s.Mistake)
+		}
+		t.Logf("mistake: %s, members %v", s.Mistake, s.Members)
+		all[i].do(t, s.Members)
 		t.keepWorking()
 	}
 	t.recoverCluster()
@@ -55,6 +76,7 @@ func (t *trial) makeHistory() {
 func (t *trial) write(count int) {
 	for range count {
 		wait.Until(t, "a write", func() error { return t.ledger.write(t.site, 0) })
+		t.ledger.states = append(t.ledger.states, maps.Clone(t.ledger.acknowledged))
 	}
 	for m := range Members {
 		t.must(m, "etcdctl get "+keyPrefix)
@@ -65,10 +87,19 @@ func (t *trial) write(count int) {
 // A write that fails has given the supervisors time to restart what they can.
 func (t *trial) keepWorking() {
 	var wg sync.WaitGroup
+	var failed [Members]error
 	for m := range Members {
-		wg.Go(func() { _ = t.ledger.write(t.site, m) })
+		wg.Go(func() { failed[m] = t.ledger.write(t.site, m) })
 	}
 	wg.Wait()
+	for m := range Members {
+		if failed[m] != nil {
+			continue
+		}
+		if state, err := t.ledger.served(t.site, m); err == nil {
+			t.ledger.states = append(t.ledger.states, state)
+		}
+	}
 }
 
 func (t *trial) must(member int, script string) {
