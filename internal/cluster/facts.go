@@ -136,8 +136,8 @@ type LiveMember struct {
 	Index        uint64 `json:"index"`
 	AppliedIndex uint64 `json:"appliedIndex"`
 	Revision     int64  `json:"revision"`
-	// Idle reports that AppliedIndex and Revision were the same before and after a
-	// linearizable read. Only then do the two describe the same moment.
+	// Idle reports that the member had nothing to apply before and after a linearizable
+	// read. Only then do AppliedIndex and Revision describe the same moment.
 	Idle bool `json:"idle,omitempty"`
 	// Version is that of etcd.
 	Version string `json:"version"`

@@ -76,7 +76,7 @@ type Log struct {
 	RevisionsBeyondDB int64 `json:"revisionsBeyondDB"`
 	// Writes counts the entries of the log that may have changed keys.
 	Writes int64 `json:"writes,omitempty"`
-	// Exact reports that RevisionsBeyondDB is no upper bound.
+	// Exact reports that RevisionsBeyondDB is an exact count.
 	Exact bool `json:"exact,omitempty"`
 	// Whole is false when damage cuts the log before its real end.
 	Whole bool `json:"whole"`

@@ -138,7 +138,8 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 	case !ok && logOutweighsDB(m):
 		doubt := say.New("candidate.log-alone", m.cfg.Name)
 		c.Integrity, c.Revision = Partial, cluster.Is(1+m.facts.Disk.Value.Log.Value.Writes)
-		c.Loss.Proven, c.Loss.Doubt = false, &doubt
+		c.Loss = uncountedLoss()
+		c.Loss.Doubt = &doubt
 		return c
 	case !ok:
 		c.Integrity = Unusable
@@ -255,7 +256,7 @@ func allInLog(m memberView) bool {
 // than a db of another history that was put beside it.
 func logOutweighsDB(m memberView) bool {
 	d := m.facts.Disk.Value
-	return twoLives(m) && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
+	return twoLives(m) && wholeLog(m) && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
 }
 
 // LogAlone reports whether a survivor's data is made from its log, without any db.

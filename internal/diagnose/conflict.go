@@ -79,7 +79,7 @@ func uncountedLoss() Loss {
 	return Loss{Doubt: &doubt, Revisions: unknown, Objects: unknown}
 }
 
-// resolution returns the command that ends a conflict with the least loss, and its source.
+// resolution returns the command that ends a conflict by keeping the most writes, and its source.
 func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
 	if !conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
 		return "", source, false
@@ -121,7 +121,11 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 	// A quorum stands for its members only if they agree.
 	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	superseded, expected := v.superseded(), age{system: v.facts.ExpectedIdentity().KubeSystemUID}
 	for _, c := range d.Candidates {
+		if superseded[c.ID] || c.stored() && expected.foreign(v.ageOf(c)) {
+			continue
+		}
 		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
 		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
 			continue
@@ -150,8 +154,10 @@ func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
 }
 
 // anyOutOfStep reports whether the revisions of two running members cannot come from one
-// log. An entry adds one revision at most, and never takes one back.
+// log. An entry adds one revision at most, and never takes one back. Only idle members are
+// compared, because the others read their revision and their index at different moments.
 func anyOutOfStep(members []memberView) bool {
+	members = idle(members)
 	for _, a := range members {
 		for _, b := range members {
 			early, late := a.facts.Live.Value, b.facts.Live.Value
@@ -164,6 +170,10 @@ func anyOutOfStep(members []memberView) bool {
 		}
 	}
 	return false
+}
+
+func idle(members []memberView) []memberView {
+	return slices.DeleteFunc(slices.Clone(members), func(m memberView) bool { return !m.facts.Live.Value.Idle })
 }
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters

@@ -18,7 +18,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if c, ok := v.keepsMore(d); ok {
 		return "salvor recover --source " + cmdline.QuoteShell(c.ID)
 	}
-	if (d.Scenario == Healthy || d.Scenario == Degraded && !ailing(d.Findings)) && d.FailedJoin() {
+	if d.Scenario == Healthy && d.FailedJoin() {
 		return "salvor recover"
 	}
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
@@ -91,5 +91,10 @@ func (v view) keepsMore(d Diagnosis) (Candidate, bool) {
 	}
 	chosen, _ := d.Chosen()
 	c, ok := d.further()
-	return c, ok && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) && !v.ageOf(chosen).foreign(v.ageOf(c))
+	if !ok || d.Scenario != MajorityLost && d.Scenario != DataDamaged {
+		return c, false
+	}
+	own, its := v.ageOf(chosen), v.ageOf(c)
+	abandoned := own.foreign(its) || own.after(its) || v.superseded()[c.ID]
+	return c, !abandoned
 }

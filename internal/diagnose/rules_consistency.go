@@ -45,8 +45,8 @@ func consistencyRules() []rule {
 				"各成员在 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data counts; `salvor diagnose` prints the command that loses least. A single member that differs is replaced. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`. Upgrade etcd if its version has a known inconsistency bug.",
-				"确定以哪一份数据为准；`salvor diagnose` 会给出损失最小的命令。只有一个成员不一致时替换它，否则用 `salvor restore survivor:MEMBER` 以某个成员的数据重建全部成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data counts; `salvor diagnose` prints the command for the copy with the most writes. A single member that differs is replaced. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`. Upgrade etcd if its version has a known inconsistency bug.",
+				"确定以哪一份数据为准；`salvor diagnose` 会给出保留写入最多的那份数据的命令。只有一个成员不一致时替换它，否则用 `salvor restore survivor:MEMBER` 以某个成员的数据重建全部成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",
@@ -75,15 +75,13 @@ func findDiverged(v view) []sighting {
 // findOutOfStep compares the revisions of idle members with their applied indexes. It needs
 // no hash, so it also works where the data is too large to be hashed.
 func findOutOfStep(v view) []sighting {
-	idle := slices.DeleteFunc(v.with(StateServing), func(m memberView) bool {
-		return !m.facts.Live.Value.Idle || m.facts.Live.Value.AppliedIndex == 0
-	})
-	if !anyOutOfStep(idle) {
+	members := idle(v.with(StateServing))
+	if !anyOutOfStep(members) {
 		return nil
 	}
 	var highest int64
 	var positions []string
-	for _, m := range idle {
+	for _, m := range members {
 		live := m.facts.Live.Value
 		highest = max(highest, live.Revision)
 		positions = append(positions, fmt.Sprintf("%s: revision %d at raft index %d", m.cfg.Name, live.Revision, live.AppliedIndex))

@@ -102,7 +102,7 @@ func findRewound(v view) []sighting {
 	if more, ok := v.bornAnew(own); ok && more.entry == 0 {
 		note(more.revision, more.id)
 	} else if ok {
-		s.evidence = append(s.evidence, fmt.Sprintf("%s has a damaged db and %d committed entries; the cluster %s began empty beside it", more.id, more.entry, v.lineage.Value))
+		s.evidence = append(s.evidence, fmt.Sprintf("%s has a damaged db and %d committed entries; the cluster %s was started anew beside it", more.id, more.entry, v.lineage.Value))
 		if len(s.args) == 0 {
 			s.args = []any{v.lineage.Value, own, more.id, fmt.Sprint("entry ", more.entry)}
 		}
@@ -129,10 +129,11 @@ func findRewound(v view) []sighting {
 	return []sighting{s}
 }
 
-// podsLostByRestore returns the running pods that a cluster does not know after a restore by
-// hand. On other clusters, such pods are more likely to have just been deleted.
+// podsLostByRestore returns the running pods that a cluster does not know right after a restore
+// by hand. At any other time, such pods are more likely to have been force-deleted.
 func (v view) podsLostByRestore() []sighting {
-	if !v.alive || !v.restoredByHand() {
+	inUse := slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && m.facts.Live.Value.Index >= cluster.Young })
+	if !v.alive || !v.restoredByHand() || inUse {
 		return nil
 	}
 	return findPhantoms(v)

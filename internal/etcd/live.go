@@ -54,7 +54,8 @@ func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...clust
 		// A follower may have been behind what was acknowledged before it was asked,
 		// and cannot be after a linearizable read.
 		if later, err := c.Status(ctx); err == nil {
-			later.Idle = later.AppliedIndex == live.AppliedIndex && later.Revision == live.Revision
+			// After it has received a snapshot, a member reports an old applied index.
+			later.Idle = later.AppliedIndex == later.Index && later.AppliedIndex == live.AppliedIndex && later.Revision == live.Revision
 			live = later
 		}
 	}

@@ -269,8 +269,9 @@ func (b *builder) failedJoins() []cluster.MemberEntry {
 // forget removes the failed joins from the member list.
 func (b *builder) forget(needs []StepID) []StepID {
 	for _, e := range b.failedJoins() {
-		through := b.voice()
-		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: strings.Join(e.PeerURLs, ",")}, needs...)}
+		through, urls := b.voice(), strings.Join(e.PeerURLs, ",")
+		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: urls, OnlyUnstarted: true}, needs...)}
+		b.warn("failed-join", urls)
 		if !e.Learner {
 			b.voters--
 		}

@@ -26,7 +26,9 @@ func TestFailedJoinIsRemoved(t *testing.T) {
 		for _, s := range p.Steps {
 			switch a := s.Action.(type) {
 			case action.RemoveMember:
-				removed = append(removed, a.ID)
+				if removed = append(removed, a.ID); !a.OnlyUnstarted {
+					t.Errorf("learner %v: it would be removed even if it has started", learner)
+				}
 			case action.StopMember:
 				t.Errorf("learner %v: the plan stops %s", learner, a.Member)
 			case action.AwaitQuorum:

@@ -26,7 +26,9 @@ func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 		c.Source = p.Source.ID
 	}
 	earlier := diagnose.Diagnose(before)
-	if earlier.Fingerprint() != p.Basis || alive(d) && !alive(earlier) {
+	// A quorum or a disk that has come back may change the operator's mind about the source.
+	dataIsBack := !alive(earlier) && (alive(d) || d.HighestRevision.Value > earlier.HighestRevision.Value)
+	if earlier.Fingerprint() != p.Basis || dataIsBack {
 		return false
 	}
 	was, errBefore := Build(before, earlier, c)

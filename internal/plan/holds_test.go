@@ -32,6 +32,7 @@ func TestHolds(t *testing.T) {
 		"a replacement, and another stops":  {serving().Gone("m3"), serving().Gone("m3").Dead("m2"), "", false},
 		"a restore, and a member stops":     {serving(), serving().Dead("m2"), snapshot, true},
 		"a restore, and the quorum is back": {survivor(), serving(), snapshot, false},
+		"a restore, and a disk is back":     {serving().Gone("m1", "m2", "m3"), survivor().Dead("m1"), snapshot, false},
 		"a restore of a deleted snapshot":   {serving(), stories.Serving().Dead("m2"), snapshot, false},
 	} {
 		t.Run(name, func(t *testing.T) {

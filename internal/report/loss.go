@@ -28,7 +28,7 @@ func (o Options) lossText(l diagnose.Loss) string {
 	case !l.Revisions.OK:
 		parts = append(parts, o.say("loss.unknown", l.Revisions.Why))
 	case l.None() && l.Separate > 0:
-		return o.say("loss.only-separate", l.Separate)
+		parts = append(parts, o.say("loss.none-of-cluster"))
 	case l.None():
 		return o.say("loss.none")
 	case l.NoneKnown():
@@ -40,6 +40,9 @@ func (o Options) lossText(l diagnose.Loss) string {
 	}
 	if !l.NoneKnown() && !l.Since.IsZero() {
 		parts = append(parts, o.say("loss.since", stamp(l.Since)))
+	}
+	if l.Separate > 0 {
+		parts = append(parts, o.say("loss.separate", l.Separate))
 	}
 	if l.Doubt != nil && !l.Proven {
 		parts = append(parts, o.text(*l.Doubt))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/observe"
 	"github.com/salvor-project/salvor/internal/plan"
@@ -36,6 +37,8 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 	command := "salvor recover"
 	if p.Rewinds() {
 		command = diagnose.RestoreCommand(p.Source.ID)
+	} else if !p.Source.Chosen && p.Source.ID != "" {
+		command += " --source " + cmdline.QuoteShell(p.Source.ID)
 	}
 	if moves := p.Config.Moves; len(moves) > 0 {
 		command += " --readdress " + moves.String()

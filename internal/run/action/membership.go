@@ -22,6 +22,8 @@ type RemoveMember struct {
 	Through string     `json:"through"`
 	ID      cluster.ID `json:"id"`
 	Name    string     `json:"name"`
+	// OnlyUnstarted makes the step fail if the member has started since the plan was made.
+	OnlyUnstarted bool `json:"onlyUnstarted,omitempty"`
 }
 
 // Kind implements Action.
@@ -54,11 +56,14 @@ func hasID(list []cluster.MemberEntry, id cluster.ID) bool {
 }
 
 func (a RemoveMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	c, _, err := env.reach(ctx, a.Through)
+	c, list, err := env.reach(ctx, a.Through)
 	if err != nil {
 		return nil, fmt.Errorf("remove member %s: %w", a.Name, err)
 	}
 	defer c.Close()
+	if a.OnlyUnstarted && slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return e.ID == a.ID && e.Name != "" }) {
+		return nil, fmt.Errorf("member %s has started since the plan was made, so it is not removed", a.Name)
+	}
 	if err := c.RemoveMember(ctx, a.ID); err != nil && !errors.Is(err, etcd.ErrNotFound) {
 		return nil, err
 	}

@@ -65,7 +65,9 @@ func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etc
 	defer cancel()
 	list, err := c.MemberList(ctx)
 	if err == nil {
-		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok && m.Name != named.Name {
+		// A restore with only --data-dir lists a cluster's sole member under etcdutl's default URL.
+		sole := len(list) == 1 && len(env.Config.Members) == 1
+		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok && !sole {
 			err = fmt.Errorf("it is in a cluster that does not know %s", named.Name)
 		}
 	}

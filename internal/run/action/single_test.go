@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
-	"github.com/salvor-project/salvor/test/ports"
 )
 
 // oneEtcd describes a real etcd that is a cluster by itself.
@@ -59,7 +59,13 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	stranger.Name = "m3"
 	m.env.Config.Members = append(m.env.Config.Members, stranger)
 	m.refuses(StartMember{Member: "m3", Clients: m.env.Config.Members[0].ClientURLs}, "its cluster has no member with the peer URLs")
-	remove := RemoveMember{Through: "m1", ID: add.NotID}
+	list, err := m.env.listAt(t.Context(), m.env.Config.Members[0].ClientURLs[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	started := list[slices.IndexFunc(list, func(e cluster.MemberEntry) bool { return e.Name != "" })]
+	m.refuses(RemoveMember{Through: "m1", ID: started.ID, OnlyUnstarted: true}, "has started since")
+	remove := RemoveMember{Through: "m1", ID: add.NotID, OnlyUnstarted: true}
 	m.once(remove)
 	m.do(remove)
 }
