@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -113,6 +114,17 @@ func (ms Moves) Replace(text string) string {
 	return text
 }
 
+// Extend returns URLs followed by those that the moves make of them.
+func (ms Moves) Extend(urls []string) []string {
+	out := slices.Clone(urls)
+	for _, url := range urls {
+		if moved := ms.Replace(url); moved != url {
+			out = append(out, moved)
+		}
+	}
+	return out
+}
+
 // isWholeAddress reports whether the characters around a match leave it an address of its own.
 func isWholeAddress(kind, before, after string) bool {
 	is := func(pattern, s string) bool { return regexp.MustCompile(pattern).MatchString(s) }
@@ -143,15 +155,7 @@ func (c Config) Moved(ms Moves) (Config, error) {
 
 // KnownPeerURLs returns the members' peer URLs, and those from before the moves, which are
 // the ones in backups.
-func (c Config) KnownPeerURLs() []string {
-	urls := c.PeerURLs()
-	for _, url := range c.PeerURLs() {
-		if old := c.Moves.Reverse().Replace(url); old != url {
-			urls = append(urls, old)
-		}
-	}
-	return urls
-}
+func (c Config) KnownPeerURLs() []string { return c.Moves.Reverse().Extend(c.PeerURLs()) }
 
 // AddressFacts are the addresses and the node name in a host's files.
 type AddressFacts struct {

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/run/action"
 )
 
 // moved gives members new peer URLs in salvor.yaml and in their flags.
@@ -82,6 +83,9 @@ func TestReaddressOrderAndRollback(t *testing.T) {
 	back, err := plan.Rollback(p, w.Facts, effects, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if s, _ := back.Step("start-member@m2"); s.Action.(action.StartMember).Back.String() != "10.0.1.2=10.0.0.2" {
+		t.Errorf("the rollback does not wait for m2 at its old address: %+v", s.Action)
 	}
 	for order, p := range map[string]plan.Plan{
 		"stop-member@m2-moved fence-component@kube-scheduler.hm2 readdress-files@hm2 restart-kubelet@hm2 start-member@m2 readdress-objects@hm1": p,

@@ -40,6 +40,17 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 	return out
 }
 
+// startAtOldAddresses makes a rollback expect its members at their old addresses. Its
+// configuration has the new ones, at which the hosts are reached.
+func (b *builder) startAtOldAddresses(p Plan) {
+	for i, s := range b.plan.Steps {
+		if a, ok := s.Action.(action.StartMember); ok {
+			a.Back = p.Config.Moves.Reverse()
+			b.plan.Steps[i].Action = a
+		}
+	}
+}
+
 // readdresses reports whether a plan changes addresses in files or in the member list.
 func (p Plan) readdresses() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {

@@ -70,6 +70,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	returning := b.returning(p, members, effects)
 	tried := slices.Concat(back, b.disabledRest, b.startInTurn(returning, back, ""))
 	b.restoreManifests(p, effects)
+	b.startAtOldAddresses(p)
 	b.enableOthers(members, returning, tried)
 	// What the old files can do is not known: nobody waits for an API that they
 	// may be unable to serve, and none stays held back for a member that does

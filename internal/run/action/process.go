@@ -141,6 +141,15 @@ type StartMember struct {
 	// Original is a case that may have rewritten the static pod's manifest; the
 	// one from before returns.
 	Original string `json:"original,omitempty"`
+	// Back are the address changes that a rollback has made in the member's files.
+	Back cluster.Moves `json:"back,omitempty"`
+}
+
+// member returns the member with all URLs at which it may answer once it runs.
+func (a StartMember) member(env Env) (cluster.Member, error) {
+	m, err := env.here(a.Member)
+	m.ClientURLs, m.PeerURLs = a.Back.Extend(m.ClientURLs), a.Back.Extend(m.PeerURLs)
+	return m, err
 }
 
 // Kind implements Action.
@@ -159,7 +168,7 @@ func (a StartMember) Text() say.Text { return say.New("action.start-member", a.M
 
 // done: a process runs the member and its client port accepts.
 func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {
-	m, err := env.here(a.Member)
+	m, err := a.member(env)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -176,7 +185,7 @@ func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {
 // do is safe to repeat: a member that runs is only waited for, and etcd
 // ignores the override once it has data.
 func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	m, err := env.here(a.Member)
+	m, err := a.member(env)
 	if err != nil {
 		return nil, err
 	}
