@@ -84,7 +84,8 @@ func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
 			if a.Role != cluster.RoleAPIServer {
 				want = action.KindAwaitAPI
 			}
-			if p.Undoes == "" && !p.after(before[s.ID], want) {
+			// A rollback and a node's repair bring no new data that would have to be verified first.
+			if p.Undoes == "" && p.Task != TaskRepairNode && !p.after(before[s.ID], want) {
 				return fmt.Errorf("check plan: %s comes before any %s", s.ID, want)
 			}
 		default:

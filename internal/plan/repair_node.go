@@ -15,12 +15,15 @@ import (
 const TaskRepairNode Task = "repair-node"
 
 // RepairNode makes the plan that writes one stage of files, derived from those of source, to
-// a host. It restarts the static pods that run there, because a container keeps seeing the
-// deleted file or directory that was mounted into it.
+// a host. It restarts the static pods there, because a container keeps seeing the deleted
+// file or directory that was mounted into it.
 func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source string) (Plan, error) {
 	if r.files(0); len(r.steps) == 0 {
 		return Compose(TaskRepairNode, r.Config, r.Case, nil)
 	}
+	// A kubelet starts nothing while its API server hangs, so that stops first and starts last.
+	n, _ := r.Config.Node(host)
+	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})
 	serves := false
 	for _, m := range r.Config.Members {
@@ -31,16 +34,30 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 			}
 		}
 	}
-	h, _ := f.Host(host)
-	for _, role := range cluster.Roles() {
-		if _, runs := h.Node.Kubernetes.Value.Running.Value[string(role)]; runs {
+	for _, role := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
+		if n.Component(role) != (cluster.Component{}) {
 			r.then(host, string(role)+"."+host, action.RestartComponent{Role: role})
 		}
 	}
+	r.then(host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer})
 	if serves {
 		r.then(host, host, action.AwaitAPI{})
 	}
 	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, say.New("warning.repair-node", host, source))
+}
+
+// undo returns the actions that take one back. An interrupted repair may have left static
+// pods stopped, so its rollback starts them.
+func (t Task) undo(a action.Action) []action.Action {
+	if t == TaskRepairNode {
+		switch a := a.(type) {
+		case action.DisableComponent:
+			return []action.Action{action.EnableComponent{Role: a.Role}}
+		case action.StopMember:
+			return []action.Action{action.StartMember{Member: a.Member}}
+		}
+	}
+	return action.Undo(a)
 }
 
 // keepsData reports whether a member can start from its disk. One that runs on deleted files

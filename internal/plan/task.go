@@ -97,7 +97,7 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		if effects[s.ID] != EffectHad {
 			continue
 		}
-		for _, a := range action.Undo(s.Action) {
+		for _, a := range p.Task.undo(s.Action) {
 			if same := reflect.DeepEqual(a, s.Action); same && (p.Task == TaskCertificates || p.Task == TaskNewCA) {
 				continue
 			} else if same {
