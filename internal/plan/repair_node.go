@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// TaskRepairNode gives a control plane node the files that it has lost.
+// TaskRepairNode restores the files that a control plane node has lost.
 const TaskRepairNode Task = "repair-node"
 
 // RepairNode makes the plan that writes one stage of files, derived from those of source, to

@@ -119,7 +119,7 @@ func (s *staticPods) expectStart(member int, command string) {
 	s.starting = append(s.starting, member)
 }
 
-// awaitStarts gives the kubelets time to start their members. Like an operator, it does not
+// awaitStarts waits for the kubelets to start their members. Like an operator, it does not
 // wait out a long crash backoff.
 func (s *staticPods) awaitStarts() {
 	s.mu.Lock()
