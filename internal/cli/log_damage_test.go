@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -120,8 +121,12 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	check(t, err)
 	s.configure(func(*cluster.Config) {})
 	s.quiet()
-	end, _ := s.shipped("for the new key")
-	s.restores("newest@end", end)
+	written, _ := s.shipped("for the new key")
+	// The agent may have written its own keys since.
+	var r datadir.Restored
+	if s.document(codeOK, &r, "snapshot", "restore", "vault:newest@end", "--data-dir", s.path("restored")); r.Revision < written {
+		t.Errorf("newest@end has revision %d, want at least %d", r.Revision, written)
+	}
 }
 
 // logState returns the state of the first target as seen without a private key.
