@@ -50,9 +50,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	forbid := func(a, why string, args ...any) {
 		forbidden = append(forbidden, Advice{a, say.New("forbid."+a+"."+why, args...)})
 	}
-	if command, source, ok := v.resolution(d); ok {
-		allow(ActChoose, source.ID, source.Revision.Value, command)
-	}
+	allowed = v.waysForward(d)
 	switch d.Scenario {
 	case Stopped:
 		allow(ActStart)
@@ -60,12 +58,10 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		v.allowReplace(allow)
 		forbid(ActRestartOthers, "quorum")
 	case MajorityLost, DataDamaged:
-		allowed = append(allowed, d.waysBack()...)
 		if _, waits := d.Waiting(); waits {
 			v.allowSearch(d, allow)
 		}
 	case AllLost:
-		allowed = append(allowed, v.withNewerPages(d, d.waysBack())...)
 		v.allowSearch(d, allow)
 	case NoSpace:
 		allow(outOfAlarm(d))
@@ -108,6 +104,17 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		forbid(ActWipe, "evidence")
 	}
 	return allowed, forbidden
+}
+
+// waysForward returns the advice on which data to continue with.
+func (v view) waysForward(d Diagnosis) (out []Advice) {
+	if command, source, ok := v.resolution(d); ok {
+		out = append(out, Advice{ActChoose, say.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
+	}
+	if d.Scenario == MajorityLost || d.Scenario == DataDamaged || d.Scenario == AllLost {
+		out = append(out, v.withNewerPages(d, d.waysBack())...)
+	}
+	return out
 }
 
 // waysBack says what a cluster without a quorum of sound disks is rebuilt from.

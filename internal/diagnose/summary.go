@@ -16,18 +16,7 @@ func (v view) summary(d Diagnosis) say.Text {
 		return v.summaryWithoutData(d)
 	}
 	if s == AllLost && d.Level.Data == DUnknown {
-		if id, ok := d.waitsFor(); ok {
-			return say.New("scenario.newest-unread", len(v.members), id)
-		}
-		if b, ok := v.packed(); ok && b.inPieces() {
-			return say.New("scenario.in-pieces", len(v.members), b.host, b.Path)
-		} else if ok {
-			return say.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
-		}
-		if places := v.unreadPlaces(); len(places) > 0 && !v.vaultHides() {
-			return say.New("scenario.places-unread", len(v.members), some(places))
-		}
-		return say.New("scenario.vault-silent", len(v.members))
+		return v.summaryOfUnreadBackups(d)
 	}
 	if c, _ := v.newerPages(d); c.ID != "" {
 		return say.New("scenario.pages-newer", c.Member)
@@ -82,6 +71,22 @@ func (v view) summary(d Diagnosis) say.Text {
 		return say.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return say.New("scenario." + string(s))
+}
+
+// summaryOfUnreadBackups says which backups could not be read, when no member has data.
+func (v view) summaryOfUnreadBackups(d Diagnosis) say.Text {
+	if id, ok := d.waitsFor(); ok {
+		return say.New("scenario.newest-unread", len(v.members), id)
+	}
+	if b, ok := v.packed(); ok && b.inPieces() {
+		return say.New("scenario.in-pieces", len(v.members), b.host, b.Path)
+	} else if ok {
+		return say.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
+	}
+	if places := v.unreadPlaces(); len(places) > 0 && !v.vaultHides() {
+		return say.New("scenario.places-unread", len(v.members), some(places))
+	}
+	return say.New("scenario.vault-silent", len(v.members))
 }
 
 // summaryWithoutData says what the operator can still try when nothing is recommended.
