@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // oneEtcd describes a real etcd that is a cluster by itself.
