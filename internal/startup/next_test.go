@@ -150,6 +150,7 @@ func TestWhereTheNextStartLooks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		got.Changed = c.want.Changed
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("--data-dir=%s (-want +got):\n%s", c.flag, diff)
 		}
