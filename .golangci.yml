@@ -211,7 +211,7 @@ linters:
       # Immutable tables: each is assigned once, here, and only read.
       - path: ^internal/say/
         linters: [gochecknoglobals]
-        text: ^(unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|errorTexts|pageWords|lines|reasons|added) is a global variable # sentences, one table a file
+        text: ^(addresses|unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|errorTexts|pageWords|lines|reasons|added) is a global variable # sentences, one table a file
       # Families of classes of failure: a list of literals, however long.
       - path: ^internal/diagnose/rules_[a-z_]*\.go$
         linters: [funlen]

@@ -52,7 +52,7 @@ func (t Task) undo(a action.Action) []action.Action {
 	if t == TaskRepairNode {
 		switch a := a.(type) {
 		case action.DisableComponent:
-			return []action.Action{action.EnableComponent{Role: a.Role}}
+			return []action.Action{action.EnableComponent(a)}
 		case action.StopMember:
 			return []action.Action{action.StartMember{Member: a.Member}}
 		}
