@@ -32,7 +32,7 @@ func TestAnActionThatCannotBeReadIsRefused(t *testing.T) {
 func TestEveryActionHasASentence(t *testing.T) {
 	seen := map[string]Action{}
 	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
-		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{HeldUp: true}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
+		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{HeldUp: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
 		SetAside{LogFiles: true}, StopMember{Enabled: true}, SwitchOff{Reboot: true}, SwitchServer{On: true}) {
 		text := a.Text()
 		if other, ok := seen[text.Key]; ok {

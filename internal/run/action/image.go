@@ -48,7 +48,7 @@ func (a Salvage) Text() say.Text {
 	switch {
 	case a.Scattered:
 		return say.New("action.scavenge", a.DB)
-	case a.DB == "":
+	case a.DB == "" && a.WALDir != "":
 		return say.New("action.salvage-log", a.WALDir)
 	case a.WALDir == "":
 		return say.New("action.salvage-alone", a.DB)
