@@ -3,6 +3,7 @@ package startup
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -20,9 +21,12 @@ func (s Start) lastChange(m cluster.Member) (last time.Time) {
 		if cert == "" {
 			continue
 		}
+		paths = append(paths, cert)
 		entries, _ := os.ReadDir(filepath.Dir(cert)) // the keys are usually beside it
 		for _, e := range entries {
-			paths = append(paths, filepath.Join(filepath.Dir(cert), e.Name()))
+			if slices.Contains([]string{".key", ".crt", ".pem"}, filepath.Ext(e.Name())) {
+				paths = append(paths, filepath.Join(filepath.Dir(cert), e.Name()))
+			}
 		}
 	}
 	for _, path := range paths {
