@@ -141,6 +141,11 @@ func TestIntegrationDrillWithTheLog(t *testing.T) {
 	check(t, errors.Join(err, os.WriteFile(s.at("salvor.yaml"), text, 0o600)))
 	s.says(codeFindings, "backup")
 	s.says(codeOK, "drill", "No shipped log goes on from this backup", "!is replayed")
+	// A drill that is slower than earlier ones is a finding, and the machine's load varies.
+	cfg, err := config.Load(s.at("salvor.yaml"))
+	check(t, err)
+	check(t, os.RemoveAll(filepath.Join(cfg.Vault.Targets[0].Dir, "drills")))
+	s.says(codeOK, "drill --history", "no drill yet")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var agent sync.WaitGroup
