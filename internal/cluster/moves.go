@@ -139,8 +139,16 @@ func isWholeAddress(kind, before, after string) bool {
 	return true
 }
 
-// Moved returns the configuration with the new addresses, and with the moves recorded.
+// Moved returns the configuration with the new addresses, and with the moves recorded. It
+// fails if the path of a member's data would change too, since that data would then seem lost.
 func (c Config) Moved(ms Moves) (Config, error) {
+	for _, m := range c.Members {
+		for _, path := range []string{m.DataDir, m.WALDir} {
+			if ms.Mentioned(path) {
+				return c, fmt.Errorf("the path %s contains an old address: rename the directory, and update etcd's flags and salvor.yaml first", path)
+			}
+		}
+	}
 	b, err := json.Marshal(c)
 	var out Config
 	if err == nil {

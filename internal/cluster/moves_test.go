@@ -37,3 +37,15 @@ func TestParseMovesRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestMovedRefusesToRenameData(t *testing.T) {
+	moves := cluster.Moves{{From: "10.0.0.1", To: "10.1.0.1"}}
+	for path, refused := range map[string]bool{"/data/10.0.0.1/etcd": true, "/var/lib/etcd-10.0.0.1": true, "/data/10.0.0.11": false} {
+		for _, m := range []cluster.Member{{Name: "a", DataDir: path}, {Name: "a", DataDir: "/d", WALDir: path}} {
+			_, err := cluster.Config{Members: []cluster.Member{m}}.Moved(moves)
+			if (err != nil) != refused {
+				t.Errorf("data dir %s, WAL %s: got %v, want refused %v", m.DataDir, m.WAL(), err, refused)
+			}
+		}
+	}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/run/action"
 )
 
-// moved gives members new peer URLs in salvor.yaml and in their flags.
+// moved changes the peer URLs of members in salvor.yaml and in their flags.
 func moved(w *stories.World, names ...string) *stories.World {
 	for _, n := range names {
 		urls := []string{"https://new-" + n + ":2380"}

@@ -5,6 +5,7 @@ package say
 func taskTexts() []entry {
 	return []entry{
 		{"%s: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", "%s：请写成 旧=新，两边同为 IPv4 地址、IPv6 地址或域名，例如 10.0.0.11=10.1.0.11"},
+		{"the path %s contains an old address: rename the directory, and update etcd's flags and salvor.yaml first", "路径 %s 中含有旧地址：请先给该目录改名，并更新 etcd 的参数和 salvor.yaml"},
 		{"%s is named twice: to give a host the address of another, move it to a free address first", "%s 出现了两次：要让一台主机使用另一台的地址，请先把它迁到一个空闲地址"},
 		{"a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", "有主机不具备其文件中所写的地址；如果地址已变更，请加上 `--readdress %s`"},
 		{"%s is not a control plane node with etcd as a static pod", "%s 不是以静态 Pod 运行 etcd 的控制面节点"},

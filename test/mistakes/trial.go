@@ -17,7 +17,7 @@ type trial struct {
 	ledger ledger
 }
 
-// Run gives a healthy cluster a history, makes one to three mistakes, and recovers it.
+// Run writes to a healthy cluster, makes one to three mistakes, and recovers it.
 func Run(tb testing.TB, site Site, seed uint64) {
 	tb.Helper()
 	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed always makes the same mistakes

@@ -71,6 +71,15 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	m.do(remove)
 }
 
+// After a restore with only --data-dir, the member list has another peer URL than salvor.yaml.
+func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
+	t.Parallel()
+	m := serving(t)
+	m.env.Config.Members[0].PeerURLs = []string{"http://127.0.0.1:1"}
+	m.do(Canary{Through: "m1", Members: []string{"m1"}, Case: "case"})
+	m.is(RemoveMember{Through: "m1", ID: 1}, Yes)
+}
+
 // TestALearnerThatRunsNeitherCountsNorLeads until it is promoted.
 func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
 	t.Parallel()

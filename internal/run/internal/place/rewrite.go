@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/durable"
 )
 
-// Rewrite gives a file new content, with the same mode and owner. It copies the old content
-// to keep first, unless an earlier attempt has done so.
+// Rewrite replaces the content of a file, and preserves its mode and owner. It first copies
+// the old file to the path keep, unless an earlier attempt has done so.
 func Rewrite(path string, data []byte, keep string) error {
 	info, err := os.Stat(path)
 	if err != nil {
