@@ -18,6 +18,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
+// electionTimeout is etcd's default. With a shorter one, leaders change on a busy machine.
+const electionTimeout = time.Second
+
 // node is a real etcd member in this process.
 type node struct {
 	cluster.Member
@@ -60,13 +63,13 @@ func nodes(t *testing.T, n int) ([]*node, func(i int, initial, state string) err
 		c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{urls[2*i]}, []url.URL{urls[2*i]}
 		c.ListenPeerUrls, c.AdvertisePeerUrls = []url.URL{urls[2*i+1]}, []url.URL{urls[2*i+1]}
 		c.InitialCluster, c.ClusterState = initial, state
-		c.TickMs, c.ElectionMs = 20, 200
+		c.TickMs, c.ElectionMs = 20, uint(electionTimeout.Milliseconds())
 		c.LogLevel, c.LogOutputs = "fatal", []string{filepath.Join(dir, "log")}
 		c.QuotaBackendBytes = 16 << 20
 		c.UnsafeNoFsync = true
 		s, err := embed.StartEtcd(c)
 		if err == nil {
-			out[i].server = s
+			out[i].server, out[i].closed = s, false
 			t.Cleanup(out[i].stop)
 		}
 		return err

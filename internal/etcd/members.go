@@ -132,9 +132,17 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, caught func(context
 	}
 }
 
-// MoveLeader hands the leadership over; the client must be the leader's. It
-// returns when the other member leads.
+// MoveLeader transfers the leadership from the client's member to another. It
+// returns once the client's member no longer leads.
+//
+// Raft silently abandons a transfer that takes longer than one election timeout,
+// and etcd then waits forever. The request is therefore repeated for 15 s.
 func (c *Client) MoveLeader(ctx context.Context, to cluster.ID) error {
-	_, err := c.c.MoveLeader(ctx, uint64(to))
-	return failed(fmt.Sprintf("move leadership to %s", to), err)
+	return failed(fmt.Sprintf("move leadership to %s", to), retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+		_, err := c.c.MoveLeader(ctx, uint64(to))
+		if is(err, rpctypes.ErrGRPCNotLeader) {
+			return nil
+		}
+		return err
+	}))
 }

@@ -3,6 +3,7 @@ package etcd_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -36,9 +37,12 @@ func TestReplace(t *testing.T) {
 	if err := c.RemoveMember(ctx, gone); !errors.Is(err, etcd.ErrNotFound) {
 		t.Errorf("removed twice: %v", err)
 	}
-	// As jq writes the ID of a member that is there.
-	if err := c.RemoveMember(ctx, cluster.ID(all[1].server.Server.MemberID()^1)); !errors.Is(err, etcd.ErrRounded) || errors.Is(err, etcd.ErrNotFound) {
-		t.Errorf("an ID that was rounded: %v", err)
+	// jq rounds IDs to floating-point numbers. The IDs are random, and a few stay the same.
+	present := cluster.ID(all[1].server.Server.MemberID())
+	if rounded := cluster.ID(float64(present)); rounded != present {
+		if err := c.RemoveMember(ctx, rounded); !errors.Is(err, etcd.ErrRounded) || errors.Is(err, etcd.ErrNotFound) {
+			t.Errorf("an ID that was rounded: %v", err)
+		}
 	}
 	e, err := c.AddLearner(ctx, all[3].PeerURLs)
 	if err != nil {
@@ -71,29 +75,42 @@ func TestReplace(t *testing.T) {
 	if err := c.Promote(ctx, e.ID, nil); err != nil {
 		t.Errorf("promoted twice: %v", err)
 	}
-	moveLeader(t, all)
 }
 
-// moveLeader hands the leadership to the new member.
-func moveLeader(t *testing.T, all []*node) {
-	t.Helper()
-	to := cluster.ID(all[3].server.Server.MemberID())
-	for _, m := range all[:2] {
-		c := dial(t, m.Member)
-		s, err := c.Status(t.Context())
-		if err != nil {
+// The new leader is down for longer than an election timeout, so raft abandons
+// the first transfer.
+func TestMoveLeaderRepeatsAnAbandonedTransfer(t *testing.T) {
+	t.Parallel()
+	all, start := nodes(t, 3)
+	initial := cluster.InitialCluster([]cluster.Member{all[0].Member, all[1].Member, all[2].Member})
+	for i := range all {
+		if err := start(i, initial, "new"); err != nil {
 			t.Fatal(err)
 		}
-		if s.Leader != s.MemberID {
-			continue
-		}
-		if err := c.MoveLeader(wait.Context(t), to); err != nil {
-			t.Fatal(err)
-		}
-		if s, err = c.Status(t.Context()); err != nil || s.Leader != to {
-			t.Errorf("leader %s, want %s (%v)", s.Leader, to, err)
-		}
-		return
 	}
-	t.Error("neither old member leads")
+	<-all[2].server.Server.ReadyNotify()
+	to := cluster.ID(all[2].server.Server.MemberID())
+	all[2].stop()
+	leader := -1
+	wait.For(t, "a leader among the other two", func() bool {
+		leader = slices.IndexFunc(all[:2], func(m *node) bool { return m.server.Server.Leader() == m.server.Server.MemberID() })
+		return leader >= 0
+	})
+
+	c, ctx := dial(t, all[leader].Member), wait.Context(t)
+	moved := make(chan error, 1)
+	go func() { moved <- c.MoveLeader(ctx, to) }()
+	time.Sleep(2 * electionTimeout)
+	if err := start(2, initial, "existing"); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-moved; err != nil {
+		t.Fatal(err)
+	}
+	if s := all[leader].server.Server; s.Leader() == s.MemberID() {
+		t.Error("the old leader still leads")
+	}
+	if err := c.MoveLeader(ctx, to); err != nil {
+		t.Errorf("on a member that no longer leads: %v", err)
+	}
 }
