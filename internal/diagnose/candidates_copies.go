@@ -49,12 +49,13 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 		c.LastTerm, c.LastIndex = d.Log.Value.ReachTerm, d.Log.Value.ReachIndex
 	}
 	c.Revision = cluster.Is(revision)
-	c.Loss = Loss{Since: d.Modified, Revisions: cluster.Unknown[int64]("%s", highest.Why), Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
+	c.Loss = Loss{Since: d.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Why), Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
 	if highest.OK {
 		c.Loss.Revisions = cluster.Is(max(0, highest.Value-revision))
 	}
 	doubt := say.New("candidate.copy-doubt", f.Path)
 	c.Loss.Doubt = &doubt
+	c.dateByData(f.Renewed)
 	return c
 }
 

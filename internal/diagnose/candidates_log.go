@@ -38,7 +38,7 @@ func (v view) behindShipped(c Candidate) bool {
 func (v view) dateReplayed(c *Candidate) {
 	at, replayed := cluster.ReplayedAt(c.Path)
 	if replayed {
-		c.At, c.Loss.Since = at, at
+		c.date(at)
 	}
 	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
 		return

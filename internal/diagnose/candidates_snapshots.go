@@ -157,14 +157,22 @@ func snapshotID(host, path string) string {
 	return cluster.Source{Kind: cluster.SourceSnapshot, Host: host, Name: path}.String()
 }
 
-// dateByData moves a snapshot's time back to the last lease renewal in its data, because
-// copying a file changes its modification time. A replayed log has an exact time already.
-func (v view) dateByData(c *Candidate) {
+// dateByData replaces a file's time by the last lease renewal in its data, if that is known,
+// because copying a file changes its time. A file that was written right after the renewal
+// is the original.
+func (c *Candidate) dateByData(renewed time.Time) {
 	_, replayed := cluster.ReplayedAt(c.Path)
-	if renewed := v.ageOf(*c).renewed; !replayed && later(c.At, renewed) {
-		c.At, c.Loss.Since = renewed, renewed
+	switch {
+	case replayed || renewed.IsZero():
+	case later(c.At, renewed):
+		c.date(renewed)
+	default:
+		c.date(c.At)
 	}
 }
+
+// date sets the time of a candidate's data, from better evidence than a file's time.
+func (c *Candidate) date(at time.Time) { c.At, c.Loss.Since, c.Loss.SinceIsFileTime = at, at, false }
 
 // onlyByName returns an intact snapshot that is not recommended only because it lists
 // other members, as it does after a move to new machines.
@@ -205,7 +213,7 @@ func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 }
 
 func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]) Loss {
-	l := Loss{Since: s.Modified, Revisions: cluster.Unknown[int64]("%s", highest.Why),
+	l := Loss{Since: s.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Why),
 		Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
 	if highest.OK {
 		l.Revisions = cluster.Is(max(0, highest.Value-s.DB.Value.Revision))

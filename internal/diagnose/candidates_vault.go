@@ -212,7 +212,8 @@ func (v view) cautionAll(all []Candidate) {
 			if c.Kind == FromSnapshot && (!dated[c.ID] || b.Created.After(c.At)) {
 				// The file is as old as its fetching, its data as the last backup
 				// of that content.
-				c.At, c.Loss.Since, dated[c.ID] = b.Created, b.Created, true
+				c.date(b.Created)
+				dated[c.ID] = true
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
 		if c.Kind == FromSnapshot { // a survivor's log has more than its db, which was read
-			v.dateByData(&d.Candidates[i])
+			d.Candidates[i].dateByData(v.ageOf(c).renewed)
 			d.Candidates[i].Loss.Running = v.witnesses(v.hazardsOf(c).Value)
 		}
 	}

@@ -139,3 +139,15 @@ func TestCopiedSnapshotIsStillStale(t *testing.T) {
 		}
 	}
 }
+
+func TestAFileTimeIsMarkedAsSuch(t *testing.T) {
+	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(40)
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); !c.Loss.SinceIsFileTime {
+		t.Errorf("a snapshot without leases: %+v", c.Loss)
+	}
+	snapshot := &w.Facts.Hosts[0].Snapshots[0]
+	snapshot.Hazards = cluster.Is(cluster.Hazards{Renewed: snapshot.Modified.Add(-time.Second)})
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Loss.SinceIsFileTime || !c.Loss.Since.Equal(snapshot.Modified) {
+		t.Errorf("a snapshot whose leases confirm its time: %+v", c.Loss)
+	}
+}

@@ -201,6 +201,9 @@ type Loss struct {
 	Separate int64 `json:"separate,omitempty"`
 	// Since is the moment from which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
+	// SinceIsFileTime is true when Since is only the modification time of a file. If that file
+	// is a copy, its data is older.
+	SinceIsFileTime bool `json:"sinceIsFileTime,omitempty"`
 	// Proven is true when no acknowledged write outside this count can exist.
 	Proven bool `json:"proven"`
 	// Doubt says what stands between the count and a proof.

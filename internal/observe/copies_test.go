@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestMovedAsideIsFound: a data dir that somebody has moved out of the way, or that
@@ -72,6 +73,29 @@ func TestMovedAsideIsFound(t *testing.T) {
 	}
 	if c, ok := diagnose.Diagnose(look()).Chosen(); ok {
 		t.Errorf("a broken copy is chosen: %+v", c)
+	}
+}
+
+func TestACopyIsDatedByItsData(t *testing.T) {
+	t.Parallel()
+	s := newSaver(t)
+	renewed := time.Now().Add(-30 * 24 * time.Hour).Truncate(time.Second)
+	lease := `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kube-scheduler","namespace":"kube-system"},` +
+		`"spec":{"holderIdentity":"h","renewTime":"` + renewed.UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`
+	if _, err := s.client.Put(wait.Context(t), "/registry/leases/kube-system/kube-scheduler", lease); err != nil {
+		t.Fatal(err)
+	}
+	s.save("x.db", time.Hour) // etcd commits its db for a snapshot
+	s.stop()
+	data := s.cfg.Members[0].DataDir
+	if err := errors.Join(os.CopyFS(data+".bak", os.DirFS(data)), os.RemoveAll(data)); err != nil {
+		t.Fatal(err)
+	}
+
+	h, _ := s.facts(wait.StallLimit)
+	c, _ := diagnose.Diagnose(cluster.Facts{At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}}).Chosen()
+	if c.Kind != diagnose.FromCopy || !c.At.Equal(renewed) || !c.Loss.Since.Equal(renewed) || c.Loss.SinceIsFileTime {
+		t.Errorf("want the copy with data of %s, got %+v", renewed, c)
 	}
 }
 

@@ -39,7 +39,11 @@ func (o Options) lossText(l diagnose.Loss) string {
 		parts = append(parts, o.say("loss.revisions", l.Revisions.Value))
 	}
 	if !l.NoneKnown() && !l.Since.IsZero() {
-		parts = append(parts, o.say("loss.since", stamp(l.Since)))
+		key := "loss.since"
+		if l.SinceIsFileTime {
+			key = "loss.since-file-time"
+		}
+		parts = append(parts, o.say(key, stamp(l.Since)))
 	}
 	if l.Separate > 0 {
 		parts = append(parts, o.say("loss.separate", l.Separate))

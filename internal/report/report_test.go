@@ -288,6 +288,11 @@ func TestTimes(t *testing.T) {
 	if got.RPOAtMost == nil || *got.RPOAtMost != 900 || got.RPOMet == nil || *got.RPOMet {
 		t.Errorf("a snapshot of 15 minutes ago: %+v", got)
 	}
+	undated := allLost()
+	undated.Plan.Loss.SinceIsFileTime = true
+	if got = Report(undated, Options{}).Times; got.RPOAtMost != nil || got.RPOMet != nil {
+		t.Errorf("an RPO is claimed from a file's time: %+v", got)
+	}
 }
 
 // TestRuns reads a journal in which a connection breaks (a), a step fails
