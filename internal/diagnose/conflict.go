@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"math"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -117,7 +118,7 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 	return "", source, false
 }
 
-// fullest returns the usable source with the highest revision, the first of equals.
+// fullest returns the usable source with the most writes, the first of equals.
 func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 	// A quorum stands for its members only if they agree.
 	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
@@ -130,12 +131,17 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
 			continue
 		}
-		if c.Revision.OK && (!found || c.Revision.Value > best.Revision.Value) {
+		if c.Revision.OK && (!found || writesAhead(c.Revision.Value, best.Revision.Value) > 0) {
 			best, found = c, true
 		}
 	}
 	return best, found
 }
+
+// writesAhead returns by how many writes revision a is ahead of b, in two histories of one
+// cluster. A restore can raise the revision without a write: Salvor and the manuals of etcd and
+// Kubernetes all add one billion. Whole billions are therefore left out of the difference.
+func writesAhead(a, b int64) int64 { return int64(math.Remainder(float64(a-b), raised)) }
 
 // onlyReplacements reports whether some members have to be replaced, and all others serve.
 func onlyReplacements(d Diagnosis) bool {

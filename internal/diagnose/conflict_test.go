@@ -29,6 +29,8 @@ func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 		"read while applying":         {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
 		"same index, other revision":  {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
 		"later index, lower revision": {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
+		"raised, with fewer writes":   {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"raised, with more writes":    {positions(true, [3]int64{90, 90, 1_000_000_095}, [3]uint64{101, 101, 101}), "salvor restore survivor:m3"},
 		"more revisions than entries": {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
