@@ -93,7 +93,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The CA {{ $labels.subject }} ends within 180 days."
-          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/CA.md#rotation-while-all-runs"
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/CA.md#rotate-the-cluster-ca"
       - alert: SalvorEtcdFillsUp
         expr: max by (job, member) (predict_linear(salvor_etcd_db_bytes[1h], 4 * 3600) / salvor_etcd_quota_bytes) > 1
         for: 15m
@@ -114,11 +114,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last drill has failed, or shows a regression."
-          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#the-trend"
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#results-and-findings"
       - alert: SalvorDrillOverdue
         expr: max by (job) (salvor_drill_overdue_seconds) > 7200
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "A drill is two hours overdue."
-          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#by-schedule"
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/DRILL.md#schedule-drills"

@@ -119,7 +119,7 @@ func TestHazardTable(t *testing.T) {
 		known[string(c)] = true
 	}
 	told, numbers := map[string]bool{}, 0
-	_, text, _ := strings.Cut(string(b), "\n## What lies in the data")
+	_, text, _ := strings.Cut(string(b), "\n## Hazards after a restore")
 	named := regexp.MustCompile("`([a-z0-9]+(?:-[a-z0-9]+)+)`")
 	for line := range strings.Lines(text) {
 		found := named.FindAllStringSubmatch(line, -1)
