@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -113,7 +113,7 @@ type running struct {
 // agent starts one, with a configuration and a memory of its own.
 func (k *keeping) agent(i int, o orders, change func(*cluster.Backup)) *running {
 	k.t.Helper()
-	r := &running{keeping: k, address: "http://" + freeAddress(k.t), log: k.path(fmt.Sprint(i, ".log"))}
+	r := &running{keeping: k, address: fmt.Sprint("http://127.0.0.1:", ports.Free(k.t)), log: k.path(fmt.Sprint(i, ".log"))}
 	k.configure(func(c *cluster.Config) {
 		c.Backup.Listen, c.Backup.WebhookFile, c.Backup.StateDir = strings.TrimPrefix(r.address, "http://"), k.path("hook"), k.path(fmt.Sprint("agent", i))
 		change(c.Backup)
@@ -261,14 +261,6 @@ func TestAgentProvesWhatWasNeverProven(t *testing.T) {
 	if info, err := os.Stat(k.path("agent", "scratch")); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the scratch folder: %v, %v", info, err)
 	}
-}
-
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func get(url string) (string, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 var day = 24 * time.Hour
@@ -163,12 +165,7 @@ func TestServedReadsAnExpiredCertificateOfAServerThatRefusesUs(t *testing.T) {
 }
 
 func TestServedSaysWhyItSawNothing(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	_ = l.Close()
+	address := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	for url, want := range map[string]string{
 		"https://" + address: "connection refused",
 		"http://" + address:  "not an https URL",

@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -50,13 +51,7 @@ func listen(t *testing.T, serve func(net.Conn)) Address {
 
 func TestMachinesThatDoNotAnswer(t *testing.T) {
 	t.Parallel()
-	closed := listen(t, nil)
-	closed.Port, _ = strconv.Atoi(func() string {
-		l, _ := net.Listen("tcp", "127.0.0.1:0")
-		defer l.Close()
-		_, p, _ := net.SplitHostPort(l.Addr().String())
-		return p
-	}())
+	closed := Address{Host: "127.0.0.1", Port: ports.Free(t)}
 	say := func(text string, end bool) func(net.Conn) {
 		return func(c net.Conn) {
 			_, _ = io.WriteString(c, text)

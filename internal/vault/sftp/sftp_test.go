@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -52,16 +53,8 @@ func start(t *testing.T) *server {
 	s.key = filepath.Join(s.dir, "client")
 	client := s.newKey(t, "client")
 	s.write(t, "authorized", string(ssh.MarshalAuthorizedKey(client)))
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.addr = l.Addr().String()
-	l.Close()
-	_, port, err := net.SplitHostPort(s.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := fmt.Sprint(ports.Free(t))
+	s.addr = net.JoinHostPort("127.0.0.1", port)
 	s.known = s.write(t, "known", fmt.Sprintf("[127.0.0.1]:%s %s", port, ssh.MarshalAuthorizedKey(host)))
 	conf := s.write(t, "conf", fmt.Sprintf("ListenAddress 127.0.0.1\nPort %s\nHostKey %s/host\nAuthorizedKeysFile %s/authorized\n"+
 		"PidFile none\nUsePAM no\nStrictModes no\nPasswordAuthentication no\nPermitRootLogin yes\nSubsystem sftp internal-sftp\n"+

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -61,11 +62,8 @@ func Start(t testing.TB, lines ...string) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{User: u.Username, Host: "127.0.0.1", Dir: t.TempDir(), log: &log{}}
+	s := &Server{User: u.Username, Host: "127.0.0.1", Port: ports.Free(t), Dir: t.TempDir(), log: &log{}}
 	s.KnownHosts, s.Identity = filepath.Join(s.Dir, "known_hosts"), filepath.Join(s.Dir, "identity")
-	if s.Port, err = freePort(); err != nil {
-		t.Fatal(err)
-	}
 	s.HostKey = WriteKey(t, filepath.Join(s.Dir, "host_key"), "")
 	s.Authorize(t, WriteKey(t, s.Identity, ""))
 	s.write(t, "known_hosts", knownhosts.Line([]string{s.Address()}, s.HostKey)+"\n")
@@ -115,15 +113,6 @@ func (s *Server) await(t testing.TB) {
 		}
 	}
 	t.Fatalf("sshd does not listen:\n%s", s.Log())
-}
-
-func freePort() (int, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port, nil
 }
 
 func (s *Server) write(t testing.TB, name, text string) {
