@@ -96,7 +96,8 @@ func TestIntegrationEtcdWithPasswords(t *testing.T) {
 	r = l.salvor("diagnose")
 	r.want(t, r.code, l.password)
 	must(t, os.WriteFile(l.password, []byte("\ufeffopen sesame\r\n"), 0o600))
-	if d := l.diagnose(); d.Scenario != "healthy" {
+	// Each member's hash needs a login of its own, and bcrypt is slow on a busy machine.
+	if d := l.diagnose(unhurried()...); d.Scenario != "healthy" {
 		t.Errorf("with its password: %+v", d)
 	}
 	l.kill("m2", "m3")

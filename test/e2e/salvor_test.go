@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // result is what one salvor command said.
@@ -61,9 +62,13 @@ type diagnosis struct {
 	Findings []struct{ Code, Severity, Subject string }
 }
 
-func (l *lab) diagnose() diagnosis {
+// unhurried returns the flags for a diagnosis whose speed is not under test. With --hash,
+// the members' hashes may take the whole budget instead of five seconds together.
+func unhurried() []string { return []string{"--budget", wait.StallLimit.String(), "--hash"} }
+
+func (l *lab) diagnose(flags ...string) diagnosis {
 	l.t.Helper()
-	r := l.salvor("diagnose", "-o", "json")
+	r := l.salvor(append([]string{"diagnose", "-o", "json"}, flags...)...)
 	var d diagnosis
 	if err := json.Unmarshal([]byte(r.out), &d); err != nil {
 		l.t.Fatalf("exit %d, %v\n%s\n%s", r.code, err, r.out, r.err)

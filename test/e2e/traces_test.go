@@ -38,7 +38,7 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 		roots = append(roots, filepath.Dir(n.dataDir))
 	}
 	before := touched(t, roots)
-	d := l.diagnose()
+	d := l.diagnose(unhurried()...) // compressing the program for the upload counts against the budget
 	if d.state("m1") != "stopped" || d.state("m2") != "lost" {
 		t.Errorf("nothing was looked at: %+v", d)
 	}
@@ -61,7 +61,7 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 		t.Errorf("the first diagnosis left (-before +after):\n%s", diff)
 	}
 	before = touched(t, roots)
-	l.diagnose()
+	l.diagnose(unhurried()...)
 	if diff := cmp.Diff(before, touched(t, roots)); diff != "" {
 		t.Errorf("the second diagnosis left (-before +after):\n%s", diff)
 	}
