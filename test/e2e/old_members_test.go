@@ -21,6 +21,7 @@ type identity struct {
 // whole gives the identity on which all members agree, and the revision.
 func (l *lab) whole(names ...string) (identity, int64) {
 	l.t.Helper()
+	l.ready(names[0]) // after a linearizable read, a follower has applied all acknowledged writes
 	leader := l.leader(names...)
 	s := l.status(names[0])
 	var list []string
