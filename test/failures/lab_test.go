@@ -158,13 +158,18 @@ func (l *lab) must(err error) {
 	}
 }
 
-// up starts all members and waits until a write succeeds.
+// up starts all members, and waits until a write succeeds and every member has applied it.
 func (l *lab) up(flags ...string) *lab {
 	l.t.Helper()
 	for _, m := range l.cfg.Members {
 		l.start(m.Name, flags...)
 	}
 	l.await("m1")
+	for _, m := range l.cfg.Members { // the write needed only a quorum
+		wait.For(l.t, m.Name+" to serve", func() bool {
+			return etcd.Live(wait.Context(l.t), m, l.cfg.Client).Value.Linearizable.Value
+		})
+	}
 	return l
 }
 
