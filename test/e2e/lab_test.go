@@ -18,7 +18,7 @@ import (
 
 const (
 	heartbeat = 50 * time.Millisecond
-	election  = 500 * time.Millisecond
+	election  = time.Second // etcd's default; with less, leaders change on a busy machine
 )
 
 // node is one member of a lab: what its etcd is told and where its host's

@@ -100,7 +100,7 @@ func (l *lab) flags(n string, more ...string) []string {
 	}
 	own := []string{"--name=" + n, "--data-dir=" + m.DataDir, "--listen-client-urls=" + m.ClientURLs[0], "--advertise-client-urls=" + m.ClientURLs[0],
 		"--listen-peer-urls=" + peers, "--initial-advertise-peer-urls=" + m.PeerURLs[0], "--initial-cluster=" + cluster.InitialCluster(l.cfg.Members),
-		"--initial-cluster-token=failures", "--heartbeat-interval=50", "--election-timeout=500", "--logger=zap", "--log-outputs=stderr"}
+		"--initial-cluster-token=failures", "--heartbeat-interval=50", "--election-timeout=1000", "--logger=zap", "--log-outputs=stderr"}
 	return append(own, more...)
 }
 

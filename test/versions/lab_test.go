@@ -77,7 +77,7 @@ func (s *server) start(t *testing.T) {
 		"--listen-client-urls", s.client, "--advertise-client-urls", s.client,
 		"--listen-peer-urls", s.peer, "--initial-advertise-peer-urls", s.peer,
 		"--initial-cluster", s.initial, "--initial-cluster-token", s.token, "--initial-cluster-state", "new",
-		"--heartbeat-interval", "50", "--election-timeout", "500", "--logger", "zap", "--log-outputs", "stderr"}
+		"--heartbeat-interval", "50", "--election-timeout", "1000", "--logger", "zap", "--log-outputs", "stderr"}
 	if s.hasV2() {
 		args = append(args, "--enable-v2") // as kubespray has it
 	}
