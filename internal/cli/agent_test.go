@@ -171,9 +171,8 @@ func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	k := newKeeping(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
-	o := orders{TurnTTL: 3 * time.Second}
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
-	first := k.agent(0, o, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
+	first := k.agent(0, orders{TurnTTL: 3 * time.Second}, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
 	var upload string
 	k.eventually(func() error {
 		found, err := filepath.Glob(k.path("disk1", "backups", "*", "*etcd.snapshot.*"))
@@ -187,7 +186,7 @@ func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	if exists(k.path("disk1", "backups", upload, "manifest.json")) {
 		t.Fatal("the upload was done before it was stopped: this proves nothing")
 	}
-	second := k.agent(1, o, yearly)
+	second := k.agent(1, orders{}, yearly) // with the default TTL, so that a busy machine does not cost it the turn
 	k.eventually(second.well)
 	second.stop()
 	before := k.tree("disk1")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestTurn(t *testing.T) {
+	t.Parallel()
 	n := run(t, 1)[0]
 	dial := func() *etcd.Client {
 		c, err := etcd.Dial(t.Context(), n.ClientURLs, cluster.TLS{})
@@ -21,16 +22,17 @@ func TestTurn(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 		return c
 	}
-	const key, ttl = "/salvor/turn", 2 * time.Second
+	// Only the second turn has to expire. The others must outlast any pause of this process.
+	const key, ttl, long = "/salvor/turn", 4 * time.Second, wait.StallLimit
 	a, b := dial(), dial()
-	first, err := a.Take(t.Context(), key, "first", ttl)
+	first, err := a.Take(t.Context(), key, "first", long)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := b.Take(t.Context(), key, "second", ttl); !errors.Is(err, etcd.ErrTaken) || !strings.Contains(err.Error(), "first") {
 		t.Fatalf("got %v, want to hear that first has it", err)
 	}
-	if until, err := first.Fence(t.Context()); err != nil || time.Until(until) > ttl || time.Until(until) <= 0 {
+	if until, err := first.Fence(t.Context()); err != nil || time.Until(until) > long || time.Until(until) <= 0 {
 		t.Fatalf("fence until %v, %v", until, err)
 	}
 	if err := first.End(t.Context()); err != nil {
@@ -54,7 +56,7 @@ func TestTurn(t *testing.T) {
 	}
 	var third *etcd.Turn
 	for last := range wait.Attempts() {
-		if third, err = a.Take(t.Context(), key, "third", ttl); err == nil {
+		if third, err = a.Take(t.Context(), key, "third", long); err == nil {
 			break
 		}
 		if !errors.Is(err, etcd.ErrTaken) || last {
