@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,19 +58,19 @@ func TestReplace(t *testing.T) {
 	}
 	initial := cluster.InitialCluster([]cluster.Member{all[0].Member, all[1].Member, all[3].Member})
 	promoted := make(chan error, 1)
-	asked := 0
+	var asked atomic.Uint64
 	go func() {
-		promoted <- c.Promote(ctx, e.ID, func(context.Context) uint64 { asked++; return uint64(asked) })
+		promoted <- c.Promote(ctx, e.ID, func(context.Context) uint64 { return asked.Add(1) })
 	}()
 	// Promote has to wait for a learner that has not even started.
-	time.Sleep(500 * time.Millisecond)
+	wait.For(t, "the first promotion to be refused", func() bool { return asked.Load() > 0 || len(promoted) > 0 })
 	if err := start(3, initial, "existing"); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-promoted; err != nil {
 		t.Fatal(err)
 	}
-	if asked == 0 {
+	if asked.Load() == 0 {
 		t.Error("the learner was promoted before it was there")
 	}
 	if err := c.Promote(ctx, e.ID, nil); err != nil {
