@@ -160,8 +160,11 @@ func checkStopped(t *testing.T, r run) {
 }
 
 func checkMemberLost(t *testing.T, r run) {
-	if present(r.c.DataDir("m3")) || !r.serves(t, "m1") {
-		t.Error("m3's data dir is there, or m1 does not serve")
+	if present(r.c.DataDir("m3")) {
+		t.Error("m3's data dir is there")
+	}
+	if err := r.c.readyThrough(soon(t), "m1"); err != nil {
+		t.Errorf("m1 does not serve: %v", err)
 	}
 	if s := r.w.Stats(); s.LongestPause > 2*election+500*time.Millisecond {
 		t.Errorf("the writer stopped for %s", s.LongestPause)

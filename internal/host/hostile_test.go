@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/hosttest"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // saying is a machine whose sessions say something and then end, or wait.
@@ -49,8 +50,12 @@ func TestDialHostile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			timeout := wait.StallLimit
+			if c.want == "deadline" { // in the other cases it must not expire first
+				timeout = 300 * time.Millisecond
+			}
 			_, err := host.Dial(t.Context(), saying(c.what, c.wait), host.DialOptions{
-				Version: hosttest.Version, StateDir: "/x", HelloTimeout: 300 * time.Millisecond, CancelGrace: 10 * time.Millisecond,
+				Version: hosttest.Version, StateDir: "/x", HelloTimeout: timeout, CancelGrace: 10 * time.Millisecond,
 			})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Error(err)
@@ -109,7 +114,11 @@ func relayHostile(t *testing.T, odd host.Transport, want string) {
 	if err := os.WriteFile(dir+"/src", []byte("data"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := host.Dial(t.Context(), odd, host.DialOptions{Version: hosttest.Version, StateDir: dir, IdleTimeout: time.Second})
+	idle := wait.StallLimit
+	if want == host.ErrIdle.Error() { // in the other cases it must not expire first
+		idle = time.Second
+	}
+	c, err := host.Dial(t.Context(), odd, host.DialOptions{Version: hosttest.Version, StateDir: dir, IdleTimeout: idle})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -74,7 +75,11 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: 300 * time.Millisecond}})
+			limit := wait.StallLimit
+			if strings.HasSuffix(c.want, "within 300ms") { // in the other cases it must not expire first
+				limit = 300 * time.Millisecond
+			}
+			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
 			_, err := m.Start(t.Context(), "host", "digest")
 			wants(t, name, err, nil, "cp-1", c.want)
 		})
