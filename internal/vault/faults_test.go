@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault"
@@ -101,8 +102,14 @@ func (h hangs) Put(ctx context.Context, key string, r io.Reader, o target.PutOpt
 
 // TestSlowTargetIsLetGoAndCompletedLater: the others are not stopped, and the
 // copy is finished from them, from where it stopped.
+// This test and those of hanging targets use a fake clock, so that a busy disk does
+// not make the healthy targets too slow as well.
 func TestSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testSlowTargetIsLetGoAndCompletedLater)
+}
+
+func testSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 	w := newWorld(t, 3)
 	on := new(atomic.Bool)
 	on.Store(true)
@@ -138,6 +145,10 @@ func TestSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 
 func TestHangingTargetStopsNobody(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testHangingTargetStopsNobody)
+}
+
+func testHangingTargetStopsNobody(t *testing.T) {
 	w := newWorld(t, 2)
 	until := make(chan struct{})
 	defer close(until)
@@ -165,6 +176,10 @@ func (d deaf) Get(ctx context.Context, key string, offset, length int64) (io.Rea
 
 func TestTargetThatHangsAtCommit(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testTargetThatHangsAtCommit)
+}
+
+func testTargetThatHangsAtCommit(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Quiet = 3 * time.Second
 	until := make(chan struct{})
