@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -113,7 +113,7 @@ type running struct {
 // agent starts one, with a configuration and a memory of its own.
 func (k *keeping) agent(i int, o orders, change func(*cluster.Backup)) *running {
 	k.t.Helper()
-	r := &running{keeping: k, address: "http://" + freeAddress(k.t), log: k.path(fmt.Sprint(i, ".log"))}
+	r := &running{keeping: k, address: fmt.Sprint("http://127.0.0.1:", ports.Free(k.t)), log: k.path(fmt.Sprint(i, ".log"))}
 	k.configure(func(c *cluster.Config) {
 		c.Backup.Listen, c.Backup.WebhookFile, c.Backup.StateDir = strings.TrimPrefix(r.address, "http://"), k.path("hook"), k.path(fmt.Sprint("agent", i))
 		change(c.Backup)
@@ -171,9 +171,8 @@ func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	k := newKeeping(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
-	o := orders{TurnTTL: 3 * time.Second}
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
-	first := k.agent(0, o, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
+	first := k.agent(0, orders{TurnTTL: 3 * time.Second}, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
 	var upload string
 	k.eventually(func() error {
 		found, err := filepath.Glob(k.path("disk1", "backups", "*", "*etcd.snapshot.*"))
@@ -187,7 +186,7 @@ func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	if exists(k.path("disk1", "backups", upload, "manifest.json")) {
 		t.Fatal("the upload was done before it was stopped: this proves nothing")
 	}
-	second := k.agent(1, o, yearly)
+	second := k.agent(1, orders{}, yearly) // with the default TTL, so that a busy machine does not cost it the turn
 	k.eventually(second.well)
 	second.stop()
 	before := k.tree("disk1")
@@ -261,14 +260,6 @@ func TestAgentProvesWhatWasNeverProven(t *testing.T) {
 	if info, err := os.Stat(k.path("agent", "scratch")); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the scratch folder: %v, %v", info, err)
 	}
-}
-
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func get(url string) (string, error) {

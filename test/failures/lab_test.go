@@ -100,7 +100,7 @@ func (l *lab) flags(n string, more ...string) []string {
 	}
 	own := []string{"--name=" + n, "--data-dir=" + m.DataDir, "--listen-client-urls=" + m.ClientURLs[0], "--advertise-client-urls=" + m.ClientURLs[0],
 		"--listen-peer-urls=" + peers, "--initial-advertise-peer-urls=" + m.PeerURLs[0], "--initial-cluster=" + cluster.InitialCluster(l.cfg.Members),
-		"--initial-cluster-token=failures", "--heartbeat-interval=50", "--election-timeout=500", "--logger=zap", "--log-outputs=stderr"}
+		"--initial-cluster-token=failures", "--heartbeat-interval=50", "--election-timeout=1000", "--logger=zap", "--log-outputs=stderr"}
 	return append(own, more...)
 }
 
@@ -158,13 +158,18 @@ func (l *lab) must(err error) {
 	}
 }
 
-// up starts all members and waits until a write succeeds.
+// up starts all members, and waits until a write succeeds and every member has applied it.
 func (l *lab) up(flags ...string) *lab {
 	l.t.Helper()
 	for _, m := range l.cfg.Members {
 		l.start(m.Name, flags...)
 	}
 	l.await("m1")
+	for _, m := range l.cfg.Members { // the write needed only a quorum
+		wait.For(l.t, m.Name+" to serve", func() bool {
+			return etcd.Live(wait.Context(l.t), m, l.cfg.Client).Value.Linearizable.Value
+		})
+	}
 	return l
 }
 

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -50,13 +52,7 @@ func listen(t *testing.T, serve func(net.Conn)) Address {
 
 func TestMachinesThatDoNotAnswer(t *testing.T) {
 	t.Parallel()
-	closed := listen(t, nil)
-	closed.Port, _ = strconv.Atoi(func() string {
-		l, _ := net.Listen("tcp", "127.0.0.1:0")
-		defer l.Close()
-		_, p, _ := net.SplitHostPort(l.Addr().String())
-		return p
-	}())
+	closed := Address{Host: "127.0.0.1", Port: ports.Free(t)}
 	say := func(text string, end bool) func(net.Conn) {
 		return func(c net.Conn) {
 			_, _ = io.WriteString(c, text)
@@ -79,7 +75,11 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: 300 * time.Millisecond}})
+			limit := wait.StallLimit
+			if strings.HasSuffix(c.want, "within 300ms") { // in the other cases it must not expire first
+				limit = 300 * time.Millisecond
+			}
+			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
 			_, err := m.Start(t.Context(), "host", "digest")
 			wants(t, name, err, nil, "cp-1", c.want)
 		})
