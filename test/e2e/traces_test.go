@@ -38,7 +38,7 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 		roots = append(roots, filepath.Dir(n.dataDir))
 	}
 	before := touched(t, roots)
-	d := l.diagnose(unhurried()...) // compressing the program for the upload counts against the budget
+	d := l.diagnose(unhurried()...)
 	if d.state("m1") != "stopped" || d.state("m2") != "lost" {
 		t.Errorf("nothing was looked at: %+v", d)
 	}

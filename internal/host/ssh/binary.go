@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -17,6 +18,8 @@ import (
 // and compressed once.
 type Binary struct {
 	path string
+	// compressed counts the bytes that pack has read, so that compressing counts as progress.
+	compressed byteCounter
 
 	mu     sync.Mutex
 	sha    string
@@ -82,7 +85,7 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 		return nil, fmt.Errorf("read salvor's own binary: %w", err)
 	}
 	var out bytes.Buffer
-	if err := compress(&out, f, codec); err != nil {
+	if err := compress(&out, io.TeeReader(f, &b.compressed), codec); err != nil {
 		return nil, fmt.Errorf("compress salvor's own binary: %w", err)
 	}
 	if from == 0 {
@@ -92,6 +95,14 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 		b.packed[codec] = out.Bytes()
 	}
 	return out.Bytes(), nil
+}
+
+// byteCounter counts the bytes that are written to it.
+type byteCounter struct{ atomic.Int64 }
+
+func (c *byteCounter) Write(p []byte) (int, error) {
+	c.Add(int64(len(p)))
+	return len(p), nil
 }
 
 // The codecs that the far side may be able to read.

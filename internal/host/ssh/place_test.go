@@ -35,8 +35,8 @@ func TestPlacement(t *testing.T) {
 	var told []Placement
 	var m *Transport
 	o.Placed = func(_ string, p Placement) {
-		if moved, travels := m.Travels(); len(told) == 0 && (!travels || moved < p.Sent) {
-			t.Errorf("while it is placed: on its way %v, %d of %d bytes", travels, moved, p.Sent)
+		if moved, travels := m.Travels(); len(told) == 0 && (!travels || moved < p.Size+p.Sent) {
+			t.Errorf("while it is placed: on its way %v, %d of %d bytes", travels, moved, p.Size+p.Sent)
 		}
 		told = append(told, p)
 	}

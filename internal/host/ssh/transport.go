@@ -265,9 +265,14 @@ func (t *Transport) Close() error {
 // it, since this Transport was made.
 func (t *Transport) Spoke() bool { return t.traffic.received.Load() > 0 }
 
-// Travels tells whether the binary is being placed, and how many bytes have moved.
+// Travels reports whether the binary is being placed, and how many bytes have been compressed
+// or transferred.
 func (t *Transport) Travels() (moved int64, travels bool) {
-	return t.traffic.sent.Load() + t.traffic.received.Load(), t.placing.Load()
+	moved = t.traffic.sent.Load() + t.traffic.received.Load()
+	if b := t.opts.Binary; b != nil {
+		moved += b.compressed.Load()
+	}
+	return moved, t.placing.Load()
 }
 
 // Stats tells what the machine has cost so far.
