@@ -28,7 +28,7 @@ const (
 // second.
 const hashSize = 256 << 20
 
-// hashBudget bounds the question where nobody asked for it.
+// hashBudget is how long one member may take, unless the operator asked for the hashes.
 const hashBudget = 5 * time.Second
 
 // hashes asks every member that answers for its hash at the lowest revision of
@@ -54,11 +54,8 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 		return
 	}
 	skipped := wanted.skipped(largest)
-	if wanted != HashAll {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, hashBudget)
-		defer cancel()
-	}
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
 	each(f, func(host int, m *cluster.MemberFacts) {
 		switch {
 		case !comparable(host, m):
@@ -67,7 +64,16 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 		case ctx.Err() != nil: // a scan may still go on elsewhere: none is begun beside it
 			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time was left to ask for it")
 		default:
-			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(ctx, cfg, m.Name, lowest))
+			one := ctx
+			if wanted != HashAll {
+				var cancel context.CancelFunc
+				one, cancel = context.WithTimeout(ctx, hashBudget)
+				defer cancel()
+			}
+			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(one, cfg, m.Name, lowest))
+			if one.Err() != nil {
+				giveUp()
+			}
 		}
 	})
 }
