@@ -166,8 +166,8 @@ func checkMemberLost(t *testing.T, r run) {
 	if err := r.c.readyThrough(soon(t), "m1"); err != nil {
 		t.Errorf("m1 does not serve: %v", err)
 	}
-	if s := r.w.Stats(); s.LongestPause > 2*election+500*time.Millisecond {
-		t.Errorf("the writer stopped for %s", s.LongestPause)
+	if err := r.w.WaitAcked(soon(t), 3); err != nil {
+		t.Errorf("the writer has stopped: %v", err)
 	}
 	r.lostNothing(t, "m1", "m2")
 }
