@@ -143,6 +143,15 @@ func (l *lab) status(name string) cluster.LiveMember {
 	return s
 }
 
+func (l *lab) memberList(name string) []cluster.MemberEntry {
+	l.t.Helper()
+	list, err := l.dial(name).MemberList(wait.Context(l.t))
+	if err != nil {
+		l.t.Fatalf("list the members through %s: %v", name, err)
+	}
+	return list
+}
+
 // leader waits until all named members agree on a leader.
 func (l *lab) leader(names ...string) cluster.ID {
 	l.t.Helper()

@@ -25,7 +25,7 @@ func (l *lab) whole(names ...string) (identity, int64) {
 	leader := l.leader(names...)
 	s := l.status(names[0])
 	var list []string
-	for _, m := range s.Members.Value {
+	for _, m := range l.memberList(names[0]) {
 		list = append(list, m.ID.String()+" "+m.Name)
 	}
 	return identity{s.ClusterID, leader, strings.Join(list, ", "), s.Term}, s.Revision

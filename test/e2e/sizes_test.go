@@ -18,7 +18,7 @@ func TestIntegrationFiveMembersThreeLost(t *testing.T) {
 	}
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.holdsAll()
-	if n := len(l.status("m5").Members.Value); n != 0 && n != 5 {
+	if n := len(l.memberList("m5")); n != 5 {
 		t.Errorf("m5 lists %d members", n)
 	}
 }
