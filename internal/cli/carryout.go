@@ -22,8 +22,8 @@ func (a *app) workflow() *workflow.Workflow {
 		Tell:     func(line string, args ...any) { fmt.Fprintln(a.err, worded(a.spoken(), line, args...)) },
 		Quiet:    a.output == "json",
 		Fetching: func() func(done, total int64) { return a.bytesProgress("fetch") },
-		By:       workflow.Operator(),
-		At:       a.at, TurnTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
+		By:       workflow.Operator(), NextFlags: a.repeatFlags,
+		At: a.at, TurnTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
 	}
 }
 

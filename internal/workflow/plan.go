@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/casefile"
@@ -34,6 +35,11 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 	if p.Holds(was.Facts, s.Facts, s.Diagnosis) {
 		return nil
 	}
+	return stale(was, s, w.replanCommand(p), w.Lang)
+}
+
+// replanCommand returns the command that makes a new plan with the choices of a stale one.
+func (w *Workflow) replanCommand(p plan.Plan) string {
 	command := "salvor recover"
 	if p.Rewinds() {
 		command = diagnose.RestoreCommand(p.Source.ID)
@@ -43,7 +49,7 @@ func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder c
 	if moves := p.Config.Moves; len(moves) > 0 {
 		command += " --readdress " + moves.String()
 	}
-	return stale(was, s, command, w.Lang)
+	return strings.Join(append([]string{command}, w.NextFlags...), " ")
 }
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,

@@ -64,6 +64,8 @@ type Workflow struct {
 	NoQuarantine, NoCanary bool
 	// NewCluster makes a backup accept the cluster as the successor of the one backed up before.
 	NewCluster bool
+	// NextFlags are the flags that a suggested command needs in order to see what this run sees.
+	NextFlags []string
 	// By names who works, for journals and proofs.
 	By string
 

@@ -1,0 +1,16 @@
+package workflow
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/plan"
+)
+
+func TestReplanCommandKeepsTheOperatorsChoices(t *testing.T) {
+	w := Workflow{NextFlags: []string{"--gone", "cp-2"}}
+	got := w.replanCommand(plan.Plan{Source: diagnose.Candidate{ID: "survivor:cp-1"}})
+	if want := "salvor recover --source survivor:cp-1 --gone cp-2"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
