@@ -365,3 +365,11 @@ func TestWriteErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestSeparateWritesAreNotCalledNoLoss(t *testing.T) {
+	l, o := noLoss(), Options{}
+	l.Separate = 7
+	if got := o.lossText(l); !strings.Contains(got, "7") || strings.Contains(got, o.lossText(noLoss())) {
+		t.Errorf("got %q", got)
+	}
+}

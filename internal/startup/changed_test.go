@@ -3,6 +3,7 @@ package startup
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -21,4 +22,21 @@ func TestLastChangeSeesChmod(t *testing.T) {
 		}
 		return errors.New("the change time is the same")
 	})
+}
+
+func TestLastChangeIgnoresALogBesideTheCertificates(t *testing.T) {
+	dir := t.TempDir()
+	cert, log := filepath.Join(dir, "server.crt"), filepath.Join(dir, "etcd.log")
+	if err := os.WriteFile(cert, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := cluster.Member{Name: "a", Certificates: cluster.MemberCertificates{Server: cert}}
+	before := Start{}.lastChange(m)
+	wait.For(t, "a later change of the log", func() bool {
+		info, err := os.Stat(log)
+		return os.WriteFile(log, []byte("line"), 0o600) == nil && err == nil && info.ModTime().After(before)
+	})
+	if got := (Start{}).lastChange(m); before.IsZero() || !got.Equal(before) {
+		t.Errorf("the last change moved from %s to %s", before, got)
+	}
 }
