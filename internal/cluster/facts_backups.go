@@ -62,8 +62,8 @@ type CopyFacts struct {
 	Stray bool `json:"stray,omitempty"`
 	// Bare tells that it is only the folder member of a data dir, under whatever name.
 	Bare bool `json:"bare,omitempty"`
-	// Renewed is the last renewal of a Lease of kube-system in its db, if that could be read.
-	Renewed time.Time `json:"renewed,omitzero"`
+	// Hazards is what the objects in its db show, such as their age and their cluster.
+	Hazards Known[Hazards] `json:"hazards,omitzero"`
 }
 
 // Young is the revision below which a cluster may have been born only because somebody

@@ -151,3 +151,15 @@ func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
 		}
 	}
 }
+
+// A restore by hand left the old data dir behind, with a higher revision.
+func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
+	for age, want := range map[time.Duration]string{0: "salvor recover --source copy:hm1:/d/m1.old", 14 * 24 * time.Hour: "salvor recover"} {
+		w := aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
+		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
+		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("a copy that is %s older than the survivor: next is %q, want %q", age, d.Next, want)
+		}
+	}
+}

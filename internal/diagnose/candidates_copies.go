@@ -55,8 +55,20 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	}
 	doubt := say.New("candidate.copy-doubt", f.Path)
 	c.Loss.Doubt = &doubt
-	c.dateByData(f.Renewed)
+	c.dateByData(f.Hazards.Value.Renewed)
 	return c
+}
+
+// copyFacts returns the facts behind a candidate of the kind FromCopy.
+func (v view) copyFacts(c Candidate) cluster.CopyFacts {
+	for _, h := range v.facts.Hosts {
+		for _, f := range h.Copies {
+			if h.Name == c.Host && f.Path == c.Path {
+				return f
+			}
+		}
+	}
+	return cluster.CopyFacts{}
 }
 
 // restoredWithoutFlags reports whether a member list is etcdutl's default, which says

@@ -39,7 +39,7 @@ func (v view) findPassers() map[string]bool {
 	end := false
 	for _, b := range v.ownBackups() {
 		if v.backupPassed(b, c) {
-			out["vault:"+b.ID], fetched[b.SHA256], end = true, b.SHA256 != "", end || b.LastIndex > 0
+			out[vaultID(b)], fetched[b.SHA256], end = true, b.SHA256 != "", end || b.LastIndex > 0
 		}
 	}
 	for _, h := range v.facts.Hosts {
@@ -187,7 +187,7 @@ func (v view) youngest(high *Candidate, lower []*Candidate) *Candidate {
 	}
 	since := map[string]bool{}
 	for _, b := range v.facts.Backups.Value {
-		since["vault:"+b.ID] = v.dated(b) && later(b.Created, v.ageOf(*young).renewed) && b.Revision > young.Revision.Value
+		since[vaultID(b)] = v.dated(b) && later(b.Created, v.ageOf(*young).renewed) && b.Revision > young.Revision.Value
 	}
 	if i := slices.IndexFunc(lower, func(c *Candidate) bool { return since[c.ID] }); i >= 0 {
 		return lower[i]

@@ -59,7 +59,7 @@ func (v view) dateReplayed(c *Candidate) {
 func (v view) superseded() map[string]bool {
 	ids := map[string]bool{}
 	for _, b := range v.facts.Backups.Value {
-		ids["vault:"+b.ID] = b.Superseded && b.LastIndex == 0
+		ids[vaultID(b)] = b.Superseded && b.LastIndex == 0
 	}
 	return ids
 }

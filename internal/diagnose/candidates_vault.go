@@ -17,7 +17,7 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 	var out []Candidate
 	strange := v.strangeBackups()
 	for _, b := range v.facts.Backups.Value {
-		c := Candidate{ID: "vault:" + b.ID, Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
+		c := Candidate{ID: vaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
 			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Why),
 				Objects: cluster.Unknown[int64]("it was not fetched")}}
@@ -74,7 +74,7 @@ func (v view) strangeBackups() map[string]say.Text {
 	for _, b := range v.facts.Backups.Value {
 		switch {
 		case b.Foreign:
-			out[b.ID] = say.New("candidate.vault-foreign", b.Machines, RestoreCommand("vault:"+b.ID))
+			out[b.ID] = say.New("candidate.vault-foreign", b.Machines, RestoreCommand(vaultID(b)))
 		case keys[b.ID] != ours && !b.Contested:
 			out[b.ID] = say.New("candidate.vault-other", keys[b.ID], ours, newest.ID)
 		}
@@ -202,7 +202,7 @@ func (v view) cautionAll(all []Candidate) {
 	dated := map[string]bool{}
 	earlier := v.restoredSince()
 	for _, b := range v.facts.Backups.Value {
-		same := of["vault:"+b.ID]
+		same := of[vaultID(b)]
 		if b.SHA256 != "" {
 			same = slices.Concat(same, of[b.SHA256])
 		}
@@ -267,3 +267,6 @@ func (v view) vaultHides() bool {
 	}
 	return false
 }
+
+// vaultID returns the candidate ID of a backup in the vault.
+func vaultID(b cluster.BackupFacts) string { return cluster.VaultSource(b.ID).String() }

@@ -131,17 +131,25 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
 			continue
 		}
-		if c.Revision.OK && (!found || writesAhead(c.Revision.Value, best.Revision.Value) > 0) {
+		if c.Revision.OK && (!found || writesAhead(c, best) > 0) {
 			best, found = c, true
 		}
 	}
 	return best, found
 }
 
-// writesAhead returns by how many writes revision a is ahead of b, in two histories of one
-// cluster. A restore can raise the revision without a write: Salvor and the manuals of etcd and
-// Kubernetes all add one billion. Whole billions are therefore left out of the difference.
-func writesAhead(a, b int64) int64 { return int64(math.Remainder(float64(a-b), raised)) }
+// writesAhead returns by how many writes one source is ahead of another.
+//
+// A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
+// add one billion. Between two members, whole billions are therefore left out. A backup or a
+// copy that is a billion behind is different: it belongs to a history that the restore ended.
+func writesAhead(a, b Candidate) int64 {
+	ahead := a.Revision.Value - b.Revision.Value
+	if a.stored() || b.stored() {
+		return ahead
+	}
+	return int64(math.Remainder(float64(ahead), raised))
+}
 
 // onlyReplacements reports whether some members have to be replaced, and all others serve.
 func onlyReplacements(d Diagnosis) bool {

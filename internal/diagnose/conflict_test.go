@@ -103,3 +103,20 @@ func TestSnapshotOfARevertedPast(t *testing.T) {
 		}
 	}
 }
+
+func TestASnapshotFromBeforeARestoreDoesNotEndAConflict(t *testing.T) {
+	w := positions(true, [3]int64{1_000_000_050, 1_000_000_060, 1_000_000_060}, [3]uint64{101, 101, 101}).Snapshot(85)
+	if d := diagnose.Diagnose(w.Facts); d.Next != "salvor restore survivor:m2" {
+		t.Errorf("next is %q, want a restore from m2", d.Next)
+	}
+}
+
+func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
+	w := stories.Serving().Dead("m3")
+	disk := &w.M("m3").Disk.Value
+	disk.ClusterID, disk.Log.Value.Writes = cluster.Is(cluster.ID(0xbad)), 7
+	disk.DB.Value.Members, disk.DB.Value.Revision = disk.DB.Value.Members[2:], 8
+	if _, c := chosen(w); c.Kind != diagnose.FromQuorum || c.Loss.Separate != 7 {
+		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
+	}
+}

@@ -51,6 +51,9 @@ func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].Hazards
 	}
+	if c.Kind == FromCopy {
+		return v.copyFacts(c).Hazards
+	}
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].Hazards
 	}
@@ -90,6 +93,9 @@ func (v view) hazardTexts(c Candidate) (texts []say.Text, unknown *say.Text) {
 func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].DB
+	}
+	if c.Kind == FromCopy {
+		return v.copyFacts(c).Disk.Value.DB
 	}
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].DB

@@ -89,7 +89,7 @@ func findBackupIncomplete(v view) []sighting {
 			continue // the newest of those that lack the same stands for them
 		}
 		told[lacks] = true
-		s := sighting{"vault:" + b.ID, []any{some(b.Missing)}, nil}
+		s := sighting{vaultID(b), []any{some(b.Missing)}, nil}
 		for _, m := range b.Missing {
 			s.evidence = append(s.evidence, "its manifest says: "+m)
 		}

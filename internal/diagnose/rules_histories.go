@@ -194,7 +194,7 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 	}
 	for _, b := range v.ownBackups() {
 		if b.Revision > own+lead || b.Revision > own && later(v.facts.At, b.Created) {
-			note(b.Revision, "vault:"+b.ID)
+			note(b.Revision, vaultID(b))
 		}
 	}
 }

@@ -46,18 +46,18 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 			c.Disk = whole
 		}
 	}
-	m.dateCopies(ctx, out)
+	m.scanCopies(ctx, out)
 	return out
 }
 
-// dateCopies reads the time of each copy from its data, because copying changes the times of
-// its files. All copies share the time that one scan may take.
-func (m machine) dateCopies(ctx context.Context, copies []cluster.CopyFacts) {
+// scanCopies reads the objects of the copies. Only they show how old a copy is, because copying
+// changes the times of its files. All copies share the time that one scan may take.
+func (m machine) scanCopies(ctx context.Context, copies []cluster.CopyFacts) {
 	ctx, cancel := context.WithTimeout(ctx, hazardBudget)
 	defer cancel()
 	for i, c := range copies {
 		if c.Disk.Value.DB.OK && len(c.Disk.Value.Damage) == 0 {
-			copies[i].Renewed = m.readHazards(ctx, datadir.ObjectsOf(c.DB())).hazards.Value.Renewed
+			copies[i].Hazards = m.readHazards(ctx, datadir.ObjectsOf(c.DB())).hazards
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (w *Workflow) withBackups(ctx context.Context, f *remote.Fleet, listed *lis
 		if !behind {
 			return s
 		}
-		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, "vault:"+newest.ID
+		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, cluster.VaultSource(newest.ID).String()
 	default:
 		return w.withNewest(ctx, listed, s, budget/2)
 	}
