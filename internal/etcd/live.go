@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -32,6 +33,16 @@ const readLimit = 2 * time.Second
 //
 // One of all members takes the login for a learner, where etcd has passwords.
 func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
+	live := askLive(ctx, m, files, all)
+	if !live.OK && strings.Contains(live.Why, syscall.ECONNRESET.Error()) {
+		// A member that crashes resets its connections, and so does one that rejects our TLS
+		// settings. Only the second does so again.
+		return askLive(ctx, m, files, all)
+	}
+	return live
+}
+
+func askLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []cluster.Member) cluster.Known[cluster.LiveMember] {
 	c, err := Dial(ctx, m.ClientURLs, files)
 	if err != nil {
 		return cluster.Unknown[cluster.LiveMember]("%v", err)

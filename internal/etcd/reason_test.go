@@ -3,6 +3,7 @@ package etcd_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestReasons: why a member could not be asked is known by its kind, whatever the
@@ -120,4 +123,27 @@ func tlsListener(t *testing.T, ca issuer, wants bool) net.Listener {
 		conf.ClientAuth = tls.RequireAndVerifyClientCert
 	}
 	return tls.NewListener(listen(t), conf)
+}
+
+// A connection is reset once, as by a member that crashes. Then nobody listens any more.
+func TestLiveAsksAgainAfterAReset(t *testing.T) {
+	t.Parallel()
+	address := fmt.Sprint("127.0.0.1:", ports.Free(t))
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		c, err := l.Accept()
+		_ = l.Close()
+		if tcp, ok := c.(*net.TCPConn); ok && err == nil {
+			_, _ = tcp.Read(make([]byte, 1))
+			_ = tcp.SetLinger(0)
+			_ = tcp.Close()
+		}
+	}()
+	live := etcd.Live(wait.Context(t), cluster.Member{ClientURLs: []string{"http://" + address}}, cluster.TLS{})
+	if live.Reason != cluster.ReasonRefused {
+		t.Errorf("got %q (%s), want a refused connection", live.Why, live.Reason)
+	}
 }
