@@ -131,7 +131,7 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
 			continue
 		}
-		if c.Revision.OK && (!found || writesAhead(c, best) > 0) {
+		if c.Revision.OK && (!found || v.writesAhead(c, best) > 0) {
 			best, found = c, true
 		}
 	}
@@ -143,12 +143,28 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 // A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
 // add one billion. Between two members, whole billions are therefore left out. A backup or a
 // copy that is a billion behind is different: it belongs to a history that the restore ended.
-func writesAhead(a, b Candidate) int64 {
-	ahead := a.Revision.Value - b.Revision.Value
+func (v view) writesAhead(a, b Candidate) int64 {
+	ahead := v.withoutRepeats(a) - v.withoutRepeats(b)
 	if a.stored() || b.stored() {
 		return ahead
 	}
 	return int64(math.Remainder(float64(ahead), raised))
+}
+
+// withoutRepeats returns a source's revision without the writes that it has applied twice. A
+// member that was restored on its own and then rejoined has applied the leader's whole log on
+// top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
+func (v view) withoutRepeats(c Candidate) int64 {
+	m := v.named(c.Member)
+	if c.Kind != FromSurvivor || m.facts.Disk.Value.Log.Value.Restored == 0 {
+		return c.Revision.Value
+	}
+	for _, o := range v.with(StateServing) {
+		if r := revisionOf(o).Value; o.facts.Disk.Value.Log.Value.FromBirth && akin(m, o) && r < c.Revision.Value {
+			return max(c.Revision.Value-r, r) + 1
+		}
+	}
+	return c.Revision.Value
 }
 
 // onlyReplacements reports whether some members have to be replaced, and all others serve.
@@ -167,18 +183,11 @@ func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
 	return Candidate{}, false
 }
 
-// anyOutOfStep reports whether the revisions of two running members cannot come from one
-// log. An entry adds one revision at most, and never takes one back. Only idle members are
-// compared, because the others read their revision and their index at different moments.
+// anyOutOfStep reports whether the states of two running members cannot come from one log.
 func anyOutOfStep(members []memberView) bool {
-	members = idle(members)
 	for _, a := range members {
 		for _, b := range members {
-			early, late := a.facts.Live.Value, b.facts.Live.Value
-			if late.AppliedIndex < early.AppliedIndex {
-				continue
-			}
-			if gain := late.Revision - early.Revision; gain < 0 || uint64(gain) > late.AppliedIndex-early.AppliedIndex {
+			if revisionsConflict(a.facts.Live.Value, b.facts.Live.Value) || termsConflict(a, b) {
 				return true
 			}
 		}
@@ -186,8 +195,33 @@ func anyOutOfStep(members []memberView) bool {
 	return false
 }
 
-func idle(members []memberView) []memberView {
-	return slices.DeleteFunc(slices.Clone(members), func(m memberView) bool { return !m.facts.Live.Value.Idle })
+// revisionsConflict relies on an entry adding one revision at most, and never taking one back.
+// Only idle members are compared: others read their revision and index at different moments.
+func revisionsConflict(early, late cluster.LiveMember) bool {
+	if !early.Idle || !late.Idle || late.AppliedIndex < early.AppliedIndex {
+		return false
+	}
+	gain := late.Revision - early.Revision
+	return gain < 0 || uint64(gain) > late.AppliedIndex-early.AppliedIndex
+}
+
+// termsConflict reports whether two members have committed one entry in different terms. That
+// happens when a majority of disks goes back in time and elects a leader of its own.
+func termsConflict(a, b memberView) bool {
+	both := min(committedInLog(a), committedInLog(b))
+	s, t := a.facts.Disk.Value.Log.Value.TermAt(both), b.facts.Disk.Value.Log.Value.TermAt(both)
+	return s > 0 && t > 0 && s != t
+}
+
+// committedInLog returns the last entry in a running member's log that is committed. The commit
+// index on disk lags. The live one applies only to a log that ends in the current term, because
+// the leader may have replaced older entries since the log was read.
+func committedInLog(m memberView) uint64 {
+	live, log := m.facts.Live.Value, m.facts.Disk.Value.Log.Value
+	if log.LastTerm == live.Term {
+		return max(settledUpTo(m), min(live.Index, log.LastIndex))
+	}
+	return settledUpTo(m)
 }
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters

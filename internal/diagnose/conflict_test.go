@@ -120,3 +120,33 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
 	}
 }
+
+// Two disks went back in time and elected a leader, while m2 kept running.
+func TestMembersThatCommittedAnEntryInDifferentTerms(t *testing.T) {
+	for liveTerm, want := range map[uint64]string{9: "salvor restore survivor:m2", 10: ""} {
+		w := positions(false, [3]int64{60, 90, 60}, [3]uint64{101, 101, 101})
+		w.M("m2").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+		for _, name := range []string{"m1", "m3"} {
+			log := &w.M(name).Disk.Value.Log.Value
+			log.Commit, log.LastTerm, log.Terms = 70, 9, []cluster.TermStart{{Term: 3, From: 1}, {Term: 9, From: 71}}
+			w.M(name).Live.Value.Term = liveTerm // in term 10, the entries of term 9 may be gone again
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("in term %d: next is %q, want %q; findings: %v", liveTerm, d.Next, want, codesOf(d))
+		}
+	}
+}
+
+// m2 was restored at revision 220, and has then applied m1's 139 writes again.
+func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
+	for third, want := range map[int64]string{300: "salvor restore survivor:m3", 140: "salvor restore survivor:m2"} {
+		w := positions(true, [3]int64{140, 359, third}, [3]uint64{101, 101, 101})
+		first, second := &w.M("m1").Disk.Value.Log.Value, &w.M("m2").Disk.Value.Log.Value
+		first.FromBirth, second.Restored = true, 3
+		first.Terms = []cluster.TermStart{{Term: 3, From: 1, Sum: 7}}
+		second.Terms = first.Terms
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("m3 at revision %d: next is %q, want %q; findings: %v", third, d.Next, want, codesOf(d))
+		}
+	}
+}

@@ -72,10 +72,10 @@ func findDiverged(v view) []sighting {
 	return []sighting{{"etcd", []any{revision, strings.Join(groups, "; ")}, groups}}
 }
 
-// findOutOfStep compares the revisions of idle members with their applied indexes. It needs
+// findOutOfStep compares the members' revisions, applied indexes and terms. It needs
 // no hash, so it also works where the data is too large to be hashed.
 func findOutOfStep(v view) []sighting {
-	members := idle(v.with(StateServing))
+	members := v.with(StateServing)
 	if !anyOutOfStep(members) {
 		return nil
 	}

@@ -62,7 +62,7 @@ var (
 )
 
 // run runs a printed command and approves its plan. If it fails, run returns the command
-// that its error message names.
+// that its error message names, unless that one only reads.
 func (t *trial) run(command string) (hint string) {
 	args := strings.Fields(command)[1:]
 	if args[0] == "plan" { // the same plan, with its approval
@@ -77,7 +77,7 @@ func (t *trial) run(command string) (hint string) {
 	if report := reportPath.FindString(out); code == 0 && report != "" {
 		t.checkLoss(filepath.Dir(report), before)
 	}
-	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && m[1] != "salvor diagnose" {
+	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && m[1] != "salvor diagnose" && !strings.HasPrefix(m[1], "salvor explain") {
 		return m[1]
 	}
 	return ""
