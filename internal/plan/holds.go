@@ -11,14 +11,14 @@ import (
 
 // Holds reports whether a plan that was made for earlier facts may still run.
 //
-// Most plans need the same diagnosis. A rebuild stops and replaces every member, so it does
-// not depend on what each is doing, which keeps changing while they crash and restart. It
-// holds as long as the new facts lead to the same steps and lose no more.
+// Most plans need the same diagnosis. Two kinds are made while it keeps changing: a rebuild,
+// while members crash and restart, and a change of addresses, while the connections to the old
+// ones time out. They hold as long as the new facts lead to the same steps and lose no more.
 func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if d.Fingerprint() == p.Basis {
 		return true
 	}
-	if p.Expect.BuiltBy == "" {
+	if p.Expect.BuiltBy == "" && p.Scenario != diagnose.Readdressed {
 		return false
 	}
 	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds()}

@@ -30,6 +30,8 @@ func TestHolds(t *testing.T) {
 		"the quorum is back":                {survivor(), serving(), "", false},
 		"a disk with newer data is back":    {serving().Gone("m1", "m2", "m3"), survivor(), "", false},
 		"a replacement, and another stops":  {serving().Gone("m3"), serving().Gone("m3").Dead("m2"), "", false},
+		"a move, and its member is cut off": {moved(serving(), "m2"), moved(serving().Alone("m2"), "m2"), "", true},
+		"a move, and a disk is gone":        {moved(serving(), "m2"), moved(serving().Gone("m3"), "m2"), "", false},
 		"a restore, and a member stops":     {serving(), serving().Dead("m2"), snapshot, true},
 		"a restore, and the quorum is back": {survivor(), serving(), snapshot, false},
 		"a restore, and a disk is back":     {serving().Gone("m1", "m2", "m3"), survivor().Dead("m1"), snapshot, false},
