@@ -158,6 +158,8 @@ func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
 		w := aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
 		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
 		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
+		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.M("m3").Hazards}
+		w.Facts.Hosts[0].Copies = slices.Insert(w.Facts.Hosts[0].Copies, 0, other)
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("a copy that is %s older than the survivor: next is %q, want %q", age, d.Next, want)
 		}

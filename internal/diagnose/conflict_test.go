@@ -20,6 +20,8 @@ func positions(idle bool, revisions [3]int64, indexes [3]uint64) *stories.World 
 }
 
 func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
+	oneBusy := positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101})
+	oneBusy.M("m1").Live.Value.Idle = false
 	for name, c := range map[string]struct {
 		world *stories.World
 		next  string // empty if the members agree
@@ -27,6 +29,7 @@ func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 		"equal":                       {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
 		"one is behind":               {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
 		"read while applying":         {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is read while applying":  {oneBusy, ""},
 		"same index, other revision":  {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
 		"later index, lower revision": {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
 		"raised, with fewer writes":   {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
@@ -137,16 +140,16 @@ func TestMembersThatCommittedAnEntryInDifferentTerms(t *testing.T) {
 	}
 }
 
-// m2 was restored at revision 220, and has then applied m1's 139 writes again.
+// m2 was restored at revision 220, and has then applied all of m1's writes again.
 func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
-	for third, want := range map[int64]string{300: "salvor restore survivor:m3", 140: "salvor restore survivor:m2"} {
-		w := positions(true, [3]int64{140, 359, third}, [3]uint64{101, 101, 101})
+	for revisions, want := range map[[3]int64]string{{140, 359, 300}: "m3", {140, 359, 140}: "m2", {250, 469, 250}: "m2"} {
+		w := positions(true, revisions, [3]uint64{101, 101, 101})
 		first, second := &w.M("m1").Disk.Value.Log.Value, &w.M("m2").Disk.Value.Log.Value
 		first.FromBirth, second.Restored = true, 3
 		first.Terms = []cluster.TermStart{{Term: 3, From: 1, Sum: 7}}
 		second.Terms = first.Terms
-		if d := diagnose.Diagnose(w.Facts); d.Next != want {
-			t.Errorf("m3 at revision %d: next is %q, want %q; findings: %v", third, d.Next, want, codesOf(d))
+		if d := diagnose.Diagnose(w.Facts); d.Next != "salvor restore survivor:"+want {
+			t.Errorf("at the revisions %v: next is %q, want a restore from %s", revisions, d.Next, want)
 		}
 	}
 }

@@ -150,3 +150,17 @@ func TestOfRemainsThatReachAsFarTheHigherRevisionComesFirst(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+// m3's files are newer than the vault's entry, but its leases show that it had stopped before.
+func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
+	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
+		w := with(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
+		created := w.Facts.At.Add(-time.Hour)
+		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
+			ClusterID: w.M("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
+		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
+			t.Errorf("with a log up to entry %d, %s is chosen", lastIndex, c.ID)
+		}
+	}
+}
