@@ -30,7 +30,7 @@ func (k *approval) addKeepPods(c *cobra.Command) {
 
 func (k *approval) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&k.yes, "yes", false, "do not ask; accepts only a plan that loses nothing")
-	c.Flags().StringVar(&k.acceptLoss, "accept-loss", "", "do not ask; accept a plan that loses up to `N` revisions, or an uncounted number with \"unknown\"")
+	c.Flags().StringVar(&k.acceptLoss, "accept-loss", "", "do not ask; accept a plan that loses up to this many revisions (or `unknown`)")
 }
 
 // check refuses flags that make no sense before anything is looked at.
