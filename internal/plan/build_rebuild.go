@@ -74,6 +74,14 @@ func (b *builder) stopAll(members []cluster.Member, needs ...StepID) []StepID {
 // imageName is the image's file in the case folder of every host.
 const imageName = "image.db"
 
+// runsOnNewLog reports whether a member runs although its log ends before what its db has
+// applied, as it does after its WAL was deleted. That log adds nothing to the db. It must not be
+// replayed either: it keeps growing until the member is stopped, and then contradicts the db.
+func runsOnNewLog(m cluster.MemberFacts) bool {
+	behind := slices.ContainsFunc(m.Disk.Value.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageBehind })
+	return behind && m.Process.Value.Running
+}
+
 // salvage brings log and db together on the host of the log and makes the
 // image there.
 func (b *builder) salvage(stops []StepID) StepID {
@@ -87,7 +95,7 @@ func (b *builder) salvage(stops []StepID) StepID {
 		log = db
 	}
 	s := action.Salvage{DB: db.DB(), Out: b.caseFile(log.Host, imageName), Scattered: src.Scattered}
-	if has {
+	if has && (src.DB != src.Log || !runsOnNewLog(b.memberFacts(log.Name))) {
 		s.WALDir = log.WAL()
 		s.Served = src.DB == src.Log && b.memberFacts(log.Name).Live.Value.Linearizable.Value
 	}

@@ -144,3 +144,18 @@ func TestWhoseSnapshotItIs(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNewLogOfARunningMemberIsNotReplayed(t *testing.T) {
+	for running, want := range map[bool]string{true: "", false: "/d/m1/member/wal"} {
+		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageBehind)
+		w.M("m1").Process.Value.Running = running
+		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
+		if err != nil {
+			t.Fatal(err)
+		}
+		step, _ := p.Step("salvage@m1")
+		if a, ok := step.Action.(action.Salvage); !ok || a.WALDir != want || a.DB == "" {
+			t.Errorf("running is %v: the salvage is %+v, want the log %q", running, step.Action, want)
+		}
+	}
+}
