@@ -144,11 +144,10 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 // add one billion. Between two members, whole billions are therefore left out. A backup or a
 // copy that is a billion behind is different: it belongs to a history that the restore ended.
 func (v view) writesAhead(a, b Candidate) int64 {
-	ahead := v.withoutRepeats(a) - v.withoutRepeats(b)
 	if a.stored() || b.stored() {
-		return ahead
+		return a.Revision.Value - b.Revision.Value
 	}
-	return int64(math.Remainder(float64(ahead), raised))
+	return int64(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised))
 }
 
 // withoutRepeats returns a source's revision without the writes that it has applied twice. A

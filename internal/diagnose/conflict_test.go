@@ -148,6 +148,9 @@ func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
 		first.FromBirth, second.Restored = true, 3
 		first.Terms = []cluster.TermStart{{Term: 3, From: 1, Sum: 7}}
 		second.Terms = first.Terms
+		if want == "m2" { // an earlier state of m2 has the same repeats, and must not overtake it
+			w.Snapshot(revisions[1] - 2)
+		}
 		if d := diagnose.Diagnose(w.Facts); d.Next != "salvor restore survivor:"+want {
 			t.Errorf("at the revisions %v: next is %q, want a restore from %s", revisions, d.Next, want)
 		}
