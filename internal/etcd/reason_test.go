@@ -125,7 +125,7 @@ func tlsListener(t *testing.T, ca issuer, wants bool) net.Listener {
 	return tls.NewListener(listen(t), conf)
 }
 
-// A connection is reset once, as by a member that crashes. Then nobody listens any more.
+// The server resets one connection and closes its port, as a member does when it crashes.
 func TestLiveAsksAgainAfterAReset(t *testing.T) {
 	t.Parallel()
 	address := fmt.Sprint("127.0.0.1:", ports.Free(t))
