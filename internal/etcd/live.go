@@ -34,7 +34,7 @@ const readLimit = 2 * time.Second
 // One of all members takes the login for a learner, where etcd has passwords.
 func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
 	live := askLive(ctx, m, files, all)
-	if !live.OK && strings.Contains(live.Why, syscall.ECONNRESET.Error()) {
+	if strings.Contains(live.Why, syscall.ECONNRESET.Error()) || strings.Contains(live.Why, syscall.EPIPE.Error()) {
 		// A member that crashes resets its connections, and so does one that rejects our TLS
 		// settings. Only the second does so again.
 		return askLive(ctx, m, files, all)
