@@ -171,10 +171,14 @@ func (b *builder) startAll(needs []StepID) []StepID {
 		return nil
 	}
 	for _, m := range stuck {
-		if err := b.patient(m); err != nil && len(stopped) > 0 && !b.alive() {
+		switch err := b.patient(m); {
+		case err == nil:
+		case len(stopped) > 0 && !b.alive():
 			b.answering++ // etcd answers no client until it has had a quorum, which the others bring
 			continue
-		} else if err != nil {
+		case len(b.oldPeerURLs(m)) > 0:
+			continue // the leader cannot reach it until readdressLiving has updated the member list
+		default:
 			b.err = err
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -36,6 +37,18 @@ func TestMovedMembers(t *testing.T) {
 		if _, ok := p.Step(plan.StepID(c.step)); !ok || p.Source.ID != c.source || !p.Loss.None() || d.Scenario != diagnose.Readdressed || d.Next != "salvor recover" {
 			t.Errorf("%s: %s, next %q, from %s with loss %+v; has %s: %t", name, d.Scenario, d.Next, p.Source.ID, p.Loss, c.step, ok)
 		}
+	}
+}
+
+// A member answers no client until it hears from a leader, which may need its new address first.
+func TestMovedMemberThatDoesNotAnswerYet(t *testing.T) {
+	w := moved(stories.Serving().Dead("m3"), "m2", "m3")
+	w.M("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
+	p := kubePlan(t, w)
+	_, updated := p.Step("update-member@m3")
+	_, stopped := p.Step("stop-member@m3")
+	if !updated || stopped {
+		t.Errorf("m3 is updated: %t, stopped: %t; want only the update", updated, stopped)
 	}
 }
 
