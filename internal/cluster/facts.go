@@ -247,9 +247,11 @@ type SnapshotFacts struct {
 	// Hazards is what in its objects would hurt after a restore; asked for
 	// sound snapshots.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
-	// OfLogs names the members of its machine whose log is proven to be of its life, by the
-	// writes that both have. It is asked where that member is damaged or behind it.
+	// OfLogs names the members on its host whose WAL has the same history, proven by the writes
+	// that both have. Only members that do not serve are compared.
 	OfLogs []string `json:"ofLogs,omitempty"`
+	// ForkedFromLogs names those whose WAL has a write that it lacks, at an index that it has applied.
+	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`
 	// Packed says how the file is packed, such as "gzip" or "gzip + tar", or "split" for

@@ -35,19 +35,33 @@ func (l *walLog) planted(ctx context.Context, path string, db cluster.DB) []clus
 	return []cluster.Damage{{Kind: cluster.DamageOtherLog, File: l.dir, Offset: -1, What: what}}
 }
 
-// OfOneLife tells for each snapshot whether it is of the life that a log tells of: it
-// has writes of that log, and lacks none that it would have to have. Member IDs, terms and
-// indexes cannot tell that, since a restore may give the same again. What cannot be read
-// or compared is not known to be.
-func OfOneLife(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []bool {
-	out := make([]bool, len(snapshots))
+// Relation is what the writes in a snapshot and in a WAL prove about their histories.
+type Relation int
+
+const (
+	// Undecided means that nothing is proven, as when a file cannot be read.
+	Undecided Relation = iota
+	// SameHistory means that the snapshot has writes of the WAL, and lacks none that it must have.
+	SameHistory
+	// Forked means that the snapshot lacks a write of the WAL at an index that it has applied.
+	Forked
+)
+
+// CompareHistories compares each snapshot's data with the writes in a WAL. Member IDs, terms
+// and indexes cannot tell histories apart: a restore or a reverted disk uses them again.
+func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []Relation {
+	out := make([]Relation, len(snapshots))
 	l, err := readWAL(ctx, walDir, false)
 	if err != nil || len(l.runs) == 0 {
 		return out
 	}
 	for i, s := range snapshots {
-		h := l.heldBy(ctx, s.Path, s.DB.Value)
-		out[i] = h.found > 0 && h.lacking == 0
+		switch h := l.heldBy(ctx, s.Path, s.DB.Value); {
+		case h.lacking == 0 && h.found > 0:
+			out[i] = SameHistory
+		case h.lacking > 0 && h.reaches && !h.barred:
+			out[i] = Forked
+		}
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -62,16 +63,22 @@ func (v view) doubtForked(cs []Candidate) {
 	}
 }
 
-// forkedFrom reports whether a member has committed a snapshot's last entry in another term.
-// A restore or a new bootstrap counts entries and terms anew, so neither is compared.
+// forkedFrom reports whether a snapshot and a member's log cannot both be true. A restore or a
+// new bootstrap counts entries and terms anew, so neither is compared.
 func (v view) forkedFrom(b backup, m memberView) bool {
 	db, log := b.DB.Value, m.facts.Disk.Value.Log.Value
 	otherCluster := age{system: m.facts.Hazards.Value.System}.foreign(age{system: b.Hazards.Value.System})
-	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.ConsistentIndex > settledUpTo(m) {
+	term := log.TermAt(min(db.ConsistentIndex, log.LastIndex))
+	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.Term == 0 || term == 0 {
 		return false
 	}
-	term := log.TermAt(db.ConsistentIndex)
-	return db.Term > 0 && term > 0 && term != db.Term
+	switch {
+	case term > db.Term: // a later leader has every committed entry, and would not have replaced this one
+		return true
+	case term < db.Term: // an entry that is not committed may have been replaced
+		return db.ConsistentIndex <= settledUpTo(m)
+	}
+	return slices.Contains(b.ForkedFromLogs, m.cfg.Name)
 }
 
 // uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
@@ -118,36 +125,48 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 	return "", source, false
 }
 
-// fullest returns the usable source with the most writes, the first of equals.
+// fullest returns the usable source with the most writes. Among equals it prefers a member, and
+// then the first.
 func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
-	// A quorum stands for its members only if they agree.
-	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
-	superseded, expected := v.superseded(), age{system: v.facts.ExpectedIdentity().KubeSystemUID}
-	for _, c := range d.Candidates {
-		if superseded[c.ID] || c.stored() && expected.foreign(v.ageOf(c)) {
-			continue
-		}
-		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
-		if c.Integrity == Unusable || c.Kind == FromDisks || c.Kind == FromQuorum && !agreed || inQuorum && agreed {
-			continue
-		}
-		if c.Revision.OK && (!found || v.writesAhead(c, best) > 0) {
+	members, stored := v.contenders(d)
+	if len(members) > 0 {
+		best, found = slices.MaxFunc(members, v.compareMemberWrites), true
+	}
+	for _, c := range stored {
+		if !found || c.Revision.Value > best.Revision.Value {
 			best, found = c, true
 		}
 	}
 	return best, found
 }
 
-// writesAhead returns by how many writes one source is ahead of another.
+// contenders returns the sources that could end a conflict: the members' data, and the backups
+// and copies of this cluster.
+func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
+	// A quorum stands for its members only if they agree.
+	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	superseded, expected := v.superseded(), age{system: v.facts.ExpectedIdentity().KubeSystemUID}
+	for _, c := range d.Candidates {
+		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
+		switch {
+		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
+		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed:
+		case !c.stored():
+			members = append(members, c)
+		case !expected.foreign(v.ageOf(c)):
+			stored = append(stored, c)
+		}
+	}
+	return members, stored
+}
+
+// compareMemberWrites orders two members' data by the number of writes.
 //
 // A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
-// add one billion. Between two members, whole billions are therefore left out. A backup or a
-// copy that is a billion behind is different: it belongs to a history that the restore ended.
-func (v view) writesAhead(a, b Candidate) int64 {
-	if a.stored() || b.stored() {
-		return a.Revision.Value - b.Revision.Value
-	}
-	return int64(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised))
+// add one billion. Whole billions are therefore left out. That does not apply to a backup or a
+// copy that is a billion behind: it belongs to a history that the restore ended.
+func (v view) compareMemberWrites(a, b Candidate) int {
+	return cmp.Compare(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised), 0)
 }
 
 // withoutRepeats returns a source's revision without the writes that it has applied twice. A

@@ -95,14 +95,30 @@ func TestDamagedMemberHasMoreThanTheQuorum(t *testing.T) {
 	}
 }
 
+// m1's log has term 3 from entry 10 on, and has committed entries up to 50.
 func TestSnapshotOfARevertedPast(t *testing.T) {
-	for term, proven := range map[uint64]bool{3: true, 2: false} {
+	for name, c := range map[string]struct {
+		index, term uint64
+		forkedFrom  []string
+		proven      bool
+	}{
+		"the same entry":                    {50, 3, nil, true},
+		"the same term with other writes":   {50, 3, []string{"m1"}, false},
+		"other writes than another member":  {50, 3, []string{"m9"}, true},
+		"an older term":                     {50, 2, nil, false},
+		"an older term, beyond the commit":  {51, 2, nil, false},
+		"an older term, beyond the log":     {5000, 2, nil, false},
+		"a later term":                      {50, 4, nil, false},
+		"a later term, beyond the commit":   {51, 4, nil, true},
+		"no term, as etcd 3.4 writes it":    {50, 0, nil, true},
+		"an entry that the log has no more": {5, 2, nil, true},
+	} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(40)
-		db := &w.Facts.Hosts[0].Snapshots[0].DB.Value
-		db.ConsistentIndex, db.Term = 50, term
-		w.M("m1").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 10}}
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromDisks || c.Loss.Proven != proven {
-			t.Errorf("beside a snapshot of term %d, %s is chosen with %+v; want proven %v", term, c.ID, c.Loss, proven)
+		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.M("m1").Disk.Value
+		s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.ForkedFromLogs = c.index, c.term, c.forkedFrom
+		disk.Log.Value.Terms, disk.Log.Value.Commit, disk.DB.Value.ConsistentIndex = []cluster.TermStart{{Term: 3, From: 10}}, 50, 50
+		if got, _ := diagnose.Diagnose(w.Facts).Chosen(); got.Kind != diagnose.FromDisks || got.Loss.Proven != c.proven {
+			t.Errorf("%s: %s is chosen with %+v; want proven %v", name, got.ID, got.Loss, c.proven)
 		}
 	}
 }

@@ -23,19 +23,14 @@ func relateAll(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
 	}
 }
 
-// relate notes in the snapshots whether they are of the life of a member's log, where that
-// may decide: one that goes further than the log, or one that could stand in for a broken db.
+// relate compares a member's WAL with the snapshots that could change the choice of a source.
 func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
 	if !disk.Log.OK {
 		return
 	}
-	from := disk.Log.Value.LastIndex + 1
-	if (!disk.DB.OK || len(disk.Damage) > 0) && !disk.Log.Value.FromBirth {
-		from = disk.Log.Value.FirstIndex
-	}
 	var asked []int
 	for i, s := range all {
-		if s.DB.OK && s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 && s.DB.Value.ConsistentIndex >= from {
+		if s.DB.OK && s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 && worthComparing(s.DB.Value, disk) {
 			asked = append(asked, i)
 		}
 	}
@@ -47,9 +42,24 @@ func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []c
 	for _, i := range asked[:min(len(asked), relatedMost)] {
 		files = append(files, all[i])
 	}
-	for n, same := range gently(ctx, nil, func() []bool { return datadir.OfOneLife(ctx, m.WAL(), files) }) {
-		if s := &all[asked[n]]; same {
+	for n, relation := range gently(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
+		switch s := &all[asked[n]]; relation {
+		case datadir.SameHistory:
 			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)
+		case datadir.Forked:
+			s.ForkedFromLogs = append(slices.Clone(s.ForkedFromLogs), m.Name)
+		case datadir.Undecided:
 		}
 	}
+}
+
+// worthComparing reports whether a snapshot goes further than a member's WAL, could replace its
+// damaged db, or may have forked from it. Members whose disks were reverted hold an election, and
+// can reach the snapshot's term again. So a fork needs that term to begin within the WAL.
+func worthComparing(snapshot cluster.DB, disk cluster.DataDir) bool {
+	log := disk.Log.Value
+	further := snapshot.ConsistentIndex > log.LastIndex
+	replacesDB := (!disk.DB.OK || len(disk.Damage) > 0) && !log.FromBirth && snapshot.ConsistentIndex >= log.FirstIndex
+	mayHaveForked := log.Restored == 0 && log.TermAt(snapshot.ConsistentIndex) == snapshot.Term && log.TermAt(log.FirstIndex) < snapshot.Term
+	return further || replacesDB || mayHaveForked
 }

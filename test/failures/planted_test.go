@@ -80,8 +80,8 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				l.must(err)
 				files = append(files, s)
 			}
-			if got := datadir.OfOneLife(t.Context(), m1.WAL(), files); got[0] || !got[1] {
-				t.Errorf("of the log's life: the earlier snapshot %v, the later one %v", got[0], got[1])
+			if got := datadir.CompareHistories(t.Context(), m1.WAL(), files); (got[0] == datadir.Forked) != (x.after > x.before) || got[0] == datadir.SameHistory || got[1] != datadir.SameHistory {
+				t.Errorf("relation to the WAL: the earlier snapshot %v, the later one %v", got[0], got[1])
 			}
 			salvage := func() (datadir.Report, error) {
 				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)

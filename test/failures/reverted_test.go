@@ -173,3 +173,28 @@ func TestPutBackBesideAQuorum(t *testing.T) {
 		t.Errorf("it is not replaced: %v %+v", err, p.Steps)
 	}
 }
+
+// After all disks were reverted, the members reach the term and index of a snapshot again, with
+// other writes. Only the data shows that the snapshot has writes which they lack.
+func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.update("common", 3)
+	l.kill("m1", "m2", "m3")
+	old, snapshot := l.copies("old"), l.file("nightly.db")
+	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: snapshot}}
+	l.up().update("lost", 5)
+	l.mustCtl("m1", "snapshot", "save", snapshot)
+	l.update("lost later", 1)
+	l.kill("m1", "m2", "m3")
+	if c, _ := l.diagnose().Chosen(); !c.Loss.Proven {
+		t.Errorf("beside a snapshot of the same history, %s has the loss %+v", c.ID, c.Loss)
+	}
+
+	l.putBack(old, "m1", "m2", "m3")
+	l.up().update("other", 20)
+	l.kill("m1", "m2", "m3")
+	if c, _ := l.diagnose().Chosen(); c.Loss.Proven {
+		t.Errorf("beside a snapshot of another history, %s is proven to lose nothing", c.ID)
+	}
+}
