@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strconv"
@@ -34,8 +35,9 @@ const readLimit = 2 * time.Second
 // One of all members takes the login for a learner, where etcd has passwords.
 func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
 	live := askLive(ctx, m, files, all)
-	if strings.Contains(live.Why, syscall.ECONNRESET.Error()) || strings.Contains(live.Why, syscall.EPIPE.Error()) {
-		// A member that crashes resets its connections, and so does one that rejects our TLS
+	closed := slices.ContainsFunc([]error{syscall.ECONNRESET, syscall.EPIPE, io.EOF}, func(err error) bool { return strings.Contains(live.Why, err.Error()) })
+	if closed && ctx.Err() == nil {
+		// A member that crashes closes its connections, and so does one that rejects our TLS
 		// settings. Only the second does so again.
 		return askLive(ctx, m, files, all)
 	}
