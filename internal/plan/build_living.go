@@ -172,13 +172,12 @@ func (b *builder) startAll(needs []StepID) []StepID {
 	}
 	for _, m := range stuck {
 		switch err := b.patient(m); {
-		case err == nil:
-		case len(stopped) > 0 && !b.alive():
+		case err != nil && len(stopped) > 0 && !b.alive():
 			b.answering++ // etcd answers no client until it has had a quorum, which the others bring
 			continue
 		case len(b.oldPeerURLs(m)) > 0:
 			continue // the leader cannot reach it until readdressLiving has updated the member list
-		default:
+		case err != nil:
 			b.err = err
 			return nil
 		}
