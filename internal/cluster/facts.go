@@ -250,7 +250,7 @@ type SnapshotFacts struct {
 	// OfLogs names the members on its host whose WAL has the same history, proven by the writes
 	// that both have. Only members that do not serve are compared.
 	OfLogs []string `json:"ofLogs,omitempty"`
-	// ForkedFromLogs names those whose WAL has a write that it lacks, at an index that it has applied.
+	// ForkedFromLogs names those whose WAL has other writes than it has, up to its last entry.
 	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
 	// Stray tells that it lies where salvor.yaml names no place of snapshots.
 	Stray bool `json:"stray,omitempty"`

@@ -43,7 +43,7 @@ const (
 	Undecided Relation = iota
 	// SameHistory means that the snapshot has writes of the WAL, and lacks none that it must have.
 	SameHistory
-	// Forked means that the snapshot lacks a write of the WAL at an index that it has applied.
+	// Forked means that they have different writes, up to an index that both have reached.
 	Forked
 )
 
@@ -57,10 +57,10 @@ func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.Sn
 	}
 	for i, s := range snapshots {
 		switch h := l.heldBy(ctx, s.Path, s.DB.Value); {
+		case h.reaches && (h.foreignWrite || h.lacking > 0 && !h.barred):
+			out[i] = Forked
 		case h.lacking == 0 && h.found > 0:
 			out[i] = SameHistory
-		case h.lacking > 0 && h.reaches && !h.barred:
-			out[i] = Forked
 		}
 	}
 	return out
@@ -74,6 +74,8 @@ type held struct {
 	lacking uint64
 	// puts are the last writes of the log's keys, found those that the db has.
 	puts, found int
+	// foreignWrite means that the db has a write of the log, and a later one that is not in the log.
+	foreignWrite bool
 }
 
 // heldBy looks into a db for what the log wrote up to the entry that the db says it has applied.
@@ -84,12 +86,12 @@ func (l *walLog) heldBy(ctx context.Context, path string, db cluster.DB) held {
 		r = l.runs[0]
 		last = min(last, r.last(), l.hard.GetCommit())
 	}
-	c := claims{keys: map[string]*claim{}, barred: db.AuthEnabled || len(db.Alarms) > 0}
+	c := claims{keys: map[string]*claim{}, values: map[[sha256.Size]byte]bool{}, barred: db.AuthEnabled || len(db.Alarms) > 0}
 	if last <= r.base || c.collect(ctx, tail{log: l, run: r, next: r.base + 1}, last) != nil || len(c.keys) == 0 || c.look(ctx, path) != nil {
 		return held{}
 	}
 	lacking, puts, found := c.judge(reaches, db.CompactRevision > 0)
-	return held{reaches, c.barred, lacking, puts, found}
+	return held{reaches, c.barred, lacking, puts, found, found > 0 && !c.reusesValues && !c.values[sha256.Sum256(c.newest)]}
 }
 
 // claims is what applied entries say of a db, key by key.
@@ -100,6 +102,11 @@ type claims struct {
 	swept, revoked uint64
 	// barred tells that an alarm or a lack of rights may have made a request fail.
 	barred bool
+	// values are the hashes of all values in the log. With reusesValues, a put has kept an earlier one.
+	values       map[[sha256.Size]byte]bool
+	reusesValues bool
+	// newest is the last value that the db has stored.
+	newest []byte
 }
 
 // claim is the last write of a key in the log, and what the db has of that key.
@@ -140,7 +147,8 @@ func (c *claims) note(w claim, put *etcdserverpb.PutRequest, del *etcdserverpb.D
 	case put != nil:
 		w.put, w.value = true, sha256.Sum256(put.Value)
 		w.plain = w.plain && put.Lease == 0 && !put.IgnoreValue && !put.IgnoreLease
-		c.keys[string(put.Key)] = &w
+		c.keys[string(put.Key)], c.values[w.value] = &w, true
+		c.reusesValues = c.reusesValues || put.IgnoreValue
 	case del != nil && len(del.RangeEnd) > 0:
 		c.swept = w.index
 	case del != nil:
@@ -188,6 +196,9 @@ func (c *claims) look(ctx context.Context, path string) error {
 			return err
 		}
 		kv, err := parseRecord(value)
+		if !r.tombstone && len(kv.key) > 0 { // raising the revision leaves a record without a key
+			c.newest = append(c.newest[:0], kv.value...)
+		}
 		switch w := c.keys[string(kv.key)]; {
 		case w == nil:
 		case r.tombstone:

@@ -47,8 +47,8 @@ func (v view) offerMembers(cs []Candidate) []Candidate {
 // one which the diagnosis has no reason to list.
 func MemberSources(f cluster.Facts) []Candidate { return newView(f).offerMembers(nil) }
 
-// doubtForked takes the proof from the members' disks if a snapshot has an entry that their
-// logs contradict. All disks have then gone back, and other writes have taken its place.
+// doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
+// logs. All disks were then reverted, and other writes have replaced those in the snapshot.
 func (v view) doubtForked(cs []Candidate) {
 	for _, b := range v.backups() {
 		if !v.soundBackup(b) || !slices.ContainsFunc(v.members, func(m memberView) bool { return v.forkedFrom(b, m) }) {
@@ -63,22 +63,22 @@ func (v view) doubtForked(cs []Candidate) {
 	}
 }
 
-// forkedFrom reports whether a snapshot and a member's log cannot both be true. A restore or a
-// new bootstrap counts entries and terms anew, so neither is compared.
+// forkedFrom reports whether a snapshot and a member's log cannot come from one history. Restored
+// logs and other clusters are skipped, because they count entries and terms from the start.
 func (v view) forkedFrom(b backup, m memberView) bool {
 	db, log := b.DB.Value, m.facts.Disk.Value.Log.Value
 	otherCluster := age{system: m.facts.Hazards.Value.System}.foreign(age{system: b.Hazards.Value.System})
-	term := log.TermAt(min(db.ConsistentIndex, log.LastIndex))
-	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.Term == 0 || term == 0 {
+	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.Term == 0 {
 		return false
 	}
-	switch {
-	case term > db.Term: // a later leader has every committed entry, and would not have replaced this one
-		return true
-	case term < db.Term: // an entry that is not committed may have been replaced
-		return db.ConsistentIndex <= settledUpTo(m)
+	switch term := log.TermAt(db.ConsistentIndex); {
+	case term == db.Term:
+		return slices.Contains(b.ForkedFromLogs, m.cfg.Name)
+	case db.ConsistentIndex <= settledUpTo(m):
+		return term > 0
 	}
-	return slices.Contains(b.ForkedFromLogs, m.cfg.Name)
+	// Terms never decrease. A log that has lost its beginning may still follow a restore.
+	return log.FromBirth && log.TermAt(settledUpTo(m)) > db.Term
 }
 
 // uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.

@@ -112,11 +112,13 @@ func TestSnapshotOfARevertedPast(t *testing.T) {
 		"a later term, beyond the commit":   {51, 4, nil, true},
 		"no term, as etcd 3.4 writes it":    {50, 0, nil, true},
 		"an entry that the log has no more": {5, 2, nil, true},
+		"an older term, before a restore":   {5000, 2, nil, true},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(40)
 		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.M("m1").Disk.Value
 		s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.ForkedFromLogs = c.index, c.term, c.forkedFrom
 		disk.Log.Value.Terms, disk.Log.Value.Commit, disk.DB.Value.ConsistentIndex = []cluster.TermStart{{Term: 3, From: 10}}, 50, 50
+		disk.Log.Value.FromBirth = !strings.HasSuffix(name, "restore")
 		if got, _ := diagnose.Diagnose(w.Facts).Chosen(); got.Kind != diagnose.FromDisks || got.Loss.Proven != c.proven {
 			t.Errorf("%s: %s is chosen with %+v; want proven %v", name, got.ID, got.Loss, c.proven)
 		}

@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/datadir"
 )
 
-// relatedMost is how many snapshots are held against a log: each is read once more.
+// relatedMost limits how many snapshots are compared with a WAL, because each is read again.
 const relatedMost = 2
 
-// relateAll holds snapshots against the logs of the members that do not serve, in a part of the time that is left.
+// relateAll compares snapshots with the WALs of the members that do not serve, in half the time that is left.
 func relateAll(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
 	ctx, cancel := partOf(ctx, 2)
 	defer cancel()
@@ -55,7 +55,8 @@ func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []c
 
 // worthComparing reports whether a snapshot goes further than a member's WAL, could replace its
 // damaged db, or may have forked from it. Members whose disks were reverted hold an election, and
-// can reach the snapshot's term again. So a fork needs that term to begin within the WAL.
+// can reach the snapshot's term again. To spare most outages the cost of reading the snapshot,
+// a fork is looked for only while the WAL still has that election.
 func worthComparing(snapshot cluster.DB, disk cluster.DataDir) bool {
 	log := disk.Log.Value
 	further := snapshot.ConsistentIndex > log.LastIndex

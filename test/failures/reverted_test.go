@@ -2,14 +2,19 @@ package failures
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/test/wait"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 )
 
 // putBack gives members the disks that were copied to a folder before.
@@ -183,18 +188,41 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 	l.kill("m1", "m2", "m3")
 	old, snapshot := l.copies("old"), l.file("nightly.db")
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: snapshot}}
-	l.up().update("lost", 5)
+	l.up().renew("lost", 5)
 	l.mustCtl("m1", "snapshot", "save", snapshot)
-	l.update("lost later", 1)
+	l.renew("lost later", 5)
 	l.kill("m1", "m2", "m3")
 	if c, _ := l.diagnose().Chosen(); !c.Loss.Proven {
 		t.Errorf("beside a snapshot of the same history, %s has the loss %+v", c.ID, c.Loss)
 	}
 
 	l.putBack(old, "m1", "m2", "m3")
-	l.up().update("other", 20)
+	l.up().renew("other", 30)
 	l.kill("m1", "m2", "m3")
-	if c, _ := l.diagnose().Chosen(); c.Loss.Proven {
-		t.Errorf("beside a snapshot of another history, %s is proven to lose nothing", c.ID)
+	if c, ok := l.diagnose().Chosen(); !ok || c.Loss.Proven {
+		t.Errorf("beside a snapshot of another history, %q is chosen with the loss %+v", c.ID, c.Loss)
+	}
+	// One more election would have given the fork away by its term, so compare the data too.
+	s, err := datadir.InspectSnapshot(t.Context(), snapshot)
+	l.must(err)
+	if got := datadir.CompareHistories(t.Context(), l.member("m1").WAL(), []cluster.SnapshotFacts{s}); got[0] != datadir.Forked {
+		t.Errorf("the relation of the snapshot to the WAL is %v, want %v", got[0], datadir.Forked)
+	}
+}
+
+// renew updates one key again and again, as Kubernetes does with a Lease.
+func (l *lab) renew(value string, count int) {
+	l.t.Helper()
+	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
+	l.must(err)
+	defer c.Close()
+	const key = "object-0"
+	ctx := wait.Context(l.t)
+	for i := range count {
+		now, err := c.Get(ctx, key)
+		l.must(err)
+		unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", now.Kvs[0].ModRevision)
+		_, err = c.Txn(ctx).If(unchanged).Then(clientv3.OpPut(key, fmt.Sprint(value, i))).Commit()
+		l.must(err)
 	}
 }
