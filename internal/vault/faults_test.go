@@ -119,6 +119,7 @@ func testSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 	if len(res.Receipts) != 2 || res.Failed["disk2"] == nil || !strings.Contains(res.Failed["disk2"].Error(), "too slow") {
 		t.Fatalf("got %+v", res)
 	}
+	time.Sleep(time.Second) // the abandoned upload ends when its last read returns
 	cat := w.list()
 	if len(cat.Entries) != 1 || states(cat.Entries[0]) != "disk1 whole, disk2 partly, disk3 whole" {
 		t.Fatalf("got %s; %s", states(cat.Entries[0]), codes(cat))
