@@ -92,7 +92,8 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 	if !conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
 		return "", source, false
 	}
-	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && !anyOutOfStep(v.with(StateServing)) {
+	oneLog := !anyOutOfStep(v.with(StateServing)) && !slices.ContainsFunc(v.with(StateServing), v.leftOutOfRestore)
+	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && oneLog {
 		return v.resolveByMajority(d)
 	}
 	if source, ok = v.fullest(d); !ok {
@@ -123,6 +124,20 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 		}
 	}
 	return "", source, false
+}
+
+// leftOutOfRestore reports whether a quorum was restored while a serving member kept its own log.
+// That member is not damaged, and may have more writes than the majority.
+func (v view) leftOutOfRestore(m memberView) bool {
+	restored := 0
+	for _, o := range v.with(StateServing) {
+		// A restore counts entries from the start. No lag explains a gap of this size.
+		farBehind := m.facts.Live.Value.Index > 2*o.facts.Live.Value.Index+slack
+		if o.facts.Disk.Value.Log.Value.Restored > 0 && (farBehind || contradiction(m, o) != "") {
+			restored++
+		}
+	}
+	return restored >= v.quorum
 }
 
 // fullest returns the usable source with the most writes. Among equals it prefers a member, and

@@ -55,6 +55,33 @@ func TestThreeStatesHaveNoMajority(t *testing.T) {
 	}
 }
 
+// m2 and m3 were restored by hand. They agree with each other, and have less data than m1.
+func TestRestoredMajorityDoesNotOutvote(t *testing.T) {
+	for name, c := range map[string]struct {
+		index, firstIndex, restored uint64
+		next                        string
+	}{
+		"m1 has its first entries": {130, 1, 0, "salvor restore survivor:m1"},
+		"m1 has run for long":      {50_000, 50, 0, "salvor restore survivor:m1"},
+		"m1 was restored too":      {130, 1, 3, "salvor recover --hash --source quorum"},
+		"m1 joined later":          {1200, 50, 0, "salvor recover --hash --source quorum"},
+	} {
+		w := positions(true, [3]int64{95, 90, 90}, [3]uint64{c.index, 101, 101})
+		for _, n := range []string{"m2", "m3"} {
+			log := &w.M(n).Disk.Value.Log.Value
+			log.FirstIndex, log.Restored = 1, 3
+			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: 2})
+		}
+		m1 := w.M("m1")
+		m1.Live.Value.Index, m1.Live.Value.CommonHash = c.index, cluster.Is(cluster.HashKV{Revision: 90, Hash: 1})
+		m1.Disk.Value.Log.Value.FirstIndex, m1.Disk.Value.Log.Value.Restored = c.firstIndex, c.restored
+		d := diagnose.Diagnose(w.Facts)
+		if d.Next != c.next || d.Members[0].Outvoted != strings.HasSuffix(c.next, "quorum") {
+			t.Errorf("%s: m1 is outvoted: %t; next is %q, want %q", name, d.Members[0].Outvoted, d.Next, c.next)
+		}
+	}
+}
+
 func TestMemberThatRunsWithoutItsWAL(t *testing.T) {
 	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
 	w.M("m3").Process.Value.Running = true

@@ -91,7 +91,7 @@ func findOutOfStep(v view) []sighting {
 
 // outvoted tells a member whose data alone differs from that of a quorum, while all serve.
 func (v view) outvoted(m memberView, fs []Finding) bool {
-	if len(v.with(StateServing)) < len(v.members) || has(fs, CorruptAlarm) {
+	if len(v.with(StateServing)) < len(v.members) || has(fs, CorruptAlarm) || v.leftOutOfRestore(m) {
 		return false
 	}
 	_, camps := v.camps()
