@@ -15,12 +15,19 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
+// client returns a client of m1.
+func (l *lab) client() *clientv3.Client {
+	l.t.Helper()
+	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
+	l.must(err)
+	return c
+}
+
 // update writes keys as Kubernetes does, each after an attempt that its guard stops, and
 // compacts. It gives the revision.
 func (l *lab) update(value string, count int) int64 {
 	l.t.Helper()
-	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
-	l.must(err)
+	c := l.client()
 	defer c.Close()
 	ctx := wait.Context(l.t)
 	write := func(key string, guard int64) {
@@ -39,7 +46,7 @@ func (l *lab) update(value string, count int) int64 {
 			write(key, guard) // in vain
 		}
 	}
-	_, err = c.Put(ctx, "gone/"+value, value)
+	_, err := c.Put(ctx, "gone/"+value, value)
 	l.must(err)
 	gone, err := c.Delete(ctx, "gone/", clientv3.WithPrefix())
 	l.must(err)

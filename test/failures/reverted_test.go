@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/test/wait"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 )
 
 // putBack gives members the disks that were copied to a folder before.
@@ -213,8 +212,7 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 // renew updates one key again and again, as Kubernetes does with a Lease.
 func (l *lab) renew(value string, count int) {
 	l.t.Helper()
-	c, err := clientv3.New(clientv3.Config{Endpoints: l.member("m1").ClientURLs, Logger: zap.NewNop()})
-	l.must(err)
+	c := l.client()
 	defer c.Close()
 	const key = "object-0"
 	ctx := wait.Context(l.t)
