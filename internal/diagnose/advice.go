@@ -32,6 +32,8 @@ const (
 	ActMount         = "mount-volume"
 	ActRaiseQuota    = "raise-quota"
 	ActReaddress     = "change-addresses" // or "change-addresses-unreached"
+	// ActWait gives an API server time to reconnect to an etcd that has just started.
+	ActWait = "wait-for-reconnect"
 	// ActChoose picks one of several copies of the data that conflict.
 	ActChoose = "choose-source"
 	// ActExtract takes single objects out of a backup, without a restore.
@@ -77,6 +79,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	case Degraded:
 		if has(d.Findings, DiskFull) {
 			allow(ActFreeSpace)
+		}
+		if v.mayBeReconnecting(d) {
+			allow(ActWait, d.Cause.Subject)
 		}
 	}
 	v.allowSight(d, allow)

@@ -27,7 +27,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if d.Scenario == NoSpace && has(d.Findings, DiskFull) {
 		return "salvor explain " + string(DiskFull) // a plan would be refused
 	}
-	if d.Scenario == Stopped && v.perhapsSlow() {
+	if d.Scenario == Stopped && v.perhapsSlow() || v.mayBeReconnecting(d) {
 		return "salvor diagnose" // again, before anything is restarted
 	}
 	if d.Scenario == Degraded && v.alive && (forceIsAll(d.Findings) || v.onlyLearners() && !ailing(d.Findings)) {

@@ -39,7 +39,7 @@ func apiHealthRules() []rule {
 		},
 		{
 			code: APIHangs, severity: Critical, needs: []Need{NeedAPIServers},
-			causes: append([]Code{APIEtcdUnreachable, OutOfMemory}, apiCauses()...),
+			causes: append([]Code{OutOfMemory}, apiCauses()...),
 			find:   findAPIHangs, gives: []string{"url", "layer", "why"},
 			title: text{"API server accepts connections but does not answer", "API server 能连上，但不响应"},
 			finding: text{

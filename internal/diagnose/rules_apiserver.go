@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 )
@@ -131,6 +132,25 @@ func findAPIEtcd(v view) []sighting {
 		}
 	}
 	return merged(append(all, v.briefAPI(etcdFrom, etcdWithin)...))
+}
+
+// maxReconnectDelay is gRPC's longest pause between two connection attempts: two minutes
+// and 20 % of jitter.
+const maxReconnectDelay = 144 * time.Second
+
+// mayBeReconnecting reports whether the root cause is an API server that may only be waiting
+// for its next attempt to connect to an etcd that has just started.
+func (v view) mayBeReconnecting(d Diagnosis) bool {
+	if d.Scenario != Degraded || !v.alive || d.Cause == nil || d.Cause.Code != APIEtcdUnreachable {
+		return false
+	}
+	// An API server uses the member on its own host, if there is one.
+	local := func(m memberView) bool { return m.cfg.Host == d.Cause.Subject }
+	stacked := slices.ContainsFunc(v.members, local)
+	return slices.ContainsFunc(v.members, func(m memberView) bool {
+		started := m.facts.Process.Value.Since
+		return (local(m) || !stacked) && m.state == StateServing && !started.IsZero() && m.now.Sub(started) < maxReconnectDelay
+	})
 }
 
 // ofEtcd tells a check of an API server's health that asks etcd.

@@ -3,6 +3,7 @@ package diagnose_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
@@ -48,6 +49,28 @@ func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
 			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, diagnose.TooManyOpenFiles) != want {
 				t.Errorf("in the log of %s: %s is found: %v, with the causes %v", component, code, found, f.CausedBy)
 			}
+		}
+	}
+}
+
+func TestAPIServerGetsTimeToReconnect(t *testing.T) {
+	const explain = "salvor explain apiserver-etcd-unreachable"
+	for name, c := range map[string]struct {
+		restarted string
+		ago       time.Duration
+		next      string
+	}{
+		"its member has just started":     {"m2", 20 * time.Second, "salvor diagnose"},
+		"its member started long ago":     {"m2", 3 * time.Minute, explain},
+		"another member has just started": {"m3", 20 * time.Second, explain},
+	} {
+		w := stories.Control()
+		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
+		w.M(c.restarted).Process.Value.Since = w.Facts.At.Add(-c.ago)
+		d := diagnose.Diagnose(w.Facts)
+		waits := slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActWait })
+		if d.Next != c.next || waits != (c.next != explain) {
+			t.Errorf("%s: next is %q, want %q; advice: %+v", name, d.Next, c.next, d.Allowed)
 		}
 	}
 }

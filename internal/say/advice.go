@@ -66,6 +66,9 @@ var advice = map[string]entry{
 	"allow.extract-objects": {
 		"If %[1]s were deleted by mistake: `salvor undelete --from FILE` brings them back while the cluster runs. Copy the file first (%[2]s): the next backups will not have them. `salvor explain namespace-deleted` and `crd-deleted` say how.",
 		"如果 %[1]s 是误删：集群照常运行，用 `salvor undelete --from 文件` 恢复。先另存该文件（%[2]s）：以后的备份里不会再有它们。做法见 `salvor explain namespace-deleted` 和 `crd-deleted`。"},
+	"allow.wait-for-reconnect": {
+		"Wait, then diagnose again: etcd has just started, and the API server on %s can take about two minutes to reconnect.",
+		"稍等后重新诊断：etcd 刚刚启动，%s 上的 API server 最多需要约两分钟才能重新连接。"},
 	"allow.set-clock": {
 		"Set the clock first, then diagnose again: certificates are judged by it.",
 		"先校时，再重新诊断：证书是按时钟判断的。"},

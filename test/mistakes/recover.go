@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // maxCommands is how many commands a recovery may take, not counting the diagnoses that print them.
@@ -35,26 +36,38 @@ func (t *trial) recoverCluster() {
 	}
 }
 
-// diagnose returns the next command, or nothing if Salvor finds the cluster healthy.
-func (t *trial) diagnose() string {
+// diagnose returns the next command, or nothing if Salvor finds the cluster healthy. It
+// diagnoses again for as long as Salvor's advice is to wait.
+func (t *trial) diagnose() (next string) {
+	wait.For(t, "the API servers to reconnect", func() (settled bool) {
+		next, settled = t.diagnoseOnce()
+		return settled
+	})
+	return next
+}
+
+func (t *trial) diagnoseOnce() (next string, settled bool) {
 	out, stderr, code := t.site.Salvor("diagnose", "-o", "json")
 	var d struct {
 		Scenario diagnose.Scenario
 		Next     string
 		Findings []struct{ Code, Subject string }
+		Allowed  []action
 	}
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
 	}
 	t.Logf("diagnosis: %s, next `%s`, %v", d.Scenario, d.Next, d.Findings)
 	if d.Scenario == diagnose.Healthy {
-		return ""
+		return "", true
 	}
 	if d.Next == "" {
 		t.Fatal("the cluster is not healthy, and there is no next command")
 	}
-	return d.Next
+	return d.Next, !slices.Contains(d.Allowed, action{diagnose.ActWait})
 }
+
+type action struct{ Action string }
 
 var (
 	hintedCommand = regexp.MustCompile("→ .*?`(salvor [^`]+)`")
