@@ -59,17 +59,20 @@ func TestThreeStatesHaveNoMajority(t *testing.T) {
 func TestRestoredMajorityDoesNotOutvote(t *testing.T) {
 	for name, c := range map[string]struct {
 		index, firstIndex, restored uint64
+		othersRestored              []uint64
 		next                        string
 	}{
-		"m1 has its first entries": {130, 1, 0, "salvor restore survivor:m1"},
-		"m1 has run for long":      {50_000, 50, 0, "salvor restore survivor:m1"},
-		"m1 was restored too":      {130, 1, 3, "salvor recover --hash --source quorum"},
-		"m1 joined later":          {1200, 50, 0, "salvor recover --hash --source quorum"},
+		"nobody was restored":      {50_000, 50, 0, []uint64{0, 0}, "salvor recover --hash --source quorum"},
+		"only m2 was restored":     {50_000, 50, 0, []uint64{3, 0}, "salvor recover --hash --source quorum"},
+		"m1 has its first entries": {130, 1, 0, []uint64{3, 3}, "salvor restore survivor:m1"},
+		"m1 has run for long":      {50_000, 50, 0, []uint64{3, 3}, "salvor restore survivor:m1"},
+		"m1 was restored too":      {130, 1, 3, []uint64{3, 3}, "salvor recover --hash --source quorum"},
+		"m1 joined later":          {1200, 50, 0, []uint64{3, 3}, "salvor recover --hash --source quorum"},
 	} {
 		w := positions(true, [3]int64{95, 90, 90}, [3]uint64{c.index, 101, 101})
-		for _, n := range []string{"m2", "m3"} {
+		for i, n := range []string{"m2", "m3"} {
 			log := &w.M(n).Disk.Value.Log.Value
-			log.FirstIndex, log.Restored = 1, 3
+			log.FirstIndex, log.Restored = 1, c.othersRestored[i]
 			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: 2})
 		}
 		m1 := w.M("m1")

@@ -70,8 +70,8 @@ func apiServerRules() []rule {
 				"{subject}：API server 连不上 etcd：{line}。",
 			},
 			repair: text{
-				"Check etcd first. If it serves, check the API server's client certificate, --etcd-servers, and the network between.",
-				"先检查 etcd。如果它正常服务，再检查 API server 的客户端证书、--etcd-servers 和两者之间的网络。",
+				"Check etcd first. If it has served for three minutes without a restart, check the API server's client certificate, --etcd-servers, and the network between.",
+				"先检查 etcd。如果它已连续正常服务三分钟且没有重启，再检查 API server 的客户端证书、--etcd-servers 和两者之间的网络。",
 			},
 			wrong: text{
 				"Restarting API servers.",
@@ -144,12 +144,13 @@ func (v view) mayBeReconnecting(d Diagnosis) bool {
 	if d.Scenario != Degraded || !v.alive || d.Cause == nil || d.Cause.Code != APIEtcdUnreachable {
 		return false
 	}
-	// An API server uses the member on its own host, if there is one.
-	local := func(m memberView) bool { return m.cfg.Host == d.Cause.Subject }
-	stacked := slices.ContainsFunc(v.members, local)
-	return slices.ContainsFunc(v.members, func(m memberView) bool {
-		started := m.facts.Process.Value.Since
-		return (local(m) || !stacked) && m.state == StateServing && !started.IsZero() && m.now.Sub(started) < maxReconnectDelay
+	// An API server uses the member on its own host, or else any member of an external etcd.
+	used := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return m.cfg.Host != d.Cause.Subject })
+	if len(used) == 0 {
+		used = v.members
+	}
+	return !slices.ContainsFunc(used, func(m memberView) bool {
+		return m.state != StateServing || m.now.Sub(m.facts.Process.Value.Since) >= maxReconnectDelay
 	})
 }
 

@@ -56,17 +56,28 @@ func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
 func TestAPIServerGetsTimeToReconnect(t *testing.T) {
 	const explain = "salvor explain apiserver-etcd-unreachable"
 	for name, c := range map[string]struct {
-		restarted string
+		external  bool
+		restarted []string
 		ago       time.Duration
 		next      string
 	}{
-		"its member has just started":     {"m2", 20 * time.Second, "salvor diagnose"},
-		"its member started long ago":     {"m2", 3 * time.Minute, explain},
-		"another member has just started": {"m3", 20 * time.Second, explain},
+		"its member has just started":     {false, []string{"m2"}, 20 * time.Second, "salvor diagnose"},
+		"its member started long ago":     {false, []string{"m2"}, 3 * time.Minute, explain},
+		"another member has just started": {false, []string{"m3"}, 20 * time.Second, explain},
+		"external, all have just started": {true, []string{"m1", "m2", "m3"}, 20 * time.Second, "salvor diagnose"},
+		"external, one has just started":  {true, []string{"m2"}, 20 * time.Second, explain},
 	} {
 		w := stories.Control()
-		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
-		w.M(c.restarted).Process.Value.Since = w.Facts.At.Add(-c.ago)
+		for _, member := range c.restarted {
+			w.M(member).Process.Value.Since = w.Facts.At.Add(-c.ago)
+		}
+		api := w.API("m2")
+		if c.external {
+			cp := cluster.HostFacts{Name: "cp", Reached: w.Facts.Hosts[0].Reached}
+			cp.Node.APIServers = []cluster.APIServer{*api}
+			api, w.Facts.Hosts = &cp.Node.APIServers[0], append(w.Facts.Hosts, cp)
+		}
+		api.Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
 		d := diagnose.Diagnose(w.Facts)
 		waits := slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActWait })
 		if d.Next != c.next || waits != (c.next != explain) {
