@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/lab/layout"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
@@ -36,7 +37,7 @@ func TestReaddressOne(t *testing.T) {
 	b.sees("healthy")
 
 	b.changeAddresses(moves)
-	b.run("salvor", "recover", "--yes", "--readdress", moves.String())
+	b.readdress(moves)
 	b.ledger.close()
 	b.usesOnly(moves)
 	b.whole()
@@ -52,7 +53,7 @@ func TestReaddressAll(t *testing.T) {
 	if out, _, _ := b.try("salvor", "diagnose"); !strings.Contains(out, "--readdress") {
 		t.Errorf("diagnose does not mention --readdress:\n%s", out)
 	}
-	b.run("salvor", "recover", "--yes", "--readdress", moves.String())
+	b.readdress(moves)
 	b.usesOnly(moves)
 	b.whole()
 }
@@ -88,6 +89,21 @@ func TestNewMachines(t *testing.T) {
 		t.Errorf("%s is lost, and the backup held it", lost[i])
 	}
 	b.grows()
+}
+
+// readdress recovers right after the addresses have changed. Members may lose their connections
+// while the plan is shown, and the refusal then tells the operator to run the command again.
+func (b *bench) readdress(moves cluster.Moves) {
+	b.Helper()
+	args := []string{"recover", "--yes", "--readdress", moves.String()}
+	out, said, err := b.try("salvor", args...)
+	if err != nil && strings.Contains(said, workflow.ErrStale.Error()) {
+		b.Log(said)
+		out, said, err = b.try("salvor", args...)
+	}
+	if err != nil {
+		b.Fatalf("recover: %v\n%s%s", err, out, said)
+	}
 }
 
 func (b *bench) shell(host, line string) {
