@@ -68,6 +68,12 @@ func passing(err error) bool {
 	return ok && s.Code() == codes.Unavailable
 }
 
+// timedOut reports whether a request missed its deadline. The request's context
+// cannot tell: gRPC sends the deadline to the server, which may report it first.
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded
+}
+
 // retry calls try until it succeeds, fails for good, or limit has passed. Each
 // attempt is given 5 s; an attempt that ran out of time is repeated.
 func retry(ctx context.Context, limit time.Duration, again func(error) bool, try func(context.Context) error) error {
@@ -75,7 +81,7 @@ func retry(ctx context.Context, limit time.Duration, again func(error) bool, try
 	for {
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err := try(one)
-		late := one.Err() != nil
+		late := one.Err() != nil || timedOut(err)
 		cancel()
 		if err == nil || ctx.Err() != nil || time.Now().After(end) || (!late && !again(err)) {
 			return err
