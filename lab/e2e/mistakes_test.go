@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -49,6 +50,8 @@ type staticPods struct {
 	mu           sync.Mutex
 	// starting are the members that the kubelet has yet to start.
 	starting []int
+	// renamed are the members whose hostname has changed.
+	renamed []int
 }
 
 func (s *staticPods) installTools() {
@@ -90,8 +93,14 @@ func (s *staticPods) Stop(member int) {
 		stop = "systemctl stop kubelet && { kill $(pidof etcd) || :; }"
 	}
 	s.shell(host, stop)
+	exited := "! pidof etcd"
+	if slices.Contains(s.renamed, member) {
+		// The pods of the old node name keep running: a kubelet removes unknown pods only
+		// after it has listed its own, which the API server forbids under the new name.
+		exited = "! kill $(pidof etcd)"
+	}
 	s.until("etcd to exit on "+host, func() error {
-		_, err := s.on(host, "! pidof etcd")
+		_, err := s.on(host, exited)
 		return err
 	})
 }
@@ -156,6 +165,7 @@ func (s *staticPods) Readdress(members []int) {
 
 // Rename changes the machines' hostnames, from which kubelets take their node names.
 func (s *staticPods) Rename(members []int) {
+	s.renamed = append(s.renamed, members...)
 	for _, member := range members {
 		s.expectStart(member, "hostname $(hostname)x && systemctl restart kubelet")
 	}
