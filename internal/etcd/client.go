@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -108,12 +109,15 @@ func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 
 // short gives an error as a phrase for Known.Why: gRPC's wrapping is noise.
 func short(err error) string {
-	if timedOut(err) {
+	if errors.Is(err, context.DeadlineExceeded) {
 		return "no answer in time"
 	}
 	s, ok := status.FromError(err)
 	if !ok {
 		return err.Error()
+	}
+	if s.Code() == codes.DeadlineExceeded {
+		return "no answer in time"
 	}
 	msg := s.Message()
 	for _, prefix := range []string{"last connection error: ", "connection error: desc = ", "transport: "} {

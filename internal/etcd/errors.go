@@ -68,10 +68,12 @@ func passing(err error) bool {
 	return ok && s.Code() == codes.Unavailable
 }
 
-// timedOut reports whether a request missed its deadline. The request's context
-// cannot tell: gRPC sends the deadline to the server, which may report it first.
-func timedOut(err error) bool {
-	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded
+// Expired reports whether a request's context is done or past its deadline. ctx.Err
+// alone misses a timeout: gRPC sends the deadline to the server, whose error can
+// arrive before the context's timer fires.
+func Expired(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ctx.Err() != nil || ok && !time.Now().Before(deadline)
 }
 
 // retry calls try until it succeeds, fails for good, or limit has passed. Each
@@ -81,7 +83,7 @@ func retry(ctx context.Context, limit time.Duration, again func(error) bool, try
 	for {
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err := try(one)
-		late := one.Err() != nil || timedOut(err)
+		late := Expired(one)
 		cancel()
 		if err == nil || ctx.Err() != nil || time.Now().After(end) || (!late && !again(err)) {
 			return err

@@ -71,8 +71,7 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 				defer cancel()
 			}
 			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(one, cfg, m.Name, lowest))
-			// The member may report the deadline before the context has expired.
-			if deadline, ok := one.Deadline(); ok && !time.Now().Before(deadline) {
+			if one.Err() != nil {
 				giveUp()
 			}
 		}

@@ -106,7 +106,7 @@ func (w *watcher) status(ctx context.Context) (err error) {
 	defer cancel()
 	live, err := w.client.Status(ask)
 	if err != nil {
-		if ask.Err() == nil { // a new connection does not back off, and reads renewed certificates
+		if !etcd.Expired(ask) { // a new connection does not back off, and reads renewed certificates
 			w.hangUp(ctx)
 		}
 		return err
