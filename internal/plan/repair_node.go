@@ -25,10 +25,12 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	n, _ := r.Config.Node(host)
 	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})
-	serves := false
+	serves, warnings := false, []say.Text{say.New("warning.repair-node", host, source)}
 	for _, m := range r.Config.Members {
 		if m.Host == host && keepsData(f, d, m) {
-			r.startRepaired(f, m)
+			if stopped := r.startRepaired(f, m); stopped && quorumNeeds(d, m) {
+				warnings = append(warnings, say.New("warning.repair-node-quorum", m.Name))
+			}
 			if serves = alive(d); serves {
 				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
 			}
@@ -43,7 +45,22 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	if serves {
 		r.then(host, host, action.AwaitAPI{})
 	}
-	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, say.New("warning.repair-node", host, source))
+	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, warnings...)
+}
+
+// quorumNeeds reports whether a serving cluster may lose its quorum when a member stops.
+// A member that could not be reached counts as not serving.
+func quorumNeeds(d diagnose.Diagnosis, m cluster.Member) bool {
+	voters, others := 0, 0
+	for _, s := range d.Members {
+		if s.State != diagnose.StateLearner {
+			voters++
+		}
+		if s.Name != m.Name && s.State == diagnose.StateServing {
+			others++
+		}
+	}
+	return alive(d) && others <= voters/2
 }
 
 // undo returns the actions that take one back. An interrupted repair may have left static
@@ -69,16 +86,18 @@ func keepsData(f cluster.Facts, d diagnose.Diagnosis, m cluster.Member) bool {
 }
 
 // startRepaired starts a member. If it runs, it is restarted only for new certificates.
-func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) {
+// It reports whether the member is stopped first.
+func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) (stopped bool) {
 	facts, _ := f.Member(m.Name)
 	newCertificates := slices.ContainsFunc(r.Stages[0][m.Host], func(file bundle.File) bool {
 		return filepath.Dir(file.Path) == filepath.Dir(m.Certificates.Peer)
 	})
 	if facts.Process.Value.Running {
 		if !newCertificates {
-			return
+			return false
 		}
 		r.then(m.Host, m.Name, action.StopMember{Member: m.Name})
 	}
 	r.then(m.Host, m.Name, action.StartMember{Member: m.Name})
+	return facts.Process.Value.Running
 }

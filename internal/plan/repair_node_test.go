@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/plan"
 	"github.com/salvor-project/salvor/internal/rekey"
+	"github.com/salvor-project/salvor/internal/run/action"
 )
 
 func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
@@ -21,10 +23,13 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 		world      *stories.World
 		file, want string
 	}{
-		"etcd's certificate":       {stories.Serving(), peer, "stop-member start-member await-quorum " + pods + " await-api"},
-		"a kubeconfig":             {stories.Serving(), "/etc/kubernetes/scheduler.conf", "await-quorum " + pods + " await-api"},
-		"a member that has exited": {stories.Serving().Dead("m2"), peer, "start-member await-quorum " + pods + " await-api"},
-		"a member without data":    {stories.Serving().Gone("m2"), peer, pods},
+		"etcd's certificate":           {stories.Serving(), peer, "stop-member start-member await-quorum " + pods + " await-api"},
+		"a kubeconfig":                 {stories.Serving(), "/etc/kubernetes/scheduler.conf", "await-quorum " + pods + " await-api"},
+		"a member that has exited":     {stories.Serving().Dead("m2"), peer, "start-member await-quorum " + pods + " await-api"},
+		"a member without data":        {stories.Serving().Gone("m2"), peer, pods},
+		"no quorum to lose":            {stories.Serving().Dead("m1", "m3").Alone("m2"), peer, "stop-member start-member " + pods},
+		"no restart beside a lost one": {stories.Serving().Gone("m3"), "/etc/kubernetes/scheduler.conf", "await-quorum " + pods + " await-api"},
+		"beside one without data":      {stories.Serving().Gone("m3"), peer, "stop-member start-member await-quorum " + pods + " await-api"},
 	} {
 		f := kubeadm(c.world).Facts
 		f.Config.Members[1].Certificates.Peer = peer
@@ -36,9 +41,15 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 		var kinds []string
 		for _, s := range p.Steps[1:] { // after the files
 			kinds = append(kinds, string(s.Action.Kind()))
+			if a, ok := s.Action.(action.AwaitQuorum); ok && a.Voters != 2 {
+				t.Errorf("%s: it waits for %d of 3 voters, want 2", name, a.Voters)
+			}
 		}
 		if got := strings.Join(kinds, " "); got != stop+c.want {
 			t.Errorf("%s: the steps are %q, want %q", name, got, stop+c.want)
+		}
+		if got, want := warns(p, "warning.repair-node-quorum"), name == "beside one without data"; got != want {
+			t.Errorf("%s: it warns of a lost quorum: %t, want %t", name, got, want)
 		}
 		interrupted := map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectHad, p.Steps[1].ID: plan.EffectHad}
 		back, err := plan.Rollback(p, f, interrupted, plan.Choices{Case: "case-2"})
@@ -46,4 +57,26 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 			t.Errorf("%s: a rollback leaves the API server disabled (%v)", name, err)
 		}
 	}
+}
+
+func TestRepairNodeRollbackStartsTheStoppedMember(t *testing.T) {
+	f := kubeadm(stories.Serving()).Facts
+	f.Config.Members[1].Certificates.Peer = "/pki/peer.crt"
+	r := plan.Rekeying{Config: f.Config, Case: "case-1", Change: rekey.Change{Stages: []rekey.Stage{{"hm2": {{Path: "/pki/peer.crt"}}}}}}
+	p, err := plan.RepairNode(r, f, diagnose.Diagnose(f), "hm2", "hm1")
+	stop := slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.ID == "stop-member@m2" })
+	if err != nil || stop < 0 {
+		t.Fatalf("got %+v, %v; want a plan that stops m2", p.Steps, err)
+	}
+	effects := map[plan.StepID]plan.Effect{}
+	for _, s := range p.Steps[:stop+1] {
+		effects[s.ID] = plan.EffectHad
+	}
+	back, err := plan.Rollback(p, f, effects, plan.Choices{Case: "case-2"})
+	if _, ok := back.Step("start-member@m2"); !ok {
+		t.Errorf("the rollback leaves m2 stopped: %+v, %v", back.Steps, err)
+	}
+	r.Stages = []rekey.Stage{{}}
+	_, err = plan.RepairNode(r, f, diagnose.Diagnose(f), "hm2", "hm1")
+	refused(t, "without missing files", err, "nothing to do")
 }

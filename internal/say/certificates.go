@@ -39,6 +39,9 @@ var certificates = map[string]entry{
 	"warning.repair-node": {
 		"The missing files of %[1]s are derived from those of %[2]s, so settings that only %[1]s had are not restored. Afterwards, `salvor diagnose` shows whether its etcd member needs `salvor recover`.",
 		"%[1]s 缺失的文件根据 %[2]s 的文件生成，因此仅 %[1]s 才有的设置不会恢复。之后用 `salvor diagnose` 查看其 etcd 成员是否需要 `salvor recover`。"},
+	"warning.repair-node-quorum": {
+		"etcd may lose its quorum while %[1]s restarts with its new certificates, because too few other members are known to be serving. The cluster then accepts no writes until %[1]s is back.",
+		"%[1]s 使用新证书重启期间，etcd 可能失去 quorum，因为已确认正常服务的其他成员不足。届时在 %[1]s 恢复之前，集群无法写入。"},
 	"name.new-ca":               {"new CAs", "新建 CA"},
 	"check.replace-files":       {"files written", "文件已写入"},
 	"edit.trust":                {"Trusts the new CA.", "信任新的 CA。"},
