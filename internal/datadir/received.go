@@ -15,7 +15,10 @@ import (
 // RecoverSnapshotBackend; its name is from server/etcdserver/api/snap/db.go). A db
 // that is in use is always the one at the path.
 func effectiveDB(ctx context.Context, path, walDir string) string {
-	if sent, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.snap.db")); err != nil || len(sent) == 0 || path == "" || walDir == "" {
+	if path == "" {
+		return "" // only the log is replayed
+	}
+	if sent, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.snap.db")); err != nil || len(sent) == 0 || walDir == "" {
 		return path
 	}
 	l, err := readWAL(ctx, walDir, false)

@@ -25,6 +25,26 @@ func aside(w *stories.World, applied, logged, committed int64) *stories.World {
 	return w
 }
 
+// A restore without flags names its only member "default", so that name identifies no cluster.
+func TestACopyWithOtherMembers(t *testing.T) {
+	unnamed := cluster.MemberEntry{Name: "default", PeerURLs: []string{"http://localhost:2380"}}
+	for name, tc := range map[string]struct {
+		members []cluster.MemberEntry
+		usable  bool
+	}{
+		"restored without flags": {[]cluster.MemberEntry{unnamed}, true},
+		"another name":           {[]cluster.MemberEntry{{Name: "other", PeerURLs: unnamed.PeerURLs}}, false},
+		"another address":        {[]cluster.MemberEntry{{Name: "default", PeerURLs: peerURLs("other")}}, false},
+		"a second member":        {[]cluster.MemberEntry{unnamed, {Name: "other"}}, false},
+	} {
+		w := aside(allGone(), 0, 0, 0)
+		w.Facts.Hosts[0].Copies[0].Disk.Value.DB.Value.Members = tc.members
+		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == diagnose.Partial) != tc.usable {
+			t.Errorf("%s: the copy is %s: %s", name, c.Integrity, c.Why)
+		}
+	}
+}
+
 // TestWhatLiesAsideGoesFurther: then it is not true that nothing is lost.
 func TestWhatLiesAsideGoesFurther(t *testing.T) {
 	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }

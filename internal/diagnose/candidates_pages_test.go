@@ -130,3 +130,16 @@ func TestPagesOrOldBackup(t *testing.T) {
 		}
 	}
 }
+
+// A damaged db is restored from loose pages. Their objects were not read, so their hazards are unknown.
+func TestHazardsOfScatteredPagesAreUnknown(t *testing.T) {
+	for _, damaged := range []bool{false, true} {
+		w := stories.Serving().Gone("m2", "m3").Dead("m1")
+		if w.M("m1").Hazards = cluster.Is(cluster.Hazards{System: "uid"}); damaged {
+			w.Damaged("m1", cluster.DamageDB)
+		}
+		if c := candidate(withoutLogs(w), "remains:m1"); c.Scattered != damaged || (c.HazardsUnknown != nil) != damaged {
+			t.Errorf("damaged: %t; got %+v", damaged, c)
+		}
+	}
+}

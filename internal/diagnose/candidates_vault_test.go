@@ -179,3 +179,44 @@ func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
 		t.Errorf("with a trusted key: %+v", c)
 	}
 }
+
+func TestARehearsalsBackupIsNeverChosen(t *testing.T) {
+	at := stories.Serving().Facts.At
+	own := cluster.BackupFacts{ID: "own", Created: at.Add(-2 * time.Hour), Revision: 70, KubeSystemUID: "uid"}
+	for age, doubted := range map[time.Duration]bool{time.Hour: true, 3 * time.Hour: false} {
+		w := lost(own, cluster.BackupFacts{ID: "rehearsal", Created: at.Add(-age), Revision: 900, KubeSystemUID: "uid", Foreign: true, Machines: "test-1"})
+		_, c := chosen(w)
+		if got := c.Loss.Doubt != nil && c.Loss.Doubt.Key == "candidate.vault-newer-elsewhere"; c.ID != "vault:own" || got != doubted {
+			t.Errorf("a rehearsal %s ago: chose %q with the doubt %v", age, c.ID, c.Loss.Doubt)
+		}
+		if r := candidate(w, "vault:rehearsal"); r.Integrity != diagnose.Unusable || r.Loss.Doubt != nil {
+			t.Errorf("a rehearsal %s ago: its backup is %s with the doubt %v", age, r.Integrity, r.Loss.Doubt)
+		}
+	}
+}
+
+func TestTheOperatorChoosesBetweenContestedBackups(t *testing.T) {
+	contested := func(id string, age time.Duration) cluster.BackupFacts {
+		return cluster.BackupFacts{ID: id, Created: ago(stories.Serving(), age), Revision: 70, KubeSystemUID: id, SHA256: id, Contested: true}
+	}
+	w := lost(contested("old", 3*time.Hour), contested("new", time.Hour), contested("between", 2*time.Hour))
+	if d, c := chosen(w); c.ID != "" || d.Next != "salvor restore vault:new" || d.Summary.Key != "scenario.contested" {
+		t.Errorf("chose %q, next command %q: %s", c.ID, d.Next, d.Summary)
+	}
+	with(w, "fetched", 70, func(s *cluster.SnapshotFacts) { s.SHA256 = "new" }).Witness(99)
+	if c := candidate(w, "snapshot:hm1:fetched"); c.Integrity != diagnose.Partial || c.Loss.Revisions.OK {
+		t.Errorf("the file of a contested backup is %s and loses %+v", c.Integrity, c.Loss.Revisions)
+	}
+}
+
+func TestTheRecordedIdentitySelectsBackups(t *testing.T) {
+	at := stories.Serving().Facts.At
+	for recorded, want := range map[string]string{"u1": "vault:old", "u2": "vault:new", "never backed up": "vault:new"} {
+		w := lost(cluster.BackupFacts{ID: "old", Created: at.Add(-2 * time.Hour), Revision: 900, KubeSystemUID: "u1"},
+			cluster.BackupFacts{ID: "new", Created: at.Add(-time.Hour), Revision: 50, KubeSystemUID: "u2"})
+		w.Facts.Config.Identity.KubeSystemUID = recorded
+		if _, c := chosen(w); c.ID != want {
+			t.Errorf("salvor.yaml records %q: chose %q, want %s", recorded, c.ID, want)
+		}
+	}
+}

@@ -44,3 +44,15 @@ func TestLogAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestALongerLogOutweighsADBOfAnotherHistory(t *testing.T) {
+	for writes, want := range map[int64]bool{79: false, 80: true} { // the db is at revision 80
+		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog)
+		m := w.M("m1")
+		m.Disk.Value.Log.Value.FromBirth, m.Disk.Value.Log.Value.Writes = true, writes
+		c := candidate(w, "survivor:m1")
+		if c.LogAlone() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {
+			t.Errorf("%d writes in the log: %+v", writes, c)
+		}
+	}
+}

@@ -69,10 +69,11 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 		change func(*cluster.SnapshotFacts)
 		stale  bool
 	}{
-		"unread":         {unopened(0, "", ""), false},
-		"begun":          {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }, false},
-		"unread and old": {unopened(-1000*time.Hour, "", ""), true},
-		"damaged":        {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong }, true},
+		"unread":            {unopened(0, "", ""), false},
+		"begun":             {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }, false},
+		"unread and old":    {unopened(-1000*time.Hour, "", ""), true},
+		"as old as the RPO": {unopened(-47*time.Hour, "", ""), false},
+		"damaged":           {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong }, true},
 	} {
 		w := stories.Control().Unvaulted()
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2000 * time.Hour)
@@ -161,6 +162,20 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 			ClusterID: w.M("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
 		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
 			t.Errorf("with a log up to entry %d, %s is chosen", lastIndex, c.ID)
+		}
+	}
+}
+
+// The ID of a sole member proves nothing: etcd derives the same one for every default setup.
+func TestASnapshotIsRecognizedByMemberID(t *testing.T) {
+	renamed := cluster.MemberEntry{ID: '1', Name: "renamed"}
+	for want, list := range map[diagnose.Integrity][]cluster.MemberEntry{
+		diagnose.Sound:    {renamed, {ID: 9, Name: "other"}},
+		diagnose.Unusable: {renamed},
+	} {
+		w := with(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })
+		if c := candidate(w, "snapshot:hm1:s.db"); c.Integrity != want {
+			t.Errorf("with %d members the snapshot is %s, want %s", len(list), c.Integrity, want)
 		}
 	}
 }

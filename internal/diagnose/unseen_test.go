@@ -176,3 +176,16 @@ func TestLevelSurvivors(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryNamesTheHostThatAQuorumNeeds(t *testing.T) {
+	opaque := stories.Serving().Gone("m2").Unreached("m3")
+	unseen(opaque, cluster.ReasonLogin, cluster.ReasonLogin, "m1")
+	for want, w := range map[string]*stories.World{
+		"scenario.quorum-needs": stories.Serving().Dead("m1").Gone("m2").Unreached("m3"),
+		"scenario.unreachable":  opaque,
+	} {
+		if s := diagnose.Diagnose(w.Facts).Summary; s.Key != want {
+			t.Errorf("summary %s, want %s: %s", s.Key, want, s)
+		}
+	}
+}

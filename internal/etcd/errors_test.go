@@ -25,8 +25,9 @@ func TestRetry(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				attempts := 0
-				err := retry(t.Context(), time.Minute, passing, func(ctx context.Context) error {
+				// An attempt inherits this earlier deadline. It passes, but ctx.Err() stays nil.
+				ctx, attempts := pendingTimer{t.Context(), time.Now().Add(time.Second)}, 0
+				err := retry(ctx, time.Minute, passing, func(ctx context.Context) error {
 					if attempts++; attempts > 1 {
 						return nil
 					}

@@ -16,6 +16,10 @@ func TestHolds(t *testing.T) {
 		return w
 	}
 	witnessed := survivor().Witness(200)
+	older := survivor().Dead("m1")
+	older.M("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 9
+	hostRemoved := survivor().Dead("m1")
+	hostRemoved.Facts.Config.Hosts = hostRemoved.Facts.Config.Hosts[:2]
 	const snapshot = "snapshot:hm1:/b/s.db"
 	for name, c := range map[string]struct {
 		before, now *stories.World
@@ -25,6 +29,8 @@ func TestHolds(t *testing.T) {
 		"nothing changed":                   {survivor(), survivor(), "", true},
 		"the survivor has crashed":          {survivor(), survivor().Dead("m1"), "", true},
 		"the survivor's disk is gone":       {survivor(), survivor().Gone("m1"), "", false},
+		"the survivor has less data":        {survivor(), older, "", false},
+		"a host has left salvor.yaml":       {survivor(), hostRemoved, "", false},
 		"more is known to be lost":          {survivor(), witnessed.Dead("m1"), "", false},
 		"a host cannot be reached":          {survivor(), survivor().Unreached("m3"), "", false},
 		"the quorum is back":                {survivor(), serving(), "", false},

@@ -61,6 +61,9 @@ func TestTheLivingAreLeftAlone(t *testing.T) {
 		"somebody else's learner waits":                 {listing(stories.Serving().Gone("m3"), elsewhere), plan.ErrRefused, "one at a time"},
 		"its own learner waits":                         {listing(stories.Serving().Gone("m3"), own), nil, ""},
 		"started a moment ago":                          {since(stories.Serving(), "m3", 3*time.Minute-time.Second), plan.ErrUnseen, "reading its files"},
+		"one waits for two stopped members":             {since(stories.Serving().Dead("m1", "m2"), "m3", time.Second), nil, ""},
+		"all were started a moment ago":                 {since(since(since(stories.Serving(), "m1", 0), "m2", 0), "m3", 0), plan.ErrUnseen, "reading its files"},
+		"a learner never started":                       {listing(stories.Serving().Gone("m3"), cluster.MemberEntry{ID: 8, Learner: true}), nil, ""},
 		"started long ago":                              {since(stories.Serving(), "m3", 3*time.Minute), nil, ""},
 		"its machine has no time for it":                {busy(since(stories.Control(), "m3", time.Hour), "m3"), plan.ErrUnseen, "had no time to answer"},
 		"a quorum serves that Salvor cannot ask":        {since(since(stories.Serving(), "m2", time.Hour), "m3", time.Hour), plan.ErrUnseen, "only 1 of its 3 voters"},
@@ -91,6 +94,7 @@ func TestOrderOfTheLiving(t *testing.T) {
 		// With the vote that nobody casts, three of four would be needed.
 		"a vote is promised to nobody": {deleted(stories.Serving().Promised(), "m3"), "save-snapshot@m1 remove-member@9" + replace("m3") + prove},
 		"a learner has no vote yet":    {learner, "promote-learner@m3" + prove},
+		"one hangs, two are stopped":   {since(stories.Serving().Dead("m1", "m2"), "m3", time.Hour), "start-member@m1 start-member@m2 stop-member@m3 start-member@m3" + prove},
 		"one hangs":                    {since(stories.Serving(), "m3", time.Hour), "stop-member@m3 start-member@m3" + prove},
 		// Nobody is left who could say that its content differs.
 		"all stand, one had called itself corrupt": {stories.Control().Dead("m1", "m2", "m3").Said("m1", "etcd", cluster.SaidCorrupt, 3), "start-member@m1 start-member@m2 start-member@m3" + prove},

@@ -27,6 +27,7 @@ func TestAMachineThatWasReset(t *testing.T) {
 	if _, ok := p.Step("remove-member@m2"); !ok || !slices.Equal(p.Expect.Members, []string{"m1", "m3"}) || !warns(p, "warning.reset") || !p.Loss.None() {
 		t.Errorf("%v: %+v, loss %+v, warnings %v", p.Expect.Members, p.Steps, p.Loss, p.Warnings)
 	}
+	inOrder(t, p, "save-snapshot@m1", "remove-member@m2")
 	for _, s := range p.Steps {
 		if s.Host == "hm2" {
 			t.Errorf("%s is planned on the machine that was reset", s.ID)

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/plan"
 )
 
 func TestANamedSourceStopsTheMembers(t *testing.T) {
@@ -46,5 +47,38 @@ func TestACopiedSnapshotIsAsOldAsItsData(t *testing.T) {
 	w.Facts.Hosts[0].Snapshots[0].Hazards = cluster.Is(cluster.Hazards{Renewed: saved})
 	if p, err := from(w, ""); err != nil || !p.Loss.Since.Equal(saved) {
 		t.Errorf("error %v; writes are lost since %s, want %s", err, p.Loss.Since, saved)
+	}
+}
+
+func TestSourceTimeOnlyMakesASourceOlder(t *testing.T) {
+	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
+	file := w.Facts.Hosts[0].Snapshots[0].Modified
+	earlier := file.Add(-time.Hour)
+	for given, want := range map[time.Time]time.Time{{}: file, earlier: earlier, file.Add(time.Minute): file} {
+		p, err := from(w, theSnapshot, func(c *plan.Choices) { c.SourceTime = given })
+		if err != nil || !p.Source.At.Equal(want) || !p.Loss.Since.Equal(want) {
+			t.Errorf("given %s: source of %s, loss since %s, error %v; want %s", given, p.Source.At, p.Loss.Since, err, want)
+		}
+	}
+}
+
+func TestRestoreWarnsOfAnotherCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		expected, source string // kube-system UIDs
+		want             bool
+	}{
+		"same UID":        {"a", "a", false},
+		"other UID":       {"a", "b", true},
+		"source has none": {"a", "", false},
+		"none expected":   {"", "b", false},
+	} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70).Snapshot(60)
+		w.Facts.Config.Identity.KubeSystemUID = c.expected
+		files := w.Facts.Hosts[0].Snapshots
+		files[0].Hazards = cluster.Is(cluster.Hazards{System: c.source})
+		files[1].Path, files[1].Hazards = "/b/unused.db", cluster.Is(cluster.Hazards{System: "c"})
+		if p, err := from(w, theSnapshot); err != nil || p.RestoresOtherCluster() != c.want {
+			t.Errorf("%s: got %t, %v; want %t", name, p.RestoresOtherCluster(), err, c.want)
+		}
 	}
 }

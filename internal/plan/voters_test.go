@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -205,6 +206,23 @@ func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
 		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
 		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != want {
 			t.Errorf("%s moves, want %s", got.live, want)
+		}
+	}
+}
+
+func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
+	type diag = diagnose.Diagnosis
+	unseen, unknown := []diagnose.MemberState{{State: diagnose.StateUnknown}}, diagnose.Level{Availability: diagnose.TUnknown}
+	for name, c := range map[string]struct {
+		d    diag
+		want error
+	}{
+		"rewound, no quorum":        {diag{Scenario: diagnose.Rewound, Members: unseen}, nil},
+		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrUnseen},
+		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrUnseen},
+	} {
+		if err := restoreRefusal(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
 }

@@ -39,6 +39,7 @@ func TestIntegrationThroughAnAPIServer(t *testing.T) {
 		"restart-pods": realAPI.podsAreRestartedOnlyIfTheyComeBack,
 		"canary":       realAPI.aCanaryComesAndGoes,
 		"unwanted":     realAPI.aCanaryThatIsNotAdmitted,
+		"readdress":    realAPI.objectsAreReaddressed,
 	})
 }
 

@@ -56,6 +56,12 @@ func TestOrigins(t *testing.T) {
 		"moved and accepted":                {backups{taken("p", "a", 0), taken("q", "b", 2, accepted)}, 0, "c", "", origins{moved, own}},
 		"moved long ago":                    {backups{taken("p", "a", 0), taken("q", "b", 2), taken("q", "b", 500)}, 0, "", "", origins{moved, own, own}},
 		"moved or rehearsed":                {backups{taken("p", "a", 0), taken("q", "b", 2)}, 0, "c", "", origins{contested, contested}},
+		"moved a week ago":                  {backups{taken("p", "a", 0), taken("q", "b", 2), taken("q", "b", 170)}, 0, "", "", origins{moved, own, own}},
+		"restored, seen from new machines":  {backups{taken("p", "a", 0), taken("q", "a", 2)}, 0, "b", "", origins{own, own}},
+		"no peer URLs before a restore":     {backups{taken("p", "", 0), taken("q", "a", 2)}, 0, "", "", origins{own, own}},
+		"no peer URLs after a restore":      {backups{taken("p", "a", 0), taken("q", "", 2)}, 0, "a", "", origins{own, own}},
+		"no peer URLs at all":               {backups{taken("p", "", 0), taken("q", "", 2)}, 0, "a", "", origins{own, own}},
+		"rehearsal, with production's data": {backups{taken("p", "a", 0), taken("r", "b", 2)}, 3, "b", "p", origins{own, foreign}},
 		"rehearsal":                         {backups{taken("p", "a", 0), taken("r", "b", 2)}, 0, "a", "", origins{own, foreign}},
 		"rehearsal that was accepted":       {backups{taken("p", "a", 0), taken("r", "b", 2, accepted)}, 0, "a", "", origins{own, foreign}},
 		"rehearsal, seen from new machines": {backups{taken("p", "a", 0), taken("r", "b", 2), taken("r", "b", 9)}, 3, "c", "", origins{own, foreign, foreign}},
@@ -102,5 +108,30 @@ func TestARehearsalDisplacesNoBackup(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"elsewhere6", "beside4", "p3"}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestExcludedOrigins(t *testing.T) {
+	for origin, want := range map[policy.Origin]bool{policy.Own: false, policy.Moved: false, policy.Contested: false, policy.Foreign: true, policy.Abandoned: true} {
+		if got := origin.Excluded(); got != want {
+			t.Errorf("origin %d: excluded is %t, want %t", origin, got, want)
+		}
+	}
+}
+
+func TestGroups(t *testing.T) {
+	renamed := func(m *catalog.Manifest) { m.Cluster.Name = "new" }
+	for name, c := range map[string]struct {
+		second catalog.Entry
+		want   int
+	}{
+		"restored in place":       {taken("q", "a", 2), 1},
+		"restored elsewhere":      {taken("q", "b", 2), 2},
+		"no peer URLs":            {taken("q", "", 2), 1},
+		"renamed and readdressed": {taken("p", "b", 2, renamed), 1},
+	} {
+		if got := len(policy.Groups([]catalog.Entry{taken("p", "a", 0), c.second}, night)); got != c.want {
+			t.Errorf("%s: got %d groups, want %d", name, got, c.want)
+		}
 	}
 }
