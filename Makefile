@@ -171,7 +171,7 @@ bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench
-bench: setup-integration ## Run all benchmarks
+bench: setup-integration ## Run the Go benchmarks and internal/datadir/bench (others: docs/BENCHMARKS.md)
 	SALVOR_INTEGRATION=1 $(GO) test -p 1 -run '^$$' -bench . -benchmem $(PKGS)
 	$(GO) run ./internal/datadir/bench
 
