@@ -90,8 +90,8 @@ func (RestoreAddresses) Traits() Traits { return Traits{Spare: NeededForQuorum} 
 // Text implements Action.
 func (a RestoreAddresses) Text() say.Text { return say.New("action.restore-addresses", a.Aside) }
 
-// pending returns the kept files that differ from those in use.
-func (a RestoreAddresses) pending() (out []readdress.Change, err error) {
+// pending returns the files that are missing or differ from their kept versions.
+func (a RestoreAddresses) pending() (out []string, err error) {
 	for _, path := range a.Files {
 		old, err := os.ReadFile(filepath.Join(a.Aside, path))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -101,25 +101,25 @@ func (a RestoreAddresses) pending() (out []readdress.Change, err error) {
 			return nil, err
 		}
 		if now, err := os.ReadFile(readdress.Locate(path)); err != nil || !bytes.Equal(old, now) {
-			out = append(out, readdress.Change{Path: path, Data: old})
+			out = append(out, path)
 		}
 	}
 	return out, nil
 }
 
 func (a RestoreAddresses) done(context.Context, Env) (State, any, error) {
-	changes, err := a.pending()
-	return stateOf(len(changes) == 0), nil, err
+	paths, err := a.pending()
+	return stateOf(len(paths) == 0), nil, err
 }
 
 func (a RestoreAddresses) do(ctx context.Context, _ Env, _ Progress) (any, error) {
-	changes, err := a.pending()
+	paths, err := a.pending()
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range changes {
-		if err := place.Rewrite(readdress.Locate(c.Path), c.Data, filepath.Join(a.Aside+".undone", c.Path)); err != nil {
-			return nil, fmt.Errorf("restore %s: %w", c.Path, err)
+	for _, path := range paths {
+		if err := place.Revert(readdress.Locate(path), filepath.Join(a.Aside, path), filepath.Join(a.Aside+".undone", path)); err != nil {
+			return nil, fmt.Errorf("restore %s: %w", path, err)
 		}
 	}
 	return nil, operate.ReloadUnits(ctx)

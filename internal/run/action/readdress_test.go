@@ -46,7 +46,9 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 
 	m.must(os.Remove(listed))
 	m.is(undo, No)
-	m.refuses(undo, "restore "+listed)
+	m.passes(undo)
+	holds(t, listed, before)
+	m.same("mode of the deleted file", m.shell("stat -c %a "+listed), "400")
 }
 
 func TestUpdateMember(t *testing.T) {
