@@ -1,6 +1,7 @@
 package casefile
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/say"
@@ -38,3 +39,11 @@ const (
 	NotKnown      Outcome = "unknown"
 	NotApplicable Outcome = "not-applicable" // there was nothing to check
 )
+
+// DataDiffers reports whether a member was found to hold other data than it should.
+// Unlike most failures, this one does not go away with time.
+func (v Verdict) DataDiffers() bool {
+	return slices.ContainsFunc(v.Checks, func(c Check) bool {
+		return c.Result == Failed && slices.Contains([]string{"hash-equal", "cluster-id", "content"}, c.Name)
+	})
+}

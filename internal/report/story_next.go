@@ -70,14 +70,10 @@ func (t teller) next() Section {
 }
 
 func (t teller) afterFailure() []string {
-	var out []string
-	for _, c := range t.c.Verdict.Checks {
-		if c.Result == casefile.Failed && (c.Name == "hash-equal" || c.Name == "cluster-id" || c.Name == "content") {
-			out = append(out, t.o.say("next.watch"))
-			break
-		}
+	out := []string{t.o.say("next.verify-again", t.c.Name)}
+	if t.c.Verdict.DataDiffers() {
+		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
 	}
-	out = append(out, t.o.say("next.verify-again", t.c.Name))
 	if setsAside(*t.c.Plan) {
 		out = append(out, t.o.say("next.failed", t.c.Name))
 	}

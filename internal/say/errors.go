@@ -137,6 +137,8 @@ var errorTexts = []entry{
 	{"see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", "见 %s；有些问题启动后才会暴露：`salvor recover` 会重新诊断，并替换数据有问题的成员"},
 	{"see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", "见 %s；etcd 本身已通过验证。排除原因后，用 `salvor verify %s` 重新验证"},
 	{"see %s; some checks only need time: `salvor verify %s` looks again", "见 %s；有些检查项只是需要时间：用 `salvor verify %s` 重新验证"},
+	{"see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`", "见 %s；有成员的数据与预期不符，等待无法解决：请用 `salvor diagnose --hash` 比较各成员"},
+	{"if the restored data is wrong, `salvor rollback %s` puts the old data back", "如果恢复出的数据有误，`salvor rollback %s` 可放回旧数据"},
 	{"only if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back", "仍不通过时再考虑：旧数据仍保留着，`salvor rollback %s` 可恢复原位"},
 	{"`salvor verify %s` says what differs; `salvor diagnose` says what the cluster needs now", "`salvor verify %s` 说明有何不同；`salvor diagnose` 说明集群现在需要什么"},
 	{"`salvor verify %s` looks again", "用 `salvor verify %s` 重新验证"},

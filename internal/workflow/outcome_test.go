@@ -11,7 +11,10 @@ import (
 )
 
 func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {
-	for check, want := range map[string]string{"hash": "salvor verify, salvor rollback", "pods": "salvor verify", "steps": "salvor resume"} {
+	for check, want := range map[string]string{
+		"one-leader": "salvor verify, salvor rollback", "pods": "salvor verify", "steps": "salvor resume",
+		"hash-equal": "salvor diagnose, salvor rollback", "cluster-id": "salvor diagnose, salvor rollback", "content": "salvor diagnose, salvor rollback",
+	} {
 		err := Outcome(casefile.Folder{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
 		var advised interface{ Hint() string }
 		if !errors.As(err, &advised) {

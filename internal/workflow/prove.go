@@ -88,6 +88,9 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 		return advise.With(ErrVerdict, "see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", report)
 	case lacksSteps(v), p.Task != "":
 		return advise.With(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
+	case v.DataDiffers():
+		return advise.With(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
+			report, folder.Dir)
 	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
 		return advise.With(ErrVerdict, "see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", report, folder.Dir)
 	}
