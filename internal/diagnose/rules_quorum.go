@@ -2,6 +2,8 @@ package diagnose
 
 import (
 	"fmt"
+
+	"github.com/salvor-project/salvor/internal/cluster"
 )
 
 // The codes of a quorum that is lost, or nearly.
@@ -144,4 +146,16 @@ func findNoSpare(v view) []sighting {
 		return nil
 	}
 	return []sighting{{"etcd", []any{serving, v.voters}, []string{fmt.Sprintf("%d of %d voters serve, %d are needed", serving, v.voters, v.quorum)}}}
+}
+
+// QuorumNeeds reports whether a serving cluster may lose its quorum when a member stops.
+// A voter that could not be reached, or is not in salvor.yaml, counts as not serving.
+func QuorumNeeds(f cluster.Facts, member string) bool {
+	v, others := newView(f), 0
+	for _, m := range v.with(StateServing) {
+		if m.cfg.Name != member {
+			others++
+		}
+	}
+	return v.alive && others < v.quorum
 }

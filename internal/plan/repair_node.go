@@ -28,7 +28,7 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	serves, warnings := false, []say.Text{say.New("warning.repair-node", host, source)}
 	for _, m := range r.Config.Members {
 		if m.Host == host && keepsData(f, d, m) {
-			if stopped := r.startRepaired(f, m); stopped && quorumNeeds(d, m) {
+			if stopped := r.startRepaired(f, m); stopped && diagnose.QuorumNeeds(f, m.Name) {
 				warnings = append(warnings, say.New("warning.repair-node-quorum", m.Name))
 			}
 			if serves = alive(d); serves {
@@ -46,21 +46,6 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 		r.then(host, host, action.AwaitAPI{})
 	}
 	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, warnings...)
-}
-
-// quorumNeeds reports whether a serving cluster may lose its quorum when a member stops.
-// A member that could not be reached counts as not serving.
-func quorumNeeds(d diagnose.Diagnosis, m cluster.Member) bool {
-	voters, others := 0, 0
-	for _, s := range d.Members {
-		if s.State != diagnose.StateLearner {
-			voters++
-		}
-		if s.Name != m.Name && s.State == diagnose.StateServing {
-			others++
-		}
-	}
-	return alive(d) && others <= voters/2
 }
 
 // undo returns the actions that take one back. An interrupted repair may have left static
