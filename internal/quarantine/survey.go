@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/outage"
 	"github.com/salvor-project/salvor/internal/say"
@@ -37,16 +38,21 @@ func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
 	if err != nil {
 		return Proposal{}, err
 	}
-	if len(in.All)+len(in.Unread) == 0 {
-		if len(prefixes) == 0 || today.Free {
-			return Proposal{}, nil
-		}
-		return Proposal{Warnings: []say.Text{say.New("quarantine.prefix", strings.Join(prefixes, ", "))}}, nil
+	others := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
+	unsupported := len(others) > 0 && !today.Free
+	if unsupported && len(others) == len(prefixes) {
+		return Proposal{Warnings: []say.Text{say.New("quarantine.prefix", strings.Join(others, ", "))}}, nil
+	}
+	if len(in.All)+len(in.Unread) == 0 && !unsupported {
+		return Proposal{}, nil
 	}
 	if listen {
 		today.Silent = silent(ctx, in, today)
 	}
 	p := Propose(in, today)
+	if unsupported {
+		p.Incomplete, p.Warnings = true, append(p.Warnings, say.New("quarantine.prefixes", strings.Join(others, ", ")))
+	}
 	return p, p.try(ctx, db)
 }
 

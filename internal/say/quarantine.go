@@ -33,6 +33,7 @@ var quarantines = map[string]entry{
 	"ask.type-pods":           {"Kubelets will end the %[1]s running pods that the data lacks, and empty their emptyDirs. Type end to accept that: ", "kubelet 将终止数据中没有的 %[1]s 个运行中的 Pod，并清空其 emptyDir。输入 end 表示接受："},
 	"quarantine.none":         {"NOTHING IS HELD: the data cannot be read before the restore (%[1]s). For a quarantine, make a file of it with `salvor snapshot salvage` and recover from that.", "不会隔离任何内容：恢复前无法读取数据（%[1]s）。如需隔离，请先用 `salvor snapshot salvage` 生成快照文件，再从该文件恢复。"},
 	"quarantine.not-held":     {"Not held: %[1]s.", "未隔离：%[1]s。"},
+	"quarantine.prefixes":     {"NOT HELD: this etcd also has Kubernetes data under --etcd-prefix=%[1]s. The quarantine covers only /registry.", "未隔离：该 etcd 在 --etcd-prefix=%[1]s 下还有 Kubernetes 数据。隔离仅覆盖 /registry。"},
 	"quarantine.prefix":       {"NOTHING IS HELD: the Kubernetes data is stored under --etcd-prefix=%[1]s, and the quarantine supports only /registry. Controllers will act on the old data as soon as they start.", "不会隔离任何内容：Kubernetes 数据存放在 --etcd-prefix=%[1]s 下，而隔离仅支持 /registry。控制器启动后会立即按旧数据执行操作。"},
 	"quarantine.unread":       {"%[1]s %[2]s are encrypted or damaged: the quarantine does not know them.", "有 %[1]s 个 %[2]s 已加密或损坏：隔离未考虑它们。"},
 	"quarantine.no-policies":  {"No admission policy can be put into this data: it is from before Kubernetes 1.30, or encrypted. Controllers and operators lose their roles instead; controllers that share one identity are NOT held.", "无法向这份数据写入准入策略：版本早于 Kubernetes 1.30 或已加密。改为收回控制器和 operator 的角色；共用同一身份的控制器不会被隔离。"},
