@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/seal"
@@ -36,7 +37,7 @@ type LogCheckOptions struct {
 }
 
 // CheckLog reads the log that follows some backups, up to the next backup or the end. It
-// returns nothing for a target that cannot be listed, or whose log may have been pruned.
+// returns nothing for a target that does not answer at all, or whose log may have been pruned.
 func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogCheckOptions) (results []LogCheck, err error) {
 	byTimeline := map[raftlog.Timeline][]catalog.Manifest{}
 	for _, e := range backups {
@@ -53,7 +54,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 			return nil, err
 		}
 	}
-	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +70,8 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		found := make([]LogCheck, len(store.Targets))
 		var wg sync.WaitGroup
 		for i, t := range store.Targets {
-			if len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()) {
+			down := slices.ContainsFunc(cat.Targets, func(s vault.TargetState) bool { return s.Name == t.Name() && s.Err != nil })
+			if wanted := len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()); wanted && !down {
 				wg.Go(func() { found[i] = c.check(ctx, t) })
 			}
 		}
@@ -122,7 +124,7 @@ type logChecker struct {
 func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	all, err := c.store.List(ctx, t)
 	if err != nil {
-		return LogCheck{}
+		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: c.span.First, Last: c.span.First, Problems: []string{err.Error()}}
 	}
 	own, timelines := all.Of(c.timeline), withoutOtherClusters(all, c.backups, "").Timelines()
 	current := len(c.bases) > 0 && (len(timelines) == 0 || timelines[0] <= c.timeline)

@@ -56,6 +56,9 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
 	s.must(codeFindings, "vault", "check").prints(t, "disk1 CANNOT BE REPLAYED: the target has none of it", "target disk2 is readable")
 	s.must(codeVerdict, "vault", "prove", "--from", "disk1").prints(t, "the target has none of it")
+	check(t, os.Symlink("log", s.path("disk1", "log"))) // a loop, which not even root can list
+	s.must(codeFindings, "vault", "check").prints(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
+	check(t, os.Remove(s.path("disk1", "log")))
 	check(t, os.Rename(s.path("log-away"), s.path("disk1", "log")))
 
 	s.damage("disk1", damaged)
