@@ -114,7 +114,8 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	}
 	var alone backup.Candidate
 	for _, c := range l.backups {
-		if !c.Failed && len(c.Here) > 0 && !c.Created.After(t) && c.Created.After(alone.Created) {
+		inTime := !c.Created.After(t) || printedAs(c.Created, t)
+		if !c.Failed && len(c.Here) > 0 && inTime && c.Created.After(alone.Created) {
 			alone = c
 		}
 	}
@@ -125,6 +126,9 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 		img, err = l.onto(ctx, alone, goal{}, dir)
 	case p.Index > 0:
 		img, err = l.build(ctx, goal{in: p.in, index: p.Index}, dir)
+		if errors.Is(err, ErrOutOfReach) && printedAs(alone.Created, t) { // the log begins before its first backup
+			img, err = l.onto(ctx, alone, goal{}, dir)
+		}
 	default:
 		return img, l.outOfReach()
 	}
@@ -133,6 +137,9 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	}
 	return img, err
 }
+
+// printedAs reports whether Salvor prints the time exact as t, which is in whole seconds.
+func printedAs(exact, t time.Time) bool { return exact.Truncate(time.Second).Equal(t) }
 
 // goal is where a replay ends: with an entry, or before that with a revision. The zero
 // goal replays nothing.

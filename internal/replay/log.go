@@ -170,11 +170,20 @@ func (l *Log) End(ctx context.Context) (End, error) {
 func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
 	for _, c := range l.backups {
 		ofCluster := c.Cluster.KubeSystemUID == end.Base.Cluster.KubeSystemUID
-		if ofCluster && c.Beyond(end.Base.Timeline(), end.Index, end.At) && (!ok || c.Created.After(newest.Created)) {
+		beyond := c.Beyond(end.Base.Timeline(), end.Index, end.At) || savedAfterFailure(c, end)
+		if ofCluster && beyond && (!ok || c.Created.After(newest.Created)) {
 			newest, ok = c, true
 		}
 	}
 	return newest, ok
+}
+
+// savedAfterFailure reports whether a backup without a timeline, such as one that was salvaged
+// from the members' disks, has writes that were never shipped.
+func savedAfterFailure(c backup.Candidate, end End) bool {
+	usable := !c.Failed && len(c.Here) > 0
+	later := c.Created.After(end.At) && c.Revision > max(end.Revision, end.Base.Revision)
+	return usable && later && c.Timeline() == "" && c.Cluster.ID == end.Base.Cluster.ID
 }
 
 // Reach is a time of which every moment can be had.
