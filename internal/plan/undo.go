@@ -279,6 +279,9 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 		default: // leaves nothing behind
 		}
 	}
+	if base := p.Source.Base; base != nil && brought(base.Path, p.Case) { // a WAL was replayed onto it
+		discard(base.Host, "base", filepath.Dir(base.Path))
+	}
 	sealed, err := b.plan.seal()
 	if err != nil {
 		return Plan{}, err

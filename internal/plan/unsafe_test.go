@@ -119,3 +119,19 @@ func TestCleanupLeavesTheOperatorsFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestCleanupRemovesTheFetchedBaseOfAWAL(t *testing.T) {
+	for path, steps := range map[string]int{"/backups/s.db": 0, "/state/fetched/case-1/b.db": 1} {
+		w := stories.Serving().Gone("m1", "m2").Dead("m3")
+		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
+		if err != nil {
+			t.Fatal(err)
+		}
+		without, _ := plan.Cleanup(p, plan.Choices{Case: "case-9"})
+		p.Source.Base = &cluster.SnapshotPlace{Host: "hm3", Path: path}
+		with, err := plan.Cleanup(p, plan.Choices{Case: "case-9"})
+		if got := len(with.Steps) - len(without.Steps); err != nil || got != steps {
+			t.Errorf("%s: %d more steps, want %d; error: %v", path, got, steps, err)
+		}
+	}
+}
