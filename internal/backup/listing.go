@@ -82,17 +82,27 @@ func (l Listing) origins(home policy.Home) map[string]policy.Origin {
 	return policy.Origins(l.entries, l.logEnds(), home, l.at)
 }
 
-// Ahead reports whether the newest backup or timeline of an etcd cluster goes beyond a raft
-// index or a revision.
-func (l Listing) Ahead(index uint64, revision int64, clusterID string) bool {
+// ClusterIDOf returns the ID of the etcd cluster that a backup was taken from, or "" if unknown.
+func (l Listing) ClusterIDOf(backupID string) string {
+	for _, e := range l.entries {
+		if e.Manifest.ID == backupID {
+			return e.Manifest.Cluster.ID
+		}
+	}
+	return ""
+}
+
+// End returns the revision of an etcd cluster's newest backup, and the last raft index that was
+// shipped on that backup's timeline. Each is 0 if there is none.
+func (l Listing) End(clusterID string) (revision int64, index uint64) {
 	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool {
 		return e.Manifest.Cluster.ID == clusterID && !catalog.Misdated(e.Manifest.Created, l.at)
 	})
 	if i < 0 {
-		return false
+		return 0, 0
 	}
 	newest := l.entries[i].Manifest
-	return newest.Revision > revision || l.Segments.Of(raftlog.Timeline(newest.Log.Timeline)).Furthest().Last > index
+	return newest.Revision, l.Segments.Of(raftlog.Timeline(newest.Log.Timeline)).Furthest().Last
 }
 
 // logEnds returns the time of the last shipped entry of each timeline.

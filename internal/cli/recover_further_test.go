@@ -123,6 +123,32 @@ func TestIntegrationLogsGoOnFromASnapshot(t *testing.T) {
 	s.has("earlier19", "earlier")
 }
 
+// All that is left is the last member's WAL, which does not go back to an empty cluster.
+func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
+	s := backedUp(t)
+	s.lose("m1", "m2")
+	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.connect("m3")
+	s.putSome("saved")
+	s.backUp(codeOK)
+	s.putSome("logged")
+	s.put("last", "so that m3 has logged all before it")
+	s.lose("m1", "m2")
+	check(t, os.Remove(filepath.Join(s.cluster.DataDir("m3"), "member", "snap", "db")))
+
+	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.connect()
+	s.has("logged19", "logged")
+
+	m3, _ := s.cluster.Config().Host("m3")
+	fetched := filepath.Join(m3.Fetched(), s.folder().Name())
+	before := exists(fetched)
+	s.must(codeOK, "cleanup", s.folder().Name(), "--yes")
+	if !before || exists(fetched) {
+		t.Errorf("%s exists before the cleanup: %t, and after it: %t", fetched, before, exists(fetched))
+	}
+}
+
 // TestIntegrationADBOutrunsTheBackup: somebody has deleted every log. The dbs have more than the vault.
 func TestIntegrationADBOutrunsTheBackup(t *testing.T) {
 	s := backedUp(t)

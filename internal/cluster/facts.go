@@ -139,6 +139,9 @@ type LiveMember struct {
 	// Idle reports that the member had nothing to apply before and after a linearizable
 	// read. Only then do AppliedIndex and Revision describe the same moment.
 	Idle bool `json:"idle,omitempty"`
+	// AppliedBefore is a raft index that the member had applied before Revision was read, or 0
+	// if unknown. Revision belongs to an entry between that one and Index.
+	AppliedBefore uint64 `json:"appliedBefore,omitempty"`
 	// Version is that of etcd.
 	Version string `json:"version"`
 	Learner bool   `json:"learner,omitempty"`

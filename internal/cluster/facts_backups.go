@@ -66,8 +66,8 @@ type CopyFacts struct {
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 }
 
-// Young is the revision below which a cluster may have been born only because somebody
-// moved its data away.
+// Young is the revision or raft index below which a cluster counts as new. It may exist only
+// because somebody moved its data away, or restored a snapshot by hand.
 const Young = 20_000
 
 func (c CopyFacts) member() string {

@@ -136,7 +136,7 @@ func (v view) doubtBehind(cs []Candidate) {
 		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
 		own := max(c.Revision.Value, v.ownRevision())
 		more, ok := v.aheadOf(own, c.LastIndex)
-		switch unraised, bumped := v.aheadOfBump(own); {
+		switch unraised, bumped := v.aheadOfBump(own, v.copyRevisions()); {
 		case ok && more.entry == 0:
 			doubt = say.New("candidate.behind-aside", more.id, more.revision)
 			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == more.id && o.Integrity == Unusable }) {

@@ -216,6 +216,18 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 	return best, found
 }
 
+// HostOfLogWithoutDB returns the host of the most advanced intact WAL that has no db to be
+// replayed onto, or "" if there is none.
+func HostOfLogWithoutDB(f cluster.Facts) string {
+	v := newView(f)
+	for _, c := range v.survivors() {
+		if c.Integrity == Unusable && wholeLog(v.named(c.Member)) {
+			return c.Host
+		}
+	}
+	return ""
+}
+
 // baseFor finds the newest snapshot from which the log of a member without a db goes on.
 func (v view) baseFor(m memberView) (best backup, found bool) {
 	if !wholeLog(m) {

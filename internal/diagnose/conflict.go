@@ -93,10 +93,13 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 		return "", source, false
 	}
 	oneLog := !anyOutOfStep(v.with(StateServing)) && !slices.ContainsFunc(v.with(StateServing), v.leftOutOfRestore)
-	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && oneLog {
+	source, ok = v.fullest(d)
+	// Replacing the one member that differs needs no outage, and is right if the others have more.
+	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
+	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && (oneLog || majorityHasMost) {
 		return v.resolveByMajority(d)
 	}
-	if source, ok = v.fullest(d); !ok {
+	if !ok {
 		return "", source, false
 	}
 	if source.Kind != FromQuorum {
@@ -147,8 +150,16 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 	if len(members) > 0 {
 		best, found = slices.MaxFunc(members, v.compareMemberWrites), true
 	}
+	_, bumped := v.lostByBump()
+	own := v.ownRevision()
+	writes := func(c Candidate) int64 {
+		if bumped && HiddenByBump(own, c.Revision.Value) {
+			return c.Revision.Value + raised
+		}
+		return c.Revision.Value
+	}
 	for _, c := range stored {
-		if !found || c.Revision.Value > best.Revision.Value {
+		if !found || writes(c) > writes(best) {
 			best, found = c, true
 		}
 	}
@@ -179,7 +190,8 @@ func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
 //
 // A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
 // add one billion. Whole billions are therefore left out. That does not apply to a backup or a
-// copy that is a billion behind: it belongs to a history that the restore ended.
+// copy that is a billion behind: it belongs to a history that the restore ended. The exception
+// is lostByBump.
 func (v view) compareMemberWrites(a, b Candidate) int {
 	return cmp.Compare(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised), 0)
 }
@@ -228,14 +240,22 @@ func anyOutOfStep(members []memberView) bool {
 	return false
 }
 
-// revisionsConflict relies on an entry adding one revision at most, and never taking one back.
-// Only idle members are compared: others read their revision and index at different moments.
-func revisionsConflict(early, late cluster.LiveMember) bool {
-	if !early.Idle || !late.Idle || late.AppliedIndex < early.AppliedIndex {
-		return false
+// revisionsConflict reports whether b's revision exceeds a's by more than the raft entries between
+// them can explain. An entry adds one revision at most, and never takes one back.
+func revisionsConflict(a, b cluster.LiveMember) bool {
+	earliest, _, aKnown := revisionIndex(a)
+	_, latest, bKnown := revisionIndex(b)
+	gain := b.Revision - a.Revision
+	return aKnown && bKnown && gain > 0 && earliest+uint64(gain) > latest
+}
+
+// revisionIndex returns the range of raft indexes in which a member's revision was read. A busy
+// member applies entries while it reports its status; it reads its commit index after its revision.
+func revisionIndex(m cluster.LiveMember) (earliest, latest uint64, known bool) {
+	if m.Idle {
+		return m.AppliedIndex, m.AppliedIndex, true
 	}
-	gain := late.Revision - early.Revision
-	return gain < 0 || uint64(gain) > late.AppliedIndex-early.AppliedIndex
+	return m.AppliedBefore, m.Index, m.AppliedBefore > 0
 }
 
 // termsConflict reports whether two members have committed one entry in different terms. That

@@ -43,6 +43,31 @@ func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 	}
 }
 
+// Each member's revision was read somewhere between the entries 96 and 101.
+func TestBusyMembersAreCompared(t *testing.T) {
+	for revision, diverged := range map[int64]bool{84: true, 85: false, 95: false, 96: true} {
+		w := positions(false, [3]int64{90, 90, revision}, [3]uint64{100, 100, 100})
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Live.Value.AppliedBefore, w.M(n).Live.Value.Index = 96, 101
+		}
+		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.Diverged); got != diverged {
+			t.Errorf("revision %d beside 90: diverged is %t, want %t", revision, got, diverged)
+		}
+	}
+}
+
+func TestOutvotedMemberIsReplacedUnlessItHasTheMostWrites(t *testing.T) {
+	for revision, want := range map[int64]string{85: "salvor recover --hash --source quorum", 95: "salvor restore survivor:m1"} {
+		w := positions(true, [3]int64{revision, 90, 90}, [3]uint64{101, 101, 101})
+		for name, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
+			w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 85, Hash: hash})
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("m1 at revision %d beside 90: next is %q, want %q", revision, d.Next, want)
+		}
+	}
+}
+
 // Each member was restored from a snapshot of its own. Two agree at the lowest revision only.
 func TestThreeStatesHaveNoMajority(t *testing.T) {
 	w := positions(true, [3]int64{70, 80, 90}, [3]uint64{101, 101, 101})

@@ -56,3 +56,19 @@ func TestALongerLogOutweighsADBOfAnotherHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestHostOfLogWithoutDB(t *testing.T) {
+	last := func() *stories.World { return stories.Serving().Gone("m1", "m2").Dead("m3") }
+	for name, c := range map[string]struct {
+		world *stories.World
+		want  string
+	}{
+		"it has its db":     {last(), ""},
+		"its db is damaged": {last().Damaged("m3", cluster.DamageDB), "hm3"},
+		"its WAL is too":    {last().Damaged("m3", cluster.DamageDB).Damaged("m3", cluster.DamageWAL), ""},
+	} {
+		if got := diagnose.HostOfLogWithoutDB(c.world.Facts); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

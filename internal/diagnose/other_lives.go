@@ -12,8 +12,9 @@ import (
 // A cluster that was begun anew, empty or from a snapshot, counts its revisions by itself. That
 // it has more of them than what was left behind says nothing about what it lacks.
 
-// findOtherLife finds the members that had a quorum under another cluster ID, and the data dirs
-// of another life beside a newborn cluster. After a rebuild by Salvor the loss has been agreed to.
+// findOtherLife finds the members that had a quorum under another cluster ID, and the old data
+// of a cluster that has just started empty or was restored with a revision bump. After a
+// rebuild by Salvor, the operator has already accepted the loss.
 func findOtherLife(v view) []sighting {
 	var out []sighting
 	note := func(m memberView, why string) {
@@ -29,6 +30,10 @@ func findOtherLife(v view) []sighting {
 		if id, _ := identity(m); v.foreign(m) && v.hadQuorum(m) && (v.fromBirth() || v.restoredByHand()) {
 			note(m, fmt.Sprintf("%s has the data of cluster %s, which was of the same members; cluster %s was begun without it", m.cfg.Name, id, v.lineage.Value))
 		}
+	}
+	if c, ok := v.lostByBump(); ok {
+		why := fmt.Sprintf("%s has revision %d; without the billion that a restore added, the cluster is at %d", c.id, c.revision, v.ownRevision()-raised)
+		out = append(out, sighting{c.id, []any{c.revision}, []string{why}})
 	}
 	if !v.newborn() {
 		return out
@@ -51,12 +56,6 @@ func (v view) hadQuorum(m memberView) bool {
 		}
 	}
 	return (here > 1 || len(memberList(m)) == 0 && !m.facts.Live.OK) && !justRestored(m)
-}
-
-// restoredByHand tells that the members' logs begin with a restore which no case of Salvor knows.
-func (v view) restoredByHand() bool {
-	return slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && m.facts.Disk.Value.Log.Value.Restored > 0 }) &&
-		!slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, v.lineage.Value) })
 }
 
 // copiesAsMembers are the usable copies of data dirs, named as candidates.
@@ -82,17 +81,6 @@ func (v view) ofOtherLife(c memberView) (why string) {
 		}
 	}
 	return why
-}
-
-// aheadOfBump finds a copy that goes further than a restore by hand did before its revision was
-// raised, by the billion that the manuals of etcd and Kubernetes name.
-func (v view) aheadOfBump(own int64) (ahead, bool) {
-	for _, c := range v.copiesAsMembers() {
-		if r := revisionOf(c).Value; r/raised < own/raised && r > own-raised && v.restoredByHand() {
-			return ahead{id: c.cfg.Name, revision: r}, true
-		}
-	}
-	return ahead{}, false
 }
 
 // twoWays tells that only the operator can say which data counts.

@@ -43,8 +43,8 @@ func historyRules() []rule {
 				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
 			},
 			repair: text{
-				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor restore SOURCE`. A copy that you do not need counts no longer once it is moved elsewhere.",
-				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。不需要的副本移到别处后即不再计入。",
+				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
+				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。如果要保留正在运行的集群，请把旧文件移到其他目录；如果配置了 vault，再执行 `salvor backup --new-cluster`。",
 			},
 			wrong: text{
 				"Taking the higher revision for the newer data.",
@@ -127,16 +127,6 @@ func findRewound(v view) []sighting {
 		return nil
 	}
 	return []sighting{s}
-}
-
-// podsLostByRestore returns the running pods that a cluster does not know right after a restore
-// by hand. At any other time, such pods are more likely to have been force-deleted.
-func (v view) podsLostByRestore() []sighting {
-	inUse := slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && m.facts.Live.Value.Index >= cluster.Young })
-	if !v.alive || !v.restoredByHand() || inUse {
-		return nil
-	}
-	return findPhantoms(v)
 }
 
 // ownRevision is the highest revision to which the files or the answer of a member of the

@@ -69,6 +69,9 @@ func askLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []clu
 		if later, err := c.Status(ctx); err == nil {
 			// After it has received a snapshot, a member reports an old applied index.
 			later.Idle = later.AppliedIndex == later.Index && later.AppliedIndex == live.AppliedIndex && later.Revision == live.Revision
+			if later.MemberID == live.MemberID { // a proxy may lead to another member each time
+				later.AppliedBefore = live.AppliedIndex
+			}
 			live = later
 		}
 	}

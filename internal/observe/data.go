@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -40,10 +41,14 @@ func (r *running) serves() bool {
 	return serving(r.live)
 }
 
-// young waits for what is known, and tells whether the member has hardly any history.
-func (r *running) young() bool {
+// young waits for the member's status, and reports whether its cluster has recently started
+// empty or was restored by hand. A restore keeps the revision, but restarts the raft index.
+// built lists the clusters that Salvor restored.
+func (r *running) young(built []cluster.ID) bool {
 	<-r.known
-	return r.live.OK && r.live.Value.Revision < cluster.Young
+	live := r.live.Value
+	newLog := live.Index < cluster.Young && !slices.Contains(built, live.ClusterID)
+	return r.live.OK && (live.Revision < cluster.Young || newLog)
 }
 
 // allServe waits until it is known whether every member reaches a quorum; false when

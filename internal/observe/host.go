@@ -49,11 +49,13 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 		states[i] = &running{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
 	}
+	built := sync.OnceValue(func() []cluster.ID { return inTime(ctx, nil, here.built) })
 	wg.Go(func() {
-		k := here.kept(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, (*running).young) })
+		young := func(r *running) bool { return r.young(built()) }
+		k := here.kept(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
 		f.Snapshots, f.Copies = k.snapshots, k.copies
 	})
-	wg.Go(func() { f.Built = inTime(ctx, nil, here.built) })
+	wg.Go(func() { f.Built = built() })
 	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := inTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {

@@ -210,8 +210,8 @@ var candidates = map[string]entry{
 		"The only log could not be read completely: whether it still has what was acknowledged after the damage is not proven.",
 		"唯一的 WAL 无法完整读取：损坏之后确认的写入是否还在，无法证明。"},
 	"candidate.no-db": {
-		"unusable: the log of %[1]s cannot be replayed, neither on its own db nor on another member's",
-		"不可用：%[1]s 的 WAL 无法重放，无论是在它自己的 db 上，还是在其他成员的 db 上"},
+		"unusable: no db was found to replay the WAL of %[1]s onto; if the WAL is intact, copy a recent snapshot to that host and list it in salvor.yaml",
+		"不可用：没有可用于重放 %[1]s 的 WAL 的 db；如果 WAL 完好，请把较新的快照复制到该主机并写入 salvor.yaml"},
 	"candidate.renamed-db": {
 		"it is a db that was put aside, and no snapshot. To go on from it, move %[1]s away, give this file that name while the member is stopped, and diagnose again",
 		"它是被移到一旁的 db，不是快照。如要采用它：在该成员停止时先移走 %[1]s，把此文件改成该名字，然后重新诊断"},

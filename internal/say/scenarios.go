@@ -27,11 +27,11 @@ var scenarios = map[string]entry{
 		"The quorum is lost: %[1]s can no longer be part of one. Salvor recovers the best state that the members' logs and dbs still contain.",
 		"quorum 已丢失：%[1]s 已无法参与形成 quorum。Salvor 会用各成员 WAL 和 db 中尚存的内容，恢复出最完整的状态。"},
 	"scenario.left-behind": {
-		"%[1]s holds data of another history, which this cluster may lack. If it does not count: move a copy elsewhere, or have a member replaced with `salvor recover --source quorum` (`disks` where nothing serves). If it does, name it with `salvor restore SOURCE`.",
-		"%[1]s 保存着另一段历史的数据，当前集群可能缺少这些数据。若不需要它：副本请移到别处，成员可用 `salvor recover --source quorum`（没有成员在服务时用 `disks`）替换。若应以它为准：用 `salvor restore 来源` 指定它。"},
+		"%[1]s holds data of another history, which this cluster may lack. If it does not count: move a copy elsewhere, supersede a backup with `salvor backup --new-cluster`, or have a member replaced with `salvor recover --source quorum` (`disks` where nothing serves). If it does, name it with `salvor restore SOURCE`.",
+		"%[1]s 保存着另一段历史的数据，当前集群可能缺少这些数据。若不需要它：副本请移到别处，备份可用 `salvor backup --new-cluster` 取代，成员可用 `salvor recover --source quorum`（没有成员在服务时用 `disks`）替换。若应以它为准：用 `salvor restore 来源` 指定它。"},
 	"scenario.rewound": {
-		"There is newer data than this cluster's: it was bootstrapped again, or restored from old data. Salvor does not choose between two histories: name the one that counts with `salvor restore SOURCE`. If what serves counts: move the other files elsewhere, or have members replaced with `--source quorum`.",
-		"存在比该集群更新的数据：集群曾被重新引导，或由旧数据恢复。存在两段历史时，Salvor 不会替你做选择：用 `salvor restore 来源` 指定以哪一段为准。若以正在服务的数据为准：把其他文件移到别处，或用 `--source quorum` 替换成员。"},
+		"There is newer data than this cluster's: it was bootstrapped again, or restored from old data. Salvor does not choose between two histories: name the one that counts with `salvor restore SOURCE`. If what serves counts: move the other files elsewhere, supersede a backup with `salvor backup --new-cluster`, or have members replaced with `--source quorum`.",
+		"存在比该集群更新的数据：集群曾被重新引导，或由旧数据恢复。存在两段历史时，Salvor 不会替你做选择：用 `salvor restore 来源` 指定以哪一段为准。若以正在服务的数据为准：把其他文件移到别处，用 `salvor backup --new-cluster` 取代原有备份，或用 `--source quorum` 替换成员。"},
 	"scenario.vault-silent": {
 		"No member has usable data left (%[1]s configured), and the vault, or a part of it, does not answer. It may have a newer backup: do not give any data up before you know.",
 		"所有成员（共配置 %[1]s 个）都没有可用数据，而备份库（或其中一部分）没有应答。那里可能有更新的备份：查明之前不要放弃。"},

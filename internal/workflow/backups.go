@@ -68,7 +68,7 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, 
 	}
 	all, down, err := w.backups(ctx, listed, s)
 	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
-	if b := lastBackup(all, s); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
+	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
 	}
 	if heard := err == nil && len(down) == 0; len(newest) == 0 && (!ships || heard) {
@@ -87,11 +87,11 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, 
 	return s
 }
 
-// lastBackup is the last that was taken of the members' cluster. Earlier ones may have
-// higher revisions, of a life that a restore has ended.
-func lastBackup(all []cluster.BackupFacts, s Seen) (last cluster.BackupFacts) {
+// lastBackup returns the newest backup of an etcd cluster. Earlier ones may have higher
+// revisions, from a history that a restore has ended.
+func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.BackupFacts) {
 	for _, b := range all {
-		if b.ClusterID == s.Diagnosis.ClusterID.Value.String() && !b.Failed && !b.Superseded && b.Created.After(last.Created) {
+		if b.ClusterID == clusterID && !b.Failed && !b.Superseded && b.Created.After(last.Created) {
 			last = b
 		}
 	}
@@ -195,9 +195,13 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	return b
 }
 
-// landing chooses the machine to which a backup is fetched: that of the first
-// member which can be worked on.
-func landing(fleet *remote.Fleet, f cluster.Facts) (cluster.Host, error) {
+// landing chooses the host to which a backup is fetched. If the operator named no source, it
+// prefers the host with the most advanced WAL that lacks a db: that WAL can be replayed onto the
+// backup only there. Otherwise it is the first member's host that was reached.
+func landing(fleet *remote.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
+	if host, ok := fleet.Config.Host(diagnose.HostOfLogWithoutDB(f)); ok && !sourceNamed {
+		return host, nil
+	}
 	for _, m := range f.Config.Members {
 		if h, ok := f.Host(m.Host); ok && h.Reached.OK {
 			host, _ := fleet.Config.Host(m.Host)

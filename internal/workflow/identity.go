@@ -79,9 +79,9 @@ func identityOfCase(f cluster.Facts) string {
 	return found
 }
 
-// revisionInVault returns the newest backup or end of the log that has a higher revision than
-// the running cluster with the same cluster ID. Either may have been written after the members
-// were observed, so they are asked again.
+// revisionInVault returns the newest backup or end of the log, if it has writes that the running
+// cluster lacks. Either may have been written after the members were observed, so they are asked
+// again.
 func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed *listedVault, s Seen) (cluster.BackupFacts, bool) {
 	id := s.Diagnosis.ClusterID.Value
 	var live cluster.LiveMember
@@ -92,18 +92,46 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed 
 			}
 		}
 	}
-	if !listed.Ahead(live.Index, live.Revision, id.String()) {
+	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
+	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
+	if byHand {
+		backedUpAs = predecessor(listed.Listing, s.Facts, id)
+	}
+	lacks := func(m cluster.LiveMember, revision int64) bool {
+		return revision > m.Revision || byHand && diagnose.HiddenByBump(m.Revision, revision)
+	}
+	revision, index := listed.End(backedUpAs)
+	mayBeBehind := func(m cluster.LiveMember) bool {
+		otherLog := index > 0 && backedUpAs != id.String() // its indexes cannot be compared
+		return lacks(m, revision) || index > m.Index || otherLog
+	}
+	if !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.budget()/4)
 	defer cancel()
 	_, _, live, err := backup.Living(ctx, f)
-	if err != nil || live.ClusterID != id || !listed.Ahead(live.Index, live.Revision, id.String()) {
+	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
 	all, _, _ := w.backups(ctx, listed, s)
-	newest := lastBackup(all, s)
-	return newest, !newest.Untrusted && newest.Revision > live.Revision
+	newest := lastBackup(all, backedUpAs)
+	return newest, !newest.Untrusted && lacks(live, newest.Revision)
+}
+
+// predecessor returns the etcd cluster ID that a cluster had in its newest backup. If Salvor built
+// that one, and the cluster now has an ID with older backups again, the rebuild was rolled back.
+// Its backups then do not count.
+func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID) string {
+	newest := l.ClusterIDOf(f.Identity.Value.Backup)
+	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
+		return slices.ContainsFunc(h.Built, func(b cluster.ID) bool { return b.String() == newest })
+	})
+	backedUpAt, _ := l.End(id.String())
+	if rolledBack := built && backedUpAt > 0; rolledBack || newest == "" {
+		return id.String()
+	}
+	return newest
 }
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,

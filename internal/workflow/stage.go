@@ -47,7 +47,11 @@ func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName stri
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
 		return s, r.Source, nil
 	}
-	staged, at, err := w.copyToHost(ctx, fleet, caseName, &s, source, moment)
+	to, err := landing(fleet, s.Facts, r.Source.Kind != "")
+	if err != nil {
+		return s, source, err
+	}
+	staged, at, err := w.copyToHost(ctx, fleet, to, caseName, &s, source, moment)
 	if err != nil {
 		return s, source, err
 	}
@@ -96,16 +100,12 @@ func (w *Workflow) lookWith(ctx context.Context, fleet *remote.Fleet, before See
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, caseName string, s *Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
+func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s *Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
 	var content host.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
 			return staged, at, advise.With(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
-	}
-	to, err := landing(fleet, s.Facts)
-	if err != nil {
-		return staged, at, err
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
 	if _, err := w.writeSeen(caseName, *s); err != nil {

@@ -83,6 +83,31 @@ func TestRestoredByHandWithABump(t *testing.T) {
 	}
 }
 
+// A production cluster has a high revision, which a restore keeps.
+func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	restoreAll := func(snapshot string, flags ...string) {
+		l.kill("m1", "m2", "m3")
+		for _, m := range l.cfg.Members {
+			l.restore(m.Name, snapshot, append(l.names(m.Name), flags...)...)
+		}
+		l.up()
+	}
+	restoreAll(l.saved("first.db", 1), "--bump-revision=5000000", "--mark-compacted")
+	nightly, m1 := l.saved("nightly.db", 20), l.member("m1")
+	l.kill("m1")
+	l.must(os.Rename(m1.DataDir, m1.DataDir+".bak"))
+
+	for _, flags := range [][]string{nil, {"--bump-revision=1000000000", "--mark-compacted"}} {
+		restoreAll(nightly, flags...)
+		source := "copy:" + m1.Host + ":" + m1.DataDir + ".bak"
+		if d := l.diagnose(); d.Scenario != diagnose.Rewound || d.Next != diagnose.RestoreCommand(source) {
+			t.Errorf("restored with %v: scenario %s, next %q; want a restore from %s", flags, d.Scenario, d.Next, source)
+		}
+	}
+}
+
 // TestAllBeganEmptyAndOvertookTheirCopies is not healthy; a copy of the present life changes nothing.
 func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/test/etcds"
+)
+
+// restoreByHand replaces all data dirs with a snapshot, under a new etcd cluster ID.
+func (s *shipping) restoreByHand(snapshot, token string, flags ...string) {
+	s.lose(allMembers...)
+	members := s.cluster.Config().Members
+	for _, m := range members {
+		args := []string{"snapshot", "restore", snapshot, "--name", m.Name, "--data-dir", m.DataDir, "--initial-cluster-token", token,
+			"--initial-cluster", cluster.InitialCluster(members), "--initial-advertise-peer-urls", m.PeerURLs[0]}
+		if out, err := exec.Command(etcds.Program(s.t, etcds.V3_7, "etcdutl"), append(args, flags...)...).CombinedOutput(); err != nil {
+			s.t.Fatalf("restore %s: %v\n%s", m.Name, err, out)
+		}
+	}
+	check(s.t, s.cluster.Start(s.t.Context()))
+}
+
+func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
+	s := backedUp(t)
+	s.startEmpty("real")
+	s.connect()
+	nightly := s.path("nightly.db")
+	check(t, os.Rename(s.snapshot(), nightly))
+	s.putSome("later")
+	source := "vault:" + s.backUp(codeOK)
+
+	for _, flags := range [][]string{nil, {"--bump-revision=1000000000", "--mark-compacted"}} {
+		s.restoreByHand(nightly, "by-hand", flags...)
+		var d diagnose.Diagnosis
+		if s.document(codeFindings, &d, "diagnose"); d.Next != diagnose.RestoreCommand(source) {
+			t.Fatalf("restored with %v: next is %q, want a restore from %s", flags, d.Next, source)
+		}
+	}
+	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
+	s.connect()
+	s.has("later19", "later")
+	s.must(codeOK, "diagnose")
+
+	// An operator who went back on purpose accepts the result.
+	s.restoreByHand(nightly, "on-purpose")
+	s.must(codeFindings, "diagnose")
+	s.must(codeOK, "backup", "--new-cluster")
+	s.must(codeOK, "diagnose")
+
+	// The backup of a restore that was rolled back is no evidence of loss.
+	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
+	s.backUp(codeOK)
+	s.must(codeOK, "rollback", s.folder().Name(), "--accept-loss", "unknown")
+	s.connect()
+	s.put("after", "the rollback")
+	s.must(codeOK, "diagnose")
+}
