@@ -114,8 +114,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	}
 	var alone backup.Candidate
 	for _, c := range l.backups {
-		inTime := !c.Created.After(t) || printedAs(c.Created, t)
-		if !c.Failed && len(c.Here) > 0 && inTime && c.Created.After(alone.Created) {
+		if !c.Failed && len(c.Here) > 0 && !c.Created.After(t) && c.Created.After(alone.Created) {
 			alone = c
 		}
 	}
@@ -126,11 +125,11 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 		img, err = l.onto(ctx, alone, goal{}, dir)
 	case p.Index > 0:
 		img, err = l.build(ctx, goal{in: p.in, index: p.Index}, dir)
-		if errors.Is(err, ErrOutOfReach) && printedAs(alone.Created, t) { // the log begins before its first backup
-			img, err = l.onto(ctx, alone, goal{}, dir)
-		}
 	default:
-		return img, l.outOfReach()
+		err = l.outOfReach()
+	}
+	if first, ok := l.backupPrintedAs(t); ok && errors.Is(err, ErrOutOfReach) {
+		return l.onto(ctx, first, goal{}, dir)
 	}
 	if err == nil && t.Sub(img.At) > raftlog.Slack {
 		l.remark("the last moment before %s that the vault knows is %s", stamp(t), stamp(img.At))
@@ -138,8 +137,16 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	return img, err
 }
 
-// printedAs reports whether Salvor prints the time exact as t, which is in whole seconds.
-func printedAs(exact, t time.Time) bool { return exact.Truncate(time.Second).Equal(t) }
+// backupPrintedAs returns a usable backup whose time Salvor prints as t, in whole seconds. It may
+// be up to a second later than t, so it is used only if the vault has nothing earlier.
+func (l *Log) backupPrintedAs(t time.Time) (backup.Candidate, bool) {
+	for _, c := range l.backups {
+		if !c.Failed && len(c.Here) > 0 && c.Created.Truncate(time.Second).Equal(t) {
+			return c, true
+		}
+	}
+	return backup.Candidate{}, false
+}
 
 // goal is where a replay ends: with an entry, or before that with a revision. The zero
 // goal replays nothing.

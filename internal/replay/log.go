@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -178,12 +179,13 @@ func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
 	return newest, ok
 }
 
-// savedAfterFailure reports whether a backup without a timeline, such as one that was salvaged
-// from the members' disks, has writes that were never shipped.
+// savedAfterFailure reports whether a backup of a cluster that no longer took writes, such as one
+// that was salvaged from the members' disks, has writes that were never shipped.
 func savedAfterFailure(c backup.Candidate, end End) bool {
-	usable := !c.Failed && len(c.Here) > 0
+	usable := !c.Failed && len(c.Here) > 0 && !catalog.Misdated(c.Created, time.Now())
+	ofFailedCluster := c.Cluster.ID == end.Base.Cluster.ID && c.Timeline() == "" && !c.Entry().Manifest.TookWrites()
 	later := c.Created.After(end.At) && c.Revision > max(end.Revision, end.Base.Revision)
-	return usable && later && c.Timeline() == "" && c.Cluster.ID == end.Base.Cluster.ID
+	return usable && ofFailedCluster && later
 }
 
 // Reach is a time of which every moment can be had.
