@@ -33,8 +33,12 @@ func (v view) podsLostByRestore() []sighting {
 // HiddenByBump reports whether data at revision other has more writes than a cluster at revision
 // own, if a restore added one billion to own, as the manuals of etcd and Kubernetes advise.
 func HiddenByBump(own, other int64) bool {
-	return own > raised && own-other < raised && own-other > raised/2
+	return own > raised && own-other < raised && OneBumpBehind(own, other)
 }
+
+// OneBumpBehind reports whether other is so far behind own that a restore with a revision bump
+// must lie between them.
+func OneBumpBehind(own, other int64) bool { return own-other > raised/2 }
 
 // lostByBump returns the source with the most writes that a serving cluster has lost in a restore
 // with --bump-revision. Old files count only for a while, because the operator may keep them.
@@ -49,10 +53,15 @@ func (v view) lostByBump() (ahead, bool) {
 			}
 		}
 	}
+	// A file that has the billion too was saved since, or shows that an earlier restore added it.
+	own := v.ownRevision()
+	if slices.ContainsFunc(sources, func(s ahead) bool { return !OneBumpBehind(own, s.revision) }) {
+		sources = nil
+	}
 	if id := v.facts.Identity.Value; v.alive && id.RevisionIn != "" {
 		sources = append(sources, ahead{id: id.RevisionIn, revision: id.Revision})
 	}
-	return v.aheadOfBump(v.ownRevision(), sources)
+	return v.aheadOfBump(own, sources)
 }
 
 // copyRevisions returns the revision of each usable copy of a data dir.

@@ -60,6 +60,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	}{
 		"a newer snapshot":         {func(w *stories.World) { w.Snapshot(130) }, 101, "salvor restore snapshot:hm1:/b/s.db"},
 		"a member with more still": {leftOut, 101, "salvor restore survivor:m3"},
+		"the bump is older":        {func(w *stories.World) { aside(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
 		"the restored snapshot":    {func(w *stories.World) { w.Snapshot(90) }, 101, ""},
 		"the vault, after a while": {inVault, cluster.Young, "salvor restore vault:b"},
 	} {

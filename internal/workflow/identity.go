@@ -95,7 +95,7 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed 
 	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
 	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
 	if byHand {
-		backedUpAs = predecessor(listed.Listing, s.Facts, id)
+		backedUpAs = predecessor(listed.Listing, s.Facts, id, live.Revision)
 	}
 	lacks := func(m cluster.LiveMember, revision int64) bool {
 		return revision > m.Revision || byHand && diagnose.HiddenByBump(m.Revision, revision)
@@ -120,15 +120,17 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed 
 }
 
 // predecessor returns the etcd cluster ID that a cluster had in its newest backup. If Salvor built
-// that one, and the cluster now has an ID with older backups again, the rebuild was rolled back.
-// Its backups then do not count.
-func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID) string {
+// that one, and the cluster is back at an ID and a revision from before, the rebuild was rolled
+// back. Its backups then do not count.
+func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int64) string {
 	newest := l.ClusterIDOf(f.Identity.Value.Backup)
 	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
 		return slices.ContainsFunc(h.Built, func(b cluster.ID) bool { return b.String() == newest })
 	})
-	backedUpAt, _ := l.End(id.String())
-	if rolledBack := built && backedUpAt > 0; rolledBack || newest == "" {
+	ownBackup, _ := l.End(id.String())
+	newestBackup, _ := l.End(newest)
+	rolledBack := built && ownBackup > 0 && diagnose.OneBumpBehind(newestBackup, revision)
+	if rolledBack || newest == "" {
 		return id.String()
 	}
 	return newest
