@@ -3,7 +3,6 @@ package plan
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -216,95 +215,4 @@ func (b *builder) putBack(s Step, a action.SetAside, e Effect, stops []StepID) S
 		return away
 	}
 	return b.add(s.Host, subject, action.PutInPlace{From: a.To, To: a.From, LogFiles: a.LogFiles}, away)
-}
-
-// brought tells a file that was fetched for the case from one that was there.
-func brought(path, caseName string) bool {
-	dir := filepath.Dir(path)
-	return caseName != "" && filepath.Base(dir) == caseName && filepath.Base(filepath.Dir(dir)) == cluster.FetchedDir
-}
-
-// Cleanup makes the plan that removes what p has left behind: the folders that
-// were set aside, and the images in the case folders. DANGER: afterwards there
-// is no way back; only a case with a passed verdict may come here.
-func Cleanup(p Plan, c Choices) (Plan, error) {
-	b := &builder{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case},
-		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: lossless()}}
-	discard := func(host, subject, path string) {
-		b.add(host, subject, action.Discard{Path: path, Case: p.Case})
-	}
-	for _, s := range p.Steps {
-		subject := string(s.ID)
-		switch a := s.Action.(type) {
-		case action.SetAside:
-			discard(s.Host, subject, a.To)
-		case action.Salvage:
-			discard(s.Host, subject, a.Out)
-			discard(s.Host, subject+"-report", a.Out+".json") // written by datadir.Salvage
-		case action.CheckImage:
-			if brought(a.Path, p.Case) {
-				discard(s.Host, subject, filepath.Dir(a.Path))
-			}
-		case action.CopyFiles:
-			discard(s.Host, subject, a.To)
-		case action.PutFiles:
-			discard(s.Host, subject, a.Aside)
-			discard(s.Host, subject+"-undone", a.Aside+".undone")
-			discard(s.Host, subject+"-brought", a.From)
-		case action.ReplaceFiles:
-			discard(s.Host, subject, a.Aside)
-			discard(s.Host, subject+"-undone", a.Aside+".undone")
-		case action.ReaddressFiles:
-			discard(s.Host, subject, a.Aside)
-			discard(s.Host, subject+"-undone", a.Aside+".undone")
-		case action.RecordPods:
-			discard(s.Host, subject, a.Out)
-		case action.MakeObjects:
-			discard(s.Host, subject, a.Aside)
-			discard(s.Host, subject+"-brought", a.From)
-		case action.RenewCertificates:
-			discard(s.Host, subject, a.Aside)
-			discard(s.Host, subject+"-undone", a.Aside+".undone")
-			discard(s.Host, subject+"-made", a.Made)
-		case action.IssueCertificates:
-			discard(s.Host, subject, a.To)
-		case action.SaveSnapshot:
-			discard(s.Host, subject, a.Out)
-		case action.BuildMember:
-			discard(s.Host, subject, a.Dir)
-			discard(s.Host, subject+"-note", a.Dir+".salvor.json") // written by datadir.BuildMember
-			if a.WALDir != "" {
-				discard(s.Host, subject+"-wal", a.WALDir)
-			}
-		default: // leaves nothing behind
-		}
-	}
-	if base := p.Source.Base; base != nil && brought(base.Path, p.Case) { // a WAL was replayed onto it
-		discard(base.Host, "base", filepath.Dir(base.Path))
-	}
-	sealed, err := b.plan.seal()
-	if err != nil {
-		return Plan{}, err
-	}
-	return sealed, sealed.Check()
-}
-
-// Forget makes the plan that removes what was fetched for a case that has done
-// nothing: at names the folder on each host. The backup itself lies in the vault.
-// Unlike all others such a plan has no basis.
-func Forget(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
-	b := &builder{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName},
-		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
-			Loss: lossless()}}
-	for _, host := range slices.Sorted(maps.Keys(at)) {
-		if !brought(filepath.Join(at[host], "file"), caseName) {
-			return Plan{}, fmt.Errorf("forget what was fetched: %s on %s was not fetched for case %s", at[host], host, caseName)
-		}
-		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
-	}
-	sealed, err := b.plan.seal()
-	if err != nil {
-		return Plan{}, err
-	}
-	return sealed, sealed.Check()
 }
