@@ -22,19 +22,24 @@ func positions(idle bool, revisions [3]int64, indexes [3]uint64) *stories.World 
 func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 	oneBusy := positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101})
 	oneBusy.M("m1").Live.Value.Idle = false
+	farAhead := positions(true, [3]int64{5000, 90, 90}, [3]uint64{101, 101, 101})
+	farAhead.M("m1").Live.Value.Idle = false
 	for name, c := range map[string]struct {
 		world *stories.World
 		next  string // empty if the members agree
 	}{
-		"equal":                       {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
-		"one is behind":               {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
-		"read while applying":         {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
-		"one is read while applying":  {oneBusy, ""},
-		"same index, other revision":  {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
-		"later index, lower revision": {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
-		"raised, with fewer writes":   {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
-		"raised, with more writes":    {positions(true, [3]int64{90, 90, 1_000_000_095}, [3]uint64{101, 101, 101}), "salvor restore survivor:m3"},
-		"more revisions than entries": {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
+		"equal":                         {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is behind":                 {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
+		"read while applying":           {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is read while applying":    {oneBusy, ""},
+		"nothing is known of the range": {positions(false, [3]int64{5000, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one range is known":            {farAhead, ""},
+		"entries without a revision":    {positions(true, [3]int64{90, 90, 90}, [3]uint64{99, 101, 101}), ""},
+		"same index, other revision":    {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"later index, lower revision":   {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
+		"raised, with fewer writes":     {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"raised, with more writes":      {positions(true, [3]int64{90, 90, 1_000_000_095}, [3]uint64{101, 101, 101}), "salvor restore survivor:m3"},
+		"more revisions than entries":   {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
 		if has(d.Findings, diagnose.Diverged) != (c.next != "") || d.Next != c.next {

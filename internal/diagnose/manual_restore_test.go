@@ -1,7 +1,9 @@
 package diagnose_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -37,6 +39,9 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 			h.Built = []cluster.ID{w.M("m1").Live.Value.ClusterID}
 		}
 		d := diagnose.Diagnose(w.Facts)
+		if evidence := fmt.Sprint("the cluster is at ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
+			t.Errorf("%s: no finding says %q: %v", name, evidence, d.Findings)
+		}
 		if has(d.Findings, diagnose.OtherLife) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
 			t.Errorf("%s: next is %q with findings %v; want the old data dir named: %t", name, d.Next, codesOf(d), c.lost)
 		}
@@ -58,11 +63,13 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 		index uint64
 		next  string
 	}{
-		"a newer snapshot":         {func(w *stories.World) { w.Snapshot(130) }, 101, "salvor restore snapshot:hm1:/b/s.db"},
-		"a member with more still": {leftOut, 101, "salvor restore survivor:m3"},
-		"the bump is older":        {func(w *stories.World) { aside(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
-		"the restored snapshot":    {func(w *stories.World) { w.Snapshot(90) }, 101, ""},
-		"the vault, after a while": {inVault, cluster.Young, "salvor restore vault:b"},
+		"a newer snapshot":          {func(w *stories.World) { w.Snapshot(130) }, 101, "salvor restore snapshot:hm1:/b/s.db"},
+		"a member with more still":  {leftOut, 101, "salvor restore survivor:m3"},
+		"the bump is older":         {func(w *stories.World) { aside(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
+		"a member with as much":     {func(w *stories.World) { leftOut(w); w.M("m3").Disk.Value.DB.Value.Revision = 130 }, 101, "salvor restore survivor:m3"},
+		"a cluster that is stopped": {func(w *stories.World) { inVault(holding(w, "", 1_000_000_090).Dead("m1", "m2", "m3")) }, 101, ""},
+		"the restored snapshot":     {func(w *stories.World) { w.Snapshot(90) }, 101, ""},
+		"the vault, after a while":  {inVault, cluster.Young, "salvor restore vault:b"},
 	} {
 		w := restoredAt(stories.Serving(), 1_000_000_090, c.index, 3)
 		c.add(w)
