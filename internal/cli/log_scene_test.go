@@ -165,7 +165,11 @@ func (s *shipping) lose(members ...string) {
 func (s *shipping) recovered(flags ...string) (image string, e ended) {
 	s.t.Helper()
 	e = s.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
-	found, _ := filepath.Glob(filepath.Join(s.cluster.Config().Hosts[0].Fetched(), s.folder().Name(), "replayed-*.db"))
+	var found []string
+	for _, h := range s.cluster.Config().Hosts {
+		images, _ := filepath.Glob(filepath.Join(h.Fetched(), s.folder().Name(), "replayed-*.db"))
+		found = append(found, images...)
+	}
 	if len(found) != 1 {
 		s.t.Fatalf("no log was replayed:\n%s%s", e.out, e.err)
 	}
