@@ -85,6 +85,19 @@ func Locate(path string) string {
 	return node.Resolve(path)
 }
 
+// RestorePath is Locate for a file that may have been deleted. Such a file belongs at its own
+// path. A manifest comes back disabled, so that its pod starts only when the plan enables it.
+func (h Host) RestorePath(path string) string {
+	n, _ := h.Config.Node(h.Name)
+	manifest := slices.ContainsFunc(cluster.Roles(), func(r cluster.Role) bool { return n.Component(r).StaticPod == path }) ||
+		slices.ContainsFunc(h.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == path })
+	at := Locate(path)
+	if _, err := os.Lstat(at); err == nil || manifest {
+		return at
+	}
+	return node.Resolve(path)
+}
+
 // readAll reads the files that exist, each once.
 func readAll(paths []string) ([]Change, error) {
 	var out []Change

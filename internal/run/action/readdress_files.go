@@ -112,13 +112,14 @@ func (a RestoreAddresses) done(context.Context, Env) (State, any, error) {
 	return stateOf(len(paths) == 0), nil, err
 }
 
-func (a RestoreAddresses) do(ctx context.Context, _ Env, _ Progress) (any, error) {
+func (a RestoreAddresses) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	paths, err := a.pending()
 	if err != nil {
 		return nil, err
 	}
+	host := readdress.Host{Config: env.Config, Name: env.Host}
 	for _, path := range paths {
-		if err := place.Revert(readdress.Locate(path), filepath.Join(a.Aside, path), filepath.Join(a.Aside+".undone", path)); err != nil {
+		if err := place.Revert(host.RestorePath(path), filepath.Join(a.Aside, path), filepath.Join(a.Aside+".undone", path)); err != nil {
 			return nil, fmt.Errorf("restore %s: %w", path, err)
 		}
 	}

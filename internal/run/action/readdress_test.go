@@ -44,11 +44,17 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	holds(t, listed, before)
 	holds(t, filepath.Join(change.Aside+".undone", listed), after)
 
+	// Of two deleted files, the manifest comes back disabled.
+	kubeconfig := filepath.Join(dir, "admin.conf")
+	undo.Files = append(undo.Files, kubeconfig)
+	m.must(os.WriteFile(filepath.Join(change.Aside, kubeconfig), []byte(before), 0o400))
 	m.must(os.Remove(listed))
 	m.is(undo, No)
 	m.passes(undo)
-	holds(t, listed, before)
-	m.same("mode of the deleted file", m.shell("stat -c %a "+listed), "400")
+	m.is(undo, Yes)
+	holds(t, filepath.Join(dir+".salvor", "kube-apiserver.yaml"), before)
+	holds(t, kubeconfig, before)
+	m.same("mode of the deleted file", m.shell("stat -c %a "+kubeconfig), "400")
 }
 
 func TestUpdateMember(t *testing.T) {
