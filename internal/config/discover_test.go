@@ -212,17 +212,11 @@ func TestDiscoverTellsEmbeddedEtcdFromProgramsWithItsFlags(t *testing.T) {
 	e := procs.start(filepath.Join(dir, "log"), dir, nil, append([]string{self(t), "embedded"}, flags("e", ports[0], ports[1])...)...)
 	procs.start(filepath.Join(dir, "log2"), dir, nil, append([]string{self(t), "impostor"}, flags("i", ports[2], ports[3])...)...)
 	awaitPort(t, "127.0.0.1:"+ports[0], filepath.Join(dir, "log"))
+	// etcd opens its ports before it creates its data dir.
+	awaitMembership(t, []cluster.Member{{DataDir: filepath.Join(dir, "e")}})
 
 	o := Options{Root: t.TempDir(), Proc: procs.path, StateDir: "/var/lib/salvor"}
 	found, err := Discover(t.Context(), o)
-	// An embedder is known by the files that it holds open, and it opens its
-	// port before them.
-	for range wait.Attempts() {
-		if !errors.Is(err, ErrNothing) {
-			break
-		}
-		found, err = Discover(t.Context(), o)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,6 +256,7 @@ ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-pee
 	// A second cluster on the machine has to be chosen.
 	two := procs.start(filepath.Join(dir, "log3"), dir, nil, append([]string{etcdBinary(t)}, flags("f", ports[2], ports[3])...)...)
 	awaitPort(t, "127.0.0.1:"+ports[2], filepath.Join(dir, "log3"))
+	awaitMembership(t, []cluster.Member{{DataDir: filepath.Join(dir, "f")}})
 	if _, err := Discover(t.Context(), o); err == nil || !strings.Contains(err.Error(), "belong to 2 clusters") {
 		t.Errorf("error %v; want one about two clusters", err)
 	}
