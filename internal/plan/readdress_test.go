@@ -106,6 +106,17 @@ func TestReaddressOrderAndRollback(t *testing.T) {
 	}
 }
 
+func TestRollbackEnablesAManifestOnAHostThatKeptRunning(t *testing.T) {
+	w := readdressed()
+	n, _ := w.Facts.Config.Node("hm1")
+	w.Node("m1").AddressUse = cluster.Is(cluster.AddressFacts{Outdated: []string{n.APIServer.StaticPod}})
+	back := undone(t, kubePlan(t, w), w)
+	inOrder(t, back, "restore-addresses@hm1", "release-component@kube-apiserver.hm1")
+	if _, ok := back.Step("release-component@kube-scheduler.hm1"); ok {
+		t.Error("the rollback enables the scheduler on hm1, whose manifest the recovery did not change")
+	}
+}
+
 func TestSnapshotFromOldAddressesIsOurs(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)
 	w.Facts.Hosts[0].Snapshots[0].DB.Value.Members = []cluster.MemberEntry{{ID: 99, Name: "m1", PeerURLs: []string{"https://old:2380"}}}

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/run/action"
 )
 
@@ -38,6 +39,23 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 		out = append(out, last)
 	}
 	return out
+}
+
+// enableRestoredManifests enables the restored manifests on hosts where the rollback stops
+// nothing. A manifest that was deleted since the recovery comes back disabled.
+func (b *builder) enableRestoredManifests(needs []StepID) {
+	for _, s := range b.plan.Steps {
+		a, ok := s.Action.(action.RestoreAddresses)
+		if !ok || b.only[s.Host] {
+			continue
+		}
+		n, _ := b.facts.Config.Node(s.Host)
+		for _, r := range cluster.Roles() {
+			if slices.Contains(a.Files, n.Component(r).StaticPod) {
+				b.addSpare(s.Host, string(r)+"."+s.Host, action.EnableComponent{Role: r}, needs...)
+			}
+		}
+	}
 }
 
 // startAtOldAddresses makes a rollback expect its members at their old addresses. Its

@@ -81,6 +81,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 			}
 		}
 	}
+	b.enableRestoredManifests(tried)
 	sealed, err := b.plan.seal()
 	if err != nil {
 		return Plan{}, err
