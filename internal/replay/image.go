@@ -112,12 +112,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	if err != nil {
 		return img, err
 	}
-	var alone backup.Candidate
-	for _, c := range l.backups {
-		if !c.Failed && len(c.Here) > 0 && !c.Created.After(t) && c.Created.After(alone.Created) {
-			alone = c
-		}
-	}
+	alone := l.backupBefore(t)
 	switch {
 	case !exact && time.Until(t) > skew:
 		return img, fmt.Errorf("%w: %s lies in the future", ErrOutOfReach, stamp(t))
@@ -128,8 +123,8 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	default:
 		err = l.outOfReach()
 	}
-	if first, ok := l.backupPrintedAs(t); ok && errors.Is(err, ErrOutOfReach) {
-		return l.onto(ctx, first, goal{}, dir)
+	if c, ok := l.backupForPrintedTime(t); ok && errors.Is(err, ErrOutOfReach) {
+		img, err = l.onto(ctx, c, goal{}, dir)
 	}
 	if err == nil && t.Sub(img.At) > raftlog.Slack {
 		l.remark("the last moment before %s that the vault knows is %s", stamp(t), stamp(img.At))
@@ -137,16 +132,31 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	return img, err
 }
 
-// backupPrintedAs returns a usable backup whose time Salvor prints as t, in whole seconds. It may
-// be up to a second later than t, so it is used only if the vault has nothing earlier.
-func (l *Log) backupPrintedAs(t time.Time) (backup.Candidate, bool) {
+// backupBefore returns the last usable backup that is not later than t, or the zero value.
+func (l *Log) backupBefore(t time.Time) (last backup.Candidate) {
 	for _, c := range l.backups {
-		if !c.Failed && len(c.Here) > 0 && c.Created.Truncate(time.Second).Equal(t) {
-			return c, true
+		if usable(c) && !c.Created.After(t) && c.Created.After(last.Created) {
+			last = c
 		}
 	}
-	return backup.Candidate{}, false
+	return last
 }
+
+// backupForPrintedTime returns the backup to use if t is a backup's time as Salvor prints it, in
+// whole seconds. That backup may be up to a second later than t, so an earlier one is preferred.
+func (l *Log) backupForPrintedTime(t time.Time) (first backup.Candidate, found bool) {
+	for _, c := range l.backups {
+		if usable(c) && c.Created.Truncate(time.Second).Equal(t) && (!found || c.Created.Before(first.Created)) {
+			first, found = c, true
+		}
+	}
+	if earlier := l.backupBefore(t); found && earlier.ID != "" {
+		return earlier, true
+	}
+	return first, found
+}
+
+func usable(c backup.Candidate) bool { return !c.Failed && len(c.Here) > 0 }
 
 // goal is where a replay ends: with an entry, or before that with a revision. The zero
 // goal replays nothing.
