@@ -4,9 +4,12 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 func TestIdentityFromAnEarlierCase(t *testing.T) {
@@ -37,6 +40,31 @@ func TestIdentityFromAnEarlierCase(t *testing.T) {
 		got := w.identityIn(&listedVault{cfg: cfg, err: c.vault}).Value
 		if got.KubeSystemUID != c.want || got.Partial != (c.vault != nil) {
 			t.Errorf("%s: got %+v, want the UID %q", name, got, c.want)
+		}
+	}
+}
+
+// Salvor has rebuilt a cluster under a new etcd cluster ID, and it now runs under the old ID again.
+func TestPredecessorAfterARebuild(t *testing.T) {
+	const old, rebuilt, bump = cluster.ID(0xa), cluster.ID(0xb), 1_000_000_000
+	entry := func(id cluster.ID, revision int64) (e catalog.Entry) {
+		e.Manifest.ID, e.Manifest.Cluster.ID, e.Manifest.Revision = id.String(), id.String(), revision
+		return e
+	}
+	listing, err := new(backup.Vault).WithLog(t.Context(), vault.Catalogue{Entries: []catalog.Entry{entry(rebuilt, bump+130), entry(old, 80)}}, "prod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	facts := cluster.Facts{Identity: cluster.Is(cluster.Identity{Backup: rebuilt.String()}), Hosts: []cluster.HostFacts{{Built: []cluster.ID{rebuilt}}}}
+	for name, c := range map[string]struct {
+		revision int64
+		want     cluster.ID
+	}{
+		"the rebuild was rolled back":           {90, old},
+		"a later snapshot was restored by hand": {bump + 100, rebuilt},
+	} {
+		if got := predecessor(listing, facts, old, c.revision); got != c.want.String() {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
