@@ -143,8 +143,11 @@ func (l *Log) backupBefore(t time.Time) (last backup.Candidate) {
 }
 
 // backupForPrintedTime returns the backup to use if t is a backup's time as Salvor prints it, in
-// whole seconds. That backup may be up to a second later than t, so an earlier one is preferred.
-func (l *Log) backupForPrintedTime(t time.Time) (first backup.Candidate, found bool) {
+// whole seconds. That backup may be up to a second later than t and hold the change that the
+// operator wants to undo, so an earlier one of any age is preferred.
+func (l *Log) backupForPrintedTime(t time.Time) (backup.Candidate, bool) {
+	var first backup.Candidate
+	found := false
 	for _, c := range l.backups {
 		if usable(c) && c.Created.Truncate(time.Second).Equal(t) && (!found || c.Created.Before(first.Created)) {
 			first, found = c, true

@@ -29,3 +29,14 @@ func TestBackupForPrintedTime(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupForPrintedTimeSkipsUnusableBackups(t *testing.T) {
+	var good, failed, missing backup.Candidate
+	good.ID, good.Created, good.Here = "good", minute(0).Add(time.Millisecond), []string{"disk"}
+	failed.ID, failed.Created, failed.Here, failed.Failed = "failed", minute(0), []string{"disk"}, true
+	missing.ID, missing.Created = "missing", minute(0)
+	log := Log{backups: []backup.Candidate{failed, missing, good}}
+	if got, _ := log.backupForPrintedTime(minute(0)); got.ID != good.ID {
+		t.Errorf("got backup %q, want %q", got.ID, good.ID)
+	}
+}
