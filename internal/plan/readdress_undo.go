@@ -42,7 +42,7 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 }
 
 // enableRestoredManifests enables the restored manifests on hosts where the rollback stops
-// nothing. A manifest that was deleted since the recovery comes back disabled.
+// nothing. This is needed because RestoreAddresses restores a deleted manifest as disabled.
 func (b *builder) enableRestoredManifests(needs []StepID) {
 	for _, s := range b.plan.Steps {
 		a, ok := s.Action.(action.RestoreAddresses)

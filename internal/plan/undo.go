@@ -32,11 +32,10 @@ const (
 	EffectEmpty Effect = "empty"
 )
 
-// Rollback makes the plan that puts every folder back that p has set aside,
-// and starts again what p has stopped. Effects tells which steps of p have had
-// their effect, asked of the hosts, not of the journal alone. Only members and
-// API servers on hosts where p stops, moves or starts something, and that the
-// facts show as reached, are worked on: what serves beside them serves on.
+// Rollback returns a plan that restores the directories that p moved aside and the files whose
+// addresses it changed, and restarts what it stopped. effects says which steps of p took effect,
+// as checked on the hosts and not only in the journal. The plan stops members and API servers
+// only on reachable hosts where p stopped, moved or started something.
 func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, s := range p.Steps {
 		if effects[s.ID] != EffectNone && s.Action.Risk() == action.RiskHigh {
