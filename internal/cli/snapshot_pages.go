@@ -57,7 +57,7 @@ func (a *app) showRecoveredPages(s scavenged) error {
 	t.row("tree", "root: %s; %d leaves in it, %d outside, %d pages broken", s.Tree, s.Leaves, s.Strays, s.Broken)
 	t.row("records", "%d, of which %d only outside the tree; %d with copies that differ", s.Records, s.StrayRecords, s.Conflicts)
 	t.row("proven", "%d objects", s.Proven)
-	t.row("probable", "%d objects, which may have been changed or deleted since", s.Probable)
+	t.row("probable", "%d objects, which may be outdated, deleted or damaged", s.Probable)
 	t.row("missing", "%d revisions above %d, the compacted one; below it they cannot be counted", s.Missing, s.CompactRevision)
 	rows(&t, "missing", s.MissingRanges, span)
 	rows(&t, "broken", s.LostRanges, func(r datadir.RevisionRange) string { return "pages that held " + span(r) })

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -37,7 +38,7 @@ func usualRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
 	req := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: uint64(n + 1), Username: "u"}}
 	key := func() []byte { return fmt.Appendf(nil, "/registry/k%03d", random.IntN(200)) }
 	put := func() *pb.PutRequest {
-		p := &pb.PutRequest{Key: key(), Value: make([]byte, random.IntN(9)*random.IntN(300)), PrevKv: random.IntN(9) == 0}
+		p := &pb.PutRequest{Key: key(), Value: bytes.Repeat([]byte("v"), random.IntN(9)*random.IntN(300)), PrevKv: random.IntN(9) == 0}
 		if random.IntN(4) == 0 {
 			p.Lease = int64(1 + random.IntN(9)) // some do not exist
 		}

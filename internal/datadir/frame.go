@@ -129,10 +129,12 @@ func (c *chain) accepts(f frame) bool {
 	return true
 }
 
+// sector is the smallest number of bytes that a disk writes or loses.
+const sector = 512
+
 // torn tells whether a frame was written only in part, by etcd's own rule: a
 // sector of it is all zeros (server/storage/wal/decoder.go, isTornEntry).
 func torn(buf []byte, f frame) bool {
-	const sector = 512
 	for at := f.off + 8; at < f.end; {
 		to := min(at-at%sector+sector, f.end)
 		if zero(buf[at:to]) {

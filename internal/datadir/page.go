@@ -118,6 +118,19 @@ func (pg page) leaf(i int) (flags uint32, key, value []byte, ok bool) {
 	return ne.Uint32(e), pg.data[from:mid:mid], pg.data[mid:to:to], true
 }
 
+// hasZeroSector reports whether the first n bytes of a valid leaf element, key then value,
+// overlap a sector that is all zeros.
+func (pg page) hasZeroSector(i, n int) bool {
+	at := pageHeaderSize + i*elementSize
+	from := at + int(binary.NativeEndian.Uint32(pg.data[at+4:]))
+	for start := from - from%sector; start < from+n; start += sector {
+		if zero(pg.data[start:min(start+sector, len(pg.data))]) {
+			return true
+		}
+	}
+	return false
+}
+
 // branch gives element i of a branch page; ok is false when it reaches outside.
 func (pg page) branch(i int) (key []byte, child uint64, ok bool) {
 	ne := binary.NativeEndian

@@ -60,11 +60,12 @@ type RecoveredPages struct {
 	Missing       int64           `json:"missing"`
 	MissingRanges []RevisionRange `json:"missingRanges,omitempty"`
 	LostRanges    []RevisionRange `json:"lostRanges,omitempty"`
-	// Proven counts the objects of the db, before the log, whose newest
-	// revision is certain: it is in the
-	// tree, or above CompactRevision, and nothing above it is missing.
-	// Probable counts the others; ProbableKeys names some, at most
-	// MaxPageList. They may have been changed or deleted since.
+	// Proven counts the objects of the db, before the log, whose newest record is in the
+	// tree or above CompactRevision, has no differing copy and overlaps no all-zero sector
+	// (even of an intact binary value). No later record may be missing, lie below a broken
+	// page or have a damaged key. Pages have no checksum, so other damage inside a record
+	// may go undetected. Probable counts the other objects, which may be outdated, deleted
+	// or damaged; ProbableKeys names at most MaxPageList of them.
 	Proven       int64    `json:"proven"`
 	Probable     int64    `json:"probable"`
 	ProbableKeys []string `json:"probableKeys,omitempty"`

@@ -31,6 +31,9 @@ type pageReader struct {
 	lost    []RevisionRange
 	// end is the newest revision in the tree, when its right edge holds.
 	end int64
+	// damagedKeyRevision is the newest revision whose key is partly zeroed. That record
+	// could have changed or deleted any older object.
+	damagedKeyRevision int64
 }
 
 // found is where a record lies.
@@ -38,8 +41,9 @@ type found struct {
 	revision revision
 	page     uint32
 	index    uint16
-	// stray says that it is outside the tree, doubt that copies differ.
-	stray, doubt bool
+	// stray is set outside the tree. suspect is set if copies of the record differ or it
+	// overlaps an all-zero sector.
+	stray, suspect bool
 }
 
 // openPageReader opens a db of which nothing has to hold, not even its metas.
@@ -311,6 +315,10 @@ func (sc *pageReader) broken(number uint64, low, high []byte, what string) {
 	sc.lost = append(sc.lost, lost)
 }
 
+// kubernetesTrailer ends every unencrypted object that Kubernetes stores as protobuf: the
+// empty contentEncoding and contentType fields of runtime.Unknown.
+const kubernetesTrailer = "\x1a\x00\x22\x00"
+
 // take collects the records of a leaf of the key bucket; it is false, and
 // nothing was taken, where any element is none.
 func (sc *pageReader) take(pg page, stray bool) bool {
@@ -327,7 +335,11 @@ func (sc *pageReader) take(pg page, stray bool) bool {
 		}
 		last = key
 		r, _ := parseRevision(key)
-		sc.records = append(sc.records, found{revision: r, page: uint32(pg.number), index: uint16(i), stray: stray})
+		size := len(key) + len(value)
+		if bytes.HasSuffix(value, []byte(kubernetesTrailer)) {
+			size-- // its final zero may be the only byte in a sector
+		}
+		sc.records = append(sc.records, found{revision: r, page: uint32(pg.number), index: uint16(i), stray: stray, suspect: pg.hasZeroSector(i, size)})
 	}
 	return true
 }

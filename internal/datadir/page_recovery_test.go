@@ -1,7 +1,9 @@
 package datadir
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -28,17 +31,29 @@ type wreck struct {
 func newWreck(t *testing.T, seed uint64) wreck {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 17))
+	requests := make([]*pb.InternalRaftRequest, 2400)
+	for n := range requests {
+		requests[n] = usualRequest(random, n)
+	}
+	return wreckOf(t, requests)
+}
+
+// wreckOf applies requests to a new db.
+func wreckOf(t *testing.T, requests []*pb.InternalRaftRequest) wreck {
+	t.Helper()
 	w := wreck{path: filepath.Join(t.TempDir(), "db")}
-	for round := range 4 { // each round is a transaction of bbolt: pages are freed
+	index := uint64(5)
+	for batch := range slices.Chunk(requests, 600) { // each commit frees pages
 		var entries [][]byte
-		for n := range 600 {
-			data, err := proto.Marshal(usualRequest(random, 600*round+n))
+		for _, request := range batch {
+			data, err := proto.Marshal(request)
 			if err != nil {
 				t.Fatal(err)
 			}
 			entries = append(entries, data)
 		}
-		slowly(t, w.path, uint64(5+600*round), entries)
+		slowly(t, w.path, index, entries)
+		index += uint64(len(entries))
 	}
 	var err error
 	if w.bytes, err = os.ReadFile(w.path); err != nil {
@@ -199,6 +214,62 @@ func TestPageRecoveryRandom(t *testing.T) {
 	if proven == 0 {
 		t.Error("nothing was ever proven: the test proves nothing")
 	}
+}
+
+// TestPageRecoveryHiddenDamage covers damage that leaves no gap in the revisions.
+func TestPageRecoveryHiddenDamage(t *testing.T) {
+	put := func(key, value string) *pb.InternalRaftRequest {
+		return &pb.InternalRaftRequest{Header: &pb.RequestHeader{}, Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
+	}
+	remove := func(key, end string) *pb.InternalRaftRequest {
+		return &pb.InternalRaftRequest{Header: &pb.RequestHeader{}, DeleteRange: &pb.DeleteRangeRequest{Key: []byte(key), RangeEnd: []byte(end)}}
+	}
+	long := strings.Repeat("x", 600) + "#"
+	for name, c := range map[string]struct {
+		requests []*pb.InternalRaftRequest
+		proven   int64
+		probable string
+	}{
+		"end of a deleted key": {[]*pb.InternalRaftRequest{put(long, "v"), remove(long, "")}, 0, long},
+		"end of a value":       {[]*pb.InternalRaftRequest{put("a", long), put("b", long)}, 1, "b"},
+		"middle of a value":    {[]*pb.InternalRaftRequest{put("a", "v"), put("b", long+strings.Repeat("y", 600)), put("c", "v")}, 2, "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := wreckOf(t, c.requests)
+			s := w.scavenged(t, func(b []byte) []byte {
+				leaf := b[int(w.pagesOf(t, leafPage)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
+				clear(leaf[bytes.LastIndex(leaf, []byte("x#"))/512*512:][:512])
+				return b
+			})
+			if s.Broken != 0 || s.Proven != c.proven || !slices.Equal(s.ProbableKeys, []string{cluster.PrintableKey(c.probable)}) {
+				t.Errorf("want %d proven objects and one probable, got %+v", c.proven, s)
+			}
+		})
+	}
+	t.Run("intact objects that end in a zero", func(t *testing.T) {
+		var requests []*pb.InternalRaftRequest
+		for n := range 2000 { // leaves of every length, so some end one byte into a sector
+			requests = append(requests, put(fmt.Sprintf("%04d", n), strings.Repeat("x", 2100+n%2*n/2)+"\x1a\x00\x22\x00"))
+		}
+		if s := wreckOf(t, requests).scavenged(t, slices.Clone); s.Probable != 0 {
+			t.Errorf("want all objects proven, got probable keys %v", s.ProbableKeys)
+		}
+	})
+	t.Run("leaf inside a transaction", func(t *testing.T) {
+		var requests []*pb.InternalRaftRequest
+		for n := range 3000 {
+			requests = append(requests, put(fmt.Sprintf("/events/%050d", n), "v"))
+		}
+		w := wreckOf(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
+		leaves := w.pagesOf(t, leafPage)
+		s := w.scavenged(t, func(b []byte) []byte {
+			clear(b[int(leaves[len(leaves)-3])*w.p.meta.pageSize:][:w.p.meta.pageSize])
+			return b
+		})
+		if s.Missing != 0 || s.Proven != 1 || s.Probable == 0 {
+			t.Errorf("want only the later object proven, got %+v", s)
+		}
+	})
 }
 
 // TestPageRecoveryNothing: what is no db is said to be none.

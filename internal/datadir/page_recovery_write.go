@@ -86,7 +86,7 @@ func (sc *pageReader) frame(meta smallBucket) {
 	r.Index, r.Term = bigEndian(meta[string(schema.MetaConsistentIndexKeyName)]), bigEndian(meta[string(schema.MetaTermKeyName)])
 	r.CompactRevision = max(int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])), int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
 	r.IndexProven = sc.end > 0 && r.Index > 0 && (r.Tree == "newest" ||
-		r.Broken == 0 && sc.records[len(sc.records)-1].revision.main <= sc.end)
+		r.Broken == 0 && sc.last() <= sc.end)
 	if r.IndexProven {
 		// What lies above was written by a transaction that did not end, and
 		// what is outside the tree but not lost there was compacted.
@@ -148,23 +148,16 @@ func (sc *pageReader) gaps() {
 }
 
 // certainFrom is the revision above which nothing is missing: an object whose
-// newest record is above it, or at it, has no newer one.
+// newest record is above it, or at it, has no newer one. Call it after newest.
 func (sc *pageReader) certainFrom() int64 {
-	from := int64(0)
+	from := sc.damagedKeyRevision
 	for _, m := range sc.r.MissingRanges {
-		from = max(from, m.Last+1)
-		if m.Last == 0 {
-			return sc.r.Revision + 1
-		}
+		from = max(from, cmp.Or(m.Last, sc.r.Revision)+1)
 	}
+	// A transaction can span several leaves, so a lost leaf need not leave a gap. Below a
+	// broken branch, there is no telling whether all leaves were found.
 	for _, l := range sc.lost {
-		if l.First <= sc.r.CompactRevision {
-			high := l.Last
-			if high == 0 {
-				high = sc.r.CompactRevision
-			}
-			from = max(from, min(high, sc.r.CompactRevision))
-		}
+		from = max(from, cmp.Or(l.Last, sc.r.Revision+1))
 	}
 	if n := len(sc.r.MissingRanges); n > MaxPageList {
 		sc.r.MissingRanges = sc.r.MissingRanges[n-MaxPageList:]
@@ -190,7 +183,7 @@ func (sc *pageReader) newest(ctx context.Context) (bitmap, error) {
 		if i > 0 && f.revision.compare(sc.records[kept].revision) == 0 {
 			if !bytes.Equal(last, value) {
 				sc.r.Conflicts++
-				sc.records[kept].doubt = true
+				sc.records[kept].suspect = true
 			}
 			continue
 		}
@@ -211,6 +204,9 @@ func (sc *pageReader) note(live *bitmap, keys *keyTable[uint32], i int, value []
 	rec, err := parseRecord(value)
 	if err != nil {
 		return
+	}
+	if f := sc.records[i]; f.suspect && slices.Contains(rec.key, 0) {
+		sc.damagedKeyRevision = f.revision.main
 	}
 	n, _ := keys.at(rec.key)
 	if *n > 0 {
@@ -245,7 +241,7 @@ func (sc *pageReader) unbind(value []byte, leases smallBucket) []byte {
 // grade counts an object as proven or probable.
 func (sc *pageReader) grade(f found, value []byte, certain int64) {
 	main := f.revision.main
-	if !f.doubt && main >= certain && (!f.stray || main > sc.r.CompactRevision) {
+	if !f.suspect && main >= certain && (!f.stray || main > sc.r.CompactRevision) {
 		sc.r.Proven++
 		return
 	}

@@ -162,8 +162,8 @@ var candidates = map[string]entry{
 		"never chosen automatically: the db is damaged. Its readable pages can be recovered, but nothing shows what is missing. Look for a backup first; --source %[1]s takes it",
 		"不会自动采用：db 已损坏。可以取出仍可读的页，但无法知道缺少了什么。请先找备份；可用 --source %[1]s 指定"},
 	"candidate.remains-doubt": {
-		"This is what the readable pages of the damaged db of %[1]s contain: probable, not proven. Objects may be missing, older than they were, or back although they were deleted.",
-		"这是 %[1]s 损坏的 db 中仍可读的页的内容：很可能正确，但无法证明。对象可能缺失、比实际旧，或已删除的又出现。"},
+		"This is what the readable pages of the damaged db of %[1]s contain: probable, not proven. Objects may be missing, damaged, older than they were, or back although they were deleted.",
+		"这是 %[1]s 损坏的 db 中仍可读的页的内容：很可能正确，但无法证明。对象可能缺失、损坏、比实际旧，或已删除的又出现。"},
 	"candidate.remains-whole": {
 		"not chosen: the db is intact, but the log is gone, and the last writes with it. Look for a newer backup first; --source %[1]s takes it",
 		"未选：db 完好，但 WAL 没有了，最后的写入也随之丢失。请先找更新的备份；可用 --source %[1]s 指定"},
