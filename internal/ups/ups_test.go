@@ -10,7 +10,7 @@ import (
 )
 
 func TestIntegrationRead(t *testing.T) {
-	u := nut.Start(t)
+	u := nut.Start(t, "127.0.0.1")
 	for status, want := range map[string]Reading{"OL CHRG": {false, false, time.Minute}, "OB DISCHRG": {true, false, time.Hour}, "OB LB": {true, true, 0}, "OB CAL": {false, false, time.Second}} {
 		u.Set(status, int(want.Runtime.Seconds()))
 		for last := range wait.Attempts() {

@@ -12,29 +12,6 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// install puts salvor on a machine, with one of the released units. The unit's log is added to the test's.
-func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
-	v.equip(m)
-	v.must(os.CopyFS(state.Site().Root(m)+"/opt/packaging", os.DirFS("../../packaging")))
-	v.Cleanup(func() {
-		said, _ := v.on(m.Name, "journalctl -o cat -n 150 _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+"); tail -8 /var/lib/salvor/heal/*.jsonl")
-		v.Log(said)
-	})
-	_, err := v.on(m.Name, "set -e; echo '"+settings+"' >>/etc/salvor/salvor.yaml; ln -sf /opt/salvor/salvor /usr/local/bin; cd /etc/systemd/system; cp /opt/packaging/"+unit+".service .; "+
-		prepare+"; systemctl daemon-reload; systemctl restart "+unit)
-	v.must(err)
-}
-
-// logs waits until a unit has said something since it was started.
-func (b *bench) logs(host, unit, text string) {
-	b.Helper()
-	b.until(host+" says "+text, func() error {
-		time.Sleep(time.Second)
-		_, err := b.on(host, "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID "+unit+") | grep '"+text+"'")
-		return err
-	})
-}
-
 // TestDrill: the agent of a master drills with the programs that run there.
 func TestDrill(t *testing.T) {
 	v := cleanLab(t).vault()

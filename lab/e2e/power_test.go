@@ -123,7 +123,7 @@ func (b *bench) daemon(args ...string) (awaits func(text string) (before string)
 // disk and is being ended; and three whole failures.
 func TestUps(t *testing.T) {
 	b := powered(t)
-	u := nut.Start(t)
+	u := nut.Start(t, "127.0.0.1")
 	b.append("power: {flicker: 6s, ups: " + u.Name + "}\n")
 	disk := b.dir + "/state"
 	b.must(proc.Run(b.ctx, "sh", "-c", "mkdir -p $0 && mount -t tmpfs -o size=64m,mode=700 desk $0", disk))

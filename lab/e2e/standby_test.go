@@ -17,8 +17,9 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// splitOff makes cp-3 a control plane of its own with the cluster's keys. first.yaml describes
-// the others then, and salvor.yaml the standby. It gives what writes the fence.
+// splitOff turns cp-3 into a standby: a separate control plane with the cluster's keys, and a copy
+// of the primary's /etc/salvor. In the test's directory, first.yaml then describes the primary and
+// salvor.yaml the standby. It returns a function that sets the fence hook's script.
 func (b *bench) splitOff() func(string) {
 	v := b.vault()
 	b.append("  log: {every: 1s}\n")
@@ -48,6 +49,7 @@ func (b *bench) splitOff() func(string) {
 	save("/salvor.yaml", first)
 	v.install(cp1, "salvor-agent", "", ":")
 	v.logs("cp-1", "salvor-agent", "is made")
+	v.equip(cp3)
 	save("/salvor.yaml", own)
 	return fence
 }

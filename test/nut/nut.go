@@ -1,4 +1,4 @@
-// Package nut gives tests a real upsd with NUT's dummy driver, on loopback.
+// Package nut runs a real upsd with NUT's dummy driver for tests.
 package nut
 
 import (
@@ -21,8 +21,8 @@ type UPS struct {
 	dir  string
 }
 
-// Start runs one, on mains, until the test ends.
-func Start(t testing.TB) UPS {
+// Start runs a UPS on mains power until the test ends. Its server listens on the given IPv4 address.
+func Start(t testing.TB, ip string) UPS {
 	t.Helper()
 	integration.Installed(t, "/lib/nut/upsd")
 	me, err := user.Current()
@@ -30,9 +30,9 @@ func Start(t testing.TB) UPS {
 		t.Fatal(err)
 	}
 	port := ports.Free(t)
-	u := UPS{fmt.Sprint("ups@127.0.0.1:", port), t, t.TempDir()}
+	u := UPS{fmt.Sprintf("ups@%s:%d", ip, port), t, t.TempDir()}
 	u.write("ups.conf", "pollinterval = 1\n[ups]\ndriver = dummy-ups\nport = ups.seq\n")
-	u.write("upsd.conf", fmt.Sprintln("MAXCONN 16\nLISTEN 127.0.0.1", port))
+	u.write("upsd.conf", fmt.Sprintln("MAXCONN 16\nLISTEN", ip, port))
 	u.write("upsd.users", "")
 	u.Set("OL", 3600)
 	for _, line := range [][]string{{"dummy-ups", "-a", "ups"}, {"upsd"}} {
