@@ -62,7 +62,7 @@ type RecoveredPages struct {
 	LostRanges    []RevisionRange `json:"lostRanges,omitempty"`
 	// Proven counts the objects of the db, before the log, whose newest record is in the
 	// tree or above CompactRevision, has no differing copy and overlaps no all-zero sector
-	// (even of an intact binary value). No later record may be missing, lie below a broken
+	// (even of an intact binary value). No later record may be missing, be under a broken
 	// page or have a damaged key. Pages have no checksum, so other damage inside a record
 	// may go undetected. Probable counts the other objects, which may be outdated, deleted
 	// or damaged; ProbableKeys names at most MaxPageList of them.
