@@ -81,6 +81,28 @@ func (v view) forkedFrom(b backup, m memberView) bool {
 	return log.FromBirth && log.TermAt(settledUpTo(m)) > db.Term
 }
 
+// markForked records that the time of a source does not limit its loss, because the histories may
+// have split before that time. An empty replacement cluster does not count: it started later.
+func (v view) markForked(d Diagnosis) {
+	if d.Replaced() {
+		return
+	}
+	_, stoppedFork := v.twoHistories()
+	forked := stoppedFork || conflicting(d.Findings) || has(d.Findings, SameIDOtherHistory)
+	for i, c := range d.Candidates {
+		l := &d.Candidates[i].Loss
+		if l.Since.IsZero() {
+			continue
+		}
+		// The conflict is no longer reported once the cluster passes the copy's revision.
+		leftByRestore := c.Kind == FromCopy && v.restoredByHand()
+		l.Forked = forked || leftByRestore
+		if forked && l.NoneKnown() { // the highest revision need not include the other history's writes
+			l.Revisions, l.Proven = uncountedLoss().Revisions, false
+		}
+	}
+}
+
 // uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
 func uncountedLoss() Loss {
 	doubt, unknown := say.New("candidate.other-life"), cluster.Unknown[int64]("there are two histories")

@@ -43,6 +43,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 			d.Candidates[i].Loss.Running = v.witnesses(v.hazardsOf(c).Value)
 		}
 	}
+	v.markForked(d)
 	if f, ok := root(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}

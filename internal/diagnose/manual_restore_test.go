@@ -48,6 +48,37 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 	}
 }
 
+func TestLossIsForkedOnlyWithTwoHistories(t *testing.T) {
+	for revision, want := range map[int64]bool{90: true, 140: false} {
+		w := stories.Serving().Snapshot(130)
+		w.Facts.AskedLast = true
+		restoredAt(w, revision, 101, 3)
+		sources := diagnose.Diagnose(w.Facts).Candidates
+		i := slices.IndexFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromSnapshot })
+		if i < 0 || sources[i].Loss.Forked != want {
+			t.Errorf("cluster at revision %d: want a snapshot with Forked = %t, got %+v", revision, want, sources)
+		}
+	}
+}
+
+func TestOldDataDirStaysForkedAfterTheClusterPassesIt(t *testing.T) {
+	w := restoredAt(aside(stories.Serving(), 0, 0, 0), 5000, 101, 3)
+	sources := diagnose.Diagnose(w.Facts).Candidates
+	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromCopy && c.Loss.Forked }) {
+		t.Errorf("want a forked copy, got %+v", sources)
+	}
+}
+
+func TestSnapshotAtTheHighestRevisionMayLackAForksWrites(t *testing.T) {
+	w := stories.Serving()
+	w.Snapshot(w.M("m1").Live.Value.Revision).Dead("m2")
+	w.Facts.AskedLast, w.M("m2").Disk.Value.Log.Value.Commit = true, 500
+	sources := diagnose.Diagnose(w.Facts).Candidates
+	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromSnapshot && !c.Loss.Revisions.OK }) {
+		t.Errorf("want a snapshot with an unknown loss, got %+v", sources)
+	}
+}
+
 func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	leftOut := func(w *stories.World) {
 		d := &w.Snapshot(130).Dead("m3").M("m3").Disk.Value

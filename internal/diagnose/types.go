@@ -204,6 +204,9 @@ type Loss struct {
 	// SinceIsFileTime is true when Since is only the modification time of a file. If that file
 	// is a copy, its data is older.
 	SinceIsFileTime bool `json:"sinceIsFileTime,omitempty"`
+	// Forked is true when Since is set but does not limit the loss: earlier writes that exist
+	// only in another history are also lost.
+	Forked bool `json:"forked,omitempty"`
 	// Proven is true when no acknowledged write outside this count can exist.
 	Proven bool `json:"proven"`
 	// Doubt says what stands between the count and a proof.

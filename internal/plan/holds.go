@@ -47,6 +47,9 @@ func sameSteps(a, b Plan) bool {
 
 // keepsAsMuch reports whether the source is no older and the loss no larger than was shown.
 func keepsAsMuch(was, is Plan) bool {
+	if is.Loss.Forked && !was.Loss.Forked {
+		return false
+	}
 	if is.Source.ID != was.Source.ID || is.Source.Revision.Value < was.Source.Revision.Value {
 		return false
 	}

@@ -20,6 +20,8 @@ func TestHolds(t *testing.T) {
 	older.M("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 9
 	hostRemoved := survivor().Dead("m1")
 	hostRemoved.Facts.Config.Hosts = hostRemoved.Facts.Config.Hosts[:2]
+	forked := serving().Dead("m2")
+	forked.Facts.AskedLast, forked.M("m2").Disk.Value.Log.Value.Commit = true, 500
 	const snapshot = "snapshot:hm1:/b/s.db"
 	for name, c := range map[string]struct {
 		before, now *stories.World
@@ -39,6 +41,7 @@ func TestHolds(t *testing.T) {
 		"a move, and its member is cut off": {moved(serving(), "m2"), moved(serving().Alone("m2"), "m2"), "", true},
 		"a move, and a disk is gone":        {moved(serving(), "m2"), moved(serving().Gone("m3"), "m2"), "", false},
 		"a restore, and a member stops":     {serving(), serving().Dead("m2"), snapshot, true},
+		"a restore, and a fork is found":    {serving(), forked, snapshot, false},
 		"a restore, and the quorum is back": {survivor(), serving(), snapshot, false},
 		"a restore, and a disk is back":     {serving().Gone("m1", "m2", "m3"), survivor().Dead("m1"), snapshot, false},
 		"a restore of a deleted snapshot":   {serving(), stories.Serving().Dead("m2"), snapshot, false},

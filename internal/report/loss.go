@@ -44,6 +44,9 @@ func (o Options) lossText(l diagnose.Loss) string {
 			key = "loss.since-file-time"
 		}
 		parts = append(parts, o.say(key, stamp(l.Since)))
+		if l.Forked {
+			parts = append(parts, o.say("loss.forked"))
+		}
 	}
 	if l.Separate > 0 {
 		parts = append(parts, o.say("loss.separate", l.Separate))

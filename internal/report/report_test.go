@@ -295,6 +295,17 @@ func TestTimes(t *testing.T) {
 	}
 }
 
+func TestLossOfAForkedSourceIsNotLimitedByItsTime(t *testing.T) {
+	c := allLost()
+	c.Plan.Loss.Forked = true
+	if got := Report(c, Options{}).Times; got.RPOAtMost != nil || got.RPOMet != nil {
+		t.Errorf("the report claims an RPO: %+v", got)
+	}
+	if got := (Options{}).lossText(c.Plan.Loss); !strings.Contains(got, "Earlier writes") {
+		t.Errorf("the loss does not include older writes: %s", got)
+	}
+}
+
 // TestRuns reads a journal in which a connection breaks (a), a step fails
 // before it starts (b), and one is found done after it seemed to fail (c).
 func TestRuns(t *testing.T) {

@@ -79,7 +79,7 @@ func (t *Times) rpo(p plan.Plan) {
 	switch {
 	case p.Loss.NoneKnown() && p.Loss.Proven:
 		t.RPOAtMost = seconds(0)
-	case p.Loss.NoneKnown() || p.Loss.Since.IsZero() || p.Loss.SinceIsFileTime:
+	case p.Loss.NoneKnown() || p.Loss.Since.IsZero() || p.Loss.SinceIsFileTime || p.Loss.Forked:
 		return
 	default:
 		t.RPOAtMost = since(p.Loss.Since, t.From)

@@ -136,6 +136,7 @@ var actions = map[string]entry{
 	"loss.since-file-time": {"That is everything written since %[1]s. This is only the file's time: if the file is a copy, its data is older.",
 		"即 %[1]s 之后的全部写入。这只是文件的修改时间，如果该文件是副本，其中的数据会更旧。"},
 	"loss.since":       {"That is everything written since %[1]s.", "即 %[1]s 之后的全部写入。"},
+	"loss.forked":      {"Earlier writes that exist only in another history are also lost.", "更早的写入如果只存在于另一段历史中，也会丢失。"},
 	"loss.short.none":  {"loses nothing", "无丢失"},
 	"loss.short.known": {"no known loss", "未见丢失"},
 	"loss.short.what":  {"loss unknown", "丢失未知"},

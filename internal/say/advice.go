@@ -51,8 +51,8 @@ var advice = map[string]entry{
 		"Find out why %[1]s could not be read completely (see NOT KNOWN), then diagnose again: as root, with more time (--budget), or with a client certificate that etcd accepts.",
 		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},
 	"allow.choose-source": {
-		"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]s) but need not be the newest; other data dirs are renamed, not deleted. `salvor snapshot diff` compares two sources.",
-		"请选择要保留的数据。`%[3]s` 保留 %[1]s，它的写入最多（revision %[2]s），但不一定最新；其他数据目录只改名，不删除。`salvor snapshot diff` 可对比两个来源。"},
+		"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]s). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
+		"请选择要保留的数据。`%[3]s` 保留 %[1]s，它的写入最多（revision %[2]s）。该计数包含 Lease 续约和 Event。其他来源可能更新，或包含更多你的变更。其他数据目录只改名，不删除。`salvor snapshot diff --no-routine` 可对比两个来源。"},
 	"allow.rebuild-from-survivor.pages": {
 		"The damaged db of %[1]s is newer than the backup. `salvor recover --source %[2]s` keeps its readable pages, and reports what is missing.",
 		"%[1]s 损坏的 db 比备份更新。`salvor recover --source %[2]s` 会保留其中可读的页，并报告缺失的内容。"},

@@ -39,8 +39,8 @@ var candidates = map[string]entry{
 		"the cluster began empty, and another data dir on %[1]s could not be read: `salvor diagnose --budget 5m`",
 		"集群是从空数据启动的，而 %[1]s 上的另一个数据目录未能读取：`salvor diagnose --budget 5m`"},
 	"candidate.other-life": {
-		"the other history may have writes that this one lacks; they are kept, and nobody can count them",
-		"另一段历史中可能有这份数据所没有的写入；它们会被保留在一旁，数量无法统计"},
+		"The other history may have an unknown number of writes that this one lacks. No files are deleted.",
+		"另一段历史中可能有这份数据所没有的写入，数量未知。不会删除任何文件。"},
 	"candidate.forked": {
 		"%[1]s has writes that the members never had or have lost, as when all disks are reverted.",
 		"%[1]s 含有各成员从未有过或已经丢失的写入，例如所有磁盘都被回退过。"},
