@@ -171,6 +171,8 @@ func (s *staticPods) Rename(members []int) {
 	}
 }
 
+func (*staticPods) RunsKubernetes() bool { return true }
+
 func (s *staticPods) Salvor(args ...string) (stdout, stderr string, code int) {
 	s.awaitStarts()
 	stdout, stderr, err := s.try("salvor", args...)

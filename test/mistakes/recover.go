@@ -30,10 +30,31 @@ func (t *trial) recoverCluster() {
 	}
 	result := t.agreed()
 	for place, writes := range available {
-		if len(writes) > len(result) {
+		switch {
+		case len(writes) <= len(result):
+		case t.site.RunsKubernetes() && t.keptLongerHistory(result, writes):
+			// The ledger holds few of the writes here, so its count cannot rank two histories.
+			t.Logf("kept the longer history; %s also had: %v", place, writes.without(result))
+		default:
 			t.Errorf("the cluster has %d acknowledged writes, but %s had %d; missing: %v", len(result), place, len(writes), writes.without(result))
 		}
 	}
+}
+
+// keptLongerHistory reports whether a single plan chose between two histories, kept the one
+// with the highest revision, and called the loss unknown.
+func (t *trial) keptLongerHistory(result, other writes) bool {
+	if len(t.plans) != 1 {
+		return false
+	}
+	p := t.plans[0]
+	revision := p.Source.Revision.Value
+	higher := func(c diagnose.Candidate) bool {
+		return c.Integrity != diagnose.Unusable && c.Revision.Value > revision
+	}
+	limitedByTime := !p.Loss.Since.IsZero() && !p.Loss.Forked
+	warned := !p.Loss.Revisions.OK && !limitedByTime
+	return warned && !slices.ContainsFunc(t.sources, higher) && result.longerFork(revision, other)
 }
 
 // diagnose returns the next command, or nothing if Salvor finds the cluster healthy. It
@@ -49,15 +70,19 @@ func (t *trial) diagnose() (next string) {
 func (t *trial) diagnoseOnce() (next string, settled bool) {
 	out, stderr, code := t.site.Salvor("diagnose", "-o", "json")
 	var d struct {
-		Scenario diagnose.Scenario
-		Next     string
-		Findings []struct{ Code, Subject string }
-		Allowed  []action
+		Scenario   diagnose.Scenario
+		Next       string
+		Findings   []struct{ Code, Subject string }
+		Allowed    []action
+		Candidates []diagnose.Candidate
 	}
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
 	}
 	t.Logf("diagnosis: %s, next `%s`, %v", d.Scenario, d.Next, d.Findings)
+	if len(t.plans) == 0 {
+		t.sources = d.Candidates
+	}
 	if d.Scenario == diagnose.Healthy {
 		return "", true
 	}
@@ -88,7 +113,9 @@ func (t *trial) run(command string) (hint string) {
 	out, stderr, code := t.site.Salvor(args...)
 	t.Logf("$ %s: exit %d\n%s%s", command, code, out, stderr)
 	if report := reportPath.FindString(out); code == 0 && report != "" {
-		t.checkLoss(filepath.Dir(report), before)
+		p := t.readPlan(filepath.Dir(report))
+		t.checkLoss(p.Loss, before)
+		t.plans = append(t.plans, p)
 	}
 	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && m[1] != "salvor diagnose" && !strings.HasPrefix(m[1], "salvor explain") {
 		return m[1]
@@ -96,9 +123,13 @@ func (t *trial) run(command string) (hint string) {
 	return ""
 }
 
-// checkLoss compares what a plan said about loss with the writes that were left before it ran.
-func (t *trial) checkLoss(caseDir string, before map[string]writes) {
-	var p struct{ Loss diagnose.Loss }
+// recoveryPlan is what the checks need of a case's plan.json.
+type recoveryPlan struct {
+	Source diagnose.Candidate
+	Loss   diagnose.Loss
+}
+
+func (t *trial) readPlan(caseDir string) (p recoveryPlan) {
 	data, err := os.ReadFile(filepath.Join(caseDir, "plan.json"))
 	if err == nil {
 		err = json.Unmarshal(data, &p)
@@ -106,12 +137,17 @@ func (t *trial) checkLoss(caseDir string, before map[string]writes) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return p
+}
+
+// checkLoss compares what a plan said about loss with the writes that were left before it ran.
+func (t *trial) checkLoss(l diagnose.Loss, before map[string]writes) {
 	existed := writes{}
 	for _, w := range before {
 		maps.Copy(existed, w)
 	}
 	lost := existed.without(t.agreed())
-	if l := p.Loss; l.Proven && l.Revisions.OK && int64(len(lost)) > l.Revisions.Value+l.Separate {
+	if l.Proven && l.Revisions.OK && int64(len(lost)) > l.Revisions.Value+l.Separate {
 		t.Errorf("the plan called a loss of %d revisions proven, but these writes are lost: %v", l.Revisions.Value, lost)
 	}
 }

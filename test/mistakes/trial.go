@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -15,6 +16,10 @@ type trial struct {
 	testing.TB
 	site   Site
 	ledger ledger
+	// plans are the plans that have run.
+	plans []recoveryPlan
+	// sources are the candidates of the last diagnosis before the first plan.
+	sources []diagnose.Candidate
 }
 
 // Run writes to a healthy cluster, makes one to three mistakes, and recovers it.
