@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/backup/machine"
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/objects"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -78,7 +78,7 @@ func (a *app) image(ctx context.Context, s subject, scratch string) (path string
 	if !s.dir {
 		return s.db, done, nil
 	}
-	path, applied, remove, err := objects.Image(ctx, s.path, s.wal, scratch)
+	path, applied, remove, err := machine.Image(ctx, s.path, s.wal, scratch)
 	if err != nil {
 		return "", done, advise.With(err, "`salvor snapshot inspect %s` tells what is wrong with it", s.path)
 	}

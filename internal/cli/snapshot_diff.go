@@ -34,8 +34,9 @@ what it lists; with --no-routine, what somebody would have to make good of it. -
 gives a table for a spreadsheet, one object a line. It exits with 3 when the two
 differ.
 
-A and B may also be vault:newest or vault:ID (a sealed backup), live (the etcd that
-runs) or velero:FILE; then Kubernetes' objects are compared, and nothing else.
+A and B can also be a backup (vault:newest, vault:ID, velero:FILE), the running etcd
+(live), or a source that diagnose lists (survivor:MEMBER, snapshot:HOST:PATH,
+copy:HOST:PATH). For these, only Kubernetes objects are compared.
 
 Where no disk is left, B may be containers (the pods that run on the machines now) or
 containers:CASE (those that ran when the case was opened); then only pods are compared.

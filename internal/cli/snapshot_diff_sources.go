@@ -20,8 +20,7 @@ func isFile(name string) bool {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return true
 	}
-	kind := cluster.ParseSource(name).Kind
-	return kind != cluster.SourceLive && kind != cluster.SourceVault && kind != cluster.SourceVelero
+	return objects.Parse(name).Kind == cluster.SourceFile
 }
 
 func isVelero(name string) bool { return cluster.ParseSource(name).Kind == cluster.SourceVelero }

@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/objects"
 	"github.com/salvor-project/salvor/internal/report"
 )
 
@@ -123,7 +122,7 @@ Examples:
 
 // read visits every live key of a source, with its value as etcd has it.
 func (a *app) read(c *cobra.Command, name string, o *readOptions, visit func(*mvccpb.KeyValue) error) error {
-	if !isFile(name) || objects.IsAside(name) {
+	if !isFile(name) {
 		source, err := a.openSource(c, name, &o.sourceFlags)
 		if err != nil {
 			return err

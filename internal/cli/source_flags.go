@@ -15,7 +15,8 @@ import (
 const sourceHelp = `SOURCE is a snapshot file, a data dir (also one that a recovery has set aside),
 vault:newest or vault:ID for a sealed backup, live for the etcd that runs, or
 velero:FILE for a backup of Velero. Where the log is shipped, vault:newest@MOMENT
-is any moment: @15:04:05, @REVISION, @delete/namespaces/NAME (just before) or @end.`
+is any moment: @15:04:05, @REVISION, @delete/namespaces/NAME (just before) or @end.
+survivor:MEMBER, snapshot:HOST:PATH and copy:HOST:PATH are read from their hosts.`
 
 // sourceFlags are what the commands that read objects know of their source.
 type sourceFlags struct {

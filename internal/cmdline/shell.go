@@ -288,7 +288,7 @@ func EditShell(script string, env []string, drop func(flag string) bool, more []
 }
 
 // PodVariables replaces $(NAME) in a container's command, as the kubelet does
-// (k8s.io/kubernetes/third_party/twoHistories/golang/expansion).
+// (k8s.io/kubernetes/third_party/forked/golang/expansion).
 func PodVariables(argv, env []string) []string {
 	var pairs []string
 	for _, e := range env {

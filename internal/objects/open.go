@@ -29,12 +29,10 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	s.moment.What, s.moment.At, s.moment.Estimated = "file "+path, info.ModTime().UTC(), true
 	db := path
 	if info.IsDir() {
-		dir, done, err := dirOf(path, o.Scratch)
-		if err != nil {
-			return err
+		if member, err := os.Stat(datadir.MemberOf(path)); err != nil || !member.IsDir() {
+			return fmt.Errorf("%s is a folder but no etcd data dir: it has no folder member; name what etcd's --data-dir names, for example /var/lib/etcd, or what a recovery has set aside beside it", path)
 		}
-		defer done()
-		image, applied, remove, err := Image(ctx, dir, o.WALDir, o.Scratch)
+		image, applied, remove, err := machine.Image(ctx, path, o.WALDir, o.Scratch)
 		if err != nil {
 			return inUse(path, err)
 		}
@@ -139,49 +137,4 @@ func backupName(c backup.Candidate) string {
 		return "backup " + c.ID
 	}
 	return "backup " + c.ID + " of cluster " + c.Cluster.Name
-}
-
-// openLive copies what Kubernetes keeps in the most advanced living member. It is asked
-// on its own machine, where its certificates are.
-func (s *Source) openLive(ctx context.Context, o Options) error {
-	cfg, err := o.config(cluster.Source{Kind: cluster.SourceLive})
-	if err != nil {
-		return err
-	}
-	if o.Fleet == nil {
-		return errors.New("open live: no machine can be reached")
-	}
-	fleet, err := o.Fleet(cfg)
-	if err != nil {
-		return err
-	}
-	defer fleet.Close()
-	host, member, _, err := backup.Living(ctx, fleet)
-	if err != nil {
-		return fmt.Errorf("%w; a stopped member's data dir can be named in the place of \"live\"", err)
-	}
-	at := time.Now().UTC()
-	stream, err := host.Records(ctx, cfg, member, o.Revision)
-	if err != nil {
-		return err
-	}
-	defer stream.Close()
-	spool, err := newSpool(o.Scratch)
-	if err != nil {
-		return err
-	}
-	var made machine.Records
-	if err = spool.take(stream); err == nil {
-		err = errors.Join(stream.Result(&made), spool.finish())
-	}
-	if err != nil {
-		spool.Close()
-		return fmt.Errorf("read member %s on host %s: %w", member, host.Name, err)
-	}
-	s.records = spool
-	s.moment.What, s.moment.Revision = fmt.Sprintf("living etcd member %s on host %s", member, host.Name), made.Revision
-	if o.Revision == 0 {
-		s.moment.At = at
-	}
-	return nil
 }

@@ -3,6 +3,8 @@ package objects
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -51,10 +53,19 @@ type Source struct {
 	description []byte
 }
 
-// Open opens a source by its name: a snapshot or db file, a data dir (also one that
-// a case has set aside), "vault:ID", "vault:newest", "live", "velero:FILE". It may
-// take as long as one reading of the whole source, and keeps in memory the keys, not
-// the values. The source has to be closed.
+// Parse is cluster.ParseSource, except that an existing path takes precedence over a name
+// from a diagnosis. A directory called "disks" can therefore be read.
+func Parse(name string) cluster.Source {
+	source := cluster.ParseSource(name)
+	reserved := source.Kind == cluster.SourceLive || source.Kind == cluster.SourceVault || source.Kind == cluster.SourceVelero
+	if _, err := os.Stat(name); name == "" || err == nil && !reserved {
+		return cluster.Source{Kind: cluster.SourceFile, Name: name}
+	}
+	return source
+}
+
+// Open opens a source by name; docs/BROWSE.md lists the forms. It reads the whole source once
+// and keeps the keys in memory, but not the values. The caller must close the source.
 func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	o.Scratch = datadir.TempDir(o.Scratch)
 	keys, err := newKeyring(o)
@@ -62,9 +73,13 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{keys: keys, moment: Moment{Source: name}}
-	switch source := cluster.ParseSource(name); source.Kind {
-	case cluster.SourceLive:
-		err = s.openLive(ctx, o)
+	switch source := Parse(name); source.Kind {
+	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
+		err = s.openOnHost(ctx, source, o)
+	case cluster.SourceQuorum, cluster.SourceDisks:
+		err = fmt.Errorf("%s stands for several members: select one with survivor:MEMBER", source)
+	case cluster.SourceRemains:
+		err = fmt.Errorf("%s is a damaged db: run `salvor snapshot salvage --last-resort` on its host, and use the resulting file", source)
 	case cluster.SourceVault:
 		err = s.openBackup(ctx, source.Name, o)
 	case cluster.SourceVelero:

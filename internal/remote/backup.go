@@ -26,6 +26,7 @@ const (
 	snapshotSource = "snapshot"
 	salvageSource  = "salvage"
 	recordsSource  = "records"
+	storedSource   = "stored-records"
 )
 
 // askLimit is how long a member may take to say how it is.
@@ -156,6 +157,25 @@ func (h *Host) Records(ctx context.Context, cfg cluster.Config, member string, r
 	return h.pour(ctx, recordsSource, recordsParams{h.question(cfg), member, revision})
 }
 
+type storedParams struct {
+	question
+	Source   string `json:"source"`
+	Revision int64  `json:"revision,omitempty"`
+}
+
+// StoredRecords is Records for a snapshot, a copied data dir or a stopped member on the host.
+func (h *Host) StoredRecords(ctx context.Context, cfg cluster.Config, source cluster.Source, revision int64) (Source, error) {
+	return h.pour(ctx, storedSource, storedParams{h.question(cfg), source.String(), revision})
+}
+
+func storedRecords(ctx context.Context, p storedParams, w io.Writer) (machine.Records, error) {
+	h, err := p.host()
+	if err != nil {
+		return machine.Records{}, err
+	}
+	return machine.WriteStoredRecords(ctx, p.Config, h.State(), cluster.ParseSource(p.Source), p.Revision, w)
+}
+
 func (h *Host) pour(ctx context.Context, source string, params any) (Source, error) {
 	c, err := h.Client(ctx)
 	if err != nil {
@@ -191,6 +211,7 @@ func Sources() host.Sources {
 			return machine.Salvage(ctx, p.Config, p.Host, p.Member, p.WAL, w)
 		}),
 		goldenSource: sourceOf(golden),
+		storedSource: sourceOf(storedRecords),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (machine.Records, error) {
 			return machine.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)
 		}),

@@ -3,39 +3,96 @@ package machine
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
+	"os"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Records is what is known of records after the last.
+// Records summarizes a stream of Kubernetes' keys. The stream consists of length-prefixed
+// mvccpb.KeyValue messages in key order.
 type Records struct {
-	Revision int64 `json:"revision"` // that all of them are of
+	Revision int64 `json:"revision"`
 	Count    int   `json:"count"`
 }
 
-// WriteRecords writes to w all that Kubernetes keeps in a living member, as it was at a
-// revision (0: the newest) that is not compacted: each as an mvccpb.KeyValue behind its
-// length, in the order of the keys.
+// WriteRecords streams the keys of a running member at a revision; 0 selects the newest.
+// The member does not need a quorum.
 func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revision int64, w io.Writer) (Records, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
 		return Records{}, err
 	}
 	defer c.Close()
+	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
+		return c.EachAt(ctx, kube.Root, revision, write)
+	})
+}
+
+// WriteStoredRecords is WriteRecords for a snapshot, a copied data dir or a stopped member on
+// this host. It only reads the source; a WAL is replayed on a temporary copy in stateDir.
+func WriteStoredRecords(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64, w io.Writer) (Records, error) {
+	keys, err := openStored(ctx, cfg, stateDir, source, revision)
+	if err != nil {
+		return Records{}, err
+	}
+	defer keys.Close()
+	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
+		return keys.Revision(), keys.Each(ctx, kube.Root, "", write)
+	})
+}
+
+func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64) (*datadir.Lookup, error) {
+	var dataDir, walDir string
+	switch source.Kind {
+	case cluster.SourceSurvivor:
+		m, ok := cfg.Member(source.Name)
+		if !ok {
+			return nil, fmt.Errorf("member %q is not in the configuration", source.Name)
+		}
+		dataDir, walDir = m.DataDir, m.WALDir
+	case cluster.SourceCopy:
+		dataDir = source.Name
+		disk, err := datadir.InspectFolder(ctx, dataDir, "", true)
+		if err != nil {
+			return nil, err
+		}
+		// Like a restore, ignore a WAL that is missing or does not continue the db.
+		c := cluster.CopyFacts{Path: dataDir, Disk: cluster.Is(disk), Bare: datadir.MemberOf(dataDir) == dataDir}
+		if c.WAL() == "" {
+			return datadir.OpenLookup(ctx, c.DB(), revision)
+		}
+	default:
+		return datadir.OpenLookup(ctx, source.Name, revision)
+	}
+	if err := os.MkdirAll(stateDir, 0o700); err != nil {
+		return nil, err
+	}
+	db, _, remove, err := Image(ctx, dataDir, walDir, stateDir)
+	if err != nil {
+		return nil, err
+	}
+	defer remove() // the open file stays readable
+	return datadir.OpenLookup(ctx, db, revision)
+}
+
+// writeRecords streams the keys that read passes to write. read returns their revision.
+func writeRecords(w io.Writer, read func(write func(*mvccpb.KeyValue) error) (int64, error)) (Records, error) {
 	out := bufio.NewWriterSize(w, 1<<20)
-	made := Records{}
-	made.Revision, err = c.EachAt(ctx, kube.Root, revision, func(kv *mvccpb.KeyValue) error {
-		made.Count++
+	count := 0
+	revision, err := read(func(kv *mvccpb.KeyValue) error {
+		count++
 		_, err := protodelim.MarshalTo(out, kv)
 		return err
 	})
 	if err != nil {
-		return made, err
+		return Records{}, err
 	}
-	return made, out.Flush()
+	return Records{Revision: revision, Count: count}, out.Flush()
 }
