@@ -57,7 +57,7 @@ Examples:
 	l.StringVarP(&f.Namespace, "namespace", "n", "", "only what was in this namespace")
 	l.StringVarP(&f.Labels, "selector", "l", "", "only what has these labels, as kubectl takes them")
 	l.StringVar(&f.AllIn, "all-in", "", "bring back a namespace with everything in it")
-	l.StringVar(&f.from, "from", "", "take the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE")
+	l.StringVar(&f.from, "from", "", "take the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
 	l.StringVar(&f.at, "at", "", "as they were at this `TIME` (15:04, 2026-01-02T15:04:05Z, or 10m ago as 10m); with --from vault:newest the newest backup of then")
 	l.StringVar(&f.to, "to", "", "bring them into the cluster of this kubeconfig")
 	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do with an object that is there and differs: skip, merge or replace")

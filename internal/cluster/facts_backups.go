@@ -80,17 +80,10 @@ func (c CopyFacts) member() string {
 // DB is the path of its db.
 func (c CopyFacts) DB() string { return filepath.Join(c.member(), "snap", "db") }
 
-// WAL is the folder of its log, empty where that does not go on from the db, or is
-// that of another life.
+// WAL returns the WAL directory, or "" if the WAL cannot be replayed on the db.
 func (c CopyFacts) WAL() string {
-	d := c.Disk.Value
-	if !d.Log.OK || !d.DB.OK || d.Log.Value.ReachIndex < d.DB.Value.ConsistentIndex {
+	if !c.Disk.Value.WALMatchesDB() {
 		return ""
-	}
-	for _, x := range d.Damage {
-		if x.Kind == DamageWALMissing || x.Kind == DamageBehind || x.Kind == DamageOtherLog {
-			return ""
-		}
 	}
 	return filepath.Join(c.member(), "wal")
 }

@@ -183,3 +183,17 @@ const (
 	// restore: an etcdctl 3.4 made it, and etcd 3.6 and later do not start from it.
 	DamageOldMembers DamageKind = "db-lists-old-members"
 )
+
+// WALMatchesDB reports whether the WAL and the db are readable and belong to one history, and
+// the WAL has all its files and does not end before the db.
+func (d DataDir) WALMatchesDB() bool {
+	if !d.Log.OK || !d.DB.OK || d.Log.Value.ReachIndex < d.DB.Value.ConsistentIndex {
+		return false
+	}
+	for _, x := range d.Damage {
+		if x.Kind == DamageWALMissing || x.Kind == DamageBehind || x.Kind == DamageOtherLog {
+			return false
+		}
+	}
+	return true
+}

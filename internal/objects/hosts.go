@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -16,6 +15,9 @@ import (
 // openOnHost copies the objects of a source from one of the hosts in salvor.yaml. A running
 // member is also read on its own host, because the client certificates are there.
 func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Options) error {
+	if o.WALDir != "" && source.Kind != cluster.SourceLive {
+		return fmt.Errorf("a WAL directory cannot be specified for %s: run this command on its host, with the path of the data dir", source)
+	}
 	cfg, err := o.config(source)
 	if err != nil {
 		return err
@@ -28,7 +30,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		return err
 	}
 	defer fleet.Close()
-	host, running, err := locate(ctx, fleet, source)
+	host, running, err := locate(ctx, fleet, source, o)
 	if err != nil {
 		return err
 	}
@@ -54,7 +56,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 }
 
 // locate returns the host of a source, and the member to query if the source is a running etcd.
-func locate(ctx context.Context, fleet *remote.Fleet, source cluster.Source) (host *remote.Host, running string, err error) {
+func locate(ctx context.Context, fleet *remote.Fleet, source cluster.Source, o Options) (host *remote.Host, running string, err error) {
 	switch source.Kind {
 	case cluster.SourceLive:
 		if host, running, _, err = backup.Living(ctx, fleet); err != nil {
@@ -70,8 +72,14 @@ func locate(ctx context.Context, fleet *remote.Fleet, source cluster.Source) (ho
 			return nil, "", err
 		}
 		members, err := host.Members(ctx, fleet.Config)
-		if slices.ContainsFunc(members, func(s remote.Standing) bool { return s.Member == m.Name && s.Live.OK }) {
-			running = m.Name
+		for _, status := range members {
+			switch {
+			case status.Member != m.Name:
+			case status.Live.OK:
+				running = m.Name
+			default:
+				o.remark("%s does not respond (%s); reading its data dir", m.Name, status.Live.Why)
+			}
 		}
 		return host, running, err
 	default:

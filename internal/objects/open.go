@@ -22,7 +22,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live or velero:FILE", path, fs.ErrNotExist)
+		return fmt.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
 	case err != nil:
 		return err
 	}

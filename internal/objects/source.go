@@ -77,7 +77,7 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
 		err = s.openOnHost(ctx, source, o)
 	case cluster.SourceQuorum, cluster.SourceDisks:
-		err = fmt.Errorf("%s stands for several members: select one with survivor:MEMBER", source)
+		err = fmt.Errorf("%s stands for several members: use survivor:MEMBER for one of them, or live for the running cluster", source)
 	case cluster.SourceRemains:
 		err = fmt.Errorf("%s is a damaged db: run `salvor snapshot salvage --last-resort` on its host, and use the resulting file", source)
 	case cluster.SourceVault:

@@ -43,6 +43,12 @@ func TestIntegrationDiffAcceptsTheSourcesThatDiagnoseLists(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(bare, "wal")))
 	wantCreated("copy:h-m1:"+bare, lateKeys)
 
+	l.salvor("snapshot", "ls", "--wal-dir", "/wal", "copy:h-m1:"+bare).want(t, 1, "a WAL directory cannot be specified")
+
+	must(t, os.RemoveAll(filepath.Join(l.node("m3").dataDir, "member", "wal")))
+	l.salvor("snapshot", "diff", old, "survivor:m3").want(t, 1, "use snapshot:h-m3:"+staleDB)
+	wantCreated("snapshot:h-m3:"+staleDB, lateKeys)
+
 	for source, message := range map[string]string{
 		"survivor:m9":         `member "m9" is not in the configuration`,
 		"survivor:m1":         "no such file",

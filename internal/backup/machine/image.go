@@ -20,7 +20,7 @@ func Image(ctx context.Context, dataDir, walDir, scratchDir string) (db string, 
 	nothing := func() error { return nil }
 	d, err := datadir.InspectFolder(ctx, dataDir, walDir, true)
 	if err != nil || d.DB.OK && d.Log.OK && d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
-		return db, 0, nothing, err
+		return cmp.Or(d.Received, db), 0, nothing, err
 	}
 	work, done, err := scratch.Make(scratchDir, "salvor-snapshot-")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protodelim"
@@ -15,14 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Records summarizes a stream of Kubernetes' keys. The stream consists of length-prefixed
+// Records summarizes a stream of etcd keys. The stream consists of length-prefixed
 // mvccpb.KeyValue messages in key order.
 type Records struct {
 	Revision int64 `json:"revision"`
 	Count    int   `json:"count"`
 }
 
-// WriteRecords streams the keys of a running member at a revision; 0 selects the newest.
+// WriteRecords streams Kubernetes' keys in a running member at a revision; 0 selects the newest.
 // The member does not need a quorum.
 func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revision int64, w io.Writer) (Records, error) {
 	c, err := dial(ctx, cfg, member)
@@ -35,7 +36,7 @@ func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revisi
 	})
 }
 
-// WriteStoredRecords is WriteRecords for a snapshot, a copied data dir or a stopped member on
+// WriteStoredRecords streams all keys of a snapshot, a copied data dir or a stopped member on
 // this host. It only reads the source; a WAL is replayed on a temporary copy in stateDir.
 func WriteStoredRecords(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64, w io.Writer) (Records, error) {
 	keys, err := openStored(ctx, cfg, stateDir, source, revision)
@@ -44,7 +45,7 @@ func WriteStoredRecords(ctx context.Context, cfg cluster.Config, stateDir string
 	}
 	defer keys.Close()
 	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
-		return keys.Revision(), keys.Each(ctx, kube.Root, "", write)
+		return keys.Revision(), keys.Each(ctx, "", "", write)
 	})
 }
 
@@ -56,6 +57,9 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 		if !ok {
 			return nil, fmt.Errorf("member %q is not in the configuration", source.Name)
 		}
+		if err := checkSelfContained(ctx, m); err != nil {
+			return nil, err
+		}
 		dataDir, walDir = m.DataDir, m.WALDir
 	case cluster.SourceCopy:
 		dataDir = source.Name
@@ -64,9 +68,8 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 			return nil, err
 		}
 		// Like a restore, ignore a WAL that is missing or does not continue the db.
-		c := cluster.CopyFacts{Path: dataDir, Disk: cluster.Is(disk), Bare: datadir.MemberOf(dataDir) == dataDir}
-		if c.WAL() == "" {
-			return datadir.OpenLookup(ctx, c.DB(), revision)
+		if !disk.WALMatchesDB() {
+			return datadir.OpenLookup(ctx, filepath.Join(datadir.MemberOf(dataDir), "snap", "db"), revision)
 		}
 	default:
 		return datadir.OpenLookup(ctx, source.Name, revision)
@@ -80,6 +83,21 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 	}
 	defer remove() // the open file stays readable
 	return datadir.OpenLookup(ctx, db, revision)
+}
+
+// checkSelfContained fails unless a member's WAL continues its db. Otherwise a restore replays
+// the WAL on another db, and the member's own db would misrepresent the result.
+func checkSelfContained(ctx context.Context, m cluster.Member) error {
+	d, err := datadir.InspectFolder(ctx, m.DataDir, m.WALDir, true)
+	if err != nil || !d.DB.OK {
+		return err // reading the db reports what is wrong with it
+	}
+	gap := d.Log.Value.ReachIndex < d.Log.Value.LastIndex
+	if d.WALMatchesDB() && !gap {
+		return nil
+	}
+	db := cluster.Source{Kind: cluster.SourceSnapshot, Host: m.Host, Name: m.DB()}
+	return fmt.Errorf("the WAL is missing or does not continue the db, so a restore can produce other data; to read only the db, use %s", db)
 }
 
 // writeRecords streams the keys that read passes to write. read returns their revision.
