@@ -25,9 +25,9 @@ type Clone struct {
 	From, To Node
 	// Manifests are the paths of the static pods to copy.
 	Manifests []string
-	// InitialCluster is etcd's list of all members.
-	InitialCluster string
-	Now            time.Time
+	// Member is the etcd member of the node that gets the files.
+	Member cluster.Member
+	Now    time.Time
 }
 
 const kubeletClient = "/var/lib/kubelet/pki/kubelet-client-current.pem"
@@ -84,11 +84,21 @@ func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
 	}
 	var err error
 	if f.Data = c.rename(f.Data); slices.Contains(c.Manifests, f.Path) && strings.Contains(string(f.Data), "--initial-cluster=") {
-		// With this state, a member without data never starts a cluster of its own.
-		f.Data, _, err = staticpod.WithFlags(f.Data, func(flag string) bool { return flag == "initial-cluster" || flag == "initial-cluster-state" },
-			[]string{"--initial-cluster=" + c.InitialCluster, "--initial-cluster-state=existing"})
+		f.Data, err = RequireData(f.Data, c.Member)
 	}
 	return []bundle.File{f}, err
+}
+
+// RequireData changes an etcd manifest so that the member starts only if it has a WAL, in which
+// case etcd ignores the changed flags. Without one, it must join an existing cluster but knows
+// no peer to ask.
+//
+// An empty member must not bootstrap a new cluster, nor rejoin under its old ID: it would vote
+// without the writes that it has acknowledged. etcd notices that only until the next election.
+func RequireData(manifest []byte, m cluster.Member) ([]byte, error) {
+	out, _, err := staticpod.WithFlags(manifest, func(flag string) bool { return flag == "initial-cluster" || flag == "initial-cluster-state" },
+		[]string{"--initial-cluster=" + cluster.InitialCluster([]cluster.Member{m}), "--initial-cluster-state=existing"})
+	return out, err
 }
 
 // rename replaces the other node's address and names in a text.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/cluster"
 	"github.com/salvor-project/salvor/internal/pki"
 )
 
@@ -15,7 +16,7 @@ func TestIntegrationClone(t *testing.T) {
 	const p, etcd = kubeadmPKI, "/etc/kubernetes/manifests/etcd.yaml"
 	source, now := machines(t)[0], time.Now()
 	c := Clone{From: Node{"a", "a", "10.77.0.200"}, To: Node{"c", "c", "10.77.0.20"}, Now: now,
-		Manifests: []string{etcd, "/etc/kubernetes/manifests/kube-apiserver.yaml"}, InitialCluster: "a=https://10.77.0.200:2380,c=https://10.77.0.20:2380"}
+		Manifests: []string{etcd, "/etc/kubernetes/manifests/kube-apiserver.yaml"}, Member: cluster.Member{Name: "c", PeerURLs: []string{"https://10.77.0.20:2380"}}}
 	files := slices.Concat(must(c.Files(source.Files))...)
 	clone := &Machine{Files: files}
 
@@ -36,7 +37,7 @@ func TestIntegrationClone(t *testing.T) {
 	if got := must(pki.ParsePEM(clone.file(kubeletCert).Data))[0].Subject.CommonName; got != "system:node:c" {
 		t.Errorf("the kubelet's certificate is for %s", got)
 	}
-	for _, flag := range []string{"--name=c\n", "--listen-peer-urls=https://10.77.0.20:2380", "--initial-cluster=" + c.InitialCluster, "--initial-cluster-state=existing"} {
+	for _, flag := range []string{"--name=c\n", "--listen-peer-urls=https://10.77.0.20:2380", "--initial-cluster=c=https://10.77.0.20:2380\n", "--initial-cluster-state=existing"} {
 		if !strings.Contains(string(clone.file(etcd).Data), flag) {
 			t.Errorf("etcd's manifest lacks %q", flag)
 		}

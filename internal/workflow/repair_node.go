@@ -25,7 +25,8 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 	if err != nil {
 		return p, r, UsageError{err}
 	}
-	if _, _, ok := kubeadmNode(fleet.Config, name); !ok {
+	id, _, ok := kubeadmNode(fleet.Config, name)
+	if !ok {
 		return p, r, advise.With(fmt.Errorf("%w: %s is not a control plane node with etcd as a static pod", plan.ErrRefused, name),
 			"`salvor vault put-back --host %s` restores its files from a backup", name)
 	}
@@ -39,8 +40,11 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 			why = append(why, fmt.Errorf("%s: %w", source.Name, err))
 			continue
 		}
-		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
 		seen := w.Look(ctx, fleet)
+		if files, err = keepEmptyMemberDown(ctx, seen.Facts, host, id.Member, files); err != nil {
+			return p, r, err
+		}
+		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
 		p, err = plan.RepairNode(r, seen.Facts, seen.Diagnosis, name, source.Name)
 		return p, r, err
 	}
@@ -71,9 +75,10 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 	if err != nil {
 		return nil, err
 	}
-	c := rekey.Clone{InitialCluster: cluster.InitialCluster(cfg.Members), Now: time.Now()}
+	c := rekey.Clone{Now: time.Now()}
 	c.From, _, _ = kubeadmNode(cfg, source.Name)
 	c.To, c.Manifests, _ = kubeadmNode(cfg, host.Name)
+	c.Member, _ = cfg.Member(c.To.Member)
 	groups, err := c.Files(has.Files)
 	if err != nil {
 		return nil, err
@@ -105,6 +110,33 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 		}
 	}
 	return out, nil
+}
+
+// keepEmptyMemberDown adds the node's own etcd manifest, changed by rekey.RequireData, if the
+// member has no WAL and could otherwise start once the files are back. A running member is
+// skipped: the change would restart it, and its deleted files may be the only copy of the data.
+func keepEmptyMemberDown(ctx context.Context, f cluster.Facts, host *remote.Host, member string, files []bundle.File) ([]bundle.File, error) {
+	m, _ := f.Config.Member(member)
+	facts, _ := f.Member(member)
+	isManifest := func(file bundle.File) bool { return file.Path == m.Run.StaticPod }
+	stoppedAndEmpty := facts.Process.OK && !facts.Process.Value.Running && !facts.Disk.Value.Log.OK
+	if len(files) == 0 || !stoppedAndEmpty || slices.ContainsFunc(files, isManifest) {
+		return files, nil
+	}
+	own, err := host.Bundle(ctx, f.Config)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(own.Files, isManifest)
+	if i < 0 {
+		return nil, fmt.Errorf("%s: cannot read %s", host.Name, m.Run.StaticPod)
+	}
+	manifest := own.Files[i]
+	manifest.Modified = time.Time{}
+	if manifest.Data, err = rekey.RequireData(manifest.Data, m); err != nil {
+		return nil, fmt.Errorf("%s: %s: %w", host.Name, manifest.Path, err)
+	}
+	return slices.Insert(files, 0, manifest), nil
 }
 
 // isLost reports whether a file is missing or empty. A kubelet creates an empty file in place
