@@ -27,6 +27,9 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	r.then(host, host, action.RestartKubelet{})
 	serves, warnings := false, []say.Text{say.New("warning.repair-node", host, source)}
 	for _, m := range r.Config.Members {
+		if m.Host == host && !hasWAL(f, m.Name) {
+			warnings = append(warnings, emptyMemberWarning(m, r.Stages[0][host]))
+		}
 		if m.Host == host && keepsData(f, d, m) {
 			if stopped := r.startRepaired(f, m); stopped && diagnose.QuorumNeeds(f, m.Name) {
 				warnings = append(warnings, say.New("warning.repair-node-quorum", m.Name))
@@ -60,6 +63,29 @@ func (t Task) undo(a action.Action) []action.Action {
 		}
 	}
 	return action.Undo(a)
+}
+
+// KeepsDown reports whether a node repair should change a member's manifest so that it cannot
+// start empty. The change stops a running member, whose deleted files may be the only copy of
+// the data, so that requires a quorum of the others.
+func KeepsDown(f cluster.Facts, d diagnose.Diagnosis, member string) bool {
+	facts, _ := f.Member(member)
+	stopped := facts.Process.OK && !facts.Process.Value.Running
+	dispensable := alive(d) && !diagnose.QuorumNeeds(f, member)
+	return !hasWAL(f, member) && (stopped || dispensable)
+}
+
+func hasWAL(f cluster.Facts, member string) bool {
+	facts, _ := f.Member(member)
+	return facts.Disk.Value.Log.OK
+}
+
+// emptyMemberWarning says whether a member without a WAL can start once files are written.
+func emptyMemberWarning(m cluster.Member, files []bundle.File) say.Text {
+	if slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == m.Run.StaticPod && f.Link == "" }) {
+		return say.New("warning.repair-node-down", m.Name)
+	}
+	return say.New("warning.repair-node-empty", m.Name)
 }
 
 // keepsData reports whether a member can start from its disk. One that runs on deleted files

@@ -59,6 +59,40 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 	}
 }
 
+func TestRepairNodeKeepsAnEmptyMemberDown(t *testing.T) {
+	walDeleted := func(w *stories.World) *stories.World {
+		w.M("m2").Disk.Value.Log.OK = false
+		return w
+	}
+	unknownProcess := stories.Serving().Dead("m1", "m3").Gone("m2")
+	unknownProcess.M("m2").Process.OK = false
+	for name, c := range map[string]struct {
+		world             *stories.World
+		down, startsEmpty bool
+	}{
+		"with data":                {world: stories.Serving().Dead("m2")},
+		"stopped, no quorum":       {world: stories.Serving().Dead("m1", "m3").Gone("m2"), down: true},
+		"running beside a quorum":  {world: walDeleted(stories.Serving()), down: true},
+		"needed for the quorum":    {world: walDeleted(stories.Serving().Dead("m3")), startsEmpty: true},
+		"the only one running":     {world: walDeleted(stories.Serving().Dead("m1", "m3").Alone("m2")), startsEmpty: true},
+		"maybe running, no quorum": {world: unknownProcess, startsEmpty: true},
+	} {
+		f := kubeadm(c.world).Facts
+		d, files := diagnose.Diagnose(f), []bundle.File{{Path: "/pki/peer.crt"}}
+		if plan.KeepsDown(f, d, "m2") {
+			files = append(files, bundle.File{Path: f.Config.Members[1].Run.StaticPod})
+		}
+		r := plan.Rekeying{Config: f.Config, Case: "case-1", Change: rekey.Change{Stages: []rekey.Stage{{"hm2": files}}}}
+		p, err := plan.RepairNode(r, f, d, "hm2", "hm1")
+		if err != nil || warns(p, "warning.repair-node-down") != c.down || warns(p, "warning.repair-node-empty") != c.startsEmpty {
+			t.Errorf("%s: got %v, %v; want it kept down: %t, a warning of an empty start: %t", name, p.Warnings, err, c.down, c.startsEmpty)
+		}
+		if got := len(files) == 2; got != c.down {
+			t.Errorf("%s: KeepsDown = %t, want %t", name, got, c.down)
+		}
+	}
+}
+
 func TestRepairNodeRollbackStartsTheStoppedMember(t *testing.T) {
 	f := kubeadm(stories.Serving()).Facts
 	f.Config.Members[1].Certificates.Peer = "/pki/peer.crt"

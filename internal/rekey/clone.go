@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/bundle"
 	"github.com/salvor-project/salvor/internal/certs"
 	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/staticpod"
 )
@@ -83,7 +84,7 @@ func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
 		return nil, nil
 	}
 	var err error
-	if f.Data = c.rename(f.Data); slices.Contains(c.Manifests, f.Path) && strings.Contains(string(f.Data), "--initial-cluster=") {
+	if f.Data = c.rename(f.Data); f.Path == c.Member.Run.StaticPod && f.Link == "" {
 		f.Data, err = RequireData(f.Data, c.Member)
 	}
 	return []bundle.File{f}, err
@@ -96,7 +97,7 @@ func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
 // An empty member must not bootstrap a new cluster, nor rejoin under its old ID: it would vote
 // without the writes that it has acknowledged. etcd notices that only until the next election.
 func RequireData(manifest []byte, m cluster.Member) ([]byte, error) {
-	out, _, err := staticpod.WithFlags(manifest, func(flag string) bool { return flag == "initial-cluster" || flag == "initial-cluster-state" },
+	out, _, err := staticpod.WithFlags(manifest, cmdline.Joins,
 		[]string{"--initial-cluster=" + cluster.InitialCluster([]cluster.Member{m}), "--initial-cluster-state=existing"})
 	return out, err
 }

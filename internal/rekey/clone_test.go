@@ -17,6 +17,7 @@ func TestIntegrationClone(t *testing.T) {
 	source, now := machines(t)[0], time.Now()
 	c := Clone{From: Node{"a", "a", "10.77.0.200"}, To: Node{"c", "c", "10.77.0.20"}, Now: now,
 		Manifests: []string{etcd, "/etc/kubernetes/manifests/kube-apiserver.yaml"}, Member: cluster.Member{Name: "c", PeerURLs: []string{"https://10.77.0.20:2380"}}}
+	c.Member.Run.StaticPod = etcd
 	files := slices.Concat(must(c.Files(source.Files))...)
 	clone := &Machine{Files: files}
 

@@ -39,6 +39,12 @@ var certificates = map[string]entry{
 	"warning.repair-node": {
 		"The missing files of %[1]s are derived from those of %[2]s, so settings that only %[1]s had are not restored. Afterwards, `salvor diagnose` shows whether its etcd member needs `salvor recover`.",
 		"%[1]s 缺失的文件根据 %[2]s 的文件生成，因此仅 %[1]s 才有的设置不会恢复。之后用 `salvor diagnose` 查看其 etcd 成员是否需要 `salvor recover`。"},
+	"warning.repair-node-down": {
+		"%[1]s has no readable WAL. Its etcd manifest is written so that it cannot start without data; if etcd still runs there, it stops. Run `salvor recover` afterwards to add it again.",
+		"%[1]s 没有可读的 WAL。写入的 etcd 清单会阻止它在没有数据时启动；如果该节点的 etcd 仍在运行，它会停止。之后请执行 `salvor recover` 将其重新加入。"},
+	"warning.repair-node-empty": {
+		"%[1]s has no readable WAL, and its etcd manifest is not changed. At its next start it can create an empty cluster, or vote without its data. Run `salvor recover` immediately afterwards.",
+		"%[1]s 没有可读的 WAL，且其 etcd 清单不会被修改。它下次启动时可能创建空集群，或在没有数据的情况下参与投票。之后请立即执行 `salvor recover`。"},
 	"warning.repair-node-quorum": {
 		"etcd may lose its quorum while %[1]s restarts with its new certificates, because too few other members are known to be serving. The cluster then accepts no writes until %[1]s is back.",
 		"%[1]s 使用新证书重启期间，etcd 可能失去 quorum，因为已确认正常服务的其他成员不足。届时在 %[1]s 恢复之前，集群无法写入。"},

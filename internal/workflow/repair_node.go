@@ -41,7 +41,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 			continue
 		}
 		seen := w.Look(ctx, fleet)
-		if files, err = keepEmptyMemberDown(ctx, seen.Facts, host, id.Member, files); err != nil {
+		if files, err = keepEmptyMemberDown(ctx, seen, host, id.Member, files); err != nil {
 			return p, r, err
 		}
 		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
@@ -113,23 +113,18 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 }
 
 // keepEmptyMemberDown adds the node's own etcd manifest, changed by rekey.RequireData, if the
-// member has no WAL and could otherwise start once the files are back. A running member is
-// skipped: the change would restart it, and its deleted files may be the only copy of the data.
-func keepEmptyMemberDown(ctx context.Context, f cluster.Facts, host *remote.Host, member string, files []bundle.File) ([]bundle.File, error) {
-	m, _ := f.Config.Member(member)
-	facts, _ := f.Member(member)
+// member has no WAL and could otherwise start once the files are back. Where that is not
+// possible, the plan has a warning.
+func keepEmptyMemberDown(ctx context.Context, seen Seen, host *remote.Host, member string, files []bundle.File) ([]bundle.File, error) {
+	m, _ := seen.Facts.Config.Member(member)
 	isManifest := func(file bundle.File) bool { return file.Path == m.Run.StaticPod }
-	stoppedAndEmpty := facts.Process.OK && !facts.Process.Value.Running && !facts.Disk.Value.Log.OK
-	if len(files) == 0 || !stoppedAndEmpty || slices.ContainsFunc(files, isManifest) {
+	if len(files) == 0 || slices.ContainsFunc(files, isManifest) || !plan.KeepsDown(seen.Facts, seen.Diagnosis, member) {
 		return files, nil
 	}
-	own, err := host.Bundle(ctx, f.Config)
-	if err != nil {
-		return nil, err
-	}
+	own, err := host.Bundle(ctx, seen.Facts.Config)
 	i := slices.IndexFunc(own.Files, isManifest)
-	if i < 0 {
-		return nil, fmt.Errorf("%s: cannot read %s", host.Name, m.Run.StaticPod)
+	if err != nil || i < 0 || own.Files[i].Link != "" {
+		return files, err
 	}
 	manifest := own.Files[i]
 	manifest.Modified = time.Time{}

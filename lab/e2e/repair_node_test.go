@@ -44,7 +44,7 @@ func TestRepairNode(t *testing.T) {
 		b.recover()
 	}
 	loseMember(0, "rm -rf /etc/kubernetes/* /var/lib/kubelet/pki /var/lib/etcd/member")
-	loseMember(2, "rm -rf /etc/kubernetes/pki /var/lib/etcd/member && pkill -KILL -x etcd")
+	loseMember(2, "rm -rf /etc/kubernetes/pki /var/lib/etcd/member")
 	b.ledger.close()
 	b.sees("healthy")
 	b.whole()
