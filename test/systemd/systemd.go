@@ -47,6 +47,9 @@ func Inside(t *testing.T) bool {
 	}
 	cmd := exec.Command("sh", "-c", enter, group(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
 	cmd.Args = append(cmd.Args, passedOn()...)
+	if testing.Verbose() {
+		cmd.Args = append(cmd.Args, "-test.v")
+	}
 	cmd.Env = append(os.Environ(), inside+"=1")
 	out, err := cmd.CombinedOutput()
 	if !bytes.Contains(out, []byte("booted\n")) {
@@ -55,6 +58,7 @@ func Inside(t *testing.T) bool {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	t.Logf("%s", out)
 	return false
 }
 
