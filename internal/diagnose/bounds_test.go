@@ -70,7 +70,7 @@ func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
 		onDisk(cluster.DB{ConsistentIndex: 1}, noLog),
 		onDisk(cluster.DB{Members: []cluster.MemberEntry{{}}}, noLog),
 	} {
-		if got := unborn(m); got != (i == 0) {
+		if got := hasOnlyBlankDB(m); got != (i == 0) {
 			t.Errorf("%+v: %v", m.facts.Disk.Value, got)
 		}
 	}

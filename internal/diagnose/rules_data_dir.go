@@ -138,7 +138,7 @@ func findLost(v view) []sighting {
 	for _, m := range v.members {
 		d := m.facts.Disk
 		switch {
-		case unborn(m):
+		case hasOnlyBlankDB(m):
 			out = append(out, sighting{m.cfg.Name, []any{d.Value.Path, cluster.DirEmpty},
 				[]string{fmt.Sprintf("%s has no log, and nothing was ever written to its db: a start that failed left it", d.Value.Path)}})
 		case d.OK && (d.Value.State == cluster.DirAbsent || d.Value.State == cluster.DirEmpty):

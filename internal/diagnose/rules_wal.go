@@ -84,7 +84,7 @@ func findDamage(kinds ...cluster.DamageKind) func(view) []sighting {
 	return func(v view) []sighting {
 		var out []sighting
 		for _, m := range v.members {
-			if !m.facts.Disk.OK || m.facts.Disk.Value.State != cluster.DirData || unborn(m) {
+			if !m.facts.Disk.OK || m.facts.Disk.Value.State != cluster.DirData || hasOnlyBlankDB(m) {
 				continue
 			}
 			if s, ok := damageOf(m, kinds); ok {

@@ -276,15 +276,15 @@ func (v view) with(states ...State) []memberView {
 // dirGone tells a data dir that is certainly not there, or holds nothing.
 func dirGone(m memberView) bool {
 	d := m.facts.Disk
-	return d.OK && (d.Value.State != cluster.DirData || unborn(m))
+	return d.OK && (d.Value.State != cluster.DirData || hasOnlyBlankDB(m))
 }
 
-// unborn tells a data dir in which an etcd began and ended before it had a log:
-// what a refused start leaves in a folder that was empty. Nothing is damaged
-// there, because nothing was ever there.
-func unborn(m memberView) bool {
+// hasOnlyBlankDB reports whether a data dir holds only what etcd leaves when it fails to start on
+// an empty directory. Such a data dir counts as empty, not as damaged. A running process does not
+// change that, because a supervisor keeps restarting it.
+func hasOnlyBlankDB(m memberView) bool {
 	d := m.facts.Disk.Value
-	if !m.facts.Disk.OK || m.facts.Live.OK || m.facts.Process.Value.Running || d.ClusterID.OK || !d.DB.OK ||
+	if !m.facts.Disk.OK || m.facts.Live.OK || d.ClusterID.OK || !d.DB.OK ||
 		d.DB.Value.ConsistentIndex != 0 || d.DB.Value.Revision > 1 || len(d.DB.Value.Members) > 0 {
 		return false
 	}
