@@ -114,7 +114,7 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 	if !conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
 		return "", source, false
 	}
-	oneLog := !anyOutOfStep(v.with(StateServing)) && !slices.ContainsFunc(v.with(StateServing), v.leftOutOfRestore)
+	oneLog := shareOneLog(v.with(StateServing))
 	source, ok = v.fullest(d)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
@@ -151,26 +151,14 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 	return "", source, false
 }
 
-// leftOutOfRestore reports whether a quorum was restored while a serving member kept its own log.
-// That member is not damaged, and may have more writes than the majority.
-func (v view) leftOutOfRestore(m memberView) bool {
-	restored := 0
-	for _, o := range v.with(StateServing) {
-		// A restore counts entries from the start. No lag explains a gap of this size.
-		farBehind := m.facts.Live.Value.Index > 2*o.facts.Live.Value.Index+slack
-		if o.facts.Disk.Value.Log.Value.Restored > 0 && (farBehind || contradiction(m, o) != "") {
-			restored++
-		}
-	}
-	return restored >= v.quorum
-}
-
-// fullest returns the usable source with the most writes. Among equals it prefers a member, and
-// then the first.
+// fullest returns the usable source with the most writes. Among equals it prefers a member,
+// then one whose hash more members share, and then the first.
 func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 	members, stored := v.contenders(d)
 	if len(members) > 0 {
-		best, found = slices.MaxFunc(members, v.compareMemberWrites), true
+		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
+			return cmp.Or(v.compareMemberWrites(a, b), cmp.Compare(v.sharingHash(a.Member), v.sharingHash(b.Member)))
+		}), true
 	}
 	_, bumped := v.lostByBump()
 	own := v.ownRevision()
@@ -186,6 +174,17 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 		}
 	}
 	return best, found
+}
+
+// sharingHash returns how many members have a member's hash, or 0 if no hashes differ.
+func (v view) sharingHash(member string) int {
+	_, camps := v.camps()
+	for _, names := range camps {
+		if slices.Contains(names, member) {
+			return len(names)
+		}
+	}
+	return 0
 }
 
 // contenders returns the sources that could end a conflict: the members' data, and the backups
@@ -248,55 +247,6 @@ func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
 		}
 	}
 	return Candidate{}, false
-}
-
-// anyOutOfStep reports whether the states of two running members cannot come from one log.
-func anyOutOfStep(members []memberView) bool {
-	for _, a := range members {
-		for _, b := range members {
-			if revisionsConflict(a.facts.Live.Value, b.facts.Live.Value) || termsConflict(a, b) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// revisionsConflict reports whether b's revision exceeds a's by more than the raft entries between
-// them can explain. An entry adds one revision at most, and never takes one back.
-func revisionsConflict(a, b cluster.LiveMember) bool {
-	earliest, _, aKnown := revisionIndex(a)
-	_, latest, bKnown := revisionIndex(b)
-	gain := b.Revision - a.Revision
-	return aKnown && bKnown && gain > 0 && earliest+uint64(gain) > latest
-}
-
-// revisionIndex returns the range of raft indexes in which a member's revision was read. A busy
-// member applies entries while it reports its status; it reads its commit index after its revision.
-func revisionIndex(m cluster.LiveMember) (earliest, latest uint64, known bool) {
-	if m.Idle {
-		return m.AppliedIndex, m.AppliedIndex, true
-	}
-	return m.AppliedBefore, m.Index, m.AppliedBefore > 0
-}
-
-// termsConflict reports whether two members have committed one entry in different terms. That
-// happens when a majority of disks goes back in time and elects a leader of its own.
-func termsConflict(a, b memberView) bool {
-	both := min(committedInLog(a), committedInLog(b))
-	s, t := a.facts.Disk.Value.Log.Value.TermAt(both), b.facts.Disk.Value.Log.Value.TermAt(both)
-	return s > 0 && t > 0 && s != t
-}
-
-// committedInLog returns the last entry in a running member's log that is committed. The commit
-// index on disk lags. The live one applies only to a log that ends in the current term, because
-// the leader may have replaced older entries since the log was read.
-func committedInLog(m memberView) uint64 {
-	live, log := m.facts.Live.Value, m.facts.Disk.Value.Log.Value
-	if log.LastTerm == live.Term {
-		return max(settledUpTo(m), min(live.Index, log.LastIndex))
-	}
-	return settledUpTo(m)
 }
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters

@@ -93,7 +93,7 @@ func TestRestoredMajorityDoesNotOutvote(t *testing.T) {
 		next                        string
 	}{
 		"nobody was restored":      {50_000, 50, 0, []uint64{0, 0}, "salvor recover --hash --source quorum"},
-		"only m2 was restored":     {50_000, 50, 0, []uint64{3, 0}, "salvor recover --hash --source quorum"},
+		"only m2 was restored":     {50_000, 50, 0, []uint64{3, 0}, "salvor restore survivor:m1"},
 		"m1 has its first entries": {130, 1, 0, []uint64{3, 3}, "salvor restore survivor:m1"},
 		"m1 has run for long":      {50_000, 50, 0, []uint64{3, 3}, "salvor restore survivor:m1"},
 		"m1 was restored too":      {130, 1, 3, []uint64{3, 3}, "salvor recover --hash --source quorum"},
@@ -111,6 +111,28 @@ func TestRestoredMajorityDoesNotOutvote(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		if d.Next != c.next || d.Members[0].Outvoted != strings.HasSuffix(c.next, "quorum") {
 			t.Errorf("%s: m1 is outvoted: %t; next is %q, want %q", name, d.Members[0].Outvoted, d.Next, c.next)
+		}
+	}
+}
+
+// m1 and m3 were restored from different snapshots and elected a leader. At m1's revision, m3 has
+// the same hash as m2, which kept its log. Stopping m1 would leave no quorum.
+func TestRestoredAndUnrestoredMemberAreNoMajority(t *testing.T) {
+	for name, kept := range map[string]struct{ firstIndex, index uint64 }{
+		"m2 has its first entries": {1, 130},
+		"m2 has run for long":      {50, 50_000},
+	} {
+		w := positions(true, [3]int64{80, 95, 90}, [3]uint64{101, kept.index, 101})
+		for n, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
+			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 80, Hash: hash})
+		}
+		for _, n := range []string{"m1", "m3"} {
+			log := &w.M(n).Disk.Value.Log.Value
+			log.FirstIndex, log.Restored = 1, 3
+		}
+		w.M("m2").Live.Value.Index, w.M("m2").Disk.Value.Log.Value.FirstIndex = kept.index, kept.firstIndex
+		if d := diagnose.Diagnose(w.Facts); d.Members[0].Outvoted || d.Next != "salvor restore survivor:m2" {
+			t.Errorf("%s: m1 is outvoted: %t; next is %q, want a restore from m2", name, d.Members[0].Outvoted, d.Next)
 		}
 	}
 }

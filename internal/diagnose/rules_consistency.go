@@ -45,8 +45,8 @@ func consistencyRules() []rule {
 				"各成员在 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data counts; `salvor diagnose` prints the command for the copy with the most writes. A single member that differs is replaced, unless it has the most writes or the others were restored without it. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`; to keep a deliberate restore, name a restored member. Upgrade etcd if its version has a known inconsistency bug.",
-				"确定以哪一份数据为准；`salvor diagnose` 会给出保留写入最多的那份数据的命令。只有一个成员不一致时替换它，除非它的写入最多，或其他成员是撇开它单独恢复的。否则用 `salvor restore survivor:MEMBER` 以某个成员的数据重建全部成员；如果那次恢复是有意的，请指定一个已恢复的成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data counts; `salvor diagnose` prints the command for the copy with the most writes. A single member that differs is replaced, unless it has the most writes, the others were restored without it, or they do not share one raft log. Otherwise all are rebuilt from one with `salvor restore survivor:MEMBER`; to keep a deliberate restore, name a restored member. Upgrade etcd if its version has a known inconsistency bug.",
+				"确定以哪一份数据为准；`salvor diagnose` 会给出保留写入最多的那份数据的命令。只有一个成员不一致时替换它，除非它的写入最多、其他成员是撇开它单独恢复的，或其他成员的 raft 日志彼此不一致。否则用 `salvor restore survivor:MEMBER` 以某个成员的数据重建全部成员；如果那次恢复是有意的，请指定一个已恢复的成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",
@@ -72,11 +72,11 @@ func findDiverged(v view) []sighting {
 	return []sighting{{"etcd", []any{revision, strings.Join(groups, "; ")}, groups}}
 }
 
-// findOutOfStep compares the members' revisions, applied indexes and terms. It needs
+// findOutOfStep compares the members' revisions, applied indexes and logs. It needs
 // no hash, so it also works where the data is too large to be hashed.
 func findOutOfStep(v view) []sighting {
 	members := v.with(StateServing)
-	if !anyOutOfStep(members) {
+	if !anyOutOfStep(members) && !v.partlyRestored(members) {
 		return nil
 	}
 	var highest int64
@@ -89,7 +89,7 @@ func findOutOfStep(v view) []sighting {
 	return []sighting{{"etcd", []any{highest, strings.Join(positions, "; ")}, positions}}
 }
 
-// outvoted tells a member whose data alone differs from that of a quorum, while all serve.
+// outvoted reports whether all members serve, and only this one's data differs from the others'.
 func (v view) outvoted(m memberView, fs []Finding) bool {
 	if len(v.with(StateServing)) < len(v.members) || has(fs, CorruptAlarm) || v.leftOutOfRestore(m) {
 		return false
@@ -103,9 +103,10 @@ func (v view) outvoted(m memberView, fs []Finding) bool {
 			others = len(names)
 		}
 	}
-	// Equal hashes at the lowest revision say nothing about the revisions above it.
+	// Equal hashes at the lowest revision say nothing about the revisions above it, and
+	// members with different logs may be unable to form a quorum once this one is stopped.
 	rest := slices.DeleteFunc(v.with(StateServing), func(o memberView) bool { return o.cfg.Name == m.cfg.Name })
-	return alone && !anyOutOfStep(rest) && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
+	return alone && shareOneLog(rest) && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
 }
 
 // camps groups the members by their hash at a revision where they differ. It compares each

@@ -340,8 +340,8 @@ type MemberState struct {
 	Name  string `json:"name"`
 	Host  string `json:"host"`
 	State State  `json:"state"`
-	// Outvoted is true if it serves other data than all the others, which are a quorum and
-	// were not restored without it.
+	// Outvoted is true if it serves other data than all the others, which are a quorum, share
+	// one raft log, and were not restored without it.
 	Outvoted bool `json:"outvoted,omitempty"`
 	// OldPeerURLs are the peer URLs that the member list still has for a member that has moved.
 	OldPeerURLs []string `json:"oldPeerURLs,omitempty"`

@@ -124,7 +124,20 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 			ahead = ahead || c.Disk.Value.DB.Value.Revision+c.Disk.Value.Log.Value.RevisionsBeyondDB > revision
 		}
 	}
-	return silent, ahead
+	return silent, ahead || restoredMemberIsFarBehind(f)
+}
+
+// restoredMemberIsFarBehind reports whether a restored member serves at less than half the commit
+// index in another member's WAL. Only a later status shows whether they have different logs.
+func restoredMemberIsFarBehind(f cluster.Facts) (behind bool) {
+	var commit uint64
+	each(&f, func(_ int, m *cluster.MemberFacts) { commit = max(commit, m.Disk.Value.Log.Value.Commit) })
+	each(&f, func(_ int, m *cluster.MemberFacts) {
+		if serving(m.Live) && m.Disk.Value.Log.Value.Restored > 0 && commit > 2*m.Live.Value.Index {
+			behind = true
+		}
+	})
+	return behind
 }
 
 // undecidable tells that nobody serves, and that there is no quorum without machines that were

@@ -116,3 +116,17 @@ func TestWhoIsAskedAgainAndAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
+	for _, c := range []struct {
+		restored, otherIndex uint64
+		want                 bool
+	}{{3, 50_000, true}, {3, 130, false}, {0, 50_000, false}} {
+		w := stories.Serving()
+		w.M("m1").Disk.Value.Log.Value.Restored = c.restored
+		w.M("m2").Disk.Value.Log.Value.Commit, w.M("m2").Live.Value.Index = c.otherIndex, c.otherIndex
+		if _, got := doubts(w.Facts.Config, w.Facts); got != c.want {
+			t.Errorf("%+v: asked again: %t", c, got)
+		}
+	}
+}
