@@ -63,8 +63,11 @@ func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
 
 func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
 	noLog := cluster.Damage{Kind: cluster.DamageWALMissing}
+	answering := onDisk(cluster.DB{Revision: 1}, noLog)
+	answering.facts.Live = cluster.Is(cluster.LiveMember{})
 	for i, m := range []memberView{
 		onDisk(cluster.DB{Revision: 1}, noLog),
+		answering,
 		onDisk(cluster.DB{Revision: 1}, cluster.Damage{Kind: cluster.DamageWAL}),
 		onDisk(cluster.DB{Revision: 2}, noLog),
 		onDisk(cluster.DB{ConsistentIndex: 1}, noLog),
@@ -72,6 +75,31 @@ func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
 	} {
 		if got := hasOnlyBlankDB(m); got != (i == 0) {
 			t.Errorf("%+v: %v", m.facts.Disk.Value, got)
+		}
+	}
+}
+
+func TestMemberFarAheadOfARestoreWasLeftOutOfIt(t *testing.T) {
+	member := func(index, restoredAt uint64, term cluster.TermStart) memberView {
+		m := onDisk(cluster.DB{})
+		m.facts.Live = cluster.Is(cluster.LiveMember{Index: index, Linearizable: cluster.Is(true)})
+		m.facts.Disk.Value.Log = cluster.Is(cluster.Log{Restored: restoredAt, Terms: []cluster.TermStart{term}})
+		return m
+	}
+	shared, unrelated := cluster.TermStart{Term: 2, Sum: 7}, cluster.TermStart{Term: 2, Sum: 8}
+	restored := member(100, 3, shared)
+	const limit = 2*100 + slack
+	for name, c := range map[string]struct {
+		other memberView
+		want  bool
+	}{
+		"at the limit":        {member(limit, 0, unrelated), false},
+		"past the limit":      {member(limit+1, 0, unrelated), true},
+		"in the same restore": {member(limit+1, 3, shared), false},
+		"in an older restore": {member(limit+1, 3, unrelated), true},
+	} {
+		if got := restoredWithout(restored, c.other); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }
