@@ -15,7 +15,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	v.markForgetful(d.Findings)
 	for _, m := range v.members {
 		state := m.state
-		if state == StateStopped && !v.startable(m, d.Findings) {
+		if v.cannotStart(m, d.Findings) {
 			state = StateHeld
 		}
 		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings), OldPeerURLs: v.oldPeerURLs(m)})

@@ -56,12 +56,12 @@ func historyRules() []rule {
 			find: findOtherHistory, gives: []string{"committed", "serving"},
 			title: text{"Two histories under one cluster ID", "同一集群 ID 下有两段历史"},
 			finding: text{
-				"{subject} has committed writes, up to entry {committed}, that the serving members of the same cluster ID do not have: the cluster was restored with its old token, or disks went back to an earlier state. Do not start this member: its log would be replayed onto the others.",
-				"{subject} 有已提交的写入（到 entry {committed}），而集群 ID 相同、正在服务的成员没有：集群是用旧 token 恢复的，或磁盘回退到了旧状态。不要启动该成员：它的 WAL 会被重放到其他成员上。",
+				"{subject} has committed writes, up to entry {committed}, that the serving members of the same cluster ID do not have: the cluster was restored with its old token, or disks went back to an earlier state. This member must not run: its log could be replayed onto the others.",
+				"{subject} 有已提交的写入（到 entry {committed}），而集群 ID 相同、正在服务的成员没有：集群是用旧 token 恢复的，或磁盘回退到了旧状态。该成员不得运行：它的 WAL 可能被重放到其他成员上。",
 			},
 			repair: text{
-				"Keep it stopped and compare (`salvor snapshot diff`): it has what the others lost. To continue with the others' data, `salvor recover --source quorum` lets it join again and keeps its data aside.",
-				"让它保持停止，先做对比（`salvor snapshot diff`）：它有其他成员丢失的写入。如果以其他成员的数据为准，`salvor recover --source quorum` 会让它重新加入，并保留它的数据。",
+				"Stop it if it is running, and compare (`salvor snapshot diff`): it has what the others lost. To continue with the others' data, `salvor recover --source quorum` lets it join again and keeps its data aside.",
+				"若它仍在运行，先将其停止，再做对比（`salvor snapshot diff`）：它有其他成员丢失的写入。如果以其他成员的数据为准，`salvor recover --source quorum` 会让它重新加入，并保留它的数据。",
 			},
 			wrong: text{
 				"Starting it to complete the cluster. Every restore needs a new token.",
@@ -189,10 +189,12 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 	}
 }
 
-// findOtherHistory finds a stopped member of the same cluster ID that has committed
-// what the members that serve do not have: the cluster was restored with its old token,
-// or was put back in time and went on. A log that was only read later than the living
-// members were asked is no longer for that, nor is that of a member that runs: it grows.
+// findOtherHistory finds stopped or stuck members that have committed entries which the serving
+// members lack, under the same cluster ID. That follows a restore with the old token, or an
+// election among members with reverted disks. If such a member runs, it can reject the leader's
+// entries forever and never finish starting, so a restart does not help.
+//
+// A longer log alone is evidence only if it cannot have grown since the others answered.
 func findOtherHistory(v view) []sighting {
 	if !v.alive {
 		return nil
@@ -206,18 +208,18 @@ func findOtherHistory(v view) []sighting {
 	var out []sighting
 	for _, m := range v.members {
 		d := m.facts.Disk
-		runs := m.facts.Live.OK || m.facts.Process.Value.Running
-		if runs || !v.sameLineage(m) || v.apart(m) || !d.OK || !d.Value.Log.OK {
+		mayServe := moving(m) && m.state != StateStuck
+		if mayServe || !v.sameLineage(m) || v.apart(m) || !d.OK || !d.Value.Log.OK {
 			continue
 		}
 		commit := d.Value.Log.Value.Commit
-		if commit > live && v.facts.AskedLast {
+		if commit > live && v.facts.AskedLast && !moving(m) {
 			out = append(out, sighting{m.cfg.Name, []any{commit, live},
 				[]string{fmt.Sprintf("%s has committed index %d; the members that serve are at %d under the same cluster ID", m.cfg.Name, commit, live)}})
 			continue
 		}
 		for _, o := range v.members {
-			if why := contradiction(m, o); v.sameLineage(o) && o.facts.Live.OK && why != "" {
+			if why := contradiction(m, o); v.sameLineage(o) && linearizable(o) && why != "" {
 				out = append(out, sighting{m.cfg.Name, []any{commit, live}, []string{why}})
 				break
 			}

@@ -17,7 +17,7 @@ func memberRules() []rule {
 	return []rule{
 		{
 			code: MemberStuck, severity: Critical, needs: []Need{NeedProcess, NeedLive},
-			causes: noAnswerCauses(),
+			causes: append(noAnswerCauses(), SameIDOtherHistory),
 			find:   findStuck, gives: []string{"pid", "why"},
 			more: runAndHealth, rate: rateStuck,
 			title: text{"Member runs but does not answer", "成员在运行，但无应答"},

@@ -202,6 +202,14 @@ func (v view) blockedDamaged() int {
 	return n
 }
 
+// cannotStart reports whether starting or restarting a member with intact files would not help.
+func (v view) cannotStart(m memberView, fs []Finding) bool {
+	if m.state == StateStuck {
+		return slices.ContainsFunc(fs, func(f Finding) bool { return f.Code == SameIDOtherHistory && f.Subject == m.cfg.Name })
+	}
+	return m.state == StateStopped && !v.startable(m, fs)
+}
+
 // startable tells whether a member with sound files could be started: its disk
 // has room, and what runs it is there.
 func (v view) startable(m memberView, fs []Finding) bool {

@@ -51,6 +51,12 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 		if _, told := find(d, diagnose.SameIDOtherHistory); told != x.two || (d.Scenario == diagnose.Degraded) != x.two || c.Loss.NoneKnown() == x.two {
 			t.Errorf("%s, two serve: %s, loss %+v, told %v", name, d.Scenario, c.Loss, told)
 		}
+		w := build().Dead("m3")
+		w.M("m3").Process.Value.Running = true
+		stuck := diagnose.Diagnose(w.Facts)
+		if state := stuck.Members[2].State; (state == diagnose.StateHeld) != x.two || stuck.Next != d.Next {
+			t.Errorf("%s, m3 runs without answering: it is %s and next is %q, want %q", name, state, stuck.Next, d.Next)
+		}
 	}
 }
 

@@ -358,8 +358,8 @@ const (
 	StateNoQuorum State = "no-quorum"
 	// StateStopped has good files and no process.
 	StateStopped State = "stopped"
-	// StateHeld has good files and no process, and a cause that has to be
-	// removed before it can be started.
+	// StateHeld has intact files, but cannot start or finish starting until
+	// a cause is removed.
 	StateHeld State = "held"
 	// StateStuck has a process that does not answer.
 	StateStuck State = "stuck"

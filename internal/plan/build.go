@@ -130,8 +130,8 @@ func alive(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromQuorum })
 }
 
-// strays are members that stand still with committed writes which the living quorum
-// does not have. They never start again; the operator may let them join anew.
+// strays returns the stopped or stuck members that have committed writes which the quorum lacks.
+// No plan starts them on that data, but the operator can have them replaced.
 func strays(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, f := range d.Findings {

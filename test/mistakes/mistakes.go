@@ -80,24 +80,18 @@ func running(script string) func(*trial, []int) {
 		for _, m := range members {
 			t.try(m, script)
 		}
-		for _, m := range members {
-			t.site.Kill(m)
-		}
+		each(members, t.site.Kill)
 	}
 }
 
 // stopped changes files while the members are stopped.
 func stopped(script string) func(*trial, []int) {
 	return func(t *trial, members []int) {
-		for _, m := range members {
-			t.site.Stop(m)
-		}
+		each(members, t.site.Stop)
 		for _, m := range members {
 			t.try(m, script)
 		}
-		for _, m := range members {
-			t.site.Start(m)
-		}
+		each(members, t.site.Start)
 	}
 }
 

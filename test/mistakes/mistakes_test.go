@@ -73,3 +73,13 @@ func TestIntegrationKnownMistakes(t *testing.T) {
 		})
 	}
 }
+
+// Member 0 commits entries that the others replace. It then runs, but never catches up or answers.
+func TestIntegrationMemberStuckOnAnotherHistory(t *testing.T) {
+	if systemd.Inside(t) {
+		mistakes.Replay(t, startUnits(t), []mistakes.Step{
+			{Mistake: "go back to an old disk", Members: []int{0, 2}, Down: []int{1}},
+			{Mistake: "go back to an old disk", Members: []int{2}, Down: []int{0}},
+		})
+	}
+}

@@ -35,6 +35,7 @@ func startUnits(t *testing.T) *units {
 		u.systemctl("stop", "etcd-*")
 	})
 	systemd.Journal(t)
+	t.Cleanup(u.logFailure)
 	u.reconfigure([]int{0, 1, 2})
 	for _, object := range []string{"Namespace namespaces/default", "Namespace namespaces/kube-system", "Service services/specs/default/kubernetes",
 		"ClusterRole clusterroles/cluster-admin", "ClusterRoleBinding clusterrolebindings/cluster-admin"} {
@@ -45,6 +46,18 @@ func startUnits(t *testing.T) *units {
 		})
 	}
 	return u
+}
+
+// logFailure adds the members' journals to the log of a failed test. Many failures depend on
+// timing and do not happen again with the same seed.
+func (u *units) logFailure() {
+	if !u.t.Failed() {
+		return
+	}
+	for m := range mistakes.Members {
+		out, _ := exec.Command("journalctl", "--output=cat", "--lines=300", "--unit", unit(m)).CombinedOutput()
+		u.t.Logf("journal of member %d:\n%s", m, out)
+	}
 }
 
 func (u *units) check(err error) {

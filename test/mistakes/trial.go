@@ -29,7 +29,7 @@ func Run(tb testing.TB, site Site, seed uint64) {
 	all := mistakesOn(site)
 	steps := make([]Step, 1+r.IntN(3))
 	for i := range steps {
-		steps[i] = Step{all[r.IntN(len(all))].name, someMembers(r)}
+		steps[i] = Step{Mistake: all[r.IntN(len(all))].name, Members: someMembers(r)}
 	}
 	Replay(tb, site, steps)
 }
@@ -38,6 +38,9 @@ func Run(tb testing.TB, site Site, seed uint64) {
 type Step struct {
 	Mistake string
 	Members []int
+	// Down members are stopped while the others make the mistake, elect a leader and accept writes.
+	// They start again after the next step's mistake, or before the recovery.
+	Down []int
 }
 
 // Replay is Run with chosen mistakes.
@@ -46,16 +49,29 @@ func Replay(tb testing.TB, site Site, steps []Step) {
 	t := &trial{TB: tb, site: site, ledger: ledger{acknowledged: writes{}}}
 	t.makeHistory()
 	all := mistakesOn(site)
+	var down []int
 	for _, s := range steps {
 		i := slices.IndexFunc(all, func(m mistake) bool { return m.name == s.Mistake })
 		if i < 0 {
 			t.Fatalf("unknown mistake %q", s.Mistake)
 		}
 		t.Logf("mistake: %s, members %v", s.Mistake, s.Members)
+		each(s.Down, site.Stop)
 		all[i].do(t, s.Members)
+		each(down, site.Start)
+		if down = s.Down; len(down) > 0 {
+			t.must(s.Members[0], "etcdctl get "+keyPrefix)
+		}
 		t.keepWorking()
 	}
+	each(down, site.Start)
 	t.recoverCluster()
+}
+
+func each(members []int, do func(member int)) {
+	for _, m := range members {
+		do(m)
+	}
 }
 
 // makeHistory leaves an old copy of each disk, a nightly snapshot, and a later snapshot of
