@@ -21,6 +21,8 @@ type Identity struct {
 	Backup string `json:"backup,omitempty"`
 	// Case is the earlier case that the UID is from, if neither the vault nor salvor.yaml has one.
 	Case string `json:"case,omitempty"`
+	// Member is the member that the UID is from, if nothing records one. Only a diagnosis sets it.
+	Member string `json:"-"`
 	// Partial is true if a target did not answer. It may hold backups of a successor.
 	Partial bool `json:"partial,omitempty"`
 	// Revision is one that the cluster had reached before its members were last asked, and
@@ -36,6 +38,8 @@ func (id Identity) Source() string {
 		return "backup " + id.Backup
 	case id.Case != "":
 		return "case " + id.Case
+	case id.Member != "":
+		return id.Member
 	}
 	return "salvor.yaml"
 }

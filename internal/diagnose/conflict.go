@@ -13,7 +13,9 @@ import (
 // copy as a source, and prints the command for the one with the most writes.
 
 // conflicting reports whether no copy of the data is known to include all the others.
-func conflicting(fs []Finding) bool { return twoWays(fs) || split(fs) || has(fs, RestoredAlone) }
+func (v view) conflicting(fs []Finding) bool {
+	return twoWays(fs) || split(fs) || has(fs, RestoredAlone) || v.quorumNeedsReplaced()
+}
 
 // offerMembers adds the data dir of every member that is not a candidate yet, whatever its
 // cluster ID, and whether it runs or not.
@@ -88,7 +90,7 @@ func (v view) markForked(d Diagnosis) {
 		return
 	}
 	_, stoppedFork := v.twoHistories()
-	forked := stoppedFork || conflicting(d.Findings) || has(d.Findings, SameIDOtherHistory)
+	forked := stoppedFork || v.conflicting(d.Findings) || has(d.Findings, SameIDOtherHistory)
 	for i, c := range d.Candidates {
 		l := &d.Candidates[i].Loss
 		if l.Since.IsZero() {
@@ -111,14 +113,14 @@ func uncountedLoss() Loss {
 
 // resolution returns the command that ends a conflict by keeping the most writes, and its source.
 func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
-	if !conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
+	if !v.conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
 		return "", source, false
 	}
-	oneLog := shareOneLog(v.with(StateServing))
+	oneLog := shareOneLog(v.with(StateServing)) && !has(d.Findings, SameIDOtherHistory)
 	source, ok = v.fullest(d)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
-	if has(d.Findings, Diverged, CorruptAlarm) && !twoWays(d.Findings) && (oneLog || majorityHasMost) {
+	if has(d.Findings, Diverged, CorruptAlarm) && d.Scenario != Rewound && (oneLog || majorityHasMost) {
 		return v.resolveByMajority(d)
 	}
 	if !ok {
@@ -127,7 +129,7 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 	if source.Kind != FromQuorum {
 		return RestoreCommand(source.ID), source, true
 	}
-	if onlyReplacements(d) {
+	if onlyReplacements(d) && len(v.with(StateServing)) >= v.quorum {
 		return "salvor recover --source quorum", source, true
 	}
 	source, ok = d.survivorOn(source.Member)

@@ -32,7 +32,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	if twoWays(d.Findings) {
 		doubtBothWays(d.Candidates, d.Findings)
 	}
-	if conflicting(d.Findings) {
+	if v.conflicting(d.Findings) {
 		d.Candidates = v.offerMembers(d.Candidates)
 	}
 	v.countSeparateWrites(d.Candidates)

@@ -43,6 +43,28 @@ func dataUID(m memberView) (uid string, known bool) {
 	return uid, uid != ""
 }
 
+// inferIdentity takes an unrecorded identity from the members, if some serve the kube-system
+// namespace and others serve without it. Members that started empty can rejoin the old leader
+// and skip its first entries. They must not outvote the member that has all the data.
+func (v *view) inferIdentity() {
+	if v.facts.ExpectedIdentity().KubeSystemUID != "" {
+		return
+	}
+	id, missing := v.facts.Identity.Value, false
+	for _, m := range v.members {
+		switch uid, known := dataUID(m); {
+		case !known || !linearizable(m) || !v.sameLineage(m):
+		case uid == "":
+			missing = true
+		default:
+			id.KubeSystemUID, id.Member = uid, m.cfg.Name
+		}
+	}
+	if missing {
+		v.facts.Identity.Value = id
+	}
+}
+
 // markReplaced finds members that would be taken for the cluster although their data is
 // another cluster's, and chooses the lineage among the others. Data that Salvor has built
 // is exempt, because an operator has approved that restore.
@@ -58,11 +80,23 @@ func (v *view) markReplaced() {
 	for i, m := range v.members {
 		uid, _ := dataUID(m)
 		// A peer of the replacement may not tell its UID, as when it is still starting.
-		peer := v.sameLineage(m) && m.facts.Process.Value.Running && (uid == "" || uid != expected)
+		peer := v.sameLineage(m) && m.facts.Process.Value.Running && (uid == "" || uid != expected) && !v.servesExpected()
 		v.members[i].replaced = differs(m) || peer
 	}
 	v.lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return m.replaced }))
 }
+
+// servesExpected reports whether a member serves the expected kube-system UID with a quorum.
+func (v view) servesExpected() bool {
+	return slices.ContainsFunc(v.members, func(m memberView) bool {
+		uid, _ := dataUID(m)
+		return v.sameLineage(m) && linearizable(m) && uid != "" && uid == v.facts.ExpectedIdentity().KubeSystemUID
+	})
+}
+
+// ExpectedUID returns the kube-system UID that the members should hold, whether it is recorded
+// or inferred.
+func ExpectedUID(f cluster.Facts) string { return newView(f).facts.ExpectedIdentity().KubeSystemUID }
 
 // built reports whether a case has built the etcd cluster with an ID.
 func (v view) built(id cluster.ID) bool {
@@ -79,7 +113,7 @@ func (v view) contradicted(m memberView) bool {
 	}
 	uid, known := dataUID(m)
 	known = known || v.quorumIsEmpty(m)
-	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial)
+	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial) && !v.servesExpected()
 	return known && uid != expected.KubeSystemUID && (startedEmpty || !mayBeOutdated)
 }
 
@@ -170,11 +204,21 @@ func (v view) replaced() []memberView {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !m.replaced })
 }
 
+// quorumNeedsReplaced reports whether the cluster serves only with the votes of members that
+// hold other data. Replacing those one at a time could copy their data to the new members.
+func (v view) quorumNeedsReplaced() bool {
+	voters := slices.DeleteFunc(v.replaced(), func(m memberView) bool { return !v.votes(m) })
+	return v.alive && v.voters-len(voters) < v.quorum
+}
+
 // replacementMayCount reports whether only the operator can decide to discard the replacement:
 // it has so many writes that people may depend on it, it was installed with a new CA, or it
 // may have been accepted on a target that does not answer.
 func (v view) replacementMayCount() bool {
 	return slices.ContainsFunc(v.replaced(), func(m memberView) bool {
+		if uid, known := dataUID(m); known && uid == "" && v.alive {
+			return false // it is an incomplete copy of the cluster that serves
+		}
 		return revisionOf(m).Value >= cluster.Young || v.reinstalled() || v.facts.ExpectedIdentity().Partial
 	})
 }

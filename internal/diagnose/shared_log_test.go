@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -69,5 +70,17 @@ func TestHashesDecideBetweenEqualRevisions(t *testing.T) {
 		if d := diagnose.Diagnose(w.Facts); d.Next != c.next {
 			t.Errorf("%s: next is %q, want %q", name, d.Next, c.next)
 		}
+	}
+}
+
+// No majority of hashes exists, and none can form, because m3 must not be started.
+func TestTwoMembersThatDifferBesideAnotherHistory(t *testing.T) {
+	w := positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}).Dead("m3")
+	w.M("m3").Disk.Value.Log.Value.Commit = 5000
+	for name, hash := range map[string]uint32{"m1": 1, "m2": 2} {
+		w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
+	}
+	if d := diagnose.Diagnose(w.Facts); !strings.HasPrefix(d.Next, "salvor restore survivor:") {
+		t.Errorf("findings are %v and next is %q, want a restore from a member", codesOf(d), d.Next)
 	}
 }

@@ -69,6 +69,7 @@ func newView(f cluster.Facts) view {
 		v.members = append(v.members, viewMember(f, m))
 	}
 	v.lineage = lineageOf(v.members)
+	v.inferIdentity()
 	v.markReplaced()
 	v.readMembership()
 	for _, m := range v.members {

@@ -76,7 +76,8 @@ func (b *builder) promoteAll(needs []StepID) []StepID {
 // answers tells that a member of this lineage serves, on whatever disk.
 func (b *builder) answers(f cluster.MemberFacts) bool {
 	l := f.Live
-	return l.OK && l.Value.ClusterID == b.diag.ClusterID.Value && !l.Value.Learner && l.Value.Leader != 0
+	ours := l.Value.ClusterID == b.diag.ClusterID.Value && b.state(f.Name) != diagnose.StateOtherCluster
+	return l.OK && ours && !l.Value.Learner && l.Value.Leader != 0
 }
 
 // condemned are members whose files look sound and must not be started beside the

@@ -58,3 +58,14 @@ func TestNobodyIsOutvotedWithoutAQuorumThatAgrees(t *testing.T) {
 		}
 	}
 }
+
+// Either of the two could be the leader, and send its incomplete data to the other's replacement.
+func TestMembersWithoutKubeSystemDoNotCountTowardQuorum(t *testing.T) {
+	w := hashed(1, 2, 1)
+	for name, uid := range map[string]string{"m1": "", "m2": "original", "m3": ""} {
+		w.M(name).Live.Value.KubeSystemUID = cluster.Is(uid)
+	}
+	if _, err := Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t", Source: "quorum"}); !errors.Is(err, ErrRefused) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}

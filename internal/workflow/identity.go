@@ -74,7 +74,7 @@ func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
 func identityOfCase(f cluster.Facts) string {
 	found := diagnose.FoundIdentity(f).KubeSystemUID
 	if found == "" || diagnose.Diagnose(f).Replaced() {
-		return f.ExpectedIdentity().KubeSystemUID
+		return diagnose.ExpectedUID(f)
 	}
 	return found
 }

@@ -62,6 +62,7 @@ func TestIntegrationKnownMistakes(t *testing.T) {
 	for name, step := range map[string]mistakes.Step{
 		"only-data-dir":       {Mistake: "restore with only --data-dir", Members: []int{0}},
 		"wal-deleted":         {Mistake: "delete the WAL", Members: all},
+		"majority-wiped":      {Mistake: "delete the data", Members: []int{0, 2}, Down: []int{1}},
 		"three-snapshots":     {Mistake: "restore each from its own snapshot", Members: all},
 		"snapshot-over-db":    {Mistake: "copy a snapshot over the db", Members: all},
 		"started-empty-again": {Mistake: "move the data dir aside", Members: all},
