@@ -14,7 +14,7 @@ import (
 
 // conflicting reports whether no copy of the data is known to include all the others.
 func (v view) conflicting(fs []Finding) bool {
-	return twoWays(fs) || split(fs) || has(fs, RestoredAlone) || v.quorumNeedsReplaced()
+	return twoWays(fs) || split(fs) || has(fs, RestoredAlone) || v.quorumReliesOnOtherData()
 }
 
 // offerMembers adds the data dir of every member that is not a candidate yet, whatever its
@@ -90,7 +90,7 @@ func (v view) markForked(d Diagnosis) {
 		return
 	}
 	_, stoppedFork := v.twoHistories()
-	forked := stoppedFork || v.conflicting(d.Findings) || has(d.Findings, SameIDOtherHistory)
+	forked := stoppedFork || v.conflicting(d.Findings)
 	for i, c := range d.Candidates {
 		l := &d.Candidates[i].Loss
 		if l.Since.IsZero() {

@@ -9,7 +9,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if has(d.Findings, LeftDisabled) {
 		return "salvor resume" // a case is open: a second one beside it would start from its middle
 	}
-	if c, ok := d.Chosen(); ok && v.replacementMayCount() && !v.quorumNeedsReplaced() {
+	if c, ok := d.Chosen(); ok && v.replacementMayCount() && !v.quorumReliesOnOtherData() {
 		return RestoreCommand(c.ID)
 	}
 	if command, _, ok := v.resolution(d); ok {

@@ -218,12 +218,23 @@ func findOtherHistory(v view) []sighting {
 				[]string{fmt.Sprintf("%s has committed index %d; the members that serve are at %d under the same cluster ID", m.cfg.Name, commit, live)}})
 			continue
 		}
-		for _, o := range v.members {
-			if why := contradiction(m, o); v.sameLineage(o) && linearizable(o) && why != "" {
+		for _, o := range v.referenceMembers() {
+			if why := contradiction(m, o); why != "" {
 				out = append(out, sighting{m.cfg.Name, []any{commit, live}, []string{why}})
 				break
 			}
 		}
 	}
 	return out
+}
+
+// referenceMembers returns the members whose WALs represent the serving cluster. One that fails a
+// linearizable read may itself be on another history, so it counts only if no WAL was read from a
+// member that passes. That can hold back an intact member, which is safer than starting a fork.
+func (v view) referenceMembers() []memberView {
+	answering := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !v.sameLineage(m) || !m.facts.Live.OK })
+	if slices.ContainsFunc(answering, func(m memberView) bool { return linearizable(m) && m.facts.Disk.Value.Log.OK }) {
+		return slices.DeleteFunc(answering, func(m memberView) bool { return !linearizable(m) })
+	}
+	return answering
 }

@@ -23,8 +23,8 @@ func replacedRules() []rule {
 			"{members} 上的数据不属于本集群：其 kube-system UID 为 {uid}，而 {source} 显示的是 {expected}。etcd 在空数据目录上启动时就会这样。若是有意重建集群，请运行 `{accept}`。",
 		},
 		repair: text{
-			"`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. To keep the new cluster, run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
-			"`salvor recover` 会停止 API server 并恢复真正的集群。若新集群已使用了一段时间，请用 `salvor restore 来源` 指定备份。若要保留新集群，请运行 `salvor backup --new-cluster`；没有备份库时运行 `salvor init --new-cluster`。",
+			"`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. If one member still serves the real data, run `salvor restore survivor:MEMBER` instead. To keep the new cluster, run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
+			"`salvor recover` 会停止 API server 并恢复真正的集群。若新集群已使用了一段时间，请用 `salvor restore 来源` 指定备份。若仍有一个成员在提供原有数据，请改用 `salvor restore survivor:MEMBER`。若要保留新集群，请运行 `salvor backup --new-cluster`；没有备份库时运行 `salvor init --new-cluster`。",
 		},
 		wrong: text{
 			"Joining the other members to it because it is healthy.",
@@ -204,9 +204,9 @@ func (v view) replaced() []memberView {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !m.replaced })
 }
 
-// quorumNeedsReplaced reports whether the cluster serves only with the votes of members that
+// quorumReliesOnOtherData reports whether the cluster serves only with the votes of members that
 // hold other data. Replacing those one at a time could copy their data to the new members.
-func (v view) quorumNeedsReplaced() bool {
+func (v view) quorumReliesOnOtherData() bool {
 	voters := slices.DeleteFunc(v.replaced(), func(m memberView) bool { return !v.votes(m) })
 	return v.alive && v.voters-len(voters) < v.quorum
 }

@@ -10,7 +10,7 @@ import (
 // a restore would not cure comes before everything that a restore could.
 func (v view) scenario(fs []Finding) Scenario {
 	switch {
-	case twoWays(fs), v.replacementMayCount(), v.quorumNeedsReplaced():
+	case twoWays(fs), v.replacementMayCount(), v.quorumReliesOnOtherData():
 		return Rewound
 	case v.alive:
 		return v.aliveScenario(fs)

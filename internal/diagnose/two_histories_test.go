@@ -89,3 +89,22 @@ func TestRevisionsThatMayNotBe(t *testing.T) {
 		}
 	}
 }
+
+// A member without a quorum may itself be on the other history, so its WAL is the second choice.
+func TestOtherHistoryIsFoundWithoutTheQuorumsWAL(t *testing.T) {
+	for forked, readable := range map[string]bool{"m2": true, "m3": false} {
+		w := stories.Serving().Dead("m3")
+		sums := map[string]uint32{"m1": 7, "m2": 7, "m3": 7}
+		sums[forked]++
+		for name, sum := range sums {
+			w.M(name).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 1, From: 1}, {Term: 3, From: 5, Sum: sum}}
+		}
+		w.M("m2").Live.Value.Linearizable = cluster.Is(false)
+		if !readable {
+			w.M("m1").Disk = cluster.Unknown[cluster.DataDir]("timed out")
+		}
+		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.SameIDOtherHistory); found != (forked == "m3") {
+			t.Errorf("%s has forked: found is %t, want a finding only for m3", forked, found)
+		}
+	}
+}

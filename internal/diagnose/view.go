@@ -281,11 +281,13 @@ func dirGone(m memberView) bool {
 }
 
 // hasOnlyBlankDB reports whether a data dir holds only what etcd leaves when it fails to start on
-// an empty directory. Such a data dir counts as empty, not as damaged. A running process does not
-// change that, because a supervisor keeps restarting it.
+// an empty directory. Such a data dir counts as empty, not as damaged. That also holds while a
+// supervisor keeps restarting the member, unless it may have joined since the directory was read.
 func hasOnlyBlankDB(m memberView) bool {
 	d := m.facts.Disk.Value
-	if !m.facts.Disk.OK || m.facts.Live.OK || d.ClusterID.OK || !d.DB.OK ||
+	// etcd listens before it fails to start, so a crash loop also resets connections.
+	mayHaveJoined := mayServeUnobserved(m) && (m.blind || m.facts.Live.Reason != cluster.ReasonRejected)
+	if !m.facts.Disk.OK || m.facts.Live.OK || mayHaveJoined || d.ClusterID.OK || !d.DB.OK ||
 		d.DB.Value.ConsistentIndex != 0 || d.DB.Value.Revision > 1 || len(d.DB.Value.Members) > 0 {
 		return false
 	}
@@ -354,8 +356,8 @@ func (v view) stateOf(m memberView) State {
 		return StateRemoved
 	case v.behindAPI[m.cfg.Name]:
 		return StateUnknown // it serves an API server, whatever kept it from answering us
-	case m.facts.Process.OK && m.facts.Process.Value.Running && !barred(m) && (m.blind || !hangs(m.facts)):
-		return StateUnknown // it is there, and was not asked, or does not want to talk to us
+	case mayServeUnobserved(m):
+		return StateUnknown
 	case m.facts.Process.OK && m.facts.Process.Value.Running && !lostItsLog(m):
 		return StateStuck
 	case !m.facts.Disk.OK || !m.facts.Process.OK:
@@ -378,6 +380,12 @@ func (v view) liveState(m memberView) State {
 		return StateServing
 	}
 	return StateNoQuorum
+}
+
+// mayServeUnobserved reports whether a member that gave no status may be serving anyway: it is
+// running, and Salvor could not query it or was rejected.
+func mayServeUnobserved(m memberView) bool {
+	return m.facts.Process.OK && m.facts.Process.Value.Running && !barred(m) && (m.blind || !hangs(m.facts))
 }
 
 // hangs tells the silence of a member that hangs or has no open port from all else
