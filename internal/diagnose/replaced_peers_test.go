@@ -44,3 +44,10 @@ func TestOldReplacementMayCountUnlessItIsAnIncompleteCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberOfAnotherClusterIsNoReference(t *testing.T) {
+	v := view{lineage: cluster.Is(cluster.ID(1)), members: []memberView{answeringWith(2, "", true), answeringWith(1, "", true)}}
+	if got := v.referenceMembers(); len(got) != 1 || !v.sameLineage(got[0]) {
+		t.Errorf("got %d members, want only the one of cluster 1", len(got))
+	}
+}
