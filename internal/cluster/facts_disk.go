@@ -85,6 +85,9 @@ type Log struct {
 	// from the log alone. The log of a restored member begins with entry 1 too,
 	// but its data came with the db.
 	FromBirth bool `json:"fromBirth,omitempty"`
+	// Incomplete is true if a member that joins may be sent this log from its first entry,
+	// although the db has data that the log lacks. That happens after a WAL was deleted.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Restored is the entry at which a restore began the log, the last by which its
 	// members joined; 0 when none did, or when the log does not reach back to there.
 	Restored uint64 `json:"restored,omitempty"`

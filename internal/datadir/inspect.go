@@ -262,6 +262,9 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		log = logFacts(l, cluster.Unknown[cluster.DB]("of another life"))
 		log.RevisionsBeyondDB, log.Exact = 0, false // they lead nowhere together
 	}
+	// After its first snapshot, a leader sends new members its db. etcd 3.6 and later also take
+	// snapshots in memory, which the files do not show.
+	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.lacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
 	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || begunAfterDB(log, db.Value)) {
 		d.Damage = append(d.Damage, cluster.Damage{

@@ -95,10 +95,17 @@ func (l *walLog) beside(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster
 	if !listed {
 		return hurt(cluster.DamageOtherLog, "the log is that of member %s, whom the db beside it does not know", own.Value)
 	}
-	if made := l.revisionsUpTo(applied); began == 0 && made >= 0 && db.Revision > made+1 {
-		return hurt(cluster.DamageOtherLog, "the db holds revision %d, but up to entry %d, which it has applied, the log can have made %d", db.Revision, applied, made+1)
+	if l.lacksWritesOf(*db) {
+		return hurt(cluster.DamageOtherLog, "the db holds revision %d, but up to entry %d, which it has applied, the log can have made %d", db.Revision, applied, l.revisionsUpTo(applied)+1)
 	}
 	return nil
+}
+
+// lacksWritesOf reports whether a log that started with an empty cluster has too few writes to
+// explain a db's revision.
+func (l *walLog) lacksWritesOf(db cluster.DB) bool {
+	writes := l.revisionsUpTo(db.ConsistentIndex)
+	return l.restoredAt() == 0 && writes >= 0 && db.Revision > writes+1
 }
 
 // members are those who joined up to an entry.

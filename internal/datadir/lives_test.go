@@ -44,6 +44,9 @@ func (c crashed) twoLives(t *testing.T) {
 			if alien != x.alien || !alien && len(d.Damage) > 0 {
 				t.Errorf("damage %+v", d.Damage)
 			}
+			if got := d.Log.Value.Incomplete; got != x.alien {
+				t.Errorf("incomplete is %t, want %t", got, x.alien)
+			}
 			if alien && (d.Log.Value.ReachIndex != d.Log.Value.LastIndex || d.Log.Value.RevisionsBeyondDB != 0) {
 				t.Errorf("they lead to something together: %+v", d.Log.Value)
 			}

@@ -57,8 +57,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	case Stopped:
 		allow(ActStart)
 	case MemberLost, OtherCluster:
-		v.allowReplace(allow)
-		forbid(ActRestartOthers, "quorum")
+		v.allowReplace(allow, forbid)
 	case MajorityLost, DataDamaged:
 		if _, waits := d.Waiting(); waits {
 			v.allowSearch(d, allow)
@@ -115,6 +114,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 func (v view) waysForward(d Diagnosis) (out []Advice) {
 	if command, source, ok := v.resolution(d); ok {
 		out = append(out, Advice{ActChoose, say.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
+	}
+	if member, ok := v.rebuildSource(d); ok {
+		out = append(out, Advice{ActRebuild, say.New("allow."+ActRebuild+".incomplete-wal", member)})
 	}
 	if d.Scenario == MajorityLost || d.Scenario == DataDamaged || d.Scenario == AllLost {
 		out = append(out, v.withNewerPages(d, d.waysBack())...)
@@ -236,7 +238,11 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 
 // allowReplace names who is replaced, and what to do about those that cannot be: their
 // machines were reset.
-func (v view) allowReplace(allow func(string, ...any)) {
+func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string, args ...any)) {
+	if !v.canAddMember() && !v.awaitsOthers() {
+		return // waysForward recommends a rebuild
+	}
+	forbid(ActRestartOthers, "quorum")
 	var here, reset []memberView
 	for _, m := range v.with(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster) {
 		if v.wasReset(m) {

@@ -47,7 +47,17 @@ func (v view) offerMembers(cs []Candidate) []Candidate {
 
 // MemberSources returns the data dir of every member as a source, for a restore that names
 // one which the diagnosis has no reason to list.
-func MemberSources(f cluster.Facts) []Candidate { return newView(f).offerMembers(nil) }
+func MemberSources(f cluster.Facts) []Candidate {
+	v := newView(f)
+	sources := v.offerMembers(nil)
+	for i, c := range sources {
+		if v.named(c.Member).state == StateServing { // in a conflict, the diagnosis lists it
+			unknown := cluster.Unknown[int64]("the cluster still takes writes")
+			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, say.New("candidate.chosen.quorum")
+		}
+	}
+	return sources
+}
 
 // doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
 // logs. All disks were then reverted, and other writes have replaced those in the snapshot.
@@ -129,7 +139,7 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 	if source.Kind != FromQuorum {
 		return RestoreCommand(source.ID), source, true
 	}
-	if onlyReplacements(d) && len(v.with(StateServing)) >= v.quorum {
+	if onlyReplacements(d) && len(v.with(StateServing)) >= v.quorum && v.canAddMember() {
 		return "salvor recover --source quorum", source, true
 	}
 	source, ok = d.survivorOn(source.Member)

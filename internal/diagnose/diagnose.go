@@ -24,7 +24,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Unjudged = v.unjudged()
 	d.Candidates = v.candidates()
 	v.doubtOtherLog(d.Candidates)
-	if _, two := v.twoHistories(); two || split(d.Findings) {
+	if _, two := v.twoHistories(); two || split(d.Findings) || v.dbsDisagree() {
 		doubtAll(d.Candidates)
 	}
 	v.loseReplacement(d.Candidates)

@@ -15,6 +15,9 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if command, _, ok := v.resolution(d); ok {
 		return command
 	}
+	if member, ok := v.rebuildSource(d); ok {
+		return RestoreCommand("survivor:" + member)
+	}
 	if c, ok := v.keepsMore(d); ok {
 		return "salvor recover --source " + cmdline.QuoteShell(c.ID)
 	}

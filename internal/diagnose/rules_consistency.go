@@ -106,7 +106,8 @@ func (v view) outvoted(m memberView, fs []Finding) bool {
 	// Equal hashes at the lowest revision say nothing about the revisions above it, and
 	// members with different logs may be unable to form a quorum once this one is stopped.
 	rest := slices.DeleteFunc(v.with(StateServing), func(o memberView) bool { return o.cfg.Name == m.cfg.Name })
-	return alone && shareOneLog(rest) && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
+	canReplace := shareOneLog(rest) && !slices.ContainsFunc(rest, hasIncompleteWAL)
+	return alone && canReplace && len(camps) == 2 && others >= v.quorum && others == len(v.members)-1
 }
 
 // camps groups the members by their hash at a revision where they differ. It compares each

@@ -59,6 +59,23 @@ func (v view) restoredApart(lacking []memberView) (fork, bool) {
 	return fork{}, false
 }
 
+// dbsDisagree reports whether members that lost their WALs have different revisions at one raft
+// index. They had diverged before, and no log is left to show it.
+func (v view) dbsDisagree() bool {
+	revisions := map[uint64]int64{}
+	for _, m := range v.members {
+		if !lostItsLog(m) {
+			continue
+		}
+		db := m.facts.Disk.Value.DB.Value
+		if revision, ok := revisions[db.ConsistentIndex]; ok && revision != db.Revision {
+			return true
+		}
+		revisions[db.ConsistentIndex] = db.Revision
+	}
+	return false
+}
+
 // akin tells that the logs of two members have a request in common.
 func akin(a, b memberView) bool {
 	for _, s := range a.facts.Disk.Value.Log.Value.Terms {

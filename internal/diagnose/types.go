@@ -341,7 +341,7 @@ type MemberState struct {
 	Host  string `json:"host"`
 	State State  `json:"state"`
 	// Outvoted is true if it serves other data than all the others, which are a quorum, share
-	// one raft log, and were not restored without it.
+	// one complete raft log, and were not restored without it.
 	Outvoted bool `json:"outvoted,omitempty"`
 	// OldPeerURLs are the peer URLs that the member list still has for a member that has moved.
 	OldPeerURLs []string `json:"oldPeerURLs,omitempty"`

@@ -28,6 +28,9 @@ func (b *builder) living() {
 		needs = b.forget(b.secure(needs))
 	}
 	needs = b.unlist(unlisted, needs)
+	if len(worst)+len(b.within(diagnose.StateLearner)) > 0 && b.err == nil {
+		b.err = b.checkCanAddMember()
+	}
 	for _, m := range worst {
 		if b.err == nil {
 			needs = b.replace(m, needs)
@@ -42,6 +45,17 @@ func (b *builder) living() {
 	if b.err == nil {
 		b.release(b.prove(b.expected(), needs), false)
 	}
+}
+
+// checkCanAddMember refuses a new voter if a possible leader has an incomplete raft log.
+func (b *builder) checkCanAddMember() error {
+	for _, m := range b.within(diagnose.StateServing) {
+		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
+			return fmt.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; rebuild all members with `%s`",
+				ErrRefused, m.Name, diagnose.RestoreCommand("survivor:"+m.Name))
+		}
+	}
+	return nil
 }
 
 // count takes stock of the voters that answer now.

@@ -17,6 +17,9 @@ var advice = map[string]entry{
 	"allow.rebuild-from-survivor.db": {
 		"Rebuild the cluster from the db of %[1]s, which goes furthest: to revision %[2]s.",
 		"用 %[1]s 的 db 重建集群：它最新，已到 revision %[2]s。"},
+	"allow.rebuild-from-survivor.incomplete-wal": {
+		"Rebuild all members from %[1]s. Replacing one member is not safe: it may receive only the raft log, which lacks data because a WAL was deleted or replaced.",
+		"用 %[1]s 的数据重建全部成员。只替换一个成员并不安全：新成员可能只收到 raft 日志，而 WAL 曾被删除或替换，日志中的数据不全。"},
 	"allow.restore-snapshot.further": {
 		"Or take %[1]s, which goes further, to revision %[2]s: `salvor recover --source %[1]s`. It is the better one unless the cluster was restored or made anew after it.",
 		"或者使用 %[1]s，它更新，已到 revision %[2]s：`salvor recover --source %[1]s`。除非此后恢复或重建过集群，否则它是更好的选择。"},

@@ -84,3 +84,14 @@ func TestIntegrationMemberStuckOnAnotherHistory(t *testing.T) {
 		})
 	}
 }
+
+// Without WALs, the members start a new raft log, and serve once it passes the index of their dbs.
+// A member that joins then replays only that log, so it would be almost empty.
+func TestIntegrationServingOnNewWALs(t *testing.T) {
+	if systemd.Inside(t) {
+		mistakes.Replay(t, startUnits(t), []mistakes.Step{
+			{Mistake: "delete the WAL", Members: []int{0, 1, 2}, AwaitServing: true},
+			{Mistake: "delete the data", Members: []int{2}},
+		})
+	}
+}

@@ -41,6 +41,8 @@ type Step struct {
 	// Down members are stopped while the others make the mistake, elect a leader and accept writes.
 	// They start again after the next step's mistake, or before the recovery.
 	Down []int
+	// AwaitServing waits until the members serve again by themselves, as when nobody notices in time.
+	AwaitServing bool
 }
 
 // Replay is Run with chosen mistakes.
@@ -61,6 +63,9 @@ func Replay(tb testing.TB, site Site, steps []Step) {
 		each(down, site.Start)
 		if down = s.Down; len(down) > 0 {
 			t.must(s.Members[0], "etcdctl get "+keyPrefix)
+		}
+		if s.AwaitServing {
+			each(s.Members, func(m int) { t.must(m, "etcdctl get "+keyPrefix) })
 		}
 		t.keepWorking()
 	}
