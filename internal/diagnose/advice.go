@@ -239,7 +239,7 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 // allowReplace names who is replaced, and what to do about those that cannot be: their
 // machines were reset.
 func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string, args ...any)) {
-	if !v.canAddMember() && !v.awaitsOthers() {
+	if v.joinIsUnsafe() {
 		return // waysForward recommends a rebuild
 	}
 	forbid(ActRestartOthers, "quorum")

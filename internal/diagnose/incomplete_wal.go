@@ -9,16 +9,23 @@ import "slices"
 // hasIncompleteWAL reports whether a member, as the leader, may send an incomplete raft log.
 func hasIncompleteWAL(m memberView) bool { return m.facts.Disk.Value.Log.Value.Incomplete }
 
-// canAddMember reports whether a new member would get all data, whichever member leads.
+// canAddMember reports whether no serving member is known to have an incomplete WAL.
 func (v view) canAddMember() bool {
 	return !slices.ContainsFunc(v.with(StateServing), hasIncompleteWAL)
+}
+
+// joinIsUnsafe reports whether a recovery would add a member that may miss data. A member on a
+// host that was reset is only removed.
+func (v view) joinIsUnsafe() bool {
+	toReplace := v.with(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster)
+	return !v.canAddMember() && len(slices.DeleteFunc(toReplace, v.wasReset)) > 0
 }
 
 // rebuildSource returns the member to rebuild from, if another has to be replaced and cannot be.
 // In a conflict, resolution chooses the source.
 func (v view) rebuildSource(d Diagnosis) (member string, ok bool) {
 	needsReplacement := d.Scenario == MemberLost || d.Scenario == OtherCluster
-	if !needsReplacement || v.awaitsOthers() || v.canAddMember() || v.conflicting(d.Findings) {
+	if !needsReplacement || !v.joinIsUnsafe() || v.conflicting(d.Findings) {
 		return "", false
 	}
 	for _, m := range v.with(StateServing) {

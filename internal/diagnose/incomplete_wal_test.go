@@ -35,7 +35,7 @@ func TestIncompleteWALTurnsAReplacementIntoARebuild(t *testing.T) {
 }
 
 func TestIncompleteWALMattersOnlyWhenAMemberWouldJoin(t *testing.T) {
-	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m3"), "reset": stories.Serving().Reset("m3")} {
+	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m3"), "reset": stories.Serving().Gone("m3").Reset("m3")} {
 		want := diagnose.Diagnose(w.Facts)
 		w.M("m2").Disk.Value.Log.Value.Incomplete = true
 		if got := diagnose.Diagnose(w.Facts); got.Next != want.Next || len(got.Allowed) != len(want.Allowed) {

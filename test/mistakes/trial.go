@@ -41,7 +41,7 @@ type Step struct {
 	// Down members are stopped while the others make the mistake, elect a leader and accept writes.
 	// They start again after the next step's mistake, or before the recovery.
 	Down []int
-	// AwaitServing waits until the members serve again by themselves, as when nobody notices in time.
+	// AwaitServing waits until the members serve again by themselves.
 	AwaitServing bool
 }
 
