@@ -56,6 +56,7 @@ func MemberSources(f cluster.Facts) []Candidate {
 			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, say.New("candidate.chosen.quorum")
 		}
 	}
+	v.countSeparateWrites(sources)
 	return sources
 }
 

@@ -222,6 +222,9 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 	if _, c := chosen(w); c.Kind != diagnose.FromQuorum || c.Loss.Separate != 7 {
 		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
 	}
+	if c := diagnose.MemberSources(w.Facts)[0]; c.Loss.Separate != 7 {
+		t.Errorf("a restore from %s loses %+v, want 7 separate writes", c.ID, c.Loss)
+	}
 }
 
 // Two disks went back in time and elected a leader, while m2 kept running.

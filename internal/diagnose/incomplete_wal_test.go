@@ -37,6 +37,9 @@ func TestIncompleteWALTurnsAReplacementIntoARebuild(t *testing.T) {
 func TestIncompleteWALMattersOnlyWhenAMemberWouldJoin(t *testing.T) {
 	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m3"), "reset": stories.Serving().Gone("m3").Reset("m3")} {
 		want := diagnose.Diagnose(w.Facts)
+		if want.Scenario == diagnose.Healthy {
+			t.Fatalf("%s: the fixture needs no recovery", name)
+		}
 		w.M("m2").Disk.Value.Log.Value.Incomplete = true
 		if got := diagnose.Diagnose(w.Facts); got.Next != want.Next || len(got.Allowed) != len(want.Allowed) {
 			t.Errorf("%s: got %q and %v, want %q and %v", name, got.Next, got.Allowed, want.Next, want.Allowed)
@@ -45,14 +48,26 @@ func TestIncompleteWALMattersOnlyWhenAMemberWouldJoin(t *testing.T) {
 }
 
 func TestDBsThatDisagreeProveNothing(t *testing.T) {
-	for behind, want := range map[int64]bool{0: true, 17: false} {
+	for name, c := range map[string]struct {
+		fewerEntries  uint64
+		moreRevisions int64
+		proven        bool
+	}{
+		"equal":                               {0, 0, true},
+		"behind in both":                      {1, -1, true},
+		"behind by an entry that is no write": {1, 0, true},
+		"another revision at one index":       {0, -17, false},
+		"more writes in fewer entries":        {1, 17, false},
+	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		for _, name := range []string{"m1", "m2", "m3"} {
 			w.M(name).Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageBehind}}
 		}
-		w.M("m3").Disk.Value.DB.Value.Revision -= behind
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Loss.Proven != want {
-			t.Errorf("m3 is %d revisions behind at the same index: proven is %t, want %t", behind, c.Loss.Proven, want)
+		db := &w.M("m3").Disk.Value.DB.Value
+		db.ConsistentIndex -= c.fewerEntries
+		db.Revision += c.moreRevisions
+		if source, _ := diagnose.Diagnose(w.Facts).Chosen(); source.Loss.Proven != c.proven {
+			t.Errorf("%s: proven is %t, want %t", name, source.Loss.Proven, c.proven)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if d.Scenario == Stopped && v.perhapsSlow() || v.mayBeReconnecting(d) {
 		return "salvor diagnose" // again, before anything is restarted
 	}
-	if d.Scenario == Degraded && v.alive && (forceIsAll(d.Findings) || v.onlyLearners() && !ailing(d.Findings)) {
+	if onlyForceFlag := d.Scenario == Degraded && v.alive && forceIsAll(d.Findings); onlyForceFlag || v.needsPromotion(d) {
 		return "salvor recover"
 	}
 	if d.Scenario == MemberLost && v.awaitsOthers() {
@@ -76,6 +76,11 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 		return "salvor diagnose --verbose"
 	}
 	return "salvor explain " + string(d.Cause.Code)
+}
+
+// needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
+func (v view) needsPromotion(d Diagnosis) bool {
+	return d.Scenario == Degraded && v.alive && v.onlyLearners() && !ailing(d.Findings)
 }
 
 // lookAgain is the command that sees a snapshot which could not be read.

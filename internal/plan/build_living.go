@@ -51,8 +51,8 @@ func (b *builder) living() {
 func (b *builder) checkCanAddMember() error {
 	for _, m := range b.within(diagnose.StateServing) {
 		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
-			return fmt.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; rebuild all members with `%s`",
-				ErrRefused, m.Name, diagnose.RestoreCommand("survivor:"+m.Name))
+			return fmt.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; all members have to be rebuilt: run `%s`",
+				ErrRefused, m.Name, diagnose.RebuildCommand(b.facts, b.diag))
 		}
 	}
 	return nil

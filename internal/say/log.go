@@ -53,8 +53,8 @@ var logs = map[string]entry{
 		"Warning: the identity in salvor.yaml was not updated: %[1]s. `salvor init --new-cluster` tries again.",
 		"警告：salvor.yaml 中的集群标识未更新：%[1]s。可用 `salvor init --new-cluster` 重试。"},
 	"warning.rewind": {
-		"The whole cluster goes back to %[1]s: every write since is undone, in all namespaces. `salvor undelete` brings single objects back and undoes nothing.",
-		"整个集群将回到 %[1]s：此后所有命名空间的写入都会被撤销。若只需找回个别对象，请用 `salvor undelete`，它不会撤销任何写入。"},
+		"The whole cluster goes back to this source, dated %[1]s: every write that the source does not contain is undone, in all namespaces. `salvor undelete` brings single objects back and undoes nothing.",
+		"整个集群将回到此数据源（时间为 %[1]s）：所有命名空间中，数据源未包含的写入都会被撤销。若只需找回个别对象，请用 `salvor undelete`，它不会撤销任何写入。"},
 
 	"timeline.reach":         {"Any moment from %[1]s to %[2]s %[3]s can be recovered.", "可恢复到 %[1]s 至 %[2]s（%[3]s）之间的任意时刻。"},
 	"timeline.read":          {"Writes since %[2]s: %[1]s.", "自 %[2]s 起共有 %[1]s 次写入。"},
