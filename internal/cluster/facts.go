@@ -81,6 +81,9 @@ type MemberFacts struct {
 	Disk Known[DataDir] `json:"disk"`
 	// Live is what it says while it runs.
 	Live Known[LiveMember] `json:"live"`
+	// HashComparison is set if the member failed etcd's corruption check and the serving members
+	// differ from each other.
+	HashComparison *HashComparison `json:"hashComparison,omitempty"`
 	// Certificates lie on disk or were served; see Certificate.Source.
 	Certificates []Known[Certificate] `json:"certificates,omitempty"`
 	// Space is the file system of the data dir, WALSpace that of a WAL dir of

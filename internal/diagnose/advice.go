@@ -55,7 +55,9 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	allowed = v.waysForward(d)
 	switch d.Scenario {
 	case Stopped:
-		allow(ActStart)
+		if _, cannotStart := v.tieBreaker(); !cannotStart {
+			allow(ActStart)
+		}
 	case MemberLost, OtherCluster:
 		v.allowReplace(allow, forbid)
 	case MajorityLost, DataDamaged:

@@ -161,6 +161,10 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 			return RestoreCommand(source.ID), source, ok
 		}
 	}
+	if m, found := v.tieBreaker(); found {
+		source, ok = d.survivorOn(m.facts.HashComparison.Same[0])
+		return RestoreCommand(source.ID), source, ok
+	}
 	return "", source, false
 }
 

@@ -40,7 +40,7 @@ func (v view) summary(d Diagnosis) say.Text {
 	case AllLost, Healthy:
 		return say.New("scenario."+string(s), len(v.members))
 	case Stopped:
-		return say.New("scenario.stopped", len(v.with(StateServing, StateNoQuorum)), v.voters)
+		return v.summaryOfStopped()
 	case MajorityLost, MemberLost:
 		if s == MajorityLost && len(v.ghosts) > 0 {
 			return say.New("scenario.never-started", strings.Join(called(v.ghosts...), ", "), names(v.with(StateLost, StateDamaged, StateRemoved, StateReverted)))
@@ -120,4 +120,12 @@ func (v view) onlyLearners() bool {
 // explains tells that a finding is behind a critical one.
 func explains(fs []Finding, f Finding) bool {
 	return slices.ContainsFunc(fs, func(o Finding) bool { return o.Severity == Critical && slices.Contains(o.CausedBy, f.Code) })
+}
+
+func (v view) summaryOfStopped() say.Text {
+	if m, ok := v.tieBreaker(); ok {
+		c := m.facts.HashComparison
+		return say.New("scenario.damaged-peer", m.cfg.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
+	}
+	return say.New("scenario.stopped", len(v.with(StateServing, StateNoQuorum)), v.voters)
 }

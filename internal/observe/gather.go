@@ -58,6 +58,7 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Reached, now time.T
 	more.Go(func() { compare(ctx, cfg, hosts, &f) })
 	more.Go(func() { hashes(ctx, cfg, hosts, &f, wanted) })
 	more.Wait()
+	compareStoppedHashes(ctx, cfg, hosts, &f)
 	return f
 }
 

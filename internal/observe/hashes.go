@@ -53,6 +53,9 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 	if members < 2 {
 		return
 	}
+	if wanted == HashSmall && anyStoppedByCorruptionCheck(f) {
+		wanted = HashAll // the repair depends on whether the serving members agree
+	}
 	skipped := wanted.skipped(largest)
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()

@@ -22,6 +22,10 @@ func bad() []diagnose.State {
 func (b *builder) living() {
 	b.keepIdentity()
 	b.count()
+	if err := b.checkCanStart(); err != nil {
+		b.err = err
+		return
+	}
 	needs := b.readdressLiving(b.startAll(b.correctStartups()))
 	worst, unlisted := b.parted(b.order(append(b.within(bad()...), b.condemned()...)))
 	if len(worst)+len(unlisted)+len(b.failedJoins()) > 0 && b.err == nil {
@@ -112,24 +116,6 @@ func (b *builder) condemned() []cluster.Member {
 		out = append(out, m)
 	}
 	return out
-}
-
-func (b *builder) isCondemned(m cluster.Member) bool {
-	h, ok := b.facts.Host(m.Host)
-	if !ok || !b.alive() {
-		return false
-	}
-	for _, l := range h.Node.Logs {
-		if l.Component != "etcd" || l.Member != m.Name && l.Member != "" {
-			continue
-		}
-		for _, s := range l.Signs.Value {
-			if s.Cause == cluster.SaidCorrupt {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // startInTurn starts members one after the other, each when the one before

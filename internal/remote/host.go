@@ -163,6 +163,12 @@ func (h *Host) Changes(ctx context.Context, cfg cluster.Config, since []int64) (
 	return out, err
 }
 
+// HashDB returns the hash of a stopped member's db at its newest revision.
+func (h *Host) HashDB(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.HashKV], error) {
+	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, HashDB: true})
+	return a.Hash, err
+}
+
 // HashAt asks a live member of the host for its hash at a revision.
 func (h *Host) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
 	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, HashAt: revision})

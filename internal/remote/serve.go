@@ -108,6 +108,10 @@ func probe(ctx context.Context, p probeParams, _ func(host.Progress)) (any, erro
 	if p.Files {
 		return ProbeAnswer{Files: cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir))}, nil
 	}
+	if p.HashDB {
+		h, err := datadir.HashKVOf(ctx, m.DB(), 0)
+		return ProbeAnswer{Hash: cluster.From(cluster.HashKV{Revision: h.Revision, CompactRevision: h.CompactRevision, Hash: h.Hash}, err)}, nil
+	}
 	if p.Live {
 		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.On(m.Host).Client, p.Config.Members...)}, nil
 	}

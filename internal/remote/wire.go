@@ -67,6 +67,8 @@ type ProbeRequest struct {
 	Member string `json:"member"`
 	// HashAt is the revision of the HashKV wanted; 0 asks for none.
 	HashAt int64 `json:"hashAt,omitempty"`
+	// HashDB asks for the hash of a stopped member's db.
+	HashDB bool `json:"hashDB,omitempty"`
 	// ContentAt is the revision of the content wanted; 0 asks for none.
 	ContentAt int64 `json:"contentAt,omitempty"`
 	// WatchFrom is a revision from which a watch is tried; 0 tries none.

@@ -200,6 +200,7 @@ func (b *bench) init(machines ...string) {
 type diagnosis struct {
 	Scenario string              `json:"scenario"`
 	Summary  struct{ En string } `json:"summary"`
+	Next     string              `json:"next"`
 	Level    struct {
 		Data string `json:"data"`
 	} `json:"level"`

@@ -110,15 +110,17 @@ func TestPowerCut(t *testing.T) {
 	if _, said, err := b.try("salvor", "recover", "--yes", "--accept-loss", "unknown"); err == nil {
 		b.split(begin)
 	} else {
-		// A flipped value shows only when etcd compares it with its peers': then
-		// the member does not start, and the next look knows. Where etcd does not
-		// compare, Salvor does, and asks whose data counts.
+		// The flipped value shows only when members are compared. The repair then depends on
+		// the order in which they started, so the test runs the command that Salvor prints.
 		t.Logf("the first attempt: %v: %s", err, last(said, 3))
-		var source []string
-		if strings.Contains(said, "--source quorum") {
-			source = []string{"--source", "quorum"}
+		next := b.diagnose().Next
+		args, ok := strings.CutPrefix(next, "salvor ")
+		if !ok {
+			t.Fatalf("next is %q, want a salvor command", next)
 		}
-		b.recover(source...)
+		begin = time.Now()
+		b.run("salvor", append(strings.Fields(args), "--yes", "--accept-loss", "unknown")...)
+		b.split(begin)
 	}
 	b.whole()
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -13,10 +14,7 @@ func TestIntegrationOutvotedMember(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
-	path := filepath.Join(l.node("m1").dataDir, "member", "snap", "db")
-	b, err := os.ReadFile(path)
-	must(t, err)
-	must(t, os.WriteFile(path, bytes.ReplaceAll(b, []byte("\x06before"), []byte("\x06BEFORE")), 0o600))
+	l.corruptValues("m1")
 	l.start(l.names()...)
 	l.ready(l.names()...)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, "different data", "--hash --source quorum")
@@ -27,7 +25,42 @@ func TestIntegrationOutvotedMember(t *testing.T) {
 	if err != nil || len(aside) != 1 {
 		t.Fatalf("what m1 had is kept in %v, %v", aside, err)
 	}
-	if b, err = os.ReadFile(aside[0]); err != nil || !bytes.Contains(b, []byte("BEFORE")) {
+	if b, err := os.ReadFile(aside[0]); err != nil || !bytes.Contains(b, []byte("BEFORE")) {
 		t.Errorf("its own value is not in what was kept: %v", err)
 	}
+}
+
+// The damaged member already serves, so etcd stops the intact member that starts last.
+func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
+	t.Parallel()
+	l := labOf(t, 3)
+	l.node("m3").corruptCheck = true
+	l.write()
+	l.corruptValues("m1")
+	l.start("m1", "m2")
+	l.ready("m1", "m2")
+	l.put("m2", "later", 1)
+	l.start("m3")
+	l.eventually(func() bool { return strings.Contains(l.tail("m3"), "data inconsistency") && len(l.pids("m3")) == 0 },
+		func() string { return "m3 has not failed the check: " + l.tail("m3") })
+
+	l.salvor(append([]string{"recover", "--accept-loss", "unknown"}, unhurried()...)...).want(t, 3, "salvor restore survivor:m2")
+	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
+	l.holdsAll()
+	for _, name := range l.names() {
+		db, err := os.ReadFile(filepath.Join(l.node(name).dataDir, "member", "snap", "db"))
+		must(t, err)
+		if bytes.Contains(db, []byte("BEFORE")) || !l.has(name, "later", 0) {
+			t.Errorf("%s has the damaged values, or lacks the last write", name)
+		}
+	}
+}
+
+// corruptValues changes values in a stopped member's db and leaves its structure valid.
+func (l *lab) corruptValues(name string) {
+	l.t.Helper()
+	path := filepath.Join(l.node(name).dataDir, "member", "snap", "db")
+	b, err := os.ReadFile(path)
+	must(l.t, err)
+	must(l.t, os.WriteFile(path, bytes.ReplaceAll(b, []byte("\x06before"), []byte("\x06BEFORE")), 0o600))
 }

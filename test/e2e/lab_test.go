@@ -37,6 +37,8 @@ type node struct {
 	listen    [2]int // client and peer, when quiet
 	gone      bool   // not in salvor.yaml
 	fresh     string // initial cluster, when not that of the lab
+	// corruptCheck compares the member's data with its peers' at the start, as kubeadm configures it.
+	corruptCheck bool
 }
 
 func (n *node) clientURL() string { return local(n.client) }
@@ -191,6 +193,9 @@ func (l *lab) writeEtcd(n *node) {
 		"client-transport-security": security, "peer-transport-security": security,
 		"log-level": "warn", "log-outputs": []string{"stderr"}, "enable-grpc-gateway": false,
 		"unsafe-no-fsync": true, // processes are killed here, machines are not
+	}
+	if n.corruptCheck {
+		doc["feature-gates"] = "InitialCorruptCheck=true"
 	}
 	if l.usual {
 		for _, own := range []string{"heartbeat-interval", "election-timeout", "unsafe-no-fsync"} {
