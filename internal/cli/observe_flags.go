@@ -28,7 +28,7 @@ type observeFlags struct {
 
 func (s *observeFlags) addFlags(c *cobra.Command) {
 	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultBudget, "how long a look at all machines may take; more for very large data dirs")
-	c.Flags().BoolVar(&s.hash, "hash", false, "compare the members' data by hash however large it is (without it only up to 256 MiB); DANGER: each member in turn takes no writes meanwhile, for seconds where it has gigabytes")
+	c.Flags().BoolVar(&s.hash, "hash", false, "compare the members' data by hash however large it is (without it only up to 256 MiB, unless a member has failed etcd's corruption check); DANGER: each member in turn takes no writes meanwhile, for seconds where it has gigabytes")
 	c.Flags().StringSliceVar(&s.gone, "gone", nil, "machines that, with their disks, will never come back: what lay there counts as lost instead of unknown (you answer for that)")
 	c.Flags().StringSliceVar(&s.moves, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
 	c.Flags().StringArrayVar(&s.vault.targets, "target", nil, "look for backups on this target (written as for salvor vault), in the place of those of salvor.yaml; may be repeated")

@@ -16,7 +16,7 @@ type Hashes string
 // The choices.
 const (
 	// HashSmall asks when the data of every member is small enough for nobody
-	// to notice.
+	// to notice, or when a member has failed etcd's corruption check.
 	HashSmall Hashes = "small"
 	// HashAll asks in any case.
 	HashAll Hashes = "all"
