@@ -2,8 +2,8 @@ package diagnose
 
 import "slices"
 
-// tieBreaker returns a stopped member whose db matches some serving members and not the others,
-// and gives the former a majority. etcd does not let it start while the others serve.
+// tieBreaker returns a stopped member that forms a majority with the serving members that match
+// its db. It cannot start while a member with different data serves.
 func (v view) tieBreaker() (memberView, bool) {
 	for _, m := range v.with(StateStopped, StateStuck) {
 		if c := m.facts.HashComparison; c != nil && len(c.Different) > 0 && len(c.Same)+1 >= v.quorum && v.stillAgree(c.Same) {

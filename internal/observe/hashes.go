@@ -16,7 +16,7 @@ type Hashes string
 // The choices.
 const (
 	// HashSmall asks when the data of every member is small enough for nobody
-	// to notice, or when a member has failed etcd's corruption check.
+	// to notice, or when a member has failed etcd's corruption check. The zero value means the same.
 	HashSmall Hashes = "small"
 	// HashAll asks in any case.
 	HashAll Hashes = "all"
@@ -53,7 +53,7 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 	if members < 2 {
 		return
 	}
-	if wanted == HashSmall && anyStoppedByCorruptionCheck(f) {
+	if wanted != HashNone && anyStoppedByCorruptionCheck(f) {
 		wanted = HashAll // the repair depends on whether the serving members agree
 	}
 	skipped := wanted.skipped(largest)

@@ -31,6 +31,7 @@ func TestLargeMembersAreComparedAfterAFailedCorruptionCheck(t *testing.T) {
 	}{
 		"m2 is damaged":      {damaged, intact, HashSmall, &cluster.HashComparison{Same: []string{"m1"}, Different: []string{"m2"}}},
 		"m3 is damaged":      {intact, damaged, HashSmall, nil},
+		"the default":        {damaged, intact, "", &cluster.HashComparison{Same: []string{"m1"}, Different: []string{"m2"}}},
 		"another compaction": {damaged, cluster.HashKV{Hash: 1, CompactRevision: -1}, HashSmall, &cluster.HashComparison{}},
 		"hashes are off":     {damaged, intact, HashNone, nil},
 	} {

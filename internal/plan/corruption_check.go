@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/diagnose"
 )
 
-// isCondemned reports whether a member failed etcd's corruption check through its own fault. If the
-// serving members differ from each other, the check alone does not show that. Replacing an intact
+// isCondemned reports whether a member is replaced because it failed etcd's corruption check. If the
+// serving members differ from each other, one of them may be the damaged one. Replacing an intact
 // member could then copy the damaged data and give it a majority.
 func (b *builder) isCondemned(m cluster.Member) bool {
 	if !b.alive() || !b.facts.FailedCorruptionCheck(m) {

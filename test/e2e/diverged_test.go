@@ -30,9 +30,9 @@ func TestIntegrationOutvotedMember(t *testing.T) {
 	}
 }
 
-// The damaged member already serves, so etcd stops the intact member that starts last.
-func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
-	t.Parallel()
+// labWithFailedCheck returns a cluster where the damaged m1 serves, so etcd has stopped the intact m3.
+func labWithFailedCheck(t *testing.T) *lab {
+	t.Helper()
 	l := labOf(t, 3)
 	l.node("m3").corruptCheck = true
 	l.write()
@@ -43,7 +43,26 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 	l.start("m3")
 	l.eventually(func() bool { return strings.Contains(l.tail("m3"), "data inconsistency") && len(l.pids("m3")) == 0 },
 		func() string { return "m3 has not failed the check: " + l.tail("m3") })
+	return l
+}
 
+func TestIntegrationCorruptionCheckPassesAfterACompaction(t *testing.T) {
+	t.Parallel()
+	l := labWithFailedCheck(t)
+	l.compact("m2")
+	l.put("m2", "compacted", 1)
+	// m3 starts on its own data. Verification then finds that m1 differs.
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 13, "salvor diagnose --hash")
+	if aside, err := filepath.Glob(l.node("m3").dataDir + ".salvor-*"); err != nil || len(aside) > 0 {
+		t.Errorf("m3 was replaced: %v, %v", aside, err)
+	}
+	l.salvor("recover", "--accept-loss", "unknown", "--hash", "--source", "quorum").want(t, 0, "Stop m1", "Recovered and verified")
+	l.holdsAll()
+}
+
+func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
+	t.Parallel()
+	l := labWithFailedCheck(t)
 	l.salvor(append([]string{"recover", "--accept-loss", "unknown"}, unhurried()...)...).want(t, 3, "salvor restore survivor:m2")
 	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.holdsAll()
