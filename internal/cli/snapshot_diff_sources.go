@@ -54,13 +54,16 @@ func streamOf(s *objects.Source, prefix string, served bool) gap.Stream {
 	return func(ctx context.Context, visit func(gap.Object) error) error {
 		return s.Each(ctx, prefix, func(o objects.Object) error {
 			value := o.Stored
+			if served {
+				o.Checksum = 0 // a tarball does not contain the bytes that etcd stores
+			}
 			if served && o.Unreadable == nil {
 				var err error
 				if value, err = asServed(o); err != nil {
 					return err
 				}
 			}
-			return visit(gap.Object{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable})
+			return visit(gap.Object{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 		})
 	}
 }

@@ -8,7 +8,7 @@
 //
 //	before := func(ctx context.Context, visit func(gap.Object) error) error {
 //		return backup.Each(ctx, "", func(o objects.Object) error {
-//			return visit(gap.Object{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable})
+//			return visit(gap.Object{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 //		})
 //	}
 //	csv := gap.NewCSV(file)
@@ -32,8 +32,10 @@ type Object struct {
 	// CreateRevision is 0 where a source knows none.
 	CreateRevision, ModRevision, Version, Lease int64
 	// Unreadable says why there is no value. Such an object is the same on both sides
-	// if its revisions are.
+	// if its revisions and checksums are.
 	Unreadable error
+	// Checksum is the checksum of the value as etcd stores it, or 0 if that is unknown.
+	Checksum uint32
 }
 
 // Stream visits objects in ascending byte order of their keys. They are valid during
@@ -85,7 +87,8 @@ func meet(a, b *Object) (k Kind, same bool) {
 		return Changed, false
 	}
 	if a.Unreadable != nil || b.Unreadable != nil {
-		return Changed, a.ModRevision == b.ModRevision
+		otherBytes := a.Checksum != b.Checksum && a.Checksum != 0 && b.Checksum != 0
+		return Changed, a.ModRevision == b.ModRevision && !otherBytes
 	}
 	return Changed, bytes.Equal(a.Value, b.Value)
 }

@@ -137,6 +137,31 @@ func TestUnreadableObjects(t *testing.T) {
 	}
 }
 
+func TestUnreadableObjectsAreComparedByChecksum(t *testing.T) {
+	for _, c := range []struct {
+		a, b    uint32
+		changes int
+	}{{1, 1, 0}, {1, 2, 1}, {0, 2, 0}, {1, 0, 0}} {
+		intact, damaged := object("/registry/configmaps/a/c", "{}", 5), object("/registry/configmaps/a/c", "", 5)
+		intact.Checksum, damaged.Checksum, damaged.Unreadable = c.a, c.b, errors.New("invalid protobuf")
+		if got := compare(t, stream(intact), stream(damaged)); len(got) != c.changes {
+			t.Errorf("checksums %d and %d: got %+v, want %d changes", c.a, c.b, got, c.changes)
+		}
+	}
+}
+
+func TestTextMarksOnlyRecreatedObjects(t *testing.T) {
+	for created, want := range map[int64]bool{1: false, 2: true} {
+		after := deployment(t, 2, "web:2")
+		after.CreateRevision = created
+		var text strings.Builder
+		err := gap.NewText(&text).Change(compare(t, stream(deployment(t, 1, "web:1")), stream(after))[0])
+		if err != nil || strings.Contains(text.String(), "created anew") != want {
+			t.Errorf("created at revision %d: got %q, %v", created, text.String(), err)
+		}
+	}
+}
+
 // A stream that breaks off or is out of order must not make objects look deleted.
 func TestBrokenStreams(t *testing.T) {
 	whole := stream(object("a", "", 1), object("b", "", 1), object("c", "", 1))

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"bytes"
+	"hash/crc32"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube"
@@ -25,6 +26,8 @@ type Object struct {
 	Stored []byte
 	// Unreadable says why Stored is empty: the object has a name and nothing else.
 	Unreadable error
+	// Checksum is the CRC-32 of the value before decryption.
+	Checksum uint32
 }
 
 // Read makes an object of a key and a value, such as a watch or a log gives them.
@@ -39,7 +42,7 @@ func read(key string, value []byte, created, modified int64, decrypt func(key st
 	if !ok {
 		return o, false
 	}
-	o.Created, o.Modified = created, modified
+	o.Created, o.Modified, o.Checksum = created, modified, crc32.ChecksumIEEE(value)
 	if bytes.HasPrefix(value, []byte("k8s:enc:")) {
 		if value, o.Unreadable = decrypt(key, value); o.Unreadable != nil {
 			return o, true
