@@ -17,15 +17,21 @@ import (
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
+// loadLab returns the existing lab, and a builder that reports its progress to stderr.
+func loadLab(stderr io.Writer) (*state.Lab, *build.Builder, error) {
+	lab, err := state.Load()
+	if err != nil {
+		return nil, nil, err
+	}
+	b, err := build.New(tell.New(stderr))
+	return lab, b, err
+}
+
 func status(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) > 0 {
 		return fmt.Errorf("%w: status takes no arguments", errUsage)
 	}
-	lab, err := state.Load()
-	if err != nil {
-		return err
-	}
-	b, err := build.New(tell.New(stderr))
+	lab, b, err := loadLab(stderr)
 	if err != nil {
 		return err
 	}
@@ -92,10 +98,7 @@ func ssh(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 }
 
 func kubectl(ctx context.Context, args []string, stdout, stderr io.Writer) error {
-	if _, err := state.Load(); err != nil {
-		return err
-	}
-	b, err := build.New(tell.New(stderr))
+	_, b, err := loadLab(stderr)
 	if err != nil {
 		return err
 	}

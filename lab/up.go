@@ -81,11 +81,7 @@ func reset(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) > 0 {
 		return fmt.Errorf("%w: reset takes no arguments", errUsage)
 	}
-	lab, err := state.Load()
-	if err != nil {
-		return err
-	}
-	b, err := build.New(tell.New(stderr))
+	lab, b, err := loadLab(stderr)
 	if err != nil {
 		return err
 	}
