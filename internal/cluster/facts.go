@@ -82,7 +82,7 @@ type MemberFacts struct {
 	// Live is what it says while it runs.
 	Live Known[LiveMember] `json:"live"`
 	// HashComparison is set if the member failed etcd's corruption check and the serving members
-	// differ from each other.
+	// differ from each other or could not be hashed.
 	HashComparison *HashComparison `json:"hashComparison,omitempty"`
 	// Certificates lie on disk or were served; see Certificate.Source.
 	Certificates []Known[Certificate] `json:"certificates,omitempty"`

@@ -9,6 +9,8 @@ type HashComparison struct {
 	Same []string `json:"same,omitempty"`
 	// Different lists the members that have another hash.
 	Different []string `json:"different,omitempty"`
+	// Error says why the comparison did not finish, such as a timeout.
+	Error string `json:"error,omitempty"`
 }
 
 // FailedCorruptionCheck reports whether a member's log says that its data differs from a peer's.

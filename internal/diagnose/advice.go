@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/cmdline"
 	"github.com/salvor-project/salvor/internal/say"
 )
 
@@ -55,7 +56,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	allowed = v.waysForward(d)
 	switch d.Scenario {
 	case Stopped:
-		if _, cannotStart := v.tieBreaker(); !cannotStart {
+		if _, cannotStart := v.tieBreaker(); !cannotStart && !v.operatorMustChoose(d) {
 			allow(ActStart)
 		}
 	case MemberLost, OtherCluster:
@@ -116,6 +117,11 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 func (v view) waysForward(d Diagnosis) (out []Advice) {
 	if command, source, ok := v.resolution(d); ok {
 		out = append(out, Advice{ActChoose, say.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
+	}
+	if v.operatorMustChoose(d) {
+		tied := v.tiedMembers()
+		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
+		out = append(out, Advice{ActChoose, say.New("allow."+ActChoose+".tie", RebuildChoices(tied), a, b)})
 	}
 	if member, ok := v.rebuildSource(d); ok {
 		out = append(out, Advice{ActRebuild, say.New("allow."+ActRebuild+".incomplete-wal", member)})
@@ -242,7 +248,7 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 // machines were reset.
 func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string, args ...any)) {
 	if v.joinIsUnsafe() {
-		return // waysForward recommends a rebuild
+		return // only a rebuild is safe
 	}
 	forbid(ActRestartOthers, "quorum")
 	var here, reset []memberView

@@ -116,6 +116,10 @@ func choose(cs []Candidate, chosen int) {
 				c.Why = say.New("candidate.level", c.LastTerm, c.LastIndex)
 				continue
 			}
+			if b.position().less(c.position()) { // see preferUnreverted
+				c.Why, cs[chosen].Why = say.New("candidate.reverted-log"), say.New("candidate.chosen.unreverted")
+				continue
+			}
 			c.Why = say.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
 		case c.stored() && cs[chosen].stored():
 			c.Why = say.New("candidate.older", cs[chosen].place())

@@ -21,10 +21,29 @@ func (v view) survivors() []Candidate {
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool { return out[i].betterThan(out[j]) })
+	v.preferUnreverted(out)
 	for i := range out {
 		v.weigh(&out[i], i > 0)
 	}
 	return out
+}
+
+// preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
+// elect each other, so a later term in their logs does not mean that they have all committed writes.
+func (v view) preferUnreverted(sorted []Candidate) {
+	if _, forked := v.twoHistories(); forked {
+		return // the operator chooses; see resolution
+	}
+	reverted, _ := v.findReverted()
+	isReverted := func(c Candidate) bool {
+		return slices.ContainsFunc(reverted, func(m memberView) bool { return m.cfg.Name == c.Member })
+	}
+	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
+	if i > 0 && v.compareMemberWrites(sorted[i], sorted[0]) > 0 {
+		best := sorted[i]
+		copy(sorted[1:], sorted[:i])
+		sorted[0] = best
+	}
 }
 
 // weigh holds a survivor against the highest revision that anything outside

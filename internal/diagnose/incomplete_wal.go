@@ -18,11 +18,11 @@ func (v view) canAddMember() bool {
 	return !slices.ContainsFunc(v.with(StateServing), hasIncompleteWAL)
 }
 
-// joinIsUnsafe reports whether a recovery would add a voter that may miss data. A member on a
-// host that was reset is only removed.
+// joinIsUnsafe reports whether a recovery would add a voter that may get incomplete or damaged data.
+// A member on a host that was reset is only removed.
 func (v view) joinIsUnsafe() bool {
 	joining := v.with(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster, StateLearner)
-	return !v.canAddMember() && len(slices.DeleteFunc(joining, v.wasReset)) > 0
+	return (!v.canAddMember() || len(v.tiedMembers()) > 0) && len(slices.DeleteFunc(joining, v.wasReset)) > 0
 }
 
 // rebuildSource returns the member to rebuild from, if another has to join and cannot.

@@ -15,6 +15,9 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if command, _, ok := v.resolution(d); ok {
 		return command
 	}
+	if v.operatorMustChoose(d) {
+		return "salvor explain " + string(Diverged)
+	}
 	if member, ok := v.rebuildSource(d); ok {
 		return RestoreCommand("survivor:" + member)
 	}
@@ -50,23 +53,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
 		return "salvor recover"
 	case AllLost:
-		_, waits := d.Waiting()
-		if _, packed := v.packed(); waits || packed && d.Level.Data == DUnknown {
-			return d.lookAgain()
-		}
-		if d.Level.Data == DUnknown && v.vaultHides() {
-			return "salvor vault ls"
-		}
-		if d.Level.Data == DUnknown {
-			return "salvor diagnose --verbose"
-		}
-		if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
-			return "salvor recover --source " + c.ID
-		}
-		if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
-			return RestoreCommand(c.ID)
-		}
-		return "salvor plan"
+		return v.nextAfterTotalLoss(d)
 	case CertsExpired:
 		return "salvor certs renew"
 	case Unreachable:
@@ -76,6 +63,27 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 		return "salvor diagnose --verbose"
 	}
 	return "salvor explain " + string(d.Cause.Code)
+}
+
+// nextAfterTotalLoss returns the next command when no member has usable data.
+func (v view) nextAfterTotalLoss(d Diagnosis) string {
+	_, waits := d.Waiting()
+	if _, packed := v.packed(); waits || packed && d.Level.Data == DUnknown {
+		return d.lookAgain()
+	}
+	if d.Level.Data == DUnknown && v.vaultHides() {
+		return "salvor vault ls"
+	}
+	if d.Level.Data == DUnknown {
+		return "salvor diagnose --verbose"
+	}
+	if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
+		return "salvor recover --source " + c.ID
+	}
+	if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
+		return RestoreCommand(c.ID)
+	}
+	return "salvor plan"
 }
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.

@@ -73,22 +73,8 @@ func TestReverted(t *testing.T) {
 
 // five are five stopped members.
 func five() *stories.World {
-	w := stories.Serving().Dead("m1", "m2", "m3")
-	list := w.M("m1").Disk.Value.DB.Value.Members
-	for _, n := range []string{"m4", "m5"} {
-		list = append(list, cluster.MemberEntry{ID: cluster.ID(n[1]), Name: n, PeerURLs: []string{"https://" + n + ":2380"}})
-		host, member, facts := w.Facts.Hosts[0], w.Facts.Config.Members[0], w.Facts.Hosts[0].Members[0]
-		host.Name, member.Name, member.Host, facts.Name = "h"+n, n, "h"+n, n
-		member.PeerURLs = []string{"https://" + n + ":2380"}
-		facts.Disk.Value.MemberID = cluster.Is(cluster.ID(n[1]))
-		host.Members = []cluster.MemberFacts{facts}
-		w.Facts.Hosts, w.Facts.Config.Members = append(w.Facts.Hosts, host), append(w.Facts.Config.Members, member)
-		w.Facts.Config.Hosts = append(w.Facts.Config.Hosts, cluster.Host{Name: "h" + n, Via: cluster.ViaLocal})
-	}
-	for i := range w.Facts.Hosts {
-		w.Facts.Hosts[i].Members[0].Disk.Value.DB.Value.Members = list
-	}
-	return w
+	names := []string{"m1", "m2", "m3", "m4", "m5"}
+	return stories.ServingMembers(names...).Dead(names...)
 }
 
 // TestRevertedOfFive: two disks of five hide nothing that the others do not have; a
@@ -113,4 +99,33 @@ func TestRevertedOfFive(t *testing.T) {
 // backedUp puts one backup into the vault.
 func backedUp(w *stories.World, revision int64, of cluster.ID) {
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-time.Hour), Revision: revision, ClusterID: of.String(), Here: []string{"disk"}}})
+}
+
+// Two reverted members can elect each other. Their logs then end in a later term without new writes.
+func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
+	for _, c := range []struct {
+		revision  int64
+		want, why string
+	}{{30, "survivor:m2", "candidate.chosen.unreverted"}, {200, "survivor:m1", "candidate.chosen.survivor"}} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Snapshot(70)
+		for _, name := range []string{"m1", "m3"} {
+			disk := &w.M(name).Disk.Value
+			disk.Log.Value.Term, disk.Log.Value.LastTerm, disk.DB.Value.Revision = 9, 9, c.revision
+		}
+		if d, got := chosen(w); got.ID != c.want || got.Why.Key != c.why || got.Loss.Proven || d.Next != "salvor recover" {
+			t.Errorf("reverted members at revision %d: %s, chose %s with loss %+v, next is %q; want %s", c.revision, d.Scenario, got.ID, got.Loss, d.Next, c.want)
+		}
+	}
+}
+
+func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
+	for _, name := range []string{"m1", "m3"} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = 9, 9
+	}
+	w.M("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
+	if got := diagnose.Diagnose(w.Facts).Candidates[1]; got.ID != "survivor:m1" || got.Loss.Revisions.Value != 55 {
+		t.Errorf("%s loses %d revisions, want survivor:m1 and 55", got.ID, got.Loss.Revisions.Value)
+	}
 }

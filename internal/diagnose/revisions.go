@@ -35,6 +35,11 @@ func (v view) highest() cluster.Known[int64] {
 	if r := revisionOf(furthest); r.OK {
 		note(r.Value)
 	}
+	if furthest.state == StateReverted { // its log does not include the others' writes
+		for _, m := range v.sound() {
+			note(revisionOf(m).Value)
+		}
+	}
 	witnesses, snapshots := v.testimonies()
 	for _, r := range witnesses {
 		note(r)

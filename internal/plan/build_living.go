@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ func (b *builder) living() {
 	}
 	needs = b.unlist(unlisted, needs)
 	if len(worst)+len(b.within(diagnose.StateLearner)) > 0 && b.err == nil {
-		b.err = b.checkCanAddMember()
+		b.err = cmp.Or(b.checkNoTie(), b.checkCanAddMember())
 	}
 	for _, m := range worst {
 		if b.err == nil {

@@ -30,22 +30,42 @@ func TestStoppedMemberBreaksATie(t *testing.T) {
 	}
 }
 
-func TestFailedCheckReplacesOnlyAMemberThatDiffersFromAll(t *testing.T) {
-	for name, c := range map[string]struct {
-		hashes  cluster.HashComparison
-		replace bool
-	}{
-		"none is comparable": {cluster.HashComparison{}, false},
-		"one is comparable":  {cluster.HashComparison{Different: []string{"m1"}}, false},
-		"it matches both":    {cluster.HashComparison{Same: []string{"m1", "m2"}}, false},
-		"it matches neither": {cluster.HashComparison{Different: []string{"m1", "m2"}}, true},
+func TestMemberThatMayPassTheCheckIsStarted(t *testing.T) {
+	for name, hashes := range map[string]cluster.HashComparison{
+		"none is comparable": {},
+		"one is comparable":  {Different: []string{"m1"}},
+		"it matches both":    {Same: []string{"m1", "m2"}},
 	} {
-		f := failedCheck(c.hashes)
+		f := failedCheck(hashes)
 		d := diagnose.Diagnose(f)
 		p, err := Build(f, d, Choices{Case: "c", Token: "t"})
 		replaces := slices.ContainsFunc(p.Steps, func(s Step) bool { _, ok := s.Action.(action.RemoveMember); return ok })
-		if err != nil || replaces != c.replace || d.Next != "salvor recover" {
-			t.Errorf("%s: replaces is %t, want %t; next is %q, the error is %v", name, replaces, c.replace, d.Next, err)
+		if err != nil || replaces || d.Next != "salvor recover" {
+			t.Errorf("%s: replaces is %t, next is %q, the error is %v", name, replaces, d.Next, err)
+		}
+	}
+}
+
+func TestNoMemberJoinsWhileTheDamagedOneIsUnknown(t *testing.T) {
+	const choices = "`salvor restore survivor:m1`, `salvor restore survivor:m2`"
+	ahead := hashed(1, 2, 0).Gone("m3")
+	ahead.M("m2").Live.Value.Revision += 1000
+	ahead.M("m1").Live.Value.Idle, ahead.M("m2").Live.Value.Idle = true, true
+	for name, c := range map[string]struct {
+		facts cluster.Facts
+		err   error
+		want  string
+	}{
+		"it matches neither":  {failedCheck(cluster.HashComparison{Different: []string{"m1", "m2"}}), ErrRefused, choices},
+		"a timeout":           {failedCheck(cluster.HashComparison{Error: "timeout"}), ErrUnseen, "(timeout); run `salvor recover --budget 5m`"},
+		"a lasting error":     {failedCheck(cluster.HashComparison{Error: "I/O error"}), ErrUnseen, choices},
+		"the third is lost":   {hashed(1, 2, 0).Gone("m3").Facts, ErrRefused, choices},
+		"one has more writes": {ahead.Facts, ErrRefused, "`salvor restore survivor:m2` keeps"},
+	} {
+		d := diagnose.Diagnose(c.facts)
+		_, err := Build(c.facts, d, Choices{Case: "c", Token: "t"})
+		if advice := d.Allowed[0].Text.String(); !errors.Is(err, c.err) || !strings.Contains(err.Error()+advice, c.want) {
+			t.Errorf("%s: got %v and the advice %q, want %q with %q", name, err, advice, c.err, c.want)
 		}
 	}
 }

@@ -12,8 +12,8 @@ var advice = map[string]entry{
 		"Replace %[1]s: remove it from the member list first, then let it join as a learner. The others keep serving.",
 		"替换 %[1]s：先从成员列表移除，再以 learner 加入。其余成员继续服务。"},
 	"allow.rebuild-from-survivor": {
-		"Rebuild the cluster from the log of %[1]s, the most advanced one: it ends at term %[2]s, index %[3]s.",
-		"用 %[1]s 的 WAL 重建集群：它最新，止于 term %[2]s、index %[3]s。"},
+		"Rebuild the cluster from the log of %[1]s, the most complete one: it ends at term %[2]s, index %[3]s.",
+		"用 %[1]s 的 WAL 重建集群：它最全，止于 term %[2]s、index %[3]s。"},
 	"allow.rebuild-from-survivor.db": {
 		"Rebuild the cluster from the db of %[1]s, which goes furthest: to revision %[2]s.",
 		"用 %[1]s 的 db 重建集群：它最新，已到 revision %[2]s。"},
@@ -53,6 +53,9 @@ var advice = map[string]entry{
 	"allow.read-the-rest": {
 		"Find out why %[1]s could not be read completely (see NOT KNOWN), then diagnose again: as root, with more time (--budget), or with a client certificate that etcd accepts.",
 		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},
+	"allow.choose-source.tie": {
+		"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
+		"无法确定哪个成员已损坏。请先用 `salvor snapshot diff %[2]s %[3]s` 对比它们的 Kubernetes 对象，再用以下命令之一重建集群：%[1]s。其他数据目录只改名，不删除。"},
 	"allow.choose-source": {
 		"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]s). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
 		"请选择要保留的数据。`%[3]s` 保留 %[1]s，它的写入最多（revision %[2]s）。该计数包含 Lease 续约和 Event。其他来源可能更新，或包含更多你的变更。其他数据目录只改名，不删除。`salvor snapshot diff --no-routine` 可对比两个来源。"},

@@ -6,8 +6,8 @@ var scenarios = map[string]entry{
 		"All %[1]s members serve. There is nothing to recover.",
 		"全部 %[1]s 个成员正常服务，无需恢复。"},
 	"scenario.damaged-peer": {
-		"%[1]s fails etcd's corruption check and cannot start. Its data matches that of %[2]s, so the damage is probably on %[3]s.",
-		"%[1]s 未通过 etcd 的数据损坏检查，无法启动。它的数据与 %[2]s 一致，因此损坏很可能在 %[3]s 上。"},
+		"%[1]s fails etcd's corruption check and cannot start. Its data matches that of %[2]s and differs from that of %[3]s.",
+		"%[1]s 未通过 etcd 的数据损坏检查，无法启动。它的数据与 %[2]s 一致，与 %[3]s 不同。"},
 	"scenario.stopped": {
 		"Only %[1]s of %[2]s etcd members answer, but enough disks are intact for a quorum: start the members with intact disks, nothing has to be restored.",
 		"%[2]s 个 etcd 成员中只有 %[1]s 个有应答，但完好的磁盘足以形成 quorum：只需启动磁盘完好的成员，不需要恢复数据。"},

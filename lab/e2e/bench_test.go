@@ -198,9 +198,10 @@ func (b *bench) init(machines ...string) {
 
 // diagnosis is the part of a diagnosis that a test wants.
 type diagnosis struct {
-	Scenario string              `json:"scenario"`
-	Summary  struct{ En string } `json:"summary"`
-	Next     string              `json:"next"`
+	Scenario string                               `json:"scenario"`
+	Summary  struct{ En string }                  `json:"summary"`
+	Next     string                               `json:"next"`
+	Allowed  []struct{ Text struct{ En string } } `json:"allowed"`
 	Level    struct {
 		Data string `json:"data"`
 	} `json:"level"`
@@ -233,6 +234,25 @@ func (b *bench) sees(scenarios ...string) {
 		}
 		return fmt.Errorf("it sees %s: %s", d.Scenario, d.Summary.En)
 	})
+}
+
+// nextRepair waits until diagnose recommends a repair, and returns that command's arguments.
+// If Salvor leaves the choice of a member to the operator, it chooses intact.
+func (b *bench) nextRepair(intact string) []string {
+	b.Helper()
+	var next string
+	b.until("get a command that repairs", func() error {
+		d := b.diagnose()
+		next = d.Next
+		if choice := "salvor restore survivor:" + intact; len(d.Allowed) > 0 && strings.Contains(d.Allowed[0].Text.En, "`"+choice+"`") {
+			next = choice
+		}
+		if !strings.HasPrefix(next, "salvor recover") && !strings.HasPrefix(next, "salvor restore") {
+			return fmt.Errorf("next is %q", next)
+		}
+		return nil
+	})
+	return strings.Fields(next)[1:]
 }
 
 // recover runs the command for three in the morning and splits its time.

@@ -106,21 +106,21 @@ func TestPowerCut(t *testing.T) {
 	b.init()
 	d := b.diagnose()
 	t.Logf("seen: %s", d.Summary.En)
-	begin := time.Now()
-	if _, said, err := b.try("salvor", "recover", "--yes", "--accept-loss", "unknown"); err == nil {
-		b.split(begin)
-	} else {
-		// The flipped value shows only when members are compared. The repair then depends on
-		// the order in which they started, so the test runs the command that Salvor prints.
-		t.Logf("the first attempt: %v: %s", err, last(said, 3))
-		next := b.diagnose().Next
-		args, ok := strings.CutPrefix(next, "salvor ")
-		if !ok {
-			t.Fatalf("next is %q, want a salvor command", next)
+	// The flipped value shows only when members are compared. The repair then depends on
+	// the order in which they started, so the test runs the commands that Salvor prints.
+	args := []string{"recover"}
+	for attempt := 1; ; attempt++ {
+		begin := time.Now()
+		_, said, err := b.try("salvor", append(args, "--yes", "--accept-loss", "unknown")...)
+		if err == nil {
+			b.split(begin)
+			break
 		}
-		begin = time.Now()
-		b.run("salvor", append(strings.Fields(args), "--yes", "--accept-loss", "unknown")...)
-		b.split(begin)
+		t.Logf("salvor %s: %v: %s", strings.Join(args, " "), err, last(said, 10))
+		if attempt == 3 {
+			t.Fatal("three commands did not repair the cluster")
+		}
+		args = b.nextRepair(b.members()[0])
 	}
 	b.whole()
 }

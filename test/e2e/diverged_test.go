@@ -75,6 +75,24 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 	}
 }
 
+func TestIntegrationLostMemberIsNotReplacedWhileTheOthersDiffer(t *testing.T) {
+	t.Parallel()
+	l := labOf(t, 3)
+	l.write()
+	l.corruptValues("m1")
+	must(t, os.RemoveAll(l.node("m3").dataDir))
+	l.start("m1", "m2")
+	l.ready("m1", "m2")
+	for _, command := range []string{"plan", "recover"} {
+		l.salvor(append([]string{command}, unhurried()...)...).want(t, 3, "serve different data",
+			"salvor snapshot diff survivor:m1 survivor:m2", "salvor restore survivor:m1", "salvor restore survivor:m2")
+	}
+	l.salvor("snapshot", "diff", "survivor:m1", "survivor:m2").want(t, 3, "before-000")
+	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
+	l.salvor("diagnose", "--hash").want(t, 0)
+	l.holdsAll()
+}
+
 // corruptValues changes values in a stopped member's db and leaves its structure valid.
 func (l *lab) corruptValues(name string) {
 	l.t.Helper()

@@ -30,9 +30,12 @@ func entries(names ...string) []cluster.MemberEntry {
 }
 
 // Serving is three members in perfect health.
-func Serving() *World {
+func Serving() *World { return ServingMembers("m1", "m2", "m3") }
+
+// ServingMembers returns a healthy cluster of the named members, which are called m1 to m9.
+func ServingMembers(names ...string) *World {
 	w := &World{Facts: cluster.Facts{Format: cluster.FactsFormat, AskedLast: true, At: at(), Config: cluster.Config{Cluster: "test"}}}
-	for i, n := range []string{"m1", "m2", "m3"} {
+	for i, n := range names {
 		w.Facts.Config.Hosts = append(w.Facts.Config.Hosts, cluster.Host{Name: "h" + n, Via: cluster.ViaLocal})
 		w.Facts.Config.Members = append(w.Facts.Config.Members, cluster.Member{Name: n, Host: "h" + n, DataDir: "/d/" + n,
 			PeerURLs: []string{"https://" + n + ":2380"}, ClientURLs: []string{"https://" + n + ":2379"}})
@@ -44,6 +47,8 @@ func Serving() *World {
 				Space:   cluster.Is(cluster.Space{Path: "/d", TotalBytes: 1 << 40, FreeBytes: 1 << 39}),
 				Live:    cluster.Is(goodLive(n)),
 			}}})
+		w.M(n).Disk.Value.DB.Value.Members = entries(names...)
+		w.M(n).Live.Value.Members = cluster.Is(entries(names...))
 	}
 	return w
 }
