@@ -39,6 +39,8 @@ const (
 	ReasonDangling Reason = "dangling"
 	// ReasonTooMany: the server has no room for a request.
 	ReasonTooMany Reason = "too-many-requests"
+	// ReasonInUse: a running etcd has locked the db.
+	ReasonInUse Reason = "in-use"
 )
 
 // reasoned is an error that knows its reason. Packages that speak a protocol

@@ -16,7 +16,12 @@ import (
 
 // ErrInUse is the error of work that needs a stopped member while its etcd
 // runs.
-var ErrInUse = errors.New("in use by a running etcd: stop the member first, or ask it over its API")
+var ErrInUse error = inUseError{errors.New("in use by a running etcd: stop the member first, or ask it over its API")}
+
+// inUseError has a reason, so that a caller on another host can recognize it.
+type inUseError struct{ error }
+
+func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
 
 // ContentOf computes the fingerprint of all live keys at a revision (0: the
 // newest) of a stopped member's db or of a snapshot file. A revision that was

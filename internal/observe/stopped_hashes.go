@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
 )
 
 // DBHasher is an Asker that can hash the db of a stopped member at its newest revision.
@@ -38,7 +37,7 @@ func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Reach
 }
 
 func compareWithServing(ctx context.Context, hosts []Reached, f *cluster.Facts, db cluster.Known[cluster.HashKV]) *cluster.HashComparison {
-	if strings.Contains(db.Why, datadir.ErrInUse.Error()) {
+	if db.Reason == cluster.ReasonInUse {
 		return &cluster.HashComparison{} // the member is starting again, and may pass this time
 	}
 	if !db.OK {

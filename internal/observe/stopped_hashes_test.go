@@ -50,19 +50,20 @@ func TestLargeMembersAreComparedAfterAFailedCorruptionCheck(t *testing.T) {
 
 func TestFailedComparisonIsNotTakenForAgreement(t *testing.T) {
 	for _, c := range []struct {
-		request, err string
-		want         cluster.HashComparison
+		request string
+		err     error
+		want    cluster.HashComparison
 	}{
-		{"m2@9", "timeout", cluster.HashComparison{Error: "hash m2: timeout"}},
-		{"m3", "timeout", cluster.HashComparison{Error: "hash the stopped member's db: timeout"}},
-		{"m3", datadir.ErrInUse.Error(), cluster.HashComparison{}},
-		{"m2@7", "timeout", cluster.HashComparison{Same: []string{"m1"}, Error: "hash m2: timeout"}},
-		{"m2@7", "etcdserver: mvcc: required revision has been compacted", cluster.HashComparison{Same: []string{"m1"}}},
-		{"m2@7", "etcdserver: mvcc: required revision is a future revision", cluster.HashComparison{Same: []string{"m1"}}},
+		{"m2@9", errors.New("timeout"), cluster.HashComparison{Error: "hash m2: timeout"}},
+		{"m3", errors.New("timeout"), cluster.HashComparison{Error: "hash the stopped member's db: timeout"}},
+		{"m3", datadir.ErrInUse, cluster.HashComparison{}},
+		{"m2@7", errors.New("timeout"), cluster.HashComparison{Same: []string{"m1"}, Error: "hash m2: timeout"}},
+		{"m2@7", errors.New("etcdserver: mvcc: required revision has been compacted"), cluster.HashComparison{Same: []string{"m1"}}},
+		{"m2@7", errors.New("etcdserver: mvcc: required revision is a future revision"), cluster.HashComparison{Same: []string{"m1"}}},
 	} {
 		answers := memberHashes{
 			of:   map[string]cluster.HashKV{"m1": {Hash: 1}, "m2": {Hash: 2}, "m3": {Hash: 1, Revision: 7}},
-			errs: map[string]error{c.request: errors.New(c.err)},
+			errs: map[string]error{c.request: c.err},
 		}
 		if got := compareM3(t, answers, HashSmall); !reflect.DeepEqual(got, &c.want) {
 			t.Errorf("%s fails with %q: got %+v, want %+v", c.request, c.err, got, c.want)
