@@ -229,6 +229,25 @@ func TestSalvageKeepsToOneCluster(t *testing.T) {
 	}
 }
 
+func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
+	stopped := func(name string, term, index uint64, revision int64) source {
+		return source{salvage: true, member: cluster.Member{Name: name}, disk: cluster.DataDir{
+			ClusterID: cluster.Is(cluster.ID(1)),
+			DB:        cluster.Is(cluster.DB{ConsistentIndex: index, Term: term, Revision: revision}),
+			Log:       cluster.Is(cluster.Log{Whole: true, FirstIndex: 1, LastTerm: term, LastIndex: index, ReachTerm: term, ReachIndex: index}),
+		}}
+	}
+	dirs := []source{stopped("a", 9, 50, 40), stopped("b", 2, 100, 90), stopped("c", 9, 50, 40)}
+	dirs[2].disk.Log.Value.Whole = false
+	all := furthest(pairs(dirs), cluster.Config{})
+	if name, ok := rankReverted(all); name != "a" || !ok {
+		t.Errorf("got %q, %t; want a as the reverted member", name, ok)
+	}
+	if got := all[0]; got.member.Name != "b" || got.log != nil {
+		t.Errorf("got the db of %s with WAL %+v, want b with its own", got.member.Name, got.log)
+	}
+}
+
 func TestAnotherClusterUnderTheNameIsNoted(t *testing.T) {
 	old := catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}
 	for _, is := range []catalog.Cluster{{Name: "c", ID: "2", KubeSystemUID: "v"}, {Name: "c", ID: "2"}} {

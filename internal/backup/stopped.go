@@ -12,9 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/remote"
 )
 
-// stopped lists what can be salvaged of the data dirs: by raft's own rule, last
-// term and then last index. As in a recovery, a log is also replayed on another
-// member's db, where its own is broken.
+// stopped lists what can be salvaged of the data dirs, best first. As in a recovery,
+// a WAL whose own db is broken is replayed on another member's db.
 func stopped(ctx context.Context, fleet *remote.Fleet, said []string) ([]source, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -46,8 +45,27 @@ func stopped(ctx context.Context, fleet *remote.Fleet, said []string) ([]source,
 	if len(all) == 0 {
 		return nil, fmt.Errorf("choose what to back up: %w: %s", ErrNoSource, strings.Join(said, "; "))
 	}
+	if name, ok := rankReverted(all); ok {
+		said = append(said, fmt.Sprintf("data dir of %s: %v", name, cluster.ErrReverted))
+	}
 	all[0].said = said
 	return all, nil
+}
+
+// rankReverted sorts the sources by revision if a disk was reverted, and returns that member's name.
+func rankReverted(all []source) (name string, found bool) {
+	i := slices.IndexFunc(all, func(s source) bool {
+		return slices.ContainsFunc(all, func(o source) bool { return s.disk.IsRevertedFrom(o.disk) })
+	})
+	if i < 0 {
+		return "", false
+	}
+	name = all[i].member.Name
+	revision := func(s source) int64 { return s.disk.RevisionWith(cmp.Or(s.log, &s).disk) }
+	slices.SortStableFunc(all, func(a, b source) int {
+		return cmp.Or(cmp.Compare(revision(b), revision(a)), cmp.Compare(yes(b.log == nil), yes(a.log == nil)))
+	})
+	return name, true
 }
 
 // pairs lists each db with its own log, and with every other log of its cluster

@@ -1,19 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/say"
 )
-
-func sortPairings(list []pairing) {
-	slices.SortStableFunc(list, func(a, b pairing) int {
-		return cmp.Or(cmp.Compare(b.term, a.term), cmp.Compare(b.index, a.index))
-	})
-}
 
 // bytesProgress shows bytes and the time left on a terminal, on one line that
 // moves; elsewhere nothing.

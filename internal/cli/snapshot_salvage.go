@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -20,6 +22,8 @@ import (
 type pairing struct {
 	source      datadir.Source
 	term, index uint64
+	revision    int64
+	own         bool // the db and the WAL are from one data dir
 }
 
 // salvaged is a snapshot that was made from what is left of data dirs.
@@ -43,6 +47,9 @@ func (a *app) snapshotSalvageCommand() *cobra.Command {
 furthest by (term, index) and a db that it goes on from, also of another member,
 and replays it into a clean snapshot with a valid trailer. Nothing in the data
 dirs is changed. The report lies beside the snapshot as FILE.json.
+
+Members on old disks can reach a later term with fewer writes. If two intact
+data dirs show that, salvage prints a warning and prefers the highest revision.
 
 With --last-resort, and only where nothing else serves, the records of the keys
 are collected page by page from a db whose tree is broken. Its report says what
@@ -98,8 +105,7 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 		"give the data dirs of all members, also damaged ones, or a snapshot; only when there is nothing else: --last-resort")
 }
 
-// pairings lists every db with every log, best first: the furthest end, and
-// then a db with its own log.
+// pairings lists every db with every log, best first.
 func (a *app) pairings(ctx context.Context, dirs []string, wal string) ([]pairing, []string, error) {
 	var subjects []subject
 	var facts []cluster.DataDir
@@ -128,12 +134,33 @@ func (a *app) pairings(ctx context.Context, dirs []string, wal string) ([]pairin
 			out = append(out, pair(db, log, facts[j], facts[i], i == j))
 		}
 	}
-	sortPairings(out)
+	order := byRaftPosition
+	for i, d := range facts {
+		if slices.ContainsFunc(facts, d.IsRevertedFrom) {
+			a.remark("%s: %v", dirs[i], cluster.ErrReverted)
+			order = byRevision
+		}
+	}
+	slices.SortStableFunc(out, order)
 	return out, rejected, nil
 }
 
+func byRaftPosition(a, b pairing) int {
+	return cmp.Or(cmp.Compare(b.term, a.term), cmp.Compare(b.index, a.index))
+}
+
+func byRevision(a, b pairing) int {
+	switch {
+	case a.revision != b.revision, a.own == b.own:
+		return cmp.Compare(b.revision, a.revision)
+	case a.own:
+		return -1
+	}
+	return 1
+}
+
 func pair(db, log subject, dbFacts, logFacts cluster.DataDir, own bool) pairing {
-	p := pairing{source: datadir.Source{DB: db.db, WALDir: log.wal}}
+	p := pairing{source: datadir.Source{DB: db.db, WALDir: log.wal}, revision: dbFacts.RevisionWith(logFacts), own: own}
 	if _, err := os.Stat(log.wal); err != nil {
 		p.source.WALDir = "" // a db alone
 	}

@@ -33,6 +33,7 @@ func snapshotTexts() []entry {
 		{"careful: %s members of the new cluster have the IDs of old ones: an old member that comes back can join and do harm; --new-token makes others", "注意：新集群有 %s 个成员的 ID 与旧成员相同：旧成员若重新上线，可能加入并造成破坏；加 --new-token 可生成新 ID"},
 		{"--to is missing: name the snapshot file to write", "缺少 --to：请指定要写入的快照文件"},
 		{"rejected: %s with %s: ", "未采用 %s 与 %s："},
+		{"it has a later term but fewer writes than another member, so sources are ranked by revision", "其 term 比另一成员更高，但写入更少，因此按 revision 对数据来源排序"},
 		{"the pods of %s are left out: ", "未计入 %s 上的 Pod："},
 		{"no container runtime was found", "未发现容器运行时"},
 		{"--wal-dir fits one data dir only", "--wal-dir 只适用于单个数据目录"},
