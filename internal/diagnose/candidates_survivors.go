@@ -31,9 +31,6 @@ func (v view) survivors() []Candidate {
 // preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
 // elect each other, so a later term in their logs does not mean that they have all committed writes.
 func (v view) preferUnreverted(sorted []Candidate) {
-	if _, forked := v.twoHistories(); forked {
-		return // the operator chooses; see resolution
-	}
 	reverted, _ := v.findReverted()
 	isReverted := func(c Candidate) bool {
 		return slices.ContainsFunc(reverted, func(m memberView) bool { return m.cfg.Name == c.Member })

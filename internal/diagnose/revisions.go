@@ -35,7 +35,7 @@ func (v view) highest() cluster.Known[int64] {
 	if r := revisionOf(furthest); r.OK {
 		note(r.Value)
 	}
-	if furthest.state == StateReverted { // its log does not include the others' writes
+	if furthest.state == StateReverted { // a reverted log lacks the writes of the intact members
 		for _, m := range v.sound() {
 			note(revisionOf(m).Value)
 		}

@@ -180,8 +180,8 @@ var candidates = map[string]entry{
 		"The db of %[1]s is taken as it is. The log beside it belongs to another history: only you can say which of the two has what you need. Both are kept.",
 		"按原样采用 %[1]s 的 db。旁边的 WAL 属于另一段历史：哪一个才有你需要的数据，只有你能判断。两者都会保留。"},
 	"candidate.chosen.unreverted": {
-		"chosen: it has committed writes that the members with a later term lack",
-		"已选：它包含 term 更高的成员所缺少的已提交写入"},
+		"chosen: it has committed writes that other members lack",
+		"已选：它包含其他成员所缺少的已提交写入"},
 	"candidate.reverted-log": {
 		"not chosen: its log is ahead by raft's rule, but lacks committed writes",
 		"未选：按 raft 规则其 WAL 更新，但缺少已提交的写入"},
