@@ -18,7 +18,9 @@ func (d DataDir) IsRevertedFrom(o DataDir) bool {
 	}
 	applied, term := o.DB.Value.ConsistentIndex, max(o.Log.Value.LastTerm, o.DB.Value.Term)
 	lacksEntry := applied > wal.LastIndex || wal.TermAt(applied) > term
-	return wal.LastTerm > term && lacksEntry && d.RevisionWith(d) < o.DB.Value.Revision
+	// An entry adds at most one revision, so a larger difference comes from a revision bump.
+	missing := o.DB.Value.Revision - d.RevisionWith(d)
+	return wal.LastTerm > term && lacksEntry && missing > 0 && uint64(missing) <= applied
 }
 
 // RevisionWith estimates the revision of d's db after o's WAL is replayed on it. It returns the

@@ -10,6 +10,9 @@ func TestIsRevertedFrom(t *testing.T) {
 		}
 	}
 	intact := dir(2, 100, 90)
+	if dir(5, 50, 40).IsRevertedFrom(dir(2, 100, 1_000_000_020)) {
+		t.Error("a revision bump was counted as writes")
+	}
 	electedAt := func(index uint64) func(*DataDir) {
 		return func(d *DataDir) {
 			d.Log.Value.LastIndex, d.Log.Value.Terms = 110, []TermStart{{From: 10, Term: 2}, {From: index, Term: 5}}
