@@ -31,7 +31,7 @@ func (v view) survivors() []Candidate {
 // preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
 // elect each other, so a later term in their logs does not mean that they have all committed writes.
 func (v view) preferUnreverted(sorted []Candidate) {
-	reverted, _ := v.findReverted()
+	reverted := v.findReverted().members
 	isReverted := func(c Candidate) bool {
 		return slices.ContainsFunc(reverted, func(m memberView) bool { return m.cfg.Name == c.Member })
 	}

@@ -97,21 +97,58 @@ func (v view) lastTerm(against memberView) (term uint64, by string) {
 	return term, by
 }
 
+// revert is a set of members that lack a committed entry, with the evidence that disks were reverted.
+type revert struct {
+	members  []memberView
+	missing  proof
+	evidence []string
+}
+
 // findReverted gives the members without which no quorum has what was committed, or
 // knows the term of every entry; none when nothing proves that a disk was put back.
 // One that was only away is among them, too: it lacks the same.
-func (v view) findReverted() (short []memberView, why []string) {
+func (v view) findReverted() revert {
 	if v.alive || v.perhapsAlive() {
-		return nil, nil // what moves is not compared with what stands
+		return revert{} // what moves is not compared with what stands
 	}
-	short, why = v.findLacking()
+	short, why := v.findLacking()
 	if _, two := v.restoredApart(short); two {
-		return nil, nil
+		return revert{}
 	}
-	return short, why
+	if len(short) == 0 {
+		return v.findInvalidElection()
+	}
+	return revert{short, v.agreed(short[0]), why}
 }
 
-// findLacking does so without asking whether a restore explains it.
+// findInvalidElection returns the voters that lack a committed entry, if one of them has an entry
+// of a later term. Only reverted members elect a leader that lacks a committed entry. Unlike a
+// short log, this cannot be replication lag, so it also applies to members that run.
+func (v view) findInvalidElection() revert {
+	if _, forked := v.twoHistories(); forked {
+		return revert{}
+	}
+	voters := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool {
+		return !v.sameLineage(m) || !v.votes(m) || !wholeLog(m) || v.isDouble(m)
+	})
+	for _, by := range voters {
+		log, index := by.facts.Disk.Value.Log.Value, settledUpTo(by)
+		entry := position{log.TermAt(index), index}
+		lacking := slices.DeleteFunc(slices.Clone(voters), func(m memberView) bool { return !settled(m) || holds(m, entry) })
+		if v.voters-len(lacking)-1 >= v.quorum {
+			continue // the others may have committed the entry after that election (Raft paper, figure 8)
+		}
+		for _, m := range lacking {
+			if term := m.facts.Disk.Value.Log.Value.LastTerm; term > log.LastTerm {
+				why := fmt.Sprintf("%s has committed entry %d; the log of %s lacks it, but reaches the later term %d", by.cfg.Name, index, m.cfg.Name, term)
+				return revert{lacking, proof{entry, by.cfg.Name}, []string{why}}
+			}
+		}
+	}
+	return revert{}
+}
+
+// findLacking returns a quorum that lacks a committed entry or a term, even if a restore explains that.
 func (v view) findLacking() (short []memberView, why []string) {
 	var lacking, forgetful []memberView
 	var less, older []string
@@ -180,8 +217,7 @@ func twoLives(m memberView) bool {
 // markReverted gives the members that were put back in time their state. What is
 // worse already stays that.
 func (v *view) markReverted() {
-	short, _ := v.findReverted()
-	for _, r := range short {
+	for _, r := range v.findReverted().members {
 		for i, m := range v.members {
 			if m.cfg.Name == r.cfg.Name && (m.state == StateStopped || m.state == StateNoQuorum || m.state == StateStuck) {
 				v.members[i].state = StateReverted

@@ -129,3 +129,41 @@ func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
 		t.Errorf("%s loses %d revisions, want survivor:m1 and 55", got.ID, got.Loss.Revisions.Value)
 	}
 }
+
+// Starting these disks would let m1 win the election and overwrite m2's committed entries.
+func TestLaterTermWithoutACommittedEntryShowsARevert(t *testing.T) {
+	for name, change := range map[string]func(*stories.World){
+		"third member lost": func(w *stories.World) { w.Gone("m3") },
+		"crash loop": func(w *stories.World) {
+			w.M("m1").Process.Value.Running, w.M("m2").Process.Value.Running = true, true
+		},
+	} {
+		for term, want := range map[uint64]string{2: "disks", 9: "survivor:m2"} {
+			w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
+			log := &w.M("m1").Disk.Value.Log.Value
+			log.Term, log.LastTerm = term, term
+			change(w)
+			d, got := chosen(w)
+			for _, f := range d.Findings {
+				if f.Code == diagnose.DiskReverted && f.Text.Args[3] != "m2" {
+					t.Errorf("%s: the finding names %q as the member with the entry, want m2", name, f.Text.Args[3])
+				}
+			}
+			if got.ID != want || term == 9 && got.Loss.Proven || d.Next != "salvor recover" {
+				t.Errorf("%s, term %d: chose %s with loss %+v, next is %q; want %s", name, term, got.ID, got.Loss, d.Next, want)
+			}
+		}
+	}
+}
+
+// With five members, a quorum can commit an old entry after a leader without it was deposed.
+func TestDeposedLeaderIsNotReverted(t *testing.T) {
+	w := five().Reverted("m1")
+	for name, term := range map[string]uint64{"m1": 8, "m3": 9, "m4": 9, "m5": 9} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = term, term
+	}
+	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != diagnose.StateStopped {
+		t.Errorf("m1 is %s, want stopped", d.Members[0].State)
+	}
+}

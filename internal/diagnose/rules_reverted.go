@@ -32,10 +32,9 @@ func revertedRules() []rule {
 
 // findRevertedDisks tells the disks that were put back in time.
 func findRevertedDisks(v view) []sighting {
-	short, why := v.findReverted()
-	if len(short) == 0 {
+	r := v.findReverted()
+	if len(r.members) == 0 {
 		return nil
 	}
-	last := v.agreed(short[0])
-	return []sighting{{"etcd", []any{names(short), last.index, last.by}, why}}
+	return []sighting{{"etcd", []any{names(r.members), r.missing.index, r.missing.by}, r.evidence}}
 }
