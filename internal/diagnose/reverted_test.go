@@ -167,3 +167,22 @@ func TestDeposedLeaderIsNotReverted(t *testing.T) {
 		t.Errorf("m1 is %s, want stopped", d.Members[0].State)
 	}
 }
+
+func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
+	for name, change := range map[string]func(*stories.World){
+		"another cluster": func(w *stories.World) { w.M("m1").Disk.Value.ClusterID = cluster.Is(cluster.ID(7)) },
+		"damaged WAL":     func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL).Gone("m3") },
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1")
+		w.M("m1").Disk.Value.Log.Value.LastTerm = 9
+		for _, member := range []string{"m1", "m2", "m3"} {
+			w.M(member).Disk.Value.Log.Value.Term = 9
+		}
+		change(w)
+		for _, f := range diagnose.Diagnose(w.Facts).Findings {
+			if f.Code == diagnose.DiskReverted {
+				t.Errorf("%s: got %v, want no reverted disk", name, f.Evidence)
+			}
+		}
+	}
+}
