@@ -223,7 +223,7 @@ func TestSalvageKeepsToOneCluster(t *testing.T) {
 			DB: cluster.Is(cluster.DB{Members: list}), Log: cluster.Is(cluster.Log{ReachTerm: term, ReachIndex: index})}}
 	}
 	cfg := cluster.Config{Members: []cluster.Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
-	got := furthest([]source{dead("a", 2, 9, 900, "a"), dead("b", 1, 3, 50, "a", "b", "c"), dead("c", 1, 3, 70, "a", "b", "c")}, cfg)
+	got, _ := rankStopped([]source{dead("a", 2, 9, 900, "a"), dead("b", 1, 3, 50, "a", "b", "c"), dead("c", 1, 3, 70, "a", "b", "c")}, cfg)
 	if len(got) != 2 || got[0].member.Name != "c" || got[1].member.Name != "b" {
 		t.Errorf("got %+v", got)
 	}
@@ -239,9 +239,9 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 	}
 	dirs := []source{stopped("a", 9, 50, 40), stopped("b", 2, 100, 90), stopped("c", 9, 50, 40)}
 	dirs[2].disk.Log.Value.Whole = false
-	all := furthest(pairs(dirs), cluster.Config{})
-	if name, ok := rankReverted(all); name != "a" || !ok {
-		t.Errorf("got %q, %t; want a as the reverted member", name, ok)
+	all, warnings := rankStopped(pairs(dirs), cluster.Config{})
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "data dir of a:") {
+		t.Errorf("got the warnings %q, want one about a", warnings)
 	}
 	if got := all[0]; got.member.Name != "b" || got.log != nil {
 		t.Errorf("got the db of %s with WAL %+v, want b with its own", got.member.Name, got.log)

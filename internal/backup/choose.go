@@ -186,7 +186,7 @@ func standings(all []source, cfg cluster.Config) map[cluster.ID]standing {
 		x.serves = x.serves || s.quorum && listed > 1
 		x.highest = max(x.highest, s.live.Revision)
 		if s.salvage {
-			if t, i := s.reach(); t > x.term || t == x.term && i > x.reached {
+			if t, i := s.replay().End(); t > x.term || t == x.term && i > x.reached {
 				x.term, x.reached = t, i
 			}
 		}

@@ -41,31 +41,12 @@ func stopped(ctx context.Context, fleet *remote.Fleet, said []string) ([]source,
 	}
 	wg.Wait()
 	slices.Sort(said)
-	all := furthest(pairs(dirs), fleet.Config)
+	all, warnings := rankStopped(pairs(dirs), fleet.Config)
 	if len(all) == 0 {
 		return nil, fmt.Errorf("choose what to back up: %w: %s", ErrNoSource, strings.Join(said, "; "))
 	}
-	if name, ok := rankReverted(all); ok {
-		said = append(said, fmt.Sprintf("data dir of %s: %v", name, cluster.ErrReverted))
-	}
-	all[0].said = said
+	all[0].said = slices.Concat(said, warnings)
 	return all, nil
-}
-
-// rankReverted sorts the sources by revision if a disk was reverted, and returns that member's name.
-func rankReverted(all []source) (name string, found bool) {
-	i := slices.IndexFunc(all, func(s source) bool {
-		return slices.ContainsFunc(all, func(o source) bool { return s.disk.IsRevertedFrom(o.disk) })
-	})
-	if i < 0 {
-		return "", false
-	}
-	name = all[i].member.Name
-	revision := func(s source) int64 { return s.disk.RevisionWith(cmp.Or(s.log, &s).disk) }
-	slices.SortStableFunc(all, func(a, b source) int {
-		return cmp.Or(cmp.Compare(revision(b), revision(a)), cmp.Compare(yes(b.log == nil), yes(a.log == nil)))
-	})
-	return name, true
 }
 
 // pairs lists each db with its own log, and with every other log of its cluster
@@ -81,7 +62,7 @@ func pairs(dirs []source) []source {
 		for _, l := range dirs {
 			log := l.disk.Log
 			if l.member.Name == d.member.Name || !log.OK || l.clusterID() == 0 || l.clusterID() != d.clusterID() ||
-				applied+1 < log.Value.FirstIndex || applied > log.Value.LastIndex {
+				!log.Value.Continues(applied) {
 				continue
 			}
 			pair := d
@@ -92,26 +73,20 @@ func pairs(dirs []source) []source {
 	return all
 }
 
-// furthest lists what can be salvaged of the cluster with the best standing, what
-// leads furthest first and, of two that lead as far, a member's own.
-func furthest(all []source, cfg cluster.Config) []source {
-	return ofOne(all, cfg, func(a, b source) int {
-		at, ai := a.reach()
-		bt, bi := b.reach()
-		return cmp.Or(cmp.Compare(at, bt), cmp.Compare(ai, bi), cmp.Compare(yes(a.log == nil), yes(b.log == nil)),
-			cmp.Compare(a.disk.DB.Value.ConsistentIndex, b.disk.DB.Value.ConsistentIndex), strings.Compare(b.member.Name, a.member.Name))
-	})
+// rankStopped drops the sources of other clusters and sorts the rest, best first.
+func rankStopped(all []source, cfg cluster.Config) (ranked []source, warnings []string) {
+	ranked = ofOne(all, cfg, func(a, b source) int { return strings.Compare(b.member.Name, a.member.Name) })
+	if s, found := cluster.RankReplays(ranked, source.replay); found {
+		warnings = append(warnings, fmt.Sprintf("data dir of %s: %v", cmp.Or(s.log, &s).member.Name, cluster.ErrReverted))
+	}
+	return ranked, warnings
 }
 
-// reach is the last entry that a salvage gives.
-func (s source) reach() (term, index uint64) {
-	switch {
-	case s.log != nil:
-		return s.log.disk.Log.Value.LastTerm, s.log.disk.Log.Value.LastIndex
-	case s.disk.Log.OK:
-		return s.disk.Log.Value.ReachTerm, s.disk.Log.Value.ReachIndex
+func (s source) replay() cluster.Replay {
+	if s.log == nil {
+		return s.disk.Replay()
 	}
-	return s.disk.DB.Value.Term, s.disk.DB.Value.ConsistentIndex
+	return cluster.Replay{DB: s.disk, WAL: s.log.disk}
 }
 
 // salvaged opens the stream of a salvage. A log that lies on another host is

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -18,12 +16,16 @@ import (
 	"github.com/salvor-project/salvor/internal/say"
 )
 
-// pairing is one db with one log of several data dirs, and how far they lead.
+// salvageInput is a data dir or snapshot file from the command line.
+type salvageInput struct {
+	subject
+	facts cluster.DataDir
+}
+
+// pairing is the db of one input with the WAL of the same or another input.
 type pairing struct {
-	source      datadir.Source
-	term, index uint64
-	revision    int64
-	own         bool // the db and the WAL are from one data dir
+	source datadir.Source
+	replay cluster.Replay
 }
 
 // salvaged is a snapshot that was made from what is left of data dirs.
@@ -35,6 +37,8 @@ type salvaged struct {
 	WAL string `json:"walDir"`
 	// Rejected are the data dirs and pairs that did not serve, with the reason.
 	Rejected []string `json:"rejected,omitempty"`
+	// Unused lists the inputs whose db has a higher revision than the snapshot.
+	Unused []string `json:"unused,omitempty"`
 }
 
 func (a *app) snapshotSalvageCommand() *cobra.Command {
@@ -48,8 +52,9 @@ furthest by (term, index) and a db that it goes on from, also of another member,
 and replays it into a clean snapshot with a valid trailer. Nothing in the data
 dirs is changed. The report lies beside the snapshot as FILE.json.
 
-Members on old disks can reach a later term with fewer writes. If two intact
-data dirs show that, salvage prints a warning and prefers the highest revision.
+An input can also be a snapshot file. If the latest term lacks writes that another
+input has applied, as after members went back to old disks, salvage prefers the
+highest revision. It warns about every input with a higher revision than the result.
 
 With --last-resort, and only where nothing else serves, the records of the keys
 are collected page by page from a db whose tree is broken. Its report says what
@@ -81,14 +86,18 @@ Example:
 }
 
 func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastResort bool) error {
-	pairs, rejected, err := a.pairings(ctx, dirs, wal)
+	inputs, rejected, err := inspectInputs(ctx, dirs, wal)
 	if err != nil {
 		return err
+	}
+	pairs := pairings(inputs)
+	if p, found := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); found {
+		a.remark("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
 	}
 	for _, p := range pairs {
 		r, err := datadir.Salvage(ctx, p.source, out, a.bytesProgress("salvage"))
 		if err == nil {
-			return a.showSalvaged(salvaged{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected})
+			return a.showSalvaged(salvaged{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected, a.warnOfUnused(inputs, r.Revision)})
 		}
 		if ctx.Err() != nil {
 			return err
@@ -105,78 +114,58 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 		"give the data dirs of all members, also damaged ones, or a snapshot; only when there is nothing else: --last-resort")
 }
 
-// pairings lists every db with every log, best first.
-func (a *app) pairings(ctx context.Context, dirs []string, wal string) ([]pairing, []string, error) {
-	var subjects []subject
-	var facts []cluster.DataDir
-	var rejected []string
-	for _, dir := range dirs {
-		s, err := newSubject(dir, wal)
-		if err != nil {
+// inspectInputs reads each input, and describes the damage that it finds.
+func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []salvageInput, damage []string, err error) {
+	for _, path := range paths {
+		in := salvageInput{}
+		if in.subject, err = newSubject(path, wal); err != nil {
 			return nil, nil, err
 		}
-		if !s.dir {
-			subjects, facts = append(subjects, s), append(facts, cluster.DataDir{})
-			continue
-		}
-		d, err := datadir.InspectFolder(ctx, s.path, s.wal, false)
-		if err != nil {
+		if !in.dir {
+			in.facts = snapshotAsDataDir(ctx, path)
+		} else if in.facts, err = datadir.InspectFolder(ctx, in.path, in.wal, false); err != nil {
 			return nil, nil, err
 		}
-		for _, x := range d.Damage {
-			rejected = append(rejected, fmt.Sprintf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.What))
+		for _, x := range in.facts.Damage {
+			damage = append(damage, fmt.Sprintf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.What))
 		}
-		subjects, facts = append(subjects, s), append(facts, d)
+		inputs = append(inputs, in)
 	}
+	return inputs, damage, nil
+}
+
+// snapshotAsDataDir describes a snapshot file for ranking. Its term is left out, because the
+// cluster may have been restored since, and a restore starts again at term 1.
+func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
+	db, err := datadir.Head(ctx, path)
+	db.Term = 0
+	return cluster.DataDir{Path: path, DB: cluster.From(db, err)}
+}
+
+// pairings combines every db with every WAL.
+func pairings(inputs []salvageInput) []pairing {
 	var out []pairing
-	for i, log := range subjects {
-		for j, db := range subjects {
-			out = append(out, pair(db, log, facts[j], facts[i], i == j))
+	for i, log := range inputs {
+		if _, err := os.Stat(log.wal); err != nil {
+			log.wal = "" // salvage the db alone
+		}
+		for j, db := range inputs {
+			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: log.wal}, cluster.Replay{DB: db.facts, WAL: log.facts, Own: i == j}})
 		}
 	}
-	order := byRaftPosition
-	for i, d := range facts {
-		if slices.ContainsFunc(facts, d.IsRevertedFrom) {
-			a.remark("%s: %v", dirs[i], cluster.ErrReverted)
-			order = byRevision
-		}
-	}
-	slices.SortStableFunc(out, order)
-	return out, rejected, nil
+	return out
 }
 
-func byRaftPosition(a, b pairing) int {
-	return cmp.Or(cmp.Compare(b.term, a.term), cmp.Compare(b.index, a.index))
-}
-
-func byRevision(a, b pairing) int {
-	switch {
-	case a.revision != b.revision, a.own == b.own:
-		return cmp.Compare(b.revision, a.revision)
-	case a.own:
-		return -1
-	}
-	return 1
-}
-
-func pair(db, log subject, dbFacts, logFacts cluster.DataDir, own bool) pairing {
-	p := pairing{source: datadir.Source{DB: db.db, WALDir: log.wal}, revision: dbFacts.RevisionWith(logFacts), own: own}
-	if _, err := os.Stat(log.wal); err != nil {
-		p.source.WALDir = "" // a db alone
-	}
-	if d := dbFacts.DB; d.OK {
-		p.term, p.index = d.Value.Term, d.Value.ConsistentIndex
-	}
-	if l := logFacts.Log; l.OK && log.wal != "" {
-		term, index := l.Value.LastTerm, l.Value.LastIndex
-		if own {
-			term, index = l.Value.ReachTerm, l.Value.ReachIndex
-		}
-		if term > p.term || (term == p.term && index > p.index) {
-			p.term, p.index = term, index
+// warnOfUnused warns about the inputs whose db has a higher revision than the result, and returns
+// their paths. Such an input is damaged, or belongs to another cluster or history.
+func (a *app) warnOfUnused(inputs []salvageInput, revision int64) (paths []string) {
+	for _, in := range inputs {
+		if db := in.facts.DB.Value; db.Revision > revision {
+			a.remark("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.path, db.Revision, revision)
+			paths = append(paths, in.path)
 		}
 	}
-	return p
+	return paths
 }
 
 func (a *app) showSalvaged(s salvaged) error {

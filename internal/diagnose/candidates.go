@@ -32,6 +32,7 @@ func (v view) candidates() []Candidate {
 	out = slices.Concat(out, v.around(behind, v.kept(highest)), v.remains())
 	v.doubtBehind(out)
 	v.doubtForked(out)
+	v.doubtShippedFork(out)
 	doubtBehindLogs(out)
 	v.decide(out)
 	return out

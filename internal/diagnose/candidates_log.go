@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cluster"
@@ -31,7 +32,35 @@ func (v view) behindShipped(c Candidate) bool {
 	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+observationLead {
 		return false
 	}
+	if v.forkedFromShipped(c) && c.Revision.Value >= b.Revision {
+		return false
+	}
 	return ok && !b.Untrusted && c.Integrity != Unusable && (b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm)
+}
+
+// forkedFromShipped reports whether the shipped log ends in a later term than a survivor, at an
+// index that the survivor has committed. Both entries were committed, so there are two histories:
+// members on old disks have elected each other and continued to ship their log.
+func (v view) forkedFromShipped(c Candidate) bool {
+	b, ok := v.ownShipped()
+	if !ok || b.Untrusted || c.Kind != FromSurvivor {
+		return false
+	}
+	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
+	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= settledUpTo(v.named(c.Member))
+}
+
+// doubtShippedFork marks the loss of both sides of such a fork as unknown.
+func (v view) doubtShippedFork(cs []Candidate) {
+	if !slices.ContainsFunc(cs, v.forkedFromShipped) {
+		return
+	}
+	b, _ := v.ownShipped()
+	for i, c := range cs {
+		if _, replayed := cluster.ReplayedAt(c.Path); replayed || c.ID == vaultID(b) || v.forkedFromShipped(c) {
+			cs[i].Loss = uncountedLoss()
+		}
+	}
 }
 
 // dateReplayed gives what comes from the shipped log the time and the doubts of that.

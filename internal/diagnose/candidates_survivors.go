@@ -31,9 +31,14 @@ func (v view) survivors() []Candidate {
 // preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
 // elect each other, so a later term in their logs does not mean that they have all committed writes.
 func (v view) preferUnreverted(sorted []Candidate) {
-	reverted := v.findReverted().members
+	r := v.findReverted()
+	if len(r.members) == 0 {
+		return
+	}
 	isReverted := func(c Candidate) bool {
-		return slices.ContainsFunc(reverted, func(m memberView) bool { return m.cfg.Name == c.Member })
+		// A damaged WAL cannot prove a revert, so its member is not in r.members.
+		electedWithoutEntry := c.LastTerm > positionOf(v.named(r.missing.by)).term && !holds(v.named(c.Member), r.missing.position)
+		return electedWithoutEntry || slices.ContainsFunc(r.members, func(m memberView) bool { return m.cfg.Name == c.Member })
 	}
 	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
 	if i > 0 && v.compareMemberWrites(sorted[i], sorted[0]) > 0 {
@@ -219,7 +224,7 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 			continue // a db that was sent counts beside its own log alone, one of another life beside none
 		}
 		ci := o.facts.Disk.Value.DB.Value.ConsistentIndex
-		if before(ci, log) || ci > log.LastIndex {
+		if !log.Continues(ci) {
 			continue
 		}
 		if !found || ci > best.facts.Disk.Value.DB.Value.ConsistentIndex {
@@ -296,11 +301,5 @@ func (c Candidate) LogAlone() bool {
 // has applied: a leader's snapshot stands between them.
 func behindItsLog(m memberView) bool {
 	d := m.facts.Disk.Value
-	return d.DB.OK && d.Log.OK && before(d.DB.Value.ConsistentIndex, d.Log.Value)
-}
-
-// before tells whether entries are missing between an applied index and a log. One
-// without entries ends with the snapshot from which it would go on.
-func before(applied uint64, log cluster.Log) bool {
-	return applied+1 < log.FirstIndex || log.FirstIndex == 0 && applied < log.LastIndex
+	return d.DB.OK && d.Log.OK && d.Log.Value.StartsAfter(d.DB.Value.ConsistentIndex)
 }

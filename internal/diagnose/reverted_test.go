@@ -186,3 +186,14 @@ func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedRevertedMemberDoesNotOutrankTheIntactOne(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Damaged("m3", cluster.DamageWAL)
+	for _, name := range []string{"m1", "m3"} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = 9, 9
+	}
+	if _, got := chosen(w); got.ID != "survivor:m2" {
+		t.Errorf("chose %s, want survivor:m2", got.ID)
+	}
+}

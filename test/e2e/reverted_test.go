@@ -29,8 +29,18 @@ func TestIntegrationRevertedMembersDoNotOutrankTheIntactOne(t *testing.T) {
 		l.kill("m1", "m3")
 	}
 
-	l.salvor("snapshot", "salvage", l.node("m1").dataDir, l.node("m2").dataDir, l.node("m3").dataDir,
-		"--to", filepath.Join(l.dir, "salvaged.db"), "-o", "json").want(t, 0, fmt.Sprintf(`"revision": %d`, intact.Revision), "ranked by revision")
+	snapshot, withoutWAL := filepath.Join(l.dir, "salvaged-0.db"), filepath.Join(l.dir, "without-wal")
+	copyAll(t, l.node("m2").dataDir, withoutWAL)
+	must(t, os.RemoveAll(filepath.Join(withoutWAL, "member", "wal")))
+	for i, newer := range []string{l.node("m2").dataDir, withoutWAL, snapshot} {
+		out := filepath.Join(l.dir, fmt.Sprintf("salvaged-%d.db", i))
+		l.salvor("snapshot", "salvage", l.node("m1").dataDir, newer, l.node("m3").dataDir, "--to", out, "-o", "json").
+			want(t, 0, fmt.Sprintf(`"revision": %d`, intact.Revision), "ranked by revision")
+	}
+	bumped := filepath.Join(l.dir, "bumped")
+	l.salvor("snapshot", "restore", snapshot, "--data-dir", bumped, "--bump-revision", "1000000000", "--mark-compacted").want(t, 0)
+	l.salvor("snapshot", "salvage", l.node("m2").dataDir, bumped, "--to", filepath.Join(l.dir, "two-clusters.db"), "-o", "json").
+		want(t, 0, `"unused"`, "warning: "+bumped+" has revision")
 	l.salvor("diagnose").want(t, 3, "two histories", "salvor restore survivor:m2", "✓ survivor:m2")
 	l.salvor("restore", "survivor:m2", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	if !l.has("m1", "later", 19) {
