@@ -70,7 +70,7 @@ linters:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF*]
 
     depguard:
-      # Who may import whom of ours is the table of packages in ARCHITECTURE.md; a test
+      # Who may import whom of ours is the table of layers in ARCHITECTURE.md; a test
       # holds it. Tests may use a real etcd and any package of ours: the rules hold for
       # what is shipped.
       rules:
@@ -78,7 +78,7 @@ linters:
           # The same facts give the same plan, byte for byte: an incident can be replayed
           # from its case folder, and the dry run is the plan.
           list-mode: lax
-          files: ["**/internal/cluster/**", "**/internal/say/**", "**/internal/diagnose/**", "**/internal/plan/**", "**/internal/cmdline/**", "**/internal/cron/**", "**/internal/vault/policy/**", "**/internal/vault/catalog/**", "!$test"]
+          files: ["**/internal/base/cluster/**", "**/internal/base/i18n/**", "**/internal/engine/diagnose/**", "**/internal/engine/plan/**", "**/internal/base/cmdline/**", "**/internal/base/cron/**", "**/internal/vault/policy/**", "**/internal/vault/catalog/**", "!$test"]
           deny:
             - {pkg: os, desc: "pure package: no input or output"}
             - {pkg: net, desc: "pure package: no input or output"}
@@ -100,7 +100,7 @@ linters:
         # --- Where a library stops: behind this line it can be replaced.
         etcd-server:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/datadir/**", "!**/internal/demo/**", "!**/internal/objects/objectstest/**"]
+          files: [$all, "!$test", "!**/internal/etcd/datadir/**", "!**/internal/demo/**", "!**/internal/workflow/objects/objectstest/**"]
           deny:
             - {pkg: go.etcd.io/etcd/server, desc: "etcd's server code stops at datadir (files at rest) and demo (members to wreck)"}
             - {pkg: go.etcd.io/etcd/etcdutl, desc: "etcd's server code stops at datadir and demo"}
@@ -108,12 +108,12 @@ linters:
             - {pkg: go.etcd.io/raft, desc: "the log's format stops at datadir and demo"}
         etcd-client:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/etcd/**", "!**/internal/demo/**", "!**/internal/objects/objectstest/**"]
+          files: [$all, "!$test", "!**/internal/etcd/*.go", "!**/internal/demo/**", "!**/internal/workflow/objects/objectstest/**"]
           deny:
             - {pkg: go.etcd.io/etcd/client/v3, desc: "clientv3 stops at etcd, and at demo, whose writer must not depend on what it tests"}
         kubernetes:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/kube/**", "!**/internal/demo/**", "!**/internal/cri/**", "!**/internal/run/internal/operate/**", "!**/internal/browse/**", "!**/internal/objects/objectstest/**"]
+          files: [$all, "!$test", "!**/internal/kube/**", "!**/internal/demo/**", "!**/internal/host/cri/**", "!**/internal/engine/run/internal/operate/**", "!**/internal/workflow/browse/**", "!**/internal/workflow/objects/objectstest/**"]
           allow:
             - k8s.io/apimachinery/pkg/util/json$ # has no Kubernetes types; keeps 64-bit integers exact
           deny:
@@ -127,12 +127,12 @@ linters:
             - {pkg: k8s.io/client-go, desc: "a hundred packages for a client that kube has in one file; only its JSONPath is taken, for columns of custom resources"}
         wire:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/host/**"]
+          files: [$all, "!$test", "!**/internal/host/transport/**"]
           deny:
             - {pkg: github.com/creachadair, desc: "the protocol between machines stops at host"}
         compression:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/host/**", "!**/internal/vault/seal/**", "!**/internal/packed/**", "!**/internal/kube/api/**"]
+          files: [$all, "!$test", "!**/internal/host/transport/**", "!**/internal/host/ssh/**", "!**/internal/vault/crypt/**", "!**/internal/base/archive/**", "!**/internal/kube/api/**"]
           deny:
             - {pkg: github.com/klauspost/compress, desc: "compression stops at host (on the wire), vault/seal (at rest), packed (what others have packed) and kube/api (documents that are built in)"}
         object-stores:
@@ -147,7 +147,7 @@ linters:
             - {pkg: github.com/pkg/sftp, desc: "SFTP stops at vault/sftp"}
         encryption:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/vault/*.go", "!**/internal/vault/seal/**", "!**/internal/backup/**"]
+          files: [$all, "!$test", "!**/internal/vault/*.go", "!**/internal/vault/crypt/**", "!**/internal/backup/*.go"]
           deny:
             - {pkg: filippo.io/age, desc: "sealing stops at vault; backup reads the identity"}
         ssh:
@@ -157,7 +157,7 @@ linters:
             - {pkg: golang.org/x/crypto/ssh, desc: "SSH stops at host/ssh (machines), and at vault/sftp (a place for backups)"}
         yaml:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/node/**", "!**/internal/startup/**", "!**/internal/staticpod/**", "!**/internal/kube/**", "!**/internal/bundle/**"]
+          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**", "!**/internal/vault/bundle/**"]
           deny:
             - {pkg: go.yaml.in, desc: "YAML stops at config (salvor.yaml), node (a kubelet's configuration), startup (etcd's own), staticpod (manifests), kube (kubeconfigs), bundle (an EncryptionConfiguration) and demo"}
             - {pkg: gopkg.in/yaml.v3, desc: "use go.yaml.in/yaml/v3, and only where that may be used"}
@@ -171,7 +171,7 @@ linters:
             - {pkg: golang.org/x/term, desc: "whether there is a terminal is decided in cli"}
         tests:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/host/hosttest/**", "!**/internal/diagnose/stories/**", "!**/internal/vault/targettest/**"]
+          files: [$all, "!$test", "!**/internal/host/transport/transporttest/**", "!**/internal/engine/diagnose/stories/**", "!**/internal/vault/targettest/**"]
           deny:
             - {pkg: github.com/google/go-cmp, desc: "for tests only: it may panic"}
             - {pkg: github.com/rogpeppe/go-internal, desc: "for tests only"}
@@ -181,9 +181,9 @@ linters:
     generated: strict
     rules:
       # Tests hold tables and stories in a row, and nobody shuts them down.
-      - path: (_test\.go|internal/node/nodetest/.*)$
+      - path: (_test\.go|internal/host/node/nodetest/.*)$
         linters: [bodyclose, forbidigo, funlen, gochecknoglobals]
-      - path: (_test\.go|internal/host/hosttest/.*|internal/node/nodetest/.*|internal/host/ssh/sshtest/.*|internal/objects/objectstest/.*|test/s3server/.*)$
+      - path: (_test\.go|internal/host/transport/transporttest/.*|internal/host/node/nodetest/.*|internal/host/ssh/sshtest/.*|internal/workflow/objects/objectstest/.*|test/s3server/.*)$
         linters: [errcheck]
         text: Close. is not checked
       # Waiting for a test's own process by receiving its error.
@@ -191,7 +191,7 @@ linters:
         linters: [errcheck]
         text: ^Error return value is not checked$
       # Programs of their own beside the product: the lab, the tests' set-up and the benchmarks.
-      - path: ^(lab|test/setup|internal/measure|internal/datadir/bench|internal/backup/bench)/
+      - path: ^(lab|test/setup|test/measure|test/bench)/
         linters: [forbidigo, depguard]
       # A deferred Close ends a reading; what was written is synced and closed
       # in a statement of its own, whose error counts.
@@ -205,37 +205,37 @@ linters:
         linters: [forbidigo]
         text: os\.Exit
       # The clock is forbidden in the pure packages only.
-      - path-except: ^internal/(cluster|say|diagnose|plan|casefile|report|vault/policy|vault/catalog|kube/table|gap)/
+      - path-except: ^internal/(base/(cluster|i18n)|engine/(diagnose|plan|casefile|report)|vault/(policy|catalog)|kube/(table|objectdiff))/
         linters: [forbidigo]
         text: time\.
       # Immutable tables: each is assigned once, here, and only read.
-      - path: ^internal/say/
+      - path: ^internal/base/i18n/
         linters: [gochecknoglobals]
         text: ^(addresses|unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|errorTexts|pageWords|lines|reasons|added) is a global variable # sentences, one table a file
       # Families of classes of failure: a list of literals, however long.
-      - path: ^internal/diagnose/rules_[a-z_]*\.go$
+      - path: ^internal/engine/diagnose/rules_[a-z_]*\.go$
         linters: [funlen]
         text: Rules' is too long
-      - path: ^internal/diagnose/stories/stories\.go$
+      - path: ^internal/engine/diagnose/stories/stories\.go$
         linters: [funlen]
         text: builders' is too long
       - path: ^internal/kube/api/
         linters: [gochecknoglobals]
         text: ^(types|builtin|published|preferred) is a global variable # Kubernetes' types, resources and documents; made on first use, or embedded
-      - path: ^internal/objects/objectstest/
+      - path: ^internal/workflow/objects/objectstest/
         linters: [gochecknoglobals]
         text: ^definition is a global variable # an object's text
-      - path: ^internal/datadir/frame\.go$
+      - path: ^internal/etcd/datadir/frame\.go$
         linters: [gochecknoglobals]
         text: ^castagnoli is a global variable # the table of the WAL's checksum
-      - path: ^internal/datadir/ladder\.go$
+      - path: ^internal/etcd/datadir/ladder\.go$
         linters: [gochecknoglobals]
         text: ^rungNames is a global variable # the names of the rungs, by number
       # A test that dies on purpose never reads what it got.
       - path: ^internal/cli/reaper_test\.go$
         linters: [staticcheck]
         text: SA4006
-      - path: ^internal/report/html\.go$
+      - path: ^internal/engine/report/html\.go$
         linters: [gochecknoglobals]
         text: ^page is a global variable # the embedded template
 

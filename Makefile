@@ -22,7 +22,7 @@ CPUS         := $(shell getconf _NPROCESSORS_ONLN)
 test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
 test-integration: TEST_FLAGS ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
-SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/datadir ./internal/observe ./internal/run/action
+SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/run/action
 PKGS         ?= $(SLOW_PKGS) ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
@@ -57,7 +57,7 @@ GO_TEST = $(GO) test $(GO_TEST_FLAGS)
 endif
 
 .PHONY: test
-test: ## Run the tests that need only Go (PKGS=./internal/plan for some)
+test: ## Run the tests that need only Go (PKGS=./internal/engine/plan for some)
 	$(GO) run ./test/setup
 	$(GO_TEST) -skip '^TestIntegration' $(PKGS)
 
@@ -78,7 +78,7 @@ test-tools: ## Test the programs in tools/
 
 # Code that protects data is changed, one token at a time; the tests have to notice.
 .PHONY: mutants
-mutants: setup-integration ## Change the code and see whether the tests notice (PKGS=./internal/plan for some)
+mutants: setup-integration ## Change the code and see whether the tests notice (PKGS=./internal/engine/plan for some)
 	$(GO) run -C tools/mutants . -root ../.. -named ../../.ci/mutants.txt $(MUTANTS_FLAGS) $(if $(findstring ./...,$(PKGS)),,$(PKGS))
 
 .PHONY: check
@@ -130,13 +130,13 @@ lab-external-%:
 
 # What Salvor sees of real faults is kept for the tests of its rules. A fixture is
 # written anew by the test that its "by" names.
-CAPTURED := internal/diagnose/testdata/captured
+CAPTURED := internal/engine/diagnose/testdata/captured
 
 .PHONY: capture
 capture: setup-integration ## Break real programs and keep what Salvor sees, for the rules' tests
 	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_INTEGRATION=1 && \
 	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./test/failures && \
-	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/observe -run '^TestIntegrationReal' && \
+	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/engine/observe -run '^TestIntegrationReal' && \
 	cp -v "$$new"/* $(CAPTURED)
 
 .PHONY: lab-capture
@@ -171,9 +171,9 @@ bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench
-bench: setup-integration ## Run the Go benchmarks and internal/datadir/bench (others: docs/BENCHMARKS.md)
+bench: setup-integration ## Run the Go benchmarks and test/bench/datadir (others: docs/BENCHMARKS.md)
 	SALVOR_INTEGRATION=1 $(GO) test -p 1 -run '^$$' -bench . -benchmem $(PKGS)
-	$(GO) run ./internal/datadir/bench
+	$(GO) run ./test/bench/datadir
 
 .PHONY: demo
 demo: build ## Wreck a real etcd and bring it back (DEMO_FLAGS='--scenario all')

@@ -5,7 +5,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
-	"path/filepath"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,122 +15,98 @@ import (
 
 const module = "github.com/salvor-project/salvor/"
 
-// row is a line of the table of packages in ARCHITECTURE.md.
-type row struct {
-	path string
-	// may are the packages of ours that it imports, as the table has them; all is everything.
-	may []string
-	all bool
-}
-
-// TestPackages: the table of packages in ARCHITECTURE.md is the rule of who may import
-// whom. It names every package, allows what is imported, and nothing that is not.
-func TestPackages(t *testing.T) {
-	table := readTable(t)
-	used := map[string]map[string]bool{}
-	for dir, imports := range shipped(t) {
-		r, ok := rowOf(table, dir)
-		if !ok {
-			t.Errorf("%s has no line in the table of packages in ARCHITECTURE.md", dir)
+// TestLayers enforces the layering rule of ARCHITECTURE.md: a package imports only from its own
+// layer and from the layers listed below it.
+func TestLayers(t *testing.T) {
+	layers := documentedLayers(t)
+	rank := func(pkg string) int { return slices.Index(layers, strings.Split(pkg, "/")[1]) }
+	for pkg, imports := range productImports(t) {
+		if rank(pkg) < 0 {
+			t.Errorf("%s is not in any layer of ARCHITECTURE.md", pkg)
 			continue
 		}
-		if used[r.path] == nil {
-			used[r.path] = map[string]bool{}
-		}
-		slices.Sort(imports)
-		for _, i := range slices.Compact(imports) {
-			own := i == r.path || strings.HasPrefix(i, r.path+"/")
-			name := strings.TrimPrefix(i, "internal/")
-			allowed := slices.IndexFunc(r.may, func(m string) bool { return name == m || strings.HasPrefix(name, m+"/") })
+		for _, imported := range imports {
 			switch {
-			case onlyForTests(i):
-				t.Errorf("%s imports %s, which is for tests", dir, i)
-			case allowed >= 0:
-				used[r.path][r.may[allowed]] = true
-			case !own && !r.all:
-				t.Errorf("%s imports %s, which ARCHITECTURE.md does not allow: the design is what to discuss, then the table", dir, i)
+			case isTestSupport(imported):
+				t.Errorf("%s imports %s, which is only for tests", pkg, imported)
+			case rank(imported) < rank(pkg):
+				t.Errorf("%s imports %s from a higher layer", pkg, imported)
 			}
 		}
 	}
-	for _, r := range table {
-		if used[r.path] == nil {
-			t.Errorf("ARCHITECTURE.md describes %s, which does not exist", r.path)
+	for _, layer := range layers {
+		if _, err := os.Stat(layer); err != nil {
+			t.Errorf("ARCHITECTURE.md lists a layer that does not exist: %v", err)
 		}
-		for _, m := range r.may {
-			if !used[r.path][m] {
-				t.Errorf("ARCHITECTURE.md lets %s import %s, which it does not do", r.path, m)
+	}
+}
+
+// TestPurePackagesImportOnlyPurePackages complements the linter, which keeps I/O libraries out of
+// these packages but cannot see what Salvor's own packages do.
+func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
+	pure := []string{
+		"internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
+		"internal/engine/diagnose", "internal/vault/catalog", "internal/vault/policy", "internal/vault/target",
+	}
+	all := productImports(t)
+	for _, pkg := range pure {
+		imports, ok := all[pkg]
+		if !ok {
+			t.Errorf("%s does not exist", pkg)
+		}
+		for _, imported := range imports {
+			if !slices.Contains(pure, imported) {
+				t.Errorf("%s imports %s, which can do I/O", pkg, imported)
 			}
 		}
 	}
 }
 
-func readTable(t *testing.T) []row {
+// documentedLayers returns the directories in the layer table of ARCHITECTURE.md, top layer first.
+func documentedLayers(t *testing.T) []string {
 	t.Helper()
 	text, err := os.ReadFile("../ARCHITECTURE.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out []row
-	for _, m := range regexp.MustCompile("(?m)^\\| `((?:cmd|internal)/[^`]*)` \\| .* \\| ([^|]*) \\|$").FindAllStringSubmatch(string(text), -1) {
-		r := row{path: m[1], all: m[2] == "all"}
-		if !r.all && m[2] != "–" {
-			r.may = strings.Split(m[2], ", ")
-		}
-		out = append(out, r)
+	var layers []string
+	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z]+)/` \\|").FindAllSubmatch(text, -1) {
+		layers = append(layers, string(m[1]))
 	}
-	if len(out) < 30 {
-		t.Fatalf("the table of packages is not found: %d lines", len(out))
-	}
-	return out
+	return layers
 }
 
-// rowOf is the line of a package or, where it has none, of the nearest one above it.
-func rowOf(table []row, dir string) (row, bool) {
-	for ; dir != "."; dir = filepath.ToSlash(filepath.Dir(dir)) {
-		if i := slices.IndexFunc(table, func(r row) bool { return r.path == dir }); i >= 0 {
-			return table[i], true
-		}
-	}
-	return row{}, false
-}
-
-// shipped gives what each package of the program imports of ours.
-func shipped(t *testing.T) map[string][]string {
+// productImports maps each package of the binary under internal to the Salvor packages it imports.
+func productImports(t *testing.T) map[string][]string {
 	t.Helper()
-	out := map[string][]string{}
-	for _, top := range []string{"cmd", "internal"} {
-		err := filepath.WalkDir(filepath.Join("..", top), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-				return err
-			}
-			dir, err := filepath.Rel("..", filepath.Dir(path))
-			if dir = filepath.ToSlash(dir); err != nil || onlyForTests(dir) {
-				return err
-			}
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ImportsOnly)
-			if err != nil {
-				return err
-			}
-			list := out[dir]
-			for _, i := range file.Imports {
-				name, err := strconv.Unquote(i.Path.Value)
-				if ours, is := strings.CutPrefix(name, module); err == nil && is {
-					list = append(list, ours)
-				}
-			}
-			out[dir] = list
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
+	all := map[string][]string{}
+	err := fs.WalkDir(os.DirFS(".."), "internal", func(file string, _ fs.DirEntry, err error) error {
+		pkg := path.Dir(file)
+		if err != nil || path.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") || isTestSupport(pkg) {
+			return err
 		}
+		parsed, err := parser.ParseFile(token.NewFileSet(), "../"+file, nil, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		imports := all[pkg]
+		for _, spec := range parsed.Imports {
+			name, _ := strconv.Unquote(spec.Path.Value)
+			if own, ok := strings.CutPrefix(name, module); ok && !slices.Contains(imports, own) {
+				imports = append(imports, own)
+			}
+		}
+		all[pkg] = imports
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
-	return out
+	return all
 }
 
-// onlyForTests tells a package that is not part of the program: what tests share, and
-// benchmarks.
-func onlyForTests(dir string) bool {
-	name := filepath.Base(dir)
-	return strings.HasSuffix(name, "test") || slices.Contains([]string{"bench", "stories", "measure"}, name) || strings.Contains(dir, "/testdata/")
+// isTestSupport reports whether pkg exists only for tests.
+func isTestSupport(pkg string) bool {
+	return !strings.HasPrefix(pkg, "internal/") || strings.Contains(pkg, "/testdata/") ||
+		strings.HasSuffix(pkg, "test") || path.Base(pkg) == "stories"
 }

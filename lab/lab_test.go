@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/machine"

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // source is where a backup's snapshot comes from.
 type source struct {
-	host   *remote.Host
+	host   *rpc.Host
 	member cluster.Member
 	live   cluster.LiveMember // zero if salvaged
 	disk   cluster.DataDir    // zero if live
@@ -34,7 +34,7 @@ var ErrNoSource = errors.New("no member answers, and no data dir can be salvaged
 
 // Identity reads from the data, living or not, which cluster a backup made now
 // would be of. The UID of kube-system is read where a member lives.
-func Identity(ctx context.Context, fleet *remote.Fleet) (catalog.Cluster, error) {
+func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 	of := catalog.Cluster{Name: fleet.Config.Cluster}
 	sources, err := choose(ctx, fleet)
 	if err != nil {
@@ -57,7 +57,7 @@ func Identity(ctx context.Context, fleet *remote.Fleet) (catalog.Cluster, error)
 
 // Living finds the most advanced healthy member, the one that a backup would be made
 // of, and its host. The error is ErrNotLiving where none answers.
-func Living(ctx context.Context, fleet *remote.Fleet) (host *remote.Host, member string, live cluster.LiveMember, err error) {
+func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
 	best, said, err := answering(ctx, fleet)
 	if err == nil && len(best) == 0 {
 		err = fmt.Errorf("%w: %s", ErrNotLiving, strings.Join(said, "; "))
@@ -82,7 +82,7 @@ func (s source) clusterID() cluster.ID {
 // choose lists what can be backed up, the best first: the living healthy
 // members, the most advanced first; with none alive, the stopped ones, whose
 // log leads furthest first.
-func choose(ctx context.Context, fleet *remote.Fleet) ([]source, error) {
+func choose(ctx context.Context, fleet *rpc.Fleet) ([]source, error) {
 	best, said, err := answering(ctx, fleet)
 	if err != nil || len(best) > 0 {
 		return best, err
@@ -92,7 +92,7 @@ func choose(ctx context.Context, fleet *remote.Fleet) ([]source, error) {
 
 // answering lists the fit members that answer, the most advanced first, and what the
 // others said.
-func answering(ctx context.Context, fleet *remote.Fleet) (best []source, said []string, err error) {
+func answering(ctx context.Context, fleet *rpc.Fleet) (best []source, said []string, err error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var alive []source
@@ -132,8 +132,8 @@ func answering(ctx context.Context, fleet *remote.Fleet) (best []source, said []
 
 // withMembers gives the hosts that run members: a worker is not asked, nor
 // waited for.
-func withMembers(fleet *remote.Fleet) []*remote.Host {
-	return slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *remote.Host) bool {
+func withMembers(fleet *rpc.Fleet) []*rpc.Host {
+	return slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool {
 		return !slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Host == h.Name })
 	})
 }

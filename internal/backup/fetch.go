@@ -13,13 +13,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/durable"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/policy"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 )
 
 // Candidate is a backup that a control plane could be recovered from.
@@ -289,7 +289,7 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 // damaged tells what is wrong with a backup from what is wrong with the way to
 // it.
 func damaged(err error) bool {
-	return errors.Is(err, vault.ErrChunk) || errors.Is(err, seal.ErrDigest)
+	return errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrDigest)
 }
 
 // outside tells errors of this machine from those of the data.

@@ -12,7 +12,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/media"

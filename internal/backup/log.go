@@ -10,9 +10,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 )
 
 // Log gives the raft log that was shipped of a cluster.
@@ -25,12 +25,12 @@ func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error)
 }
 
 // LogOpener opens the log's entries; it needs the private key.
-func (v *Vault) LogOpener() (*seal.Opener, error) {
+func (v *Vault) LogOpener() (*crypt.Opener, error) {
 	keys, err := v.Identities()
 	if err != nil {
 		return nil, err
 	}
-	return seal.NewOpener(keys)
+	return crypt.NewOpener(keys)
 }
 
 // Timeline is that of the log which was shipped when a backup was made, if any was.

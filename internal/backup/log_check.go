@@ -11,8 +11,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -160,7 +160,7 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 // private key.
 func (v *Vault) LogKeys() (keys raftlog.Keys) {
 	if all, err := recipients(v.Config); err == nil {
-		keys.Recipients = seal.Fingerprints(all)
+		keys.Recipients = crypt.Fingerprints(all)
 	}
 	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // no fingerprint tells these apart
 		keys.Opener, _ = v.LogOpener()

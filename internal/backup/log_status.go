@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -93,7 +93,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	case !j.live.OK:
 		s.Why = "no member answers: " + j.live.Why
 	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
-		return s, fmt.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", say.Ago(age), end.Index, j.live.Value.AppliedIndex)
+		return s, fmt.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
 	case end.Index >= j.live.Value.AppliedIndex:
 		age, waited = 0, 0
 	}
@@ -113,21 +113,21 @@ func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string
 }
 
 // LogText puts a standing into words.
-func LogText(s raftlog.Standing) []say.Text {
-	var all []say.Text
-	switch behind := say.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
+func LogText(s raftlog.Standing) []i18n.Text {
+	var all []i18n.Text
+	switch behind := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
 	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
-		all = append(all, say.New("log.absent", s.Target))
+		all = append(all, i18n.New("log.absent", s.Target))
 	case s.State == raftlog.Stopped || s.State == raftlog.Behind:
-		all = append(all, say.New("log."+string(s.State), s.Target, behind))
+		all = append(all, i18n.New("log."+string(s.State), s.Target, behind))
 	default:
-		all = append(all, say.New("log."+string(s.State), s.Target))
+		all = append(all, i18n.New("log."+string(s.State), s.Target))
 	}
 	if g := s.Gap; g != nil {
-		all = append(all, say.New("log.missing", g.From, g.To, g.Why))
+		all = append(all, i18n.New("log.missing", g.From, g.To, g.Why))
 	}
 	if s.Why != "" && s.State != raftlog.UpToDate {
-		all = append(all, say.New("log.why", s.Why))
+		all = append(all, i18n.New("log.why", s.Why))
 	}
 	return all
 }

@@ -17,11 +17,11 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/policy"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -177,18 +177,18 @@ func signer(file string) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-func recipients(c cluster.Vault) ([]seal.Recipient, error) {
+func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 	if c.PassphraseFile != "" {
 		b, err := secret(c.PassphraseFile)
 		if err != nil {
 			return nil, fmt.Errorf("read passphrase: %w", err)
 		}
-		r, err := seal.Passphrase(strings.TrimRight(string(b), "\r\n"))
-		return []seal.Recipient{r}, err
+		r, err := crypt.Passphrase(strings.TrimRight(string(b), "\r\n"))
+		return []crypt.Recipient{r}, err
 	}
-	var all []seal.Recipient
+	var all []crypt.Recipient
 	for _, text := range c.Recipients {
-		r, err := seal.ParseRecipient(text)
+		r, err := crypt.ParseRecipient(text)
 		if err != nil {
 			return nil, fmt.Errorf("read vault.recipients: %w", err)
 		}
@@ -206,7 +206,7 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read passphrase: %w", err)
 		}
-		id, err := seal.PassphraseIdentity(strings.TrimRight(string(b), "\r\n"))
+		id, err := crypt.PassphraseIdentity(strings.TrimRight(string(b), "\r\n"))
 		return []age.Identity{id}, err
 	}
 	if c.Identity == "" {
@@ -219,7 +219,7 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read identity: %w", err)
 	}
-	ids, err := seal.ParseIdentities(b)
+	ids, err := crypt.ParseIdentities(b)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.Identity, err)
 	}

@@ -13,13 +13,13 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/salvor-project/salvor/internal/bundle"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/scratch"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -80,7 +80,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 			return catalog.Proof{}, fmt.Errorf("prove backup %s: %w (backup.scratch in salvor.yaml, or --scratch)", e.Manifest.ID, err)
 		}
 	}
-	folder, done, err := scratch.Make(o.Scratch, "salvor-prove-")
+	folder, done, err := tempdir.Make(o.Scratch, "salvor-prove-")
 	if err != nil {
 		return catalog.Proof{}, fmt.Errorf("prove backup %s: %w", e.Manifest.ID, err)
 	}

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -137,7 +137,7 @@ func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 // TestAValueThatNoRestoreNeedsFailsNoProof: a backup whose proof failed is never chosen,
 // and it may be the only one.
 func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
-	packed, err := os.ReadFile(filepath.Join("..", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
+	packed, err := os.ReadFile(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

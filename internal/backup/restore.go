@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 )
 

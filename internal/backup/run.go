@@ -10,13 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/backup/machine"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/collect"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -32,7 +32,7 @@ const OtherCluster = catalog.OtherCluster
 // Job is one backup to be made.
 type Job struct {
 	Vault   *Vault
-	Fleet   *remote.Fleet
+	Fleet   *rpc.Fleet
 	Version string // of this salvor
 	// Fence is asked right before the backup begins to exist on a target; an
 	// error makes it never exist there, and it must exist before the time that
@@ -97,7 +97,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 
 // collect asks all hosts for their files; what cannot be had is a note.
 func (j Job) collect(ctx context.Context) []bundle.Host {
-	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *remote.Host) bool { return worker(j.Fleet.Config, h.Name) })
+	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return worker(j.Fleet.Config, h.Name) })
 	all := make([]bundle.Host, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
@@ -130,7 +130,7 @@ type attempt struct {
 	api    []byte // what the API server says of itself
 	before predecessors
 	read   error // of reading the source
-	made   machine.Made
+	made   collect.Made
 	data   bundle.Data
 	unread error // of reading data beside the snapshot
 	facts  vault.Facts
@@ -204,7 +204,7 @@ func (a *attempt) cluster() catalog.Cluster {
 // encrypted values that went by.
 func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, error) {
 	s := a.source
-	var stream remote.Source
+	var stream rpc.Source
 	var err error
 	if s.salvage {
 		stream, err = s.salvaged(ctx, a.Fleet.Config)

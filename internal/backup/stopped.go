@@ -8,13 +8,13 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // stopped lists what can be salvaged of the data dirs, best first. As in a recovery,
 // a WAL whose own db is broken is replayed on another member's db.
-func stopped(ctx context.Context, fleet *remote.Fleet, said []string) ([]source, error) {
+func stopped(ctx context.Context, fleet *rpc.Fleet, said []string) ([]source, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var dirs []source
@@ -91,7 +91,7 @@ func (s source) replay() cluster.Replay {
 
 // salvaged opens the stream of a salvage. A log that lies on another host is
 // brought to that of the db, which removes it again.
-func (s source) salvaged(ctx context.Context, cfg cluster.Config) (remote.Source, error) {
+func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, error) {
 	if s.log == nil {
 		return s.host.Salvaged(ctx, cfg, s.member.Name, "")
 	}
@@ -99,7 +99,7 @@ func (s source) salvaged(ctx context.Context, cfg cluster.Config) (remote.Source
 	if s.log.host.Name != s.host.Name {
 		var err error
 		if wal, err = s.log.host.Lend(ctx, wal, s.host); err != nil {
-			return remote.Source{}, fmt.Errorf("bring the log of %s to %s: %w", s.log.member.Name, s.host.Name, err)
+			return rpc.Source{}, fmt.Errorf("bring the log of %s to %s: %w", s.log.member.Name, s.host.Name, err)
 		}
 	}
 	return s.host.Salvaged(ctx, cfg, s.member.Name, wal)

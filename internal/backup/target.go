@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/media"
 	"github.com/salvor-project/salvor/internal/vault/s3"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
@@ -72,7 +72,7 @@ func policyArgs(code policy.Code) []string {
 }
 
 // NoteText is a note's sentence.
-func NoteText(n catalog.Note) say.Text {
+func NoteText(n catalog.Note) i18n.Text {
 	var list []any
 	for _, name := range noteArgs(n.Code) {
 		list = append(list, n.Args[name])
@@ -83,15 +83,15 @@ func NoteText(n catalog.Note) say.Text {
 			why = ": " + strings.TrimSuffix(n.Args["why"], ".")
 		}
 		if n.Args["unprepared"] != "" {
-			return say.New("vault.target-unprepared", n.Args["target"], ": "+vault.ErrUnprepared.Error())
+			return i18n.New("vault.target-unprepared", n.Args["target"], ": "+vault.ErrUnprepared.Error())
 		}
 		list = append(list, why)
 	}
-	return say.New("vault."+n.Code, list...)
+	return i18n.New("vault."+n.Code, list...)
 }
 
 // ProblemText is the sentence about something that is wrong in a vault.
-func ProblemText(p vault.Problem) say.Text {
+func ProblemText(p vault.Problem) i18n.Text {
 	why := ""
 	switch p.Code {
 	case vault.Leftover, vault.Orphan, vault.KeysFromVault, vault.ManifestDiffers, vault.PartMissing:
@@ -104,13 +104,13 @@ func ProblemText(p vault.Problem) say.Text {
 	}
 	switch {
 	case p.Code == vault.ManifestForged && errors.Is(p.Err, catalog.ErrKey):
-		return say.New("vault.manifest-stranger", p.Target, p.Backup, why)
+		return i18n.New("vault.manifest-stranger", p.Target, p.Backup, why)
 	case p.Code == vault.TargetDown && errors.Is(p.Err, vault.ErrUnprepared):
-		return say.New("vault.target-unprepared", p.Target, ": "+vault.ErrUnprepared.Error())
+		return i18n.New("vault.target-unprepared", p.Target, ": "+vault.ErrUnprepared.Error())
 	case p.Code == vault.TargetDown:
-		return say.New("vault."+string(p.Code), p.Target, why)
+		return i18n.New("vault."+string(p.Code), p.Target, why)
 	}
-	return say.New("vault."+string(p.Code), p.Target, p.Backup, why)
+	return i18n.New("vault."+string(p.Code), p.Target, p.Backup, why)
 }
 
 // Sources names the targets that gave something, and those that were wrong.
@@ -123,7 +123,7 @@ func Sources(all []vault.Fetched) string {
 		if text != "" {
 			text += ", "
 		}
-		text += fmt.Sprintf("%s (%s)", t.Target, say.Size(t.Bytes))
+		text += fmt.Sprintf("%s (%s)", t.Target, i18n.Size(t.Bytes))
 		if len(t.Bad) > 0 {
 			text = text[:len(text)-1] + fmt.Sprintf("; %d wrong answers)", len(t.Bad))
 		}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 func (a *app) agentCommand() *cobra.Command {

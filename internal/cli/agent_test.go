@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // approval is what the operator agreed to on the command line.
@@ -92,7 +92,7 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 		return "", err
 	}
 	if pods > 0 {
-		if err := a.askFor(ctx, "end", say.New("ask.type-pods", pods)); err != nil {
+		if err := a.askFor(ctx, "end", i18n.New("ask.type-pods", pods)); err != nil {
 			return "", err
 		}
 	}
@@ -100,22 +100,22 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 }
 
 // question is what a loss makes a person type, and how he is asked for it.
-func question(l diagnose.Loss) (want string, text say.Text) {
+func question(l diagnose.Loss) (want string, text i18n.Text) {
 	want = lossWord(l)
 	switch {
 	case l.None():
-		return "yes", say.New("ask.type")
+		return "yes", i18n.New("ask.type")
 	case l.NoneKnown():
-		return want, say.New("ask.type-unproven")
+		return want, i18n.New("ask.type-unproven")
 	case want == "unknown":
-		return want, say.New("ask.type-unknown")
+		return want, i18n.New("ask.type-unknown")
 	}
-	return want, say.New("ask.type-loss", want)
+	return want, i18n.New("ask.type-loss", want)
 }
 
 // askFor asks until the whole word is typed, or something that means no. A tired hand
 // types y, which is neither.
-func (a *app) askFor(ctx context.Context, want string, question say.Text) error {
+func (a *app) askFor(ctx context.Context, want string, question i18n.Text) error {
 	for range 5 {
 		fmt.Fprint(a.err, question.In(a.language()))
 		line, err := a.ask(ctx)
@@ -128,7 +128,7 @@ func (a *app) askFor(ctx context.Context, want string, question say.Text) error 
 		case "", "n", "no", "q", "quit", "exit", "stop":
 			return errDeclined
 		}
-		question = say.New("ask.again", want)
+		question = i18n.New("ask.again", want)
 	}
 	return errDeclined
 }

@@ -9,19 +9,19 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/apps"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/verify"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/verify"
+	"github.com/salvor-project/salvor/internal/repair/appcheck"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // appsDocument is how applications are.
 type appsDocument struct {
 	// Applications are in the order of their priorities.
-	Applications []apps.Result `json:"applications"`
+	Applications []appcheck.Result `json:"applications"`
 }
 
 func (a *app) appsCommand() *cobra.Command {
@@ -34,12 +34,12 @@ It exits with 13 if one fails.
 
 ` + exitCodes,
 		RunE: func(c *cobra.Command, names []string) error {
-			return a.withFleet(func(fleet *remote.Fleet) error { return a.checkApps(c.Context(), fleet, names) })
+			return a.withFleet(func(fleet *rpc.Fleet) error { return a.checkApps(c.Context(), fleet, names) })
 		},
 	}
 }
 
-func (a *app) checkApps(ctx context.Context, fleet *remote.Fleet, names []string) error {
+func (a *app) checkApps(ctx context.Context, fleet *rpc.Fleet, names []string) error {
 	all := fleet.Config.ByPriority()
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(x cluster.Application) bool { return x.Name == name }) {
@@ -53,7 +53,7 @@ func (a *app) checkApps(ctx context.Context, fleet *remote.Fleet, names []string
 	if err != nil {
 		return err
 	}
-	v := casefile.Verdict{At: time.Now(), Checks: verify.OfApplications(results), Passed: !slices.ContainsFunc(results, func(r apps.Result) bool { return !r.Well })}
+	v := casefile.Verdict{At: time.Now(), Checks: verify.OfApplications(results), Passed: !slices.ContainsFunc(results, func(r appcheck.Result) bool { return !r.Well })}
 	if a.output == "json" {
 		err = report.JSON(a.out, "Applications", appsDocument{results})
 	} else {

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/audit"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -30,7 +30,7 @@ reaches --fail-on. -o md and -o html write a page.
 		if !audit.Grade(failOn).Reaches(audit.Unknown) {
 			return usageError{fmt.Errorf("--fail-on %s: use unknown, warn or fail", failOn)}
 		}
-		return a.withFleetIn([]string{"text", "json", "md", "html"}, func(fleet *remote.Fleet) error {
+		return a.withFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
 			found, err := a.workflow().Audit(c.Context(), fleet)
 			if err == nil {
 				err = a.showAudit(found)

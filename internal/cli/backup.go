@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -120,7 +120,7 @@ func (a *app) showBackup(done backup.Done) error {
 	var t sheet
 	t.row("backup", "%s, revision %d", m.ID, m.Revision)
 	t.row("from", "%s", m.Source)
-	t.row("size", "%s, sealed %s", say.Size(plain), say.Size(sealed))
+	t.row("size", "%s, sealed %s", i18n.Size(plain), i18n.Size(sealed))
 	t.row("copies", "%d, read back: %s", len(names), strings.Join(names, ", "))
 	t.row("took", "%s", done.Took.Round(100*time.Millisecond))
 	for _, l := range lines {

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/browse"
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/objects"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/workflow/browse"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 func (a *app) browseCommand() *cobra.Command {

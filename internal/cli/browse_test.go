@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/integration"
 )
 

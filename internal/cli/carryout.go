@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -55,7 +55,7 @@ func (a *app) showProgress(p plan.Plan) (update func(run.Update), done func()) {
 }
 
 // runCase runs a case and prints its progress and its result.
-func (a *app) runCase(ctx context.Context, fleet *remote.Fleet, c workflow.Case) (workflow.Result, error) {
+func (a *app) runCase(ctx context.Context, fleet *rpc.Fleet, c workflow.Case) (workflow.Result, error) {
 	c.Progress = a.showProgress
 	r, err := a.workflow().RunCase(ctx, fleet, c)
 	return r, errors.Join(a.showResult(r), err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
 // TestACaseOfANewerSalvorIsListed: it cannot be read here, but nobody is to think that it is

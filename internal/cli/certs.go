@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/metrics"
-	"github.com/salvor-project/salvor/internal/pki"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 

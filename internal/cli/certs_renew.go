@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -54,7 +54,7 @@ renewed. No data of etcd is touched.
 }
 
 // renewCerts runs a renewal as a case. name is set if a recovery has opened the case.
-func (a *app) renewCerts(ctx context.Context, fleet *remote.Fleet, name string, within time.Duration, k approval) error {
+func (a *app) renewCerts(ctx context.Context, fleet *rpc.Fleet, name string, within time.Duration, k approval) error {
 	_, err := a.runCase(ctx, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
@@ -71,13 +71,13 @@ func (a *app) afterRenewal(p plan.Plan) error {
 	if a.output != "text" || p.Task != plan.TaskCertificates {
 		return nil
 	}
-	var all []say.Text
+	var all []i18n.Text
 	if line := workflow.KubeconfigLine(p); line != "" {
-		all = append(all, say.New("certs.kubeconfig", line))
+		all = append(all, i18n.New("certs.kubeconfig", line))
 	}
 	for _, h := range p.Config.Hosts {
 		if line := workflow.FetchLine(p, h.Name); line != "" {
-			all = append(all, say.New("certs.fetch", h.Name, line))
+			all = append(all, i18n.New("certs.fetch", h.Name, line))
 		}
 	}
 	for _, text := range all {

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/pki"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-func (a *app) words(key string, args ...any) string { return say.New(key, args...).In(a.language()) }
+func (a *app) words(key string, args ...any) string { return i18n.New(key, args...).In(a.language()) }
 
 // soon is when the end of a certificate is marked where --fail-on sets no other time.
 const soon = 30 * 24 * time.Hour
@@ -116,20 +116,20 @@ func (a *app) certTroubles(machines []certs.Machine) (restart, clocks, unread []
 			unread = append(unread, a.words("certs.gone", m.Host))
 			continue
 		case m.List == nil:
-			unread = append(unread, m.Host+": "+say.Translate(m.Why, a.language()))
+			unread = append(unread, m.Host+": "+i18n.Translate(m.Why, a.language()))
 			continue
 		}
 		for _, u := range m.Unread {
-			unread = append(unread, m.Host+": "+u.Path+": "+say.Translate(u.Why, a.language()))
+			unread = append(unread, m.Host+": "+u.Path+": "+i18n.Translate(u.Why, a.language()))
 		}
 		for _, p := range m.Restart() {
 			restart = append(restart, a.words("certs.restart", m.Host, p))
 		}
 		switch d := time.Duration(m.Behind); {
 		case d > certs.ClocksApart:
-			clocks = append(clocks, a.words("certs.clock", m.Host, say.Ago(d)))
+			clocks = append(clocks, a.words("certs.clock", m.Host, i18n.Ago(d)))
 		case d < -certs.ClocksApart:
-			clocks = append(clocks, a.words("certs.ahead", m.Host, say.Ago(-d)))
+			clocks = append(clocks, a.words("certs.ahead", m.Host, i18n.Ago(-d)))
 		}
 	}
 	return restart, clocks, unread
@@ -178,7 +178,7 @@ func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Durati
 	left := c.NotAfter.Sub(m.At)
 	text := strconv.Itoa(int(left / (24 * time.Hour)))
 	if left < 48*time.Hour {
-		text = say.Ago(left)
+		text = i18n.Ago(left)
 	}
 	switch m.State(c, within) {
 	case pki.Expired:

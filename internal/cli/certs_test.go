@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -183,7 +183,7 @@ func TestExplain(t *testing.T) {
 func TestVerdictAt(t *testing.T) {
 	warning := []diagnose.Finding{{Severity: diagnose.Warning}}
 	critical := append([]diagnose.Finding{{Severity: diagnose.Critical}}, warning...)
-	unknown := []say.Text{say.New("unknown.hidden", "cp-1")}
+	unknown := []i18n.Text{i18n.New("unknown.hidden", "cp-1")}
 	for name, c := range map[string]struct {
 		d    diagnose.Diagnosis
 		want error

@@ -15,15 +15,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/demo"
-	"github.com/salvor-project/salvor/internal/drill"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -109,7 +109,7 @@ func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id
 const demoObjectBytes = 8 << 10
 
 func (a *app) playWrecks(ctx context.Context, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
-	dir, done, err := scratch.Make(cmp.Or(workflow.Scratch(cfg), os.TempDir()), "salvor-drill-")
+	dir, done, err := tempdir.Make(cmp.Or(workflow.Scratch(cfg), os.TempDir()), "salvor-drill-")
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (a *app) showDrill(r drill.Record) error {
 	}
 	t := a.table("step", "took")
 	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
-		row := report.Row{Mark: markOf(p.Error == ""), Cells: []string{p.Name, say.Took(p.Took())}}
+		row := report.Row{Mark: markOf(p.Error == ""), Cells: []string{p.Name, i18n.Took(p.Took())}}
 		if p.Skipped {
 			row = report.Row{Cells: []string{a.words("drill.no-token"), ""}}
 		} else if i < len(r.Phases) {
@@ -147,16 +147,16 @@ func (a *app) showDrill(r drill.Record) error {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	var below []say.Text
+	var below []i18n.Text
 	if r.Whole() {
-		below = append(below, say.New("drill.sum", say.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), say.Size(r.Memory), r.Version))
+		below = append(below, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
 	}
 	if r.Log != nil {
-		below = append(below, say.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
+		below = append(below, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
 		if r.Objects[kind] < 0 {
-			below = append(below, say.New("drill.uncounted", kind))
+			below = append(below, i18n.New("drill.uncounted", kind))
 		}
 	}
 	for _, f := range r.Findings {
@@ -187,7 +187,7 @@ func (a *app) showDrills(all []drill.Record, err error) error {
 		for _, f := range r.Findings {
 			codes = append(codes, f.Code)
 		}
-		t.Rows = append(t.Rows, report.Row{Mark: markOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, say.Took(r.RTO()),
+		t.Rows = append(t.Rows, report.Row{Mark: markOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, i18n.Took(r.RTO()),
 			r.Lost().String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
 	}
 	return report.Sheet(a.out, t, a.style())

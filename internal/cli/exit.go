@@ -7,12 +7,12 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -58,7 +58,7 @@ func exitCode(err error) int {
 		return codeOK
 	case errors.As(err, &usage), errors.As(err, &senseless):
 		return codeUsage
-	case errors.Is(err, host.ErrLocked):
+	case errors.Is(err, transport.ErrLocked):
 		return codeLocked
 	case errors.Is(err, errFindings), errors.Is(err, plan.ErrRefused), errors.Is(err, workflow.ErrIncomplete):
 		return codeFindings
@@ -110,15 +110,15 @@ func (a *app) complain(err error, code int) {
 	}
 	text := strings.TrimSpace(err.Error())
 	if text == context.Canceled.Error() {
-		text = say.New("error.cancelled").In(a.language())
+		text = i18n.New("error.cancelled").In(a.language())
 	}
 	if advice == "" && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
 		advice = "make room there, or write to another disk: --cases FOLDER for cases, the flag that names the file for others"
 	}
 	// Further lines are indented: a name that holds a line break forges none.
-	text = cluster.Printable(say.Translate(text, a.language()))
+	text = cluster.Printable(i18n.Translate(text, a.language()))
 	fmt.Fprintf(a.err, "salvor: %s\n", strings.ReplaceAll(text, "\n", "\n        "))
 	for line := range strings.Lines(advice) {
-		fmt.Fprintf(a.err, "        → %s\n", cluster.Printable(say.Translate(strings.TrimSpace(line), a.language())))
+		fmt.Fprintf(a.err, "        → %s\n", cluster.Printable(i18n.Translate(strings.TrimSpace(line), a.language())))
 	}
 }

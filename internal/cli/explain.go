@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // explained is the page of one class.
@@ -45,7 +45,7 @@ func (a *app) explainCommand() *cobra.Command {
 			if err := a.formats("text", "json", "md"); err != nil {
 				return err
 			}
-			lang := say.Language(a.lang)
+			lang := i18n.Language(a.lang)
 			if len(list) == 0 {
 				return a.explainAll(lang)
 			}
@@ -55,9 +55,9 @@ func (a *app) explainCommand() *cobra.Command {
 			code := diagnose.Code(strings.ToLower(strings.Trim(list[0], "`[] ")))
 			page, ok := diagnose.Explain(code, lang)
 			if !ok {
-				err := usageError{fmt.Errorf("%s", say.New("page.unknown", list[0]).In(lang))}
+				err := usageError{fmt.Errorf("%s", i18n.New("page.unknown", list[0]).In(lang))}
 				if near := nearest(string(code)); len(near) > 0 {
-					return advise.With(err, "%s", say.New("page.near", strings.Join(near, ", ")).In(lang))
+					return advise.With(err, "%s", i18n.New("page.near", strings.Join(near, ", ")).In(lang))
 				}
 				return err
 			}
@@ -98,18 +98,18 @@ func nearest(word string) []string {
 }
 
 // explainID tells what is wrong with a member's ID that somebody took from JSON.
-func explainID(text string, lang say.Language) (string, bool) {
+func explainID(text string, lang i18n.Language) (string, bool) {
 	id, ok, rounded := cluster.ReadDecimalID(text)
 	switch {
 	case !ok:
 		return "", false
 	case rounded != nil:
-		return say.New("page.id-rounded", text).In(lang), true
+		return i18n.New("page.id-rounded", text).In(lang), true
 	}
-	return say.New("page.id-decimal", text, id).In(lang), true
+	return i18n.New("page.id-decimal", text, id).In(lang), true
 }
 
-func (a *app) explainAll(lang say.Language) error {
+func (a *app) explainAll(lang i18n.Language) error {
 	switch a.output {
 	case "json":
 		return report.JSON(a.out, "Explanations", allCodes{diagnose.Codes()})
@@ -117,7 +117,7 @@ func (a *app) explainAll(lang say.Language) error {
 		return a.say("%s", diagnose.Pages(lang))
 	}
 	for _, c := range diagnose.Codes() {
-		if err := a.say("%-42s %s\n", c, say.New("title."+string(c)).In(lang)); err != nil {
+		if err := a.say("%-42s %s\n", c, i18n.New("title."+string(c)).In(lang)); err != nil {
 			return err
 		}
 	}

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // TestExplainID: an ID that somebody took from etcdctl's JSON is no class, and is
 // told for what it is, in both languages.
 func TestExplainID(t *testing.T) {
-	for _, lang := range []say.Language{say.English, say.Chinese} {
+	for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
 		rounded, ok := explainID("18051144144060471000", lang)
 		if !ok || !strings.Contains(rounded, "jq") || !strings.Contains(rounded, "member not found") {
 			t.Errorf("%s: %q", lang, rounded)
@@ -19,7 +19,7 @@ func TestExplainID(t *testing.T) {
 			t.Errorf("%s: %q", lang, exact)
 		}
 	}
-	if text, ok := explainID("etcd-wal-damaged", say.English); ok {
+	if text, ok := explainID("etcd-wal-damaged", i18n.English); ok {
 		t.Errorf("%q", text)
 	}
 }

@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/export"
-	"github.com/salvor-project/salvor/internal/objects"
-	"github.com/salvor-project/salvor/internal/recreate"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
+	"github.com/salvor-project/salvor/internal/workflow/export"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 func (a *app) exportCommand() *cobra.Command {
@@ -51,7 +51,7 @@ Example:
 			return usageError{errors.New("say where to: --to FOLDER")}
 		}
 		for _, text := range recipients {
-			r, err := seal.ParseRecipient(text)
+			r, err := crypt.ParseRecipient(text)
 			if err != nil {
 				return usageError{fmt.Errorf("--recipient: %w", err)}
 			}
@@ -81,7 +81,7 @@ func (a *app) showExport(m objects.Moment, r export.Result) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "Export", exported{m, r})
 	}
-	if err := a.line("%s written to %s, of %s", say.Count(r.Written, "object"), r.Folder, shown(m)); err != nil {
+	if err := a.line("%s written to %s, of %s", i18n.Count(r.Written, "object"), r.Folder, shown(m)); err != nil {
 		return err
 	}
 	left := map[recreate.Why]int{}
@@ -92,12 +92,12 @@ func (a *app) showExport(m objects.Moment, r export.Result) error {
 		}
 	}
 	if n := left[export.WhySecret]; n > 0 {
-		if err := a.line("%s left out: --recipient age1… seals them into the folder", say.Count(n, "Secret")); err != nil {
+		if err := a.line("%s left out: --recipient age1… seals them into the folder", i18n.Count(n, "Secret")); err != nil {
 			return err
 		}
 	}
 	if n := len(r.Left) - left[export.WhySecret] - left[recreate.WhyUnreadable]; n > 0 {
-		if err := a.line("%s left out, which a cluster makes by itself; -o json lists them", say.Count(n, "object")); err != nil {
+		if err := a.line("%s left out, which a cluster makes by itself; -o json lists them", i18n.Count(n, "object")); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
 func TestExport(t *testing.T) {

@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/ssh"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -120,10 +120,10 @@ func (a *app) answerPeer(ctx context.Context, cfg cluster.Config, me cluster.Hos
 	if err != nil {
 		return err
 	}
-	return host.Serve(ctx, struct {
+	return transport.Serve(ctx, struct {
 		io.Reader
 		io.Writer
-	}{in, a.out}, run.PeerMethods(a.build(), cfg, me.Name), host.ServeOptions{Version: a.build(), StateDir: me.State(), Peer: true})
+	}{in, a.out}, run.PeerMethods(a.build(), cfg, me.Name), transport.ServeOptions{Version: a.build(), StateDir: me.State(), Peer: true})
 }
 
 func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
@@ -134,18 +134,18 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 	defer fleet.Close()
 	all, t, bad := fleet.Healers(ctx), a.table("host", "state"), false
 	for _, h := range cfg.Hosts {
-		s, text := all[h.Name].Value, say.New("heal.watches")
+		s, text := all[h.Name].Value, i18n.New("heal.watches")
 		switch {
 		case !all[h.Name].OK:
-			text = say.New("heal.failed", all[h.Name].Why)
+			text = i18n.New("heal.failed", all[h.Name].Why)
 		case s.Off != "":
-			text = say.New("heal.is-off", h.Name, s.Off)
+			text = i18n.New("heal.is-off", h.Name, s.Off)
 		case time.Since(s.Last.At) > heal.Gap(cfg.Heal):
-			text = say.New("heal.absent")
+			text = i18n.New("heal.absent")
 		case s.Last.Doubt.Key != "":
 			text = s.Last.Doubt
 		case s.Last.Repair != "":
-			text = say.New("heal.need", s.Last.Repair, s.Last.Host)
+			text = i18n.New("heal.need", s.Last.Repair, s.Last.Host)
 		}
 		well := text.Key == "heal.watches"
 		t.Rows, bad = append(t.Rows, report.Row{Mark: markOf(well), Cells: []string{h.Name, text.In(a.language())}}), bad || !well
@@ -175,5 +175,5 @@ func (a *app) replayHealing(c cluster.Heal, f heal.Folder, span time.Duration) e
 		}
 		err = errors.Join(err, a.say("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text)))
 	}
-	return errors.Join(err, a.lines(say.New("heal.replayed", r.Looks, sights[0].At.UTC().Format(time.RFC3339))))
+	return errors.Join(err, a.lines(i18n.New("heal.replayed", r.Looks, sights[0].At.UTC().Format(time.RFC3339))))
 }

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/canary"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/repair/canary"
 )
 
 // hostCommand is the side that runs on machines; the coordinator starts it.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
+	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // initResult is what init found.

@@ -3,39 +3,39 @@ package cli
 import (
 	"reflect"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/apps"
-	"github.com/salvor-project/salvor/internal/audit"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cli/pagetest"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/backup/timeline"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/demo"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/drill"
-	"github.com/salvor-project/salvor/internal/edit"
-	"github.com/salvor-project/salvor/internal/gap"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/putback"
-	"github.com/salvor-project/salvor/internal/quarantine"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/timeline"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/repair/appcheck"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/volumes"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
 // documents are all that Salvor writes as JSON for others to read, in the order of the page.
-func documents() []pagetest.Document {
-	return []pagetest.Document{
+func documents() []jsondoc.Document {
+	return []jsondoc.Document{
 		{Of: reflect.TypeFor[cluster.Known[int64]]()},
 		{Of: reflect.TypeFor[textForm]()},
 		{Kind: "Facts", By: "the file `facts.json` of a case", Of: reflect.TypeFor[cluster.Facts]()},
@@ -53,7 +53,7 @@ func documents() []pagetest.Document {
 		{Kind: "Deleted", By: "`undelete` without names", Of: reflect.TypeFor[deletedDocument]()},
 		{Kind: "Undelete", By: "`undelete … --dry-run`", Of: reflect.TypeFor[undeletePreview]()},
 		{Kind: "Quarantine", By: "`quarantine show`", Of: reflect.TypeFor[quarantine.Status]()},
-		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[outage.Outage]()},
+		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[nodehealth.Outage]()},
 		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[volumesDocument]()},
 		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[appsDocument]()},
 		{Kind: "Drill", By: "`drill`", Of: reflect.TypeFor[drill.Record]()},
@@ -69,7 +69,7 @@ func documents() []pagetest.Document {
 		{Kind: "SnapshotSalvage", By: "`snapshot salvage`", Of: reflect.TypeFor[salvaged]()},
 		{Kind: "SnapshotScavenge", By: "`snapshot salvage --last-resort`, where it came to that", Of: reflect.TypeFor[scavenged]()},
 		{Kind: "SnapshotRestore", By: "`snapshot restore`", Of: reflect.TypeFor[restored]()},
-		{Kind: "SnapshotDiff", By: "`snapshot diff`", Of: reflect.TypeFor[gap.Document]()},
+		{Kind: "SnapshotDiff", By: "`snapshot diff`", Of: reflect.TypeFor[objectdiff.Document]()},
 		{Kind: "SnapshotKeys", By: "`snapshot ls`", Of: reflect.TypeFor[keyList]()},
 		{Kind: "SnapshotKey", By: "`snapshot get`", Of: reflect.TypeFor[keyLine]()},
 		{Kind: "Backup", By: "`backup`", Of: reflect.TypeFor[backupDocument]()},
@@ -91,18 +91,18 @@ func documents() []pagetest.Document {
 }
 
 // forms are those of types that write their JSON by themselves.
-func forms() map[reflect.Type]pagetest.Form {
-	var steps []pagetest.Kind
+func forms() map[reflect.Type]jsondoc.Form {
+	var steps []jsondoc.Kind
 	for _, a := range action.Each() {
-		steps = append(steps, pagetest.Kind{Name: string(a.Kind()), Of: reflect.TypeOf(a)})
+		steps = append(steps, jsondoc.Kind{Name: string(a.Kind()), Of: reflect.TypeOf(a)})
 	}
-	return map[reflect.Type]pagetest.Form{
+	return map[reflect.Type]jsondoc.Form{
 		reflect.TypeFor[any]():              {Word: "any JSON"},
 		reflect.TypeFor[cluster.ID]():       {Word: "ID"},
 		reflect.TypeFor[cluster.Duration](): {Word: "duration"},
 		reflect.TypeFor[cluster.Config]():   {Word: "[configuration](#configuration)"},
 		reflect.TypeFor[diagnose.Code]():    {Word: "[code](FAILURES.md)"},
-		reflect.TypeFor[say.Text]():         {As: reflect.TypeFor[textForm]()},
+		reflect.TypeFor[i18n.Text]():        {As: reflect.TypeFor[textForm]()},
 		reflect.TypeFor[plan.Step]():        {As: reflect.TypeFor[stepForm]()},
 		reflect.TypeFor[action.Action]():    {Kinds: steps},
 	}
@@ -128,7 +128,7 @@ type stepForm struct {
 	Kind string        `json:"kind"`
 	Do   action.Action `json:"do"`
 	// Text says in a sentence what is done.
-	Text say.Text    `json:"text"`
+	Text i18n.Text   `json:"text"`
 	Risk action.Risk `json:"risk"`
 	// Needs are the steps that must be done before.
 	Needs []plan.StepID `json:"needs,omitempty"`
@@ -140,8 +140,8 @@ type stepForm struct {
 }
 
 // lists are the values of fields that are plain strings.
-func lists() map[string]pagetest.List {
-	return map[string]pagetest.List{
+func lists() map[string]jsondoc.List {
+	return map[string]jsondoc.List{
 		"cluster.APIServer.Layer":   {Begin: "Layer"},
 		"cluster.BackupPlace.Parts": {Begin: "Part"},
 		"diagnose.Advice.Action":    {Begin: "Act"},
@@ -157,10 +157,10 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
-		reflect.TypeFor[outage.Machine]():          "Node",
-		reflect.TypeFor[outage.State]():            "State of a node",
+		reflect.TypeFor[nodehealth.Machine]():      "Node",
+		reflect.TypeFor[nodehealth.State]():        "State of a node",
 		reflect.TypeFor[audit.Item]():              "Check of an audit",
-		reflect.TypeFor[apps.Result]():             "Application",
+		reflect.TypeFor[appcheck.Result]():         "Application",
 		reflect.TypeFor[volumes.Copy]():            "Copy of a volume",
 		reflect.TypeFor[edit.Ref]():                "Edited object",
 		reflect.TypeFor[edit.Field]():              "Edited field",
@@ -182,7 +182,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[diagnose.State]():          "Member's state",
 		reflect.TypeFor[diagnose.Need]():           "Kind of fact",
 		reflect.TypeFor[plan.Check]():              "What is checked",
-		reflect.TypeFor[putback.Entry]():           "File of a backup",
+		reflect.TypeFor[hostfiles.Entry]():         "File of a backup",
 		reflect.TypeFor[certs.Renewal]():           "Renewed file",
 		reflect.TypeFor[casefile.Entry]():          "Journal entry",
 		reflect.TypeFor[casefile.Check]():          "Check",
@@ -190,7 +190,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[certs.Machine]():           "Certificates of a host",
 		reflect.TypeFor[certs.Certificate]():       "Certificate in a file",
 		reflect.TypeFor[certsSum]():                "Sum of certificates",
-		reflect.TypeFor[gap.Version]():             "Key on one side",
+		reflect.TypeFor[objectdiff.Version]():      "Key on one side",
 		reflect.TypeFor[catalog.Manifest]():        "Manifest of a backup",
 		reflect.TypeFor[catalog.Cluster]():         "Cluster of a backup",
 		reflect.TypeFor[catalog.Member]():          "Member in a backup",
@@ -202,7 +202,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[policy.Code]():             "Reason to keep or drop",
 		reflect.TypeFor[backup.Candidate]():        "Backup to recover from",
 		reflect.TypeFor[workflow.PutBackLine]():    "Files of a host",
-		reflect.TypeFor[putback.Standing]():        "Standing of a file",
+		reflect.TypeFor[hostfiles.Standing]():      "Standing of a file",
 		reflect.TypeFor[workflow.CaseLine]():       "Case",
 		reflect.TypeFor[copiedLine]():              "Copy that was made",
 		reflect.TypeFor[agent.Event]():             "The webhook",

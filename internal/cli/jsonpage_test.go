@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cli/pagetest"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/gap"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
 var update = flag.Bool("update", false, "write docs/JSON.md anew")
@@ -29,7 +29,7 @@ func TestJSONPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := pagetest.Page{
+	page := jsondoc.Page{
 		Module: "github.com/salvor-project/salvor", Root: filepath.Join("..", ".."),
 		Documents: documents(), Forms: forms(), Lists: lists(), Names: names(),
 	}
@@ -109,7 +109,7 @@ func TestJSONPageExitCodes(t *testing.T) {
 // themselves against what these write.
 func TestJSONPageForms(t *testing.T) {
 	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Spare: true, Why: []diagnose.Code{"b"}}
-	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {say.New("key", "argument"), textForm{}}} {
+	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", "argument"), textForm{}}} {
 		text, err := json.Marshal(x.written)
 		if err != nil {
 			t.Fatal(err)
@@ -136,13 +136,13 @@ func TestJSONPageForms(t *testing.T) {
 // types, and no others.
 func TestJSONPageStreams(t *testing.T) {
 	var changes, keys bytes.Buffer
-	d, k := gap.NewJSON(&changes), jsonList{w: &keys}
-	if err := errors.Join(d.Change(gap.Change{Key: "a"}), d.Summary(gap.Summary{}), k.line(keyLine{Key: "a"}), k.end()); err != nil {
+	d, k := objectdiff.NewJSON(&changes), jsonList{w: &keys}
+	if err := errors.Join(d.Change(objectdiff.Change{Key: "a"}), d.Summary(objectdiff.Summary{}), k.line(keyLine{Key: "a"}), k.end()); err != nil {
 		t.Fatal(err)
 	}
 	var comparison struct {
 		Kind string
-		gap.Document
+		objectdiff.Document
 	}
 	var list struct {
 		Kind string
@@ -169,7 +169,7 @@ func TestJSONPageChecks(t *testing.T) {
 	}
 	_, chapter, _ := strings.Cut(string(page), "\n### Check\n")
 	chapter, _, _ = strings.Cut(chapter, "\n#")
-	files, err := filepath.Glob(filepath.Join("..", "verify", "*.go"))
+	files, err := filepath.Glob(filepath.Join("..", "engine", "verify", "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}

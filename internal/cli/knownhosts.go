@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
-	"github.com/salvor-project/salvor/internal/say"
 )
 
 func (a *app) knownHostsCommand() *cobra.Command {
@@ -101,24 +101,24 @@ func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlag
 	}
 	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return a.acceptKey(c.Context(), k, fingerprint) })
 	for _, k := range accepted {
-		if err := a.say("%s\n", say.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(a.language())); err != nil {
+		if err := a.say("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(a.language())); err != nil {
 			return err
 		}
 	}
 	switch {
 	case errors.Is(err, ssh.ErrAuth): // the host keys are in order
-		fmt.Fprintln(a.err, say.New("host-key.known-but", name, say.Translate(err.Error(), a.language())).In(a.language()))
+		fmt.Fprintln(a.err, i18n.New("host-key.known-but", name, i18n.Translate(err.Error(), a.language())).In(a.language()))
 	case err != nil:
 		return err
 	case len(accepted) == 0:
-		return a.say("%s\n", say.New("host-key.known", name).In(a.language()))
+		return a.say("%s\n", i18n.New("host-key.known", name).In(a.language()))
 	}
 	return nil
 }
 
 // acceptKey asks, unless the flag has answered.
 func (a *app) acceptKey(ctx context.Context, k *ssh.HostKeyError, fingerprint string) (bool, error) {
-	fmt.Fprintf(a.err, "%s\n  %s %s\n", say.New("host-key.shown", k.Address).In(a.language()), k.Type, k.Fingerprint)
+	fmt.Fprintf(a.err, "%s\n  %s %s\n", i18n.New("host-key.shown", k.Address).In(a.language()), k.Type, k.Fingerprint)
 	if fingerprint != "" {
 		if k.Fingerprint != fingerprint {
 			return false, fmt.Errorf("%w: %s shows %s, not %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
@@ -128,6 +128,6 @@ func (a *app) acceptKey(ctx context.Context, k *ssh.HostKeyError, fingerprint st
 	if !a.answers() {
 		return false, advise.With(errDeclined, "there is no terminal to ask on: add --fingerprint %s once you have compared it", k.Fingerprint)
 	}
-	err := a.askFor(ctx, "yes", say.New("ask.type-host-key"))
+	err := a.askFor(ctx, "yes", i18n.New("ask.type-host-key"))
 	return err == nil, err
 }

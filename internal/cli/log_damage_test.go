@@ -11,10 +11,10 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/datadir"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 

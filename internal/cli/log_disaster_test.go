@@ -13,7 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/test/s3server"
 	"github.com/salvor-project/salvor/test/sample"

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // equalsAMember holds an image against a real etcd that applies a lost member's own log,

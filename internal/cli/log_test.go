@@ -12,9 +12,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/backup/timeline"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/demo"
-	"github.com/salvor-project/salvor/internal/timeline"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

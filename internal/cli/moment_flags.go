@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // momentFlags say what a recovery starts from: a candidate, or a moment of the shipped log.
@@ -43,7 +43,7 @@ func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 	case given("revision"):
 		return moment(strconv.FormatInt(m.revision, 10)), nil
 	case given("before"):
-		if _, err := replay.ParseDeletion(m.before); err != nil {
+		if _, err := pitr.ParseDeletion(m.before); err != nil {
 			return cluster.Source{}, usageError{fmt.Errorf("--before %w", err)}
 		}
 		return moment(m.before), nil
@@ -58,7 +58,7 @@ func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 
 // timeFlag reads the time of a flag; one that was not given is zero.
 func timeFlag(name, value string) (time.Time, error) {
-	t, err := replay.ParseTime(value, time.Now())
+	t, err := pitr.ParseTime(value, time.Now())
 	if err != nil {
 		return t, usageError{fmt.Errorf("--%s %w", name, err)}
 	}

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 func (a *app) nodesCommand() *cobra.Command {
@@ -30,7 +30,7 @@ and exits with 3 unless all are ready and in service.
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withFleet(func(fleet *remote.Fleet) error { return a.showNodes(c.Context(), fleet) })
+			return a.withFleet(func(fleet *rpc.Fleet) error { return a.showNodes(c.Context(), fleet) })
 		},
 	}
 	c.AddCommand(a.repairNodeCommand(), a.releaseCommand(), a.returnCommand(), a.task(&cobra.Command{
@@ -98,7 +98,7 @@ func (a *app) returnCommand() *cobra.Command {
 	return c
 }
 
-func (a *app) showNodes(ctx context.Context, fleet *remote.Fleet) error {
+func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
 	all, unread := a.workflow().LookAtNodes(ctx, fleet)
 	if unread != nil {
 		all.Together, unread = nil, advise.With(unread, "`salvor diagnose` says what is wrong")
@@ -112,9 +112,9 @@ func (a *app) showNodes(ctx context.Context, fleet *remote.Fleet) error {
 	for _, m := range all.Nodes {
 		row := report.Row{Mark: report.MarkGood, Cells: []string{m.Name, a.words("node." + string(m.State)), "", strconv.Itoa(m.Pods), "", m.Zone, ""}}
 		if !m.Since.IsZero() {
-			row.Cells[2] = say.Ago(time.Since(m.Since))
+			row.Cells[2] = i18n.Ago(time.Since(m.Since))
 		}
-		if advice := "nodes.if-" + string(m.State); m.State != outage.Ready || m.Released {
+		if advice := "nodes.if-" + string(m.State); m.State != nodehealth.Ready || m.Released {
 			row.Mark, row.Cells[4], row.Cells[6] = report.MarkBad, strings.Join(m.Claims, " "), cmp.Or(m.Machine, m.ProviderID)
 			if m.Released {
 				advice = "nodes.if-released"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 func (a *app) repairNodeCommand() *cobra.Command {

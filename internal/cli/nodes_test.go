@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/outage"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -23,7 +23,7 @@ func (s shop) node(name, ready, rack, address string) {
 
 func TestIntegrationNodes(t *testing.T) {
 	t.Parallel()
-	const pods, taint = "/api/v1/namespaces/default/pods/", "spec taints key=" + outage.OutOfService + " effect"
+	const pods, taint = "/api/v1/namespaces/default/pods/", "spec taints key=" + nodehealth.OutOfService + " effect"
 	s := newShop(t)
 	s.node("well", "True", "a", "127.0.0.1")
 	s.node("alive", "Unknown", "b", "127.0.0.1")

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 func TestNextCommandRepeatsFlags(t *testing.T) {

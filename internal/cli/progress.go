@@ -11,12 +11,12 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // progress shows a run on standard error: on a terminal one line that moves
@@ -27,7 +27,7 @@ type progress struct {
 	slow  *patient
 	live  bool
 	width int
-	lang  say.Language
+	lang  i18n.Language
 	// number is that which a step has in the plan.
 	number map[plan.StepID]int
 	paths  report.Paths
@@ -40,12 +40,12 @@ type progress struct {
 type active struct {
 	step  plan.Step
 	began time.Time
-	last  *host.Progress
+	last  *transport.Progress
 }
 
 func (a *app) newProgress(p plan.Plan) *progress {
 	slow := newPatient(a.err)
-	s := &progress{out: slow, slow: slow, lang: say.Language(a.lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	s := &progress{out: slow, slow: slow, lang: i18n.Language(a.lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
 	for i, step := range p.Steps {
 		s.number[step.ID] = i + 1
 	}
@@ -92,7 +92,7 @@ func (s *progress) update(u run.Update) {
 		if u.Found {
 			mark = "found  "
 		}
-		s.line(u.Step, mark, "  "+say.Took(u.Elapsed))
+		s.line(u.Step, mark, "  "+i18n.Took(u.Elapsed))
 	case casefile.EventSkipped:
 		s.line(u.Step, "skipped ", worded(s.lang, ": %v", u.Err))
 	case casefile.EventFailed:
@@ -131,7 +131,7 @@ func (s *progress) describe(step plan.Step, before, after string) string {
 }
 
 func (s *progress) line(step plan.Step, before, after string) {
-	fmt.Fprintln(s.out, s.describe(step, say.Line(before, s.lang), after))
+	fmt.Fprintln(s.out, s.describe(step, i18n.Line(before, s.lang), after))
 }
 
 // erase takes the moving lines away, draw puts them below what was printed.
@@ -169,11 +169,11 @@ func (s *progress) end() {
 func left(x *active) string {
 	p := x.last
 	if p == nil || p.Done == 0 {
-		return say.Took(time.Since(x.began))
+		return i18n.Took(time.Since(x.began))
 	}
 	text := fmt.Sprintf("%d %s", p.Done, p.Unit)
 	if p.Unit == "bytes" {
-		text = say.Size(p.Done)
+		text = i18n.Size(p.Done)
 	}
 	if p.Total > p.Done {
 		rest := time.Duration(float64(time.Since(x.began)) * float64(p.Total-p.Done) / float64(p.Done))

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
-	"github.com/salvor-project/salvor/internal/plan"
 )
 
 // atThePrompt has do ask a person who types y first, in each language. agreed is what do

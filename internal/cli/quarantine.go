@@ -9,17 +9,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/quarantine"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 func (a *app) quarantineCommand() *cobra.Command {
 	show := func(c *cobra.Command, _ []string) error {
-		return a.withFleet(func(fleet *remote.Fleet) error { return a.showQuarantine(c.Context(), fleet) })
+		return a.withFleet(func(fleet *rpc.Fleet) error { return a.showQuarantine(c.Context(), fleet) })
 	}
 	c := &cobra.Command{
 		Use:   "quarantine",
@@ -50,7 +50,7 @@ was, without these checks. ` + "`salvor rollback CASE`" + ` holds again what was
 	return c
 }
 
-func (a *app) showQuarantine(ctx context.Context, fleet *remote.Fleet) error {
+func (a *app) showQuarantine(ctx context.Context, fleet *rpc.Fleet) error {
 	in, err := a.workflow().Inventory(ctx, fleet.Config)
 	if err != nil {
 		return err
@@ -62,14 +62,14 @@ func (a *app) showQuarantine(ctx context.Context, fleet *remote.Fleet) error {
 	case len(s.Waves) == 0:
 		return a.say("%s\n", a.words("quarantine.nothing"))
 	}
-	err = a.say("%s\n", a.words("quarantine.since", s.Since.UTC().Format(time.RFC3339), say.Ago(time.Since(s.Since))))
+	err = a.say("%s\n", a.words("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
 	for _, h := range s.Waves {
-		var lines []say.Text
+		var lines []i18n.Text
 		if len(h.Who) > 0 {
-			lines = append(lines, say.New("quarantine.who", strings.Join(h.Who, ", ")))
+			lines = append(lines, i18n.New("quarantine.who", strings.Join(h.Who, ", ")))
 		}
 		for _, o := range h.Objects {
-			lines = append(lines, say.New("quarantine.object", o))
+			lines = append(lines, i18n.New("quarantine.object", o))
 		}
 		err = errors.Join(err, report.Items(a.out, string(h.Wave), report.MarkNone, a.sentences(workflow.Few(append(lines, h.Would...))), a.style()))
 	}

@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/say"
 )
 
 // reachFlags are how init is told to reach machines.
@@ -62,7 +62,7 @@ func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (confi
 	if err != nil {
 		for _, s := range all {
 			if s.Err != nil {
-				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, say.Translate(s.Err.Error(), a.language()))
+				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, i18n.Translate(s.Err.Error(), a.language()))
 			}
 		}
 		if same := w.flags(); same != "" {

@@ -3,10 +3,10 @@ package cli
 import (
 	"fmt"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // readdressed returns the configuration with the addresses of --readdress.
@@ -40,7 +40,7 @@ func (a *app) saveMoves(moves cluster.Moves) (err error) {
 	}
 	kept, err := config.SaveMoves(path, moves)
 	if kept != "" {
-		fmt.Fprintln(a.err, say.New("readdress.saved", path, kept, moves).In(a.language()))
+		fmt.Fprintln(a.err, i18n.New("readdress.saved", path, kept, moves).In(a.language()))
 	}
 	return err
 }

@@ -17,10 +17,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // orders say when a salvor process of a test dies or waits.
@@ -226,10 +226,10 @@ func (o orders) hostSide(ctx context.Context, a *app, args []string) error {
 	}
 	c := a.hostSide()
 	honest := c.Methods
-	c.Methods = func(dir string) host.Methods {
+	c.Methods = func(dir string) transport.Methods {
 		all := honest(dir)
 		do := all["do"]
-		all["do"] = func(ctx context.Context, params json.RawMessage, progress func(host.Progress)) (any, error) {
+		all["do"] = func(ctx context.Context, params json.RawMessage, progress func(transport.Progress)) (any, error) {
 			mark, kind := remoteMark(params)
 			if marked(o.HostMarks, mark) {
 				return do(ctx, params, progress)

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -75,7 +75,7 @@ func (a *app) recoverCluster(ctx context.Context, observe observeFlags, k approv
 }
 
 // recoverWith runs a recovery on a fleet and prints it. The demo calls it too.
-func (a *app) recoverWith(ctx context.Context, fleet *remote.Fleet, k approval, r workflow.Recovery) error {
+func (a *app) recoverWith(ctx context.Context, fleet *rpc.Fleet, k approval, r workflow.Recovery) error {
 	if k.given() {
 		a.outlive()
 	}

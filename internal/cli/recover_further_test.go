@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // backedUp is a cluster with a vault and a folder of snapshots, whose log nobody ships.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -54,9 +54,9 @@ func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) e
 }
 
 // spoken is the language of what becomes part of an error: in JSON that is English.
-func (a *app) spoken() say.Language {
+func (a *app) spoken() i18n.Language {
 	if a.output == "json" {
-		return say.English
+		return i18n.English
 	}
 	return a.language()
 }

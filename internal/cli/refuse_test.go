@@ -15,11 +15,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -150,7 +150,7 @@ func (s *scene) held(caseName string) (release func()) {
 	path := filepath.Join(filepath.Dir(s.cluster.DataDir("m1")), "state", "lock")
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	check(s.t, err)
-	text, err := json.Marshal(host.NewOwner(caseName))
+	text, err := json.Marshal(transport.NewOwner(caseName))
 	check(s.t, err)
 	if s.lock != nil {
 		check(s.t, s.lock.Close())

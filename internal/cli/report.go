@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 func (a *app) reportCommand() *cobra.Command {
@@ -47,15 +47,15 @@ func (a *app) say(format string, args ...any) error {
 }
 
 // worded fills a form in a language. Errors among the arguments are translated, too.
-func worded(l say.Language, format string, args ...any) string {
+func worded(l i18n.Language, format string, args ...any) string {
 	args = slices.Clone(args)
 	for i, arg := range args {
 		if err, ok := arg.(error); ok {
-			args[i] = say.Translate(err.Error(), l)
+			args[i] = i18n.Translate(err.Error(), l)
 		}
 	}
-	return fmt.Sprintf(say.Line(format, l), args...)
+	return fmt.Sprintf(i18n.Line(format, l), args...)
 }
 
 // word is one of a command's own words in the language of its text.
-func (a *app) word(english string) string { return say.Line(english, a.spoken()) }
+func (a *app) word(english string) string { return i18n.Line(english, a.spoken()) }

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -45,7 +45,7 @@ has made go, unless somebody has changed them since; the volumes of claims stay.
 }
 
 // planner makes the plan that follows a case.
-type planner func(*workflow.Workflow, context.Context, *remote.Fleet, casefile.Folder, plan.Plan) (plan.Plan, error)
+type planner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Folder, plan.Plan) (plan.Plan, error)
 
 // followCase makes the plan that rolls a case back or cleans up behind it, and carries
 // it out.
@@ -71,7 +71,7 @@ func (a *app) followCase(ctx context.Context, arg string, k approval, make plann
 
 // follow runs the rollback or the clean-up of a case. The hosts are locked under that case's
 // name, so nobody can resume it in the meantime.
-func (a *app) follow(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
+func (a *app) follow(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
 	r, err := a.runCase(ctx, fleet, workflow.Case{
 		Name:    name,
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },

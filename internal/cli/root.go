@@ -16,16 +16,16 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // app is one invocation: its streams and the flags that all commands share.
@@ -125,7 +125,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		thrifty(c)
-		if _, err := say.ParseLanguage(a.lang); err != nil {
+		if _, err := i18n.ParseLanguage(a.lang); err != nil {
 			return usageError{err}
 		}
 		return nil
@@ -197,7 +197,7 @@ func (a *app) load() (cluster.Config, error) {
 }
 
 // fleet prepares the machines of salvor.yaml.
-func (a *app) fleet() (*remote.Fleet, error) {
+func (a *app) fleet() (*rpc.Fleet, error) {
 	cfg, err := a.load()
 	if err != nil {
 		return nil, err
@@ -206,12 +206,12 @@ func (a *app) fleet() (*remote.Fleet, error) {
 }
 
 // transport gives the way to a machine.
-func (a *app) transport(h cluster.Host) (host.Transport, error) {
+func (a *app) transport(h cluster.Host) (transport.Transport, error) {
 	switch h.Via {
 	case cluster.ViaLocal:
-		return host.Local{Run: a.hostSide().Run, Name: h.Name}, nil
+		return transport.Local{Run: a.hostSide().Run, Name: h.Name}, nil
 	case cluster.ViaChild:
-		return host.Child{Name: h.Name, Env: a.childEnv}, nil
+		return transport.Child{Name: h.Name, Env: a.childEnv}, nil
 	case cluster.ViaSSH:
 		return a.overSSH(h)
 	}
@@ -219,9 +219,9 @@ func (a *app) transport(h cluster.Host) (host.Transport, error) {
 }
 
 // hostSide is the half of salvor that answers on a machine.
-func (a *app) hostSide() host.Command {
-	return host.Command{Version: a.build(), Sources: remote.Sources(),
-		Methods: func(string) host.Methods { return run.Methods(a.build()) }}
+func (a *app) hostSide() transport.Command {
+	return transport.Command{Version: a.build(), Sources: rpc.Sources(),
+		Methods: func(string) transport.Methods { return run.Methods(a.build()) }}
 }
 
 // build names this build exactly, so that two sides can tell whether they are
@@ -257,5 +257,5 @@ func (a *app) style() report.Options {
 			width = w
 		}
 	}
-	return report.Options{Lang: say.Language(a.lang), Colour: colour, Width: width}
+	return report.Options{Lang: i18n.Language(a.lang), Colour: colour, Width: width}
 }

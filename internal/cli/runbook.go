@@ -3,8 +3,8 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -20,7 +20,7 @@ all targets of the vault.
 ` + exitCodes,
 		Args: args(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withFleetIn([]string{"text", "md", "html"}, func(fleet *remote.Fleet) error {
+			return a.withFleetIn([]string{"text", "md", "html"}, func(fleet *rpc.Fleet) error {
 				book := workflow.Runbook(c.Context(), fleet)
 				if err := c.Context().Err(); err != nil {
 					return err

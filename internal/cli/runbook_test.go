@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // commandsOf gives those of a runbook, as a shell splits them; each has to be one of salvor's.
-func commandsOf(t *testing.T, cfg cluster.Config, lang say.Language) (lines string) {
+func commandsOf(t *testing.T, cfg cluster.Config, lang i18n.Language) (lines string) {
 	t.Helper()
 	var page strings.Builder
 	check(t, report.Handbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
@@ -37,7 +37,7 @@ func TestCommandsOfTheRunbook(t *testing.T) {
 	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Dir: "/mnt/a b"}}}
 	cfg.Vault.Log.Every = 1
 	const from = " --target /mnt/a b --identity KEY.txt"
-	for _, lang := range []say.Language{say.English, say.Chinese} {
+	for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
 		got := commandsOf(t, cfg, lang)
 		for _, want := range []string{"init --name Li's `prod` $x --host ops@10.0.0.1 ", "--state-dir /srv/b", "--at a=ops@10.0.0.1 ", "--at c=ops@10.0.0.3:2222",
 			"new-ca --from vault:newest" + from, "timeline" + from, "heal off", "standby takeover", "drill" + from} {
@@ -47,7 +47,7 @@ func TestCommandsOfTheRunbook(t *testing.T) {
 		}
 	}
 	cfg.Vault.PassphraseFile = "/etc/salvor/passphrase"
-	if got := commandsOf(t, cfg, say.English); strings.Contains(got, "--identity") {
+	if got := commandsOf(t, cfg, i18n.English); strings.Contains(got, "--identity") {
 		t.Errorf("--identity takes the place of the passphrase:\n%s", got)
 	}
 }

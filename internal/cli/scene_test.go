@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/wait"
 )

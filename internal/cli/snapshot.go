@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/backup/machine"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 func (a *app) snapshotCommand() *cobra.Command {
@@ -78,7 +78,7 @@ func (a *app) image(ctx context.Context, s subject, scratch string) (path string
 	if !s.dir {
 		return s.db, done, nil
 	}
-	path, applied, remove, err := machine.Image(ctx, s.path, s.wal, scratch)
+	path, applied, remove, err := collect.Image(ctx, s.path, s.wal, scratch)
 	if err != nil {
 		return "", done, advise.With(err, "`salvor snapshot inspect %s` tells what is wrong with it", s.path)
 	}
@@ -102,7 +102,7 @@ func (a *app) line(format string, args ...any) error {
 
 // remark is a line on standard error, translated as an error is.
 func (a *app) remark(format string, args ...any) {
-	_, _ = io.WriteString(a.err, cluster.PrintableLine(say.Translate(fmt.Sprintf(format, args...), a.language()))+"\n")
+	_, _ = io.WriteString(a.err, cluster.PrintableLine(i18n.Translate(fmt.Sprintf(format, args...), a.language()))+"\n")
 }
 
 // logBeside warns of a db that is named by itself although it lies in a data dir

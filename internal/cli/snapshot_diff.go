@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/datadir/diff"
-	"github.com/salvor-project/salvor/internal/gap"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/diff"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
 // diffOptions are the flags of snapshot diff.
@@ -72,13 +72,13 @@ Examples:
 
 // comparison is a form in which a comparison is told.
 type comparison interface {
-	Change(gap.Change) error
-	Summary(gap.Summary) error
+	Change(objectdiff.Change) error
+	Summary(objectdiff.Summary) error
 }
 
 func (a *app) diff(c *cobra.Command, nameA, nameB string, o diffOptions) error {
 	w := a.comparison(o.summary)
-	visit := func(c gap.Change) error {
+	visit := func(c objectdiff.Change) error {
 		if o.summary || o.noRoutine && c.Routine {
 			return nil
 		}
@@ -106,15 +106,15 @@ func (a *app) diff(c *cobra.Command, nameA, nameB string, o diffOptions) error {
 }
 
 // diffFiles compares everything that two dbs hold.
-func (a *app) diffFiles(c *cobra.Command, pathA, pathB string, o diffOptions, visit func(gap.Change) error) (gap.Summary, error) {
+func (a *app) diffFiles(c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	left, doneA, err := a.side(c.Context(), pathA, o.walA, o.revA, o.scratch.dir)
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	defer doneA()
 	right, doneB, err := a.side(c.Context(), pathB, o.walB, o.revB, o.scratch.dir)
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	defer doneB()
 	sum, err := diff.Compare(c.Context(), left, right, visit)
@@ -127,23 +127,23 @@ func (a *app) diffFiles(c *cobra.Command, pathA, pathB string, o diffOptions, vi
 func (a *app) comparison(summary bool) comparison {
 	switch {
 	case a.output == "json":
-		return gap.NewJSON(a.out)
+		return objectdiff.NewJSON(a.out)
 	case a.output == "csv" && summary:
-		return gap.NewCounts(a.out)
+		return objectdiff.NewCounts(a.out)
 	case a.output == "csv":
-		return gap.NewCSV(a.out)
+		return objectdiff.NewCSV(a.out)
 	}
-	return gap.NewText(a.out)
+	return objectdiff.NewText(a.out)
 }
 
-func (a *app) side(ctx context.Context, path, wal string, revision int64, scratch string) (gap.Side, func(), error) {
+func (a *app) side(ctx context.Context, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
 	s, err := newSubject(path, wal)
 	if err != nil {
-		return gap.Side{}, nil, err
+		return objectdiff.Side{}, nil, err
 	}
 	if revision < 0 {
-		return gap.Side{}, nil, usageError{errors.New("a revision is not negative")}
+		return objectdiff.Side{}, nil, usageError{errors.New("a revision is not negative")}
 	}
 	db, done, err := a.image(ctx, s, scratch)
-	return gap.Side{Path: db, Revision: revision}, done, err
+	return objectdiff.Side{Path: db, Revision: revision}, done, err
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/gap"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
 // isContainers tells whether a name means the machines' containers, and no file.
@@ -22,24 +22,24 @@ func isContainers(name string) bool {
 
 // diffContainers compares the pods of a source with those that run on the machines, or
 // ran there when a case was opened.
-func (a *app) diffContainers(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(gap.Change) error) (gap.Summary, error) {
+func (a *app) diffContainers(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	if isContainers(nameA) || o.revB != 0 || o.walB != "" {
-		return gap.Summary{}, advise.With(usageError{errors.New("containers come second, and have neither revisions nor a log")}, "as in `salvor snapshot diff vault:newest containers`")
+		return objectdiff.Summary{}, advise.With(usageError{errors.New("containers come second, and have neither revisions nor a log")}, "as in `salvor snapshot diff vault:newest containers`")
 	}
 	source, err := a.openSource(c, nameA, o.source(o.walA, o.revA))
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	defer source.Close()
 	facts, err := a.witnessed(c.Context(), nameB)
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	nodes := a.runningPods(facts)
 	if len(nodes) == 0 {
-		return gap.Summary{}, advise.With(errors.New("no container runtime has answered"), "those of the machines under kubernetes.nodes in salvor.yaml are asked")
+		return objectdiff.Summary{}, advise.With(errors.New("no container runtime has answered"), "those of the machines under kubernetes.nodes in salvor.yaml are asked")
 	}
-	sum, err := gap.CompareRunning(c.Context(), streamOf(source, gap.Pods, false), nodes, visit)
+	sum, err := objectdiff.CompareRunning(c.Context(), streamOf(source, objectdiff.Pods, false), nodes, visit)
 	sum.A.Revision = source.Moment().Revision
 	return sum, err
 }

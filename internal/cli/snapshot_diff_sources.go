@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/gap"
-	"github.com/salvor-project/salvor/internal/objects"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // isFile tells whether a source is a path, whatever lies there. What a name could also
@@ -31,27 +31,27 @@ func (o diffOptions) source(wal string, revision int64) *sourceFlags {
 }
 
 // diffSources compares the objects of any two sources, decrypted where there are keys.
-func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(gap.Change) error) (gap.Summary, error) {
+func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	left, err := a.openSource(c, nameA, o.source(o.walA, o.revA))
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	defer left.Close()
 	right, err := a.openSource(c, nameB, o.source(o.walB, o.revB))
 	if err != nil {
-		return gap.Summary{}, err
+		return objectdiff.Summary{}, err
 	}
 	defer right.Close()
 	served := isVelero(nameA) || isVelero(nameB)
-	sum, err := gap.Compare(c.Context(), streamOf(left, "", served), streamOf(right, "", served), visit)
+	sum, err := objectdiff.Compare(c.Context(), streamOf(left, "", served), streamOf(right, "", served), visit)
 	sum.A.Revision, sum.B.Revision = left.Moment().Revision, right.Moment().Revision
 	return sum, err
 }
 
 // streamOf gives a source's objects to be compared: as they are stored, or, beside a
 // tarball that has them from an API server, as one serves them.
-func streamOf(s *objects.Source, prefix string, served bool) gap.Stream {
-	return func(ctx context.Context, visit func(gap.Object) error) error {
+func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
+	return func(ctx context.Context, visit func(objectdiff.Object) error) error {
 		return s.Each(ctx, prefix, func(o objects.Object) error {
 			value := o.Stored
 			if served {
@@ -63,7 +63,7 @@ func streamOf(s *objects.Source, prefix string, served bool) gap.Stream {
 					return err
 				}
 			}
-			return visit(gap.Object{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
+			return visit(objectdiff.Object{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 		})
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/gap"
-	"github.com/salvor-project/salvor/internal/objects"
-	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
 // The same objects are the same, wherever they come from and however they are written
@@ -19,10 +19,10 @@ func TestSourcesOfTheSameObjects(t *testing.T) {
 	w := objectstest.New(t)
 	w.Backup()
 	file := w.Open(t.Context(), w.Snapshot(), w.Options())
-	compared := func(name string, served bool) (gap.Summary, map[string]gap.Kind) {
+	compared := func(name string, served bool) (objectdiff.Summary, map[string]objectdiff.Kind) {
 		t.Helper()
-		changes := map[string]gap.Kind{}
-		sum, err := gap.Compare(t.Context(), streamOf(file, "", served), streamOf(w.Open(t.Context(), name, w.Options()), "", served), func(c gap.Change) error {
+		changes := map[string]objectdiff.Kind{}
+		sum, err := objectdiff.Compare(t.Context(), streamOf(file, "", served), streamOf(w.Open(t.Context(), name, w.Options()), "", served), func(c objectdiff.Change) error {
 			changes[c.Key] = c.Kind
 			return nil
 		})
@@ -38,7 +38,7 @@ func TestSourcesOfTheSameObjects(t *testing.T) {
 	}
 	const settings, web = "/registry/configmaps/shop/settings", "/registry/deployments/shop/web"
 	sum, changes := compared("velero:"+tarballOf(t, file, settings, web), true)
-	if sum.Same != 2 || changes[settings] != "" || changes["/registry/namespaces/shop"] != gap.Deleted {
+	if sum.Same != 2 || changes[settings] != "" || changes["/registry/namespaces/shop"] != objectdiff.Deleted {
 		t.Errorf("Velero: %+v, %v", sum, changes)
 	}
 }

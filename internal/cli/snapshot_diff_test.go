@@ -12,10 +12,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/gap"
-	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
 // What a spreadsheet gets: every change is a line, every resource one of the summary.
@@ -54,8 +54,8 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 		t.Fatal(err)
 	}
 	compare := func(want int, args ...string) (d struct {
-		Changes []gap.Change
-		Summary gap.Summary
+		Changes []objectdiff.Change
+		Summary objectdiff.Summary
 	}) {
 		t.Helper()
 		r := ran(t, append([]string{"snapshot", "diff", "-o", "json", "-c", yaml, "--encryption-config", w.Keys}, args...)...)
@@ -68,7 +68,7 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 		t.Errorf("nothing was written since: %+v", d)
 	}
 	w.Put(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}})
-	if d := compare(codeFindings, file, "live"); len(d.Changes) != 1 || d.Changes[0].Name != "new" || d.Changes[0].Kind != gap.Created {
+	if d := compare(codeFindings, file, "live"); len(d.Changes) != 1 || d.Changes[0].Name != "new" || d.Changes[0].Kind != objectdiff.Created {
 		t.Errorf("a Secret was written: %+v", d.Changes)
 	}
 	opened := compare(codeFindings, "--revision-a", fmt.Sprint(w.Before), file, file)

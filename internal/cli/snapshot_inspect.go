@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
 )
 
 // inspection is what a data dir or a file holds.
@@ -231,7 +231,7 @@ func (a *app) showInspection(i inspection, damage []cluster.Damage) error {
 	case i.DataDir != nil:
 		s.dataDir(*i.DataDir)
 	default:
-		s.row("size", "%s", say.Size(i.Snapshot.Size))
+		s.row("size", "%s", i18n.Size(i.Snapshot.Size))
 		s.row("sha256", "%s", a.word(orUnread(i.Snapshot.SHA256)))
 		s.row("trailer", "%s", a.word(trailerText(i.Snapshot.Trailer)))
 		s.db(i.Snapshot.DB)

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // scavenged is a snapshot of records that were collected page by page: what of it is
@@ -51,7 +51,7 @@ func (a *app) showRecoveredPages(s scavenged) error {
 	var t sheet
 	t.row("snapshot", "%s", s.Image)
 	t.row("sha256", "%s", s.SHA256)
-	t.row("size", "%s", say.Size(s.Bytes))
+	t.row("size", "%s", i18n.Size(s.Bytes))
 	t.row("revision", "%d, %d keys; all before it is compacted", s.Revision, s.Keys)
 	t.row("from", "%s and %s", s.DB, orNone(s.WAL))
 	t.row("tree", "root: %s; %d leaves in it, %d outside, %d pages broken", s.Tree, s.Leaves, s.Strays, s.Broken)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // bytesProgress shows bytes and the time left on a terminal, on one line that
@@ -26,7 +26,7 @@ func (a *app) bytesProgress(what string) func(done, total int64) {
 			d := time.Duration(float64(now.Sub(began)) * float64(total-done) / float64(done))
 			rest = ", " + d.Round(time.Second).String() + " left"
 		}
-		fmt.Fprintf(f, "\r\x1b[K%s: %s of %s%s", what, say.Size(done), say.Size(total), rest)
+		fmt.Fprintf(f, "\r\x1b[K%s: %s of %s%s", what, i18n.Size(done), i18n.Size(total), rest)
 		if done >= total {
 			fmt.Fprint(f, "\r\x1b[K")
 		}

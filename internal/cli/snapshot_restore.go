@@ -15,14 +15,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -212,7 +212,7 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 		name = ""
 	}
 	return a.withVault(ctx, &o.vault, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-		if replay.Names(name) {
+		if pitr.Names(name) {
 			return a.restoreMoment(ctx, v, cfg.Cluster, name, o.how(list))
 		}
 		c, err := a.workflow().ChooseBackup(ctx, v, workflow.Choice{Name: name})
@@ -220,13 +220,13 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 			return err
 		}
 		r, err := v.Restore(ctx, c, o.how(list), a.bytesProgress("restore"))
-		if errors.Is(err, vault.ErrChunk) || errors.Is(err, seal.ErrKey) {
+		if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
 			return workflow.AdviseFetch(err)
 		}
 		if err != nil {
 			return err
 		}
-		if err := a.tell("backup      %s, %s from %s in %s\n", r.Backup, say.Size(c.Fetch), backup.Sources(r.Targets), say.Took(r.Took)); err != nil {
+		if err := a.tell("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.Sources(r.Targets), i18n.Took(r.Took)); err != nil {
 			return err
 		}
 		return a.showRestored(restored{r.Restored, o.token, r.Backup})
@@ -235,7 +235,7 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 
 // restoreMoment restores a backup with the shipped log replayed on it.
 func (a *app) restoreMoment(ctx context.Context, v *backup.Vault, of, name string, how datadir.RestoreOptions) error {
-	m, err := replay.Parse(name, time.Now())
+	m, err := pitr.Parse(name, time.Now())
 	if err != nil {
 		return usageError{err}
 	}
@@ -271,7 +271,7 @@ func (a *app) showRestored(r restored) error {
 	t.row("cluster ID", "%s", r.ClusterID)
 	t.row("token", "%s", r.Token)
 	t.row("revision", "%d, compacted at %d", r.Revision, r.CompactRevision)
-	t.row("content", "%d live keys, %d revisions, %s", r.Keys, r.Records, say.Size(r.Bytes))
+	t.row("content", "%d live keys, %d revisions, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
 	for _, m := range r.Members {
 		t.row("added member", "%s %s in %s", m.MemberID, m.Name, m.Dir) // the words for which etcdutl's callers wait
 	}

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // salvageInput is a data dir or snapshot file from the command line.
@@ -175,7 +175,7 @@ func (a *app) showSalvaged(s salvaged) error {
 	t := sheet{lang: a.spoken()}
 	t.row("snapshot", "%s", s.Image)
 	t.row("sha256", "%s", s.SHA256)
-	t.row("size", "%s", say.Size(s.Bytes))
+	t.row("size", "%s", i18n.Size(s.Bytes))
 	t.row("revision", "%d, %d keys", s.Revision, s.Keys)
 	if s.LogAlone != "" {
 		t.row("from", "%s alone, which goes back to the first entry", s.WAL)

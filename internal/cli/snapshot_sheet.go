@@ -5,19 +5,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // sheet is a text of names and values in two columns. Without a language it is English.
 type sheet struct {
 	strings.Builder
-	lang say.Language
+	lang i18n.Language
 }
 
 func (s *sheet) row(name, format string, args ...any) {
-	fmt.Fprintf(s, "%s %s\n", report.Pad(say.Line(name, s.lang), 18), cluster.PrintableLine(say.Translate(worded(s.lang, format, args...), s.lang)))
+	fmt.Fprintf(s, "%s %s\n", report.Pad(i18n.Line(name, s.lang), 18), cluster.PrintableLine(i18n.Translate(worded(s.lang, format, args...), s.lang)))
 }
 
 // known writes a row for a fact, or why it is not known.
@@ -31,7 +31,7 @@ func known[T any](s *sheet, name string, k cluster.Known[T], format string) {
 
 func (s *sheet) dataDir(d cluster.DataDir) {
 	s.row("state", "%s", d.State)
-	s.row("size", "%s", say.Size(d.Bytes))
+	s.row("size", "%s", i18n.Size(d.Bytes))
 	known(s, "cluster ID", d.ClusterID, "%s")
 	known(s, "member ID", d.MemberID, "%s")
 	s.db(d.DB)
@@ -55,9 +55,9 @@ func (s *sheet) db(k cluster.Known[cluster.DB]) {
 	}
 	inUse := ""
 	if db.InUse > 0 {
-		inUse = say.Size(db.InUse) + say.Line(" in use, ", s.lang)
+		inUse = i18n.Size(db.InUse) + i18n.Line(" in use, ", s.lang)
 	}
-	s.row("db", "%s, %spages of %d bytes", say.Size(db.Size), inUse, db.PageSize)
+	s.row("db", "%s, %spages of %d bytes", i18n.Size(db.Size), inUse, db.PageSize)
 	s.row("versions", "cluster %s, storage %s", orNone(db.ClusterVersion), orNone(db.StorageVersion))
 	for _, m := range db.Members {
 		kind := "voter"
@@ -86,7 +86,7 @@ func (s *sheet) log(d cluster.DataDir) {
 	s.row("hard state", "term %d, vote %s, commit %d", l.Term, l.Vote, l.Commit)
 	s.row("log", "entries %d to %d (term %d) in %d files", l.FirstIndex, l.LastIndex, l.LastTerm, len(l.Segments))
 	for _, g := range l.Segments {
-		s.row("", "%s %s, %d entries", g.Name, say.Size(g.Size), g.Entries)
+		s.row("", "%s %s, %d entries", g.Name, i18n.Size(g.Size), g.Entries)
 	}
 	s.row("leads to", "entry %d of term %d; up to %d revisions beyond the db", l.ReachIndex, l.ReachTerm, l.RevisionsBeyondDB)
 }
@@ -108,14 +108,14 @@ func (s *sheet) inventory(v *inventory) {
 	if v == nil {
 		return
 	}
-	s.row("live", "%d keys, %s; %d with a lease, %d unreadable", v.Keys, say.Size(v.LiveBytes), v.Leased, v.Unreadable)
+	s.row("live", "%d keys, %s; %d with a lease, %d unreadable", v.Keys, i18n.Size(v.LiveBytes), v.Leased, v.Unreadable)
 	for _, part := range []struct {
 		title string
 		list  []share
 	}{{"RESOURCE", v.Resources}, {"FATTEST PREFIXES", v.Fattest}} {
 		fmt.Fprintf(s, "\n  %-52s %9s %11s %12s\n", part.title, "KEYS", "BYTES", "NEWEST")
 		for _, x := range part.list {
-			fmt.Fprintf(s, "  %-52s %9d %11s %12d\n", cluster.PrintableKey(x.Prefix), x.Keys, say.Size(x.Bytes), x.NewestRevision)
+			fmt.Fprintf(s, "  %-52s %9d %11s %12d\n", cluster.PrintableKey(x.Prefix), x.Keys, i18n.Size(x.Bytes), x.NewestRevision)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/objects/objectstest"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
 // TestKeysOfAnySource: ls and get find the same keys in it, with the bytes that etcd has.

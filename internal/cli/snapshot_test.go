@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // atRest is a folder with the files that a killed etcd 3.6.16 left: a snapshot,
@@ -38,7 +38,7 @@ func newAtRest(t *testing.T) atRest {
 
 func unzip(t testing.TB, name string) []byte {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "..", "internal", "datadir", "testdata", "hostile", name))
+	f, err := os.Open(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", name))
 	if err != nil {
 		t.Fatal(err)
 	}

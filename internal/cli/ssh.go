@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
-	"github.com/salvor-project/salvor/internal/say"
 )
 
 // reach is what the machines that are reached over SSH share.
@@ -86,7 +86,7 @@ func (a *app) asker() func(string) ([]byte, error) {
 		return nil
 	}
 	return func(prompt string) ([]byte, error) {
-		fmt.Fprint(a.err, say.Translate(prompt, a.language()))
+		fmt.Fprint(a.err, i18n.Translate(prompt, a.language()))
 		defer fmt.Fprintln(a.err)
 		return term.ReadPassword(int(terminal.Fd()))
 	}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -73,14 +73,14 @@ func (a *app) showStandby(ctx context.Context, s *workflow.Standby) error {
 	case a.output == "json":
 		return findings(bad, report.JSON(a.out, "Standby", now))
 	case now.Serves:
-		lines = append(lines, say.New("standby.serves"))
+		lines = append(lines, i18n.New("standby.serves"))
 	case !now.Fenced.IsZero():
-		lines = append(lines, say.New("standby.halfway"))
+		lines = append(lines, i18n.New("standby.halfway"))
 	case now.Backup != "" && (now.Behind > 0 || len(lines) == 0):
 		lines = append(lines, now.Text())
 	}
 	if len(now.Pending) > 0 {
-		lines = append(lines, say.New("standby.pending", strings.Join(now.Pending, ", ")))
+		lines = append(lines, i18n.New("standby.pending", strings.Join(now.Pending, ", ")))
 	}
 	return findings(bad, a.lines(lines...))
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -47,7 +47,7 @@ it: systemctl stop salvor-gate.
 			if err := a.formats("text"); err != nil {
 				return err
 			}
-			return g.Wait(c.Context(), func(t say.Text) { a.remark("%s", cluster.PrintableLine(t.In(a.language()))) })
+			return g.Wait(c.Context(), func(t i18n.Text) { a.remark("%s", cluster.PrintableLine(t.In(a.language()))) })
 		},
 	}
 	c.Flags().StringArrayVar(&g.APIs, "api", nil, "the `URL` of an API server of the standby; may be repeated")

@@ -6,19 +6,19 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // request is what a command's planner is given.
 type request struct {
 	*workflow.Workflow
-	fleet *remote.Fleet
+	fleet *rpc.Fleet
 	args  []string
 	// name is that of the new case.
 	name string
@@ -52,11 +52,11 @@ func (a *app) task(c *cobra.Command, planner taskPlanner) *cobra.Command {
 }
 
 // withFleet runs a command that writes text or JSON on the machines of salvor.yaml.
-func (a *app) withFleet(do func(*remote.Fleet) error) error {
+func (a *app) withFleet(do func(*rpc.Fleet) error) error {
 	return a.withFleetIn([]string{"text", "json"}, do)
 }
 
-func (a *app) withFleetIn(formats []string, do func(*remote.Fleet) error) error {
+func (a *app) withFleetIn(formats []string, do func(*rpc.Fleet) error) error {
 	if err := a.formats(formats...); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (a *app) withFleetIn(formats []string, do func(*remote.Fleet) error) error 
 }
 
 func (a *app) doTask(ctx context.Context, f taskFlags, list []string, planner taskPlanner) error {
-	return a.withFleet(func(fleet *remote.Fleet) error { return a.taskWith(ctx, fleet, f, list, planner) })
+	return a.withFleet(func(fleet *rpc.Fleet) error { return a.taskWith(ctx, fleet, f, list, planner) })
 }
 
 // taskOn does a task on the machines of another configuration than salvor.yaml.
@@ -82,7 +82,7 @@ func (a *app) taskOn(ctx context.Context, cfg cluster.Config, f taskFlags, plann
 	return a.taskWith(ctx, fleet, f, nil, planner)
 }
 
-func (a *app) taskWith(ctx context.Context, fleet *remote.Fleet, f taskFlags, list []string, planner taskPlanner) error {
+func (a *app) taskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, list []string, planner taskPlanner) error {
 	if f.given() {
 		a.outlive()
 	}
@@ -129,7 +129,7 @@ func (a *app) table(columns ...string) (t report.Table) {
 	return t
 }
 
-func (a *app) sentences(all []say.Text) (out []string) {
+func (a *app) sentences(all []i18n.Text) (out []string) {
 	for _, t := range all {
 		out = append(out, t.In(a.language()))
 	}
@@ -145,7 +145,7 @@ func findings(some bool, err error) error {
 }
 
 // lines writes sentences that may quote others, each after an empty line.
-func (a *app) lines(all ...say.Text) (err error) {
+func (a *app) lines(all ...i18n.Text) (err error) {
 	for _, s := range a.sentences(all) {
 		err = errors.Join(err, a.say("\n%s\n", cluster.PrintableLine(s)))
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/timeline"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/backup/timeline"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // timelineDocument is what happened when.
 type timelineDocument struct {
 	// Reaches are the times of which every moment can be recovered.
-	Reaches []replay.Reach `json:"reaches"`
+	Reaches []pitr.Reach `json:"reaches"`
 	// Since is from when on the log was read.
 	Since time.Time `json:"since"`
 	timeline.Summary
@@ -75,7 +75,7 @@ the private key and no cluster. Each line has a revision from just before it:
 }
 
 func (a *app) readTimeline(ctx context.Context, v *backup.Vault, name string, since, until time.Time) (d timelineDocument, err error) {
-	log, err := replay.Open(ctx, v, name)
+	log, err := pitr.Open(ctx, v, name)
 	if err != nil {
 		return d, err
 	}

@@ -10,16 +10,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/recreate"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/undelete"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
 // undeleteFlags are those of undelete.
@@ -172,7 +172,7 @@ func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, 
 
 // undeleteTarget prepares the machines of the cluster that gets the objects: for one that a
 // kubeconfig leads to, this machine.
-func (a *app) undeleteTarget(f undeleteFlags) (*remote.Fleet, error) {
+func (a *app) undeleteTarget(f undeleteFlags) (*rpc.Fleet, error) {
 	var cfg cluster.Config
 	var err error
 	if f.to == "" {

@@ -16,12 +16,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/recreate"
-	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/history"
-	"github.com/salvor-project/salvor/internal/recreate"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/undelete"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/deletions"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
 // deletedLine is an object that was deleted, in a list.
@@ -24,12 +24,12 @@ type deletedLine struct {
 	recreate.Ref
 	Revision int64 `json:"revision"`
 	// At is the estimate; After and Before are what it lies between.
-	At      time.Time        `json:"at,omitzero"`
-	Between history.Span     `json:"between"`
-	By      *history.Request `json:"by,omitempty"`
-	Bytes   int              `json:"bytes"`
-	Child   bool             `json:"child,omitempty"`
-	Why     string           `json:"why,omitempty"` // its content cannot be read
+	At      time.Time          `json:"at,omitzero"`
+	Between deletions.Span     `json:"between"`
+	By      *deletions.Request `json:"by,omitempty"`
+	Bytes   int                `json:"bytes"`
+	Child   bool               `json:"child,omitempty"`
+	Why     string             `json:"why,omitempty"` // its content cannot be read
 }
 
 // deletedDocument is what was deleted lately.
@@ -119,7 +119,7 @@ func argument(r recreate.Ref) string {
 	return out
 }
 
-func (a *app) when(s history.Span) string {
+func (a *app) when(s deletions.Span) string {
 	switch {
 	case s.After.IsZero() && s.Before.IsZero():
 		return ""
@@ -130,7 +130,7 @@ func (a *app) when(s history.Span) string {
 }
 
 // asker names who asked for a deletion, in a few words.
-func asker(q *history.Request) string {
+func asker(q *deletions.Request) string {
 	if q == nil {
 		return ""
 	}
@@ -187,7 +187,7 @@ func undeleteDocument(from undelete.Pool, p undelete.Preview) undeletePreview {
 // showPreview says what would be created and changed, what is left alone and why, and what
 // one has to know of it.
 func (a *app) showPreview(w io.Writer, from undelete.Pool, p undelete.Preview) error {
-	what := say.Translate(from.What, a.language())
+	what := i18n.Translate(from.What, a.language())
 	source := a.words("undelete.source", what)
 	if !from.At.IsZero() {
 		source = a.words("undelete.source-at", what, from.At.Local().Format(time.DateTime))

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -137,6 +137,6 @@ func (a *app) warn(problems []vault.Problem) {
 		return
 	}
 	for _, p := range problems {
-		fmt.Fprintf(a.err, "%s\n", say.Translate(backup.ProblemText(p).In(a.language()), a.language()))
+		fmt.Fprintf(a.err, "%s\n", i18n.Translate(backup.ProblemText(p).In(a.language()), a.language()))
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -221,7 +221,7 @@ func (a *app) showProof(p catalog.Proof, log []backup.LogCheck) error {
 	if !p.Passed {
 		verdict = "NOT PROVEN"
 	}
-	if err := a.say("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", a.word(verdict), p.Backup, p.Level, p.From, say.Took(p.Duration), p.Who,
+	if err := a.say("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", a.word(verdict), p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
 		p.When.Format(time.RFC3339)); err != nil {
 		return err
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -99,7 +99,7 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 			return workflow.AdviseFetch(err)
 		}
 		result.Snapshot = &got
-		if err := a.tell("snapshot  %s, %s, from %s in %s\n", got.Path, say.Size(got.Bytes), backup.Sources(got.Targets), say.Took(got.Took)); err != nil {
+		if err := a.tell("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took)); err != nil {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 		state = a.word("its last proof FAILED")
 	}
 	if err := a.say("backup    %s of cluster %s, made %s (%s ago), revision %d, %s\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
-		say.Ago(c.Age), c.Revision, state); err != nil {
+		i18n.Ago(c.Age), c.Revision, state); err != nil {
 		return err
 	}
 	return a.sayNotes(a.word("LACKS     "), c.Missing)

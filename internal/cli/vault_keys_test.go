@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // TestVaultKeys tries wrong keys, keys that others can read, and a vault of

@@ -10,15 +10,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-func (a *app) language() say.Language { return say.Language(a.lang) }
+func (a *app) language() i18n.Language { return i18n.Language(a.lang) }
 
 // backupLine is one backup in a list.
 type backupLine struct {
@@ -132,13 +132,13 @@ func (a *app) vaultList(ctx context.Context, v *backup.Vault, _ cluster.Config) 
 				return err
 			}
 		}
-		if err := a.backupRow(l.ID, say.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), say.Size(l.Sealed), a.word(l.Proof),
+		if err := a.backupRow(l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), a.word(l.Proof),
 			fmt.Sprint(len(l.Missing)), a.copies(l)); err != nil {
 			return err
 		}
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have left the screen
-		if err := a.say("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, say.Ago(max(0, time.Since(lines[0].Created))), a.newestProven(lines)); err != nil {
+		if err := a.say("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), a.newestProven(lines)); err != nil {
 			return err
 		}
 	}
@@ -159,7 +159,7 @@ func (a *app) newestProven(lines []backupLine) string {
 	if i < 0 {
 		return a.word("none proven")
 	}
-	return worded(a.spoken(), "the newest proven %s (%s ago)", lines[i].ID, say.Ago(max(0, time.Since(lines[i].Created))))
+	return worded(a.spoken(), "the newest proven %s (%s ago)", lines[i].ID, i18n.Ago(max(0, time.Since(lines[i].Created))))
 }
 
 // severalClusters tells whether the backups are of more than one cluster.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 var errLogUnproven = errors.New("the backup is intact, but the log after it cannot be replayed")

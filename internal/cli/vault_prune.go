@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -63,9 +63,9 @@ removed too, and so is the shipped log that is older than vault.log.keep.
 			}
 			n, err := v.PruneLog(ctx, cfg.Cluster, time.Now(), dry)
 			if n > 0 && dry {
-				a.remark("would drop %s of the log", say.Count(n, "segment"))
+				a.remark("would drop %s of the log", i18n.Count(n, "segment"))
 			} else if n > 0 {
-				a.remark("dropped %s of the log", say.Count(n, "segment"))
+				a.remark("dropped %s of the log", i18n.Count(n, "segment"))
 			}
 			return err
 		})
@@ -247,7 +247,7 @@ func (a *app) vaultComplete(ctx context.Context, v *backup.Vault, _ cluster.Conf
 		l := copiedLine{Backup: c.Backup, Object: c.Object, OK: c.Err == nil, Resumed: c.Resumed, Target: c.Target}
 		word := "copied"
 		if c.Resumed > 0 {
-			word = fmt.Sprintf("copied, %s were there", say.Size(c.Resumed))
+			word = fmt.Sprintf("copied, %s were there", i18n.Size(c.Resumed))
 		}
 		if c.Object != "" {
 			word = "made right: " + c.Object

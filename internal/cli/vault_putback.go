@@ -8,15 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -101,7 +101,7 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 	if err := workflow.PlaceAt(&cfg, p.at); err != nil {
 		return err
 	}
-	if err := a.tell("backup  %s of cluster %s, made %s (%s ago)\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339), say.Ago(c.Age)); err != nil {
+	if err := a.tell("backup  %s of cluster %s, made %s (%s ago)\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
 		return err
 	}
 	fleet, err := a.workflow().Fleet(cfg)
@@ -138,7 +138,7 @@ func (a *app) putBackApprover(yes bool) workflow.Approver {
 		case !a.answers():
 			return "", advise.With(errDeclined, "to write without being asked, add --yes")
 		}
-		return accepted, a.askFor(ctx, "yes", say.New("ask.type-files"))
+		return accepted, a.askFor(ctx, "yes", i18n.New("ask.type-files"))
 	}
 }
 

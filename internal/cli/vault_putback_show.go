@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/putback"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -15,24 +15,24 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 		if l.Why != "" {
 			continue // said in the end
 		}
-		count := map[putback.Standing]int{}
+		count := map[hostfiles.Standing]int{}
 		for _, s := range l.Files {
 			count[s.Standing]++
 		}
-		if err := a.tell("%s (%s): %d missing, %d as in the backup, %d differ\n", l.Host, l.Hostname, count[putback.Missing], count[putback.Same], count[putback.Differs]); err != nil {
+		if err := a.tell("%s (%s): %d missing, %d as in the backup, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs]); err != nil {
 			return err
 		}
-		if count[putback.Missing] > 0 {
+		if count[hostfiles.Missing] > 0 {
 			if err := a.tell("  write    %s\n", folders(l.Files)); err != nil {
 				return err
 			}
 		}
 		for _, s := range l.Files {
-			if s.Standing != putback.Differs {
+			if s.Standing != hostfiles.Differs {
 				continue
 			}
 			word := "stays  "
-			if putback.Covered(s.Path, replace) {
+			if hostfiles.Covered(s.Path, replace) {
 				word = "REPLACE"
 			}
 			if err := a.tell("  %s  %s: %s\n", a.word(word), s.Path, s.Why); err != nil {
@@ -49,11 +49,11 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 }
 
 // folders counts missing files by the first two parts of their paths.
-func folders(files []putback.State) string {
+func folders(files []hostfiles.State) string {
 	var names []string
 	n := map[string]int{}
 	for _, s := range files {
-		if s.Standing != putback.Missing {
+		if s.Standing != hostfiles.Missing {
 			continue
 		}
 		parts := strings.SplitN(s.Path, "/", 4)
@@ -87,12 +87,12 @@ func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string
 		wrote, replaced, aside := 0, 0, ""
 		for _, s := range l.Files {
 			switch s.Standing {
-			case putback.Written:
+			case hostfiles.Written:
 				wrote++
-			case putback.Replaced:
+			case hostfiles.Replaced:
 				replaced++
 				aside = strings.TrimSuffix(s.Aside, s.Path)
-			case putback.Differs:
+			case hostfiles.Differs:
 				stays = true
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 

@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/volumes"
 )
 
 // statusDocument is how a vault stands.
@@ -172,12 +172,12 @@ func (t *sheet) standing(what string, s policy.Standing) {
 		t.row(what, "none")
 		return
 	}
-	t.row(what, "%s, %s old", s.Backup, say.Ago(s.Age))
+	t.row(what, "%s, %s old", s.Backup, i18n.Ago(s.Age))
 	t.row("", "%d copies on %d media (%s); offsite %d, offline %d, under a lock %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
 		s.Offsite, s.Offline, s.Immutable)
 }
 
 func objectives(o policy.Objectives) string {
 	return fmt.Sprintf("wanted: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
-		say.Ago(o.RPO), say.Ago(o.ProofAge))
+		i18n.Ago(o.RPO), i18n.Ago(o.ProofAge))
 }

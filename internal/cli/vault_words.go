@@ -2,7 +2,7 @@ package cli
 
 import (
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -16,7 +16,7 @@ type noteLine struct {
 func (a *app) noteLines(notes []catalog.Note) []noteLine {
 	all := []noteLine{}
 	for _, n := range notes {
-		all = append(all, noteLine{n.Code, n.Args, backup.NoteText(n).In(say.Language(a.lang))})
+		all = append(all, noteLine{n.Code, n.Args, backup.NoteText(n).In(i18n.Language(a.lang))})
 	}
 	return all
 }
@@ -24,7 +24,7 @@ func (a *app) noteLines(notes []catalog.Note) []noteLine {
 // sayNotes writes notes, one a line.
 func (a *app) sayNotes(head string, notes []catalog.Note) error {
 	for _, n := range notes {
-		if err := a.say("%s%s\n", head, backup.NoteText(n).In(say.Language(a.lang))); err != nil {
+		if err := a.say("%s%s\n", head, backup.NoteText(n).In(i18n.Language(a.lang))); err != nil {
 			return err
 		}
 	}

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -55,7 +55,7 @@ name and an Ingress, and what is in its way is restarted.
 		case len(list) > 0:
 			return a.verifyCase(c.Context(), list[0])
 		}
-		return a.withFleet(func(fleet *remote.Fleet) error { return a.verifyLiving(c.Context(), fleet, f) })
+		return a.withFleet(func(fleet *rpc.Fleet) error { return a.verifyLiving(c.Context(), fleet, f) })
 	}
 	return c
 }
@@ -89,7 +89,7 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 }
 
 // verifyLiving holds the cluster against the configuration alone.
-func (a *app) verifyLiving(ctx context.Context, fleet *remote.Fleet, f verifyFlags) (err error) {
+func (a *app) verifyLiving(ctx context.Context, fleet *rpc.Fleet, f verifyFlags) (err error) {
 	var v casefile.Verdict
 	if f.long == 0 {
 		v = workflow.VerifyLiving(ctx, fleet)

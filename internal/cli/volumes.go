@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/volumes"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
 // volumesDocument is all claims and volumes of a source.
@@ -64,7 +64,7 @@ func (a *app) showVolumes(d volumesDocument) error {
 		mark, copied := report.MarkWarn, a.words("volumes.nobody")
 		if len(v.Copies) > 0 {
 			c := v.Copies[0]
-			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, say.Ago(time.Since(c.At)))
+			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
 		} else {
 			bare++
 		}
@@ -114,7 +114,7 @@ func (a *app) veleroCommand() *cobra.Command {
 			if f.dry = !do; do || a.output == "json" {
 				return a.doTask(c.Context(), f, list, planner)
 			}
-			return a.withFleet(func(fleet *remote.Fleet) error {
+			return a.withFleet(func(fleet *rpc.Fleet) error {
 				p, err := planner(c.Context(), &request{Workflow: a.workflow(), fleet: fleet, args: list, name: time.Now().String()})
 				return cmp.Or(err, a.printRestores(p))
 			})

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 const shopVolumes = `

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
 // events listens to the webhook, and gives how often one has come.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // collect finds the members that units and processes tell of.

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // Correct puts what a machine found of itself in the place of what a

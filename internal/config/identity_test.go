@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 func TestSaveIdentityKeepsTheRestOfTheFile(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/node"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // defaultManifests is where kubeadm and kubespray put static pods.

@@ -4,8 +4,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/staticpod"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
 // pod is a static pod, as far as the configuration needs it.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // TestStaticPodsOfManyForms finds the member of a manifest however that tells etcd

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // Surveyed is what one of several machines told of itself, or why it could not

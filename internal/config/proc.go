@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
 // process is what /proc (proc(5)) tells of one process.

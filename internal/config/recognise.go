@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cmdline"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
 // notServers are programs whose command lines hold etcd's flags without being

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/node"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // unit is a systemd service as its files describe it (systemd.unit(5),

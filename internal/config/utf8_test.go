@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // TestEveryPathHasToBeUTF8: on its way to a machine any other would become the name of

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // Validate judges a configuration without looking at any file that it names.

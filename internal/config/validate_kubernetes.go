@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // kubernetes judges what stands on the members.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/cron"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cron"
 )
 
 func (j *judge) hooks() {

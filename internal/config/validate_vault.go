@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/cron"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cron"
 )
 
 // vault checks where backups lie. Whether keys are keys is seen when they are

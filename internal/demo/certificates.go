@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
 // issueAll makes the authority and every certificate, valid around now.

@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/loopback"
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
 // Token is the --initial-cluster-token of every demo cluster.

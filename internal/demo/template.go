@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/loopback"
+	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
 // Template is a filled and cleanly stopped cluster from which others are

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
 // Tuning is what differs between the members of a demo and the defaults of

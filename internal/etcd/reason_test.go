@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/pki"
+	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
 // apiServer is an HTTPS server that demands a client certificate of its own

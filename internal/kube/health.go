@@ -13,7 +13,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/endpoint"
+	"github.com/salvor-project/salvor/internal/base/endpoint"
 )
 
 // Probed is what an API server answered, layer by layer.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -57,7 +57,7 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 		Format: catalog.Format, ID: id, Created: now.Truncate(time.Millisecond), Cluster: cluster,
 	}}
 	if !v.cfg.Plain {
-		b.manifest.Recipients = seal.Fingerprints(v.cfg.Recipients)
+		b.manifest.Recipients = crypt.Fingerprints(v.cfg.Recipients)
 	}
 	said := v.each(ctx, v.ready)
 	for _, t := range v.cfg.Targets {
@@ -151,7 +151,7 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 			return part, fmt.Errorf("back up %s: %w", name, err)
 		}
 	}
-	var recipients []seal.Recipient
+	var recipients []crypt.Recipient
 	if !b.v.cfg.Plain {
 		part.Object += ".age"
 		recipients = b.v.cfg.Recipients
@@ -174,8 +174,8 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 	return part, nil
 }
 
-func (b *Backup) pump(ctx context.Context, f *fan, recipients []seal.Recipient, r io.Reader) (*seal.Writer, error) {
-	w, err := seal.NewWriter(f, recipients)
+func (b *Backup) pump(ctx context.Context, f *fan, recipients []crypt.Recipient, r io.Reader) (*crypt.Writer, error) {
+	w, err := crypt.NewWriter(f, recipients)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -71,7 +71,7 @@ func (o *Opened) Part(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, err := seal.NewReader(sealed, p, o.identities)
+	plain, err := crypt.NewReader(sealed, p, o.identities)
 	if err != nil {
 		return nil, errors.Join(err, sealed.Close())
 	}
@@ -84,12 +84,12 @@ func (o *Opened) Part(ctx context.Context, name string) (io.ReadCloser, error) {
 // Unverified is Part for who digests the plain data himself: he has to compare
 // its size and digest with those of the manifest's part when he has read all,
 // and to believe nothing before.
-func (o *Opened) Unverified(ctx context.Context, name string) (seal.Stream, error) {
+func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, error) {
 	p, sealed, err := o.part(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := seal.Unverified(sealed, p, o.identities)
+	plain, err := crypt.Unverified(sealed, p, o.identities)
 	if err != nil {
 		return nil, errors.Join(err, sealed.Close())
 	}

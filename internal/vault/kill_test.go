@@ -20,10 +20,10 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/s3"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
 	"github.com/salvor-project/salvor/test/sample"
@@ -51,7 +51,7 @@ func child() error {
 	if err != nil {
 		return err
 	}
-	to, err := seal.ParseRecipient(os.Getenv("RECIPIENT"))
+	to, err := crypt.ParseRecipient(os.Getenv("RECIPIENT"))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func child() error {
 		return err
 	}
 	hour := time.Duration(seed)
-	cfg := vault.Config{Targets: []target.Target{disk, bucket}, Signer: signer, Recipients: []seal.Recipient{to}, Chunk: 64 << 10,
+	cfg := vault.Config{Targets: []target.Target{disk, bucket}, Signer: signer, Recipients: []crypt.Recipient{to}, Chunk: 64 << 10,
 		Trusted: []ed25519.PublicKey{signer.Public().(ed25519.PublicKey)}}
 	cfg.Now = func() time.Time { return time.Now().Add(hour * time.Hour) }
 	v, err := vault.New(cfg)

@@ -3,8 +3,8 @@ package vault
 import (
 	"context"
 
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 )
 
 // Log gives the raft log of a cluster. It lies on the targets that are always there and
@@ -18,7 +18,7 @@ func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err 
 		}
 	}
 	if v.cfg.Signer != nil && (len(v.cfg.Recipients) > 0 || v.cfg.Plain) {
-		s.Sealer, err = seal.NewSealer(v.cfg.Recipients)
+		s.Sealer, err = crypt.NewSealer(v.cfg.Recipients)
 	}
 	return s, err
 }

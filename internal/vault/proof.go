@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -143,7 +143,7 @@ func (v *Vault) opens(ctx context.Context, e catalog.Entry, p catalog.Part, iden
 	begin := p // the header and the first blocks of age and zstd
 	begin.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]
 	sealed := o.sources.stream(ctx, begin, 0)
-	r, err := seal.NewReader(sealed, p, identities)
+	r, err := crypt.NewReader(sealed, p, identities)
 	if err != nil {
 		return errors.Join(err, sealed.Close())
 	}

@@ -28,7 +28,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -38,7 +38,7 @@ type Config struct {
 	Later      map[string]bool                          // targets that Begin passes over: Complete copies to them
 	Trusted    []ed25519.PublicKey                      // verification keys; none: those that lie in the vault, see catalog.TrustVault
 	Signer     ed25519.PrivateKey                       // needed to write
-	Recipients []seal.Recipient                         // who can open backups; needed to back up, unless Plain
+	Recipients []crypt.Recipient                        // who can open backups; needed to back up, unless Plain
 	Prepared   bool                                     // use only targets that Init has prepared: see ErrUnprepared
 	Plain      bool                                     // do not encrypt: whoever reads a target then has every secret of the cluster
 	Chunk      int64                                    // bytes per chunk of sealed data; zero: 4 MiB

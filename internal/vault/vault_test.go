@@ -15,8 +15,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/policy"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -97,13 +97,13 @@ func TestWrongKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := w.list().Entries[0]
-	if _, err := read(t.Context(), w.vault(), e, stranger); !errors.Is(err, seal.ErrKey) {
+	if _, err := read(t.Context(), w.vault(), e, stranger); !errors.Is(err, crypt.ErrKey) {
 		t.Errorf("read: %v", err)
 	}
 	for _, c := range []struct {
 		id   age.Identity
 		want error
-	}{{w.id, nil}, {stranger, seal.ErrKey}} {
+	}{{w.id, nil}, {stranger, crypt.ErrKey}} {
 		checks, err := w.vault().CheckKey(t.Context(), []age.Identity{c.id}, 3)
 		if err != nil || len(checks) != 2 {
 			t.Fatalf("got %+v, %v", checks, err)
@@ -117,7 +117,7 @@ func TestWrongKey(t *testing.T) {
 }
 
 func TestSealing(t *testing.T) {
-	pass, err := seal.Passphrase("correct horse")
+	pass, err := crypt.Passphrase("correct horse")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestSealing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, err := seal.ParseRecipient(second.Recipient().String())
+	to, err := crypt.ParseRecipient(second.Recipient().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestSealing(t *testing.T) {
 	})
 	t.Run("passphrase", func(t *testing.T) {
 		w := newWorld(t, 1)
-		w.cfg.Recipients = []seal.Recipient{pass}
+		w.cfg.Recipients = []crypt.Recipient{pass}
 		w.backup(1)
 		if _, err := read(t.Context(), w.vault(), w.list().Entries[0], phrase); err != nil {
 			t.Error(err)

@@ -18,9 +18,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/s3"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -48,13 +48,13 @@ func newWorld(t testing.TB, targets int) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, err := seal.ParseRecipient(id.Recipient().String())
+	to, err := crypt.ParseRecipient(id.Recipient().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	w := &world{t: t, id: id, folders: map[string]string{}, now: time.Now()}
 	w.cfg = vault.Config{Signer: signer, Trusted: []ed25519.PublicKey{signer.Public().(ed25519.PublicKey)},
-		Recipients: []seal.Recipient{to}, Chunk: 64 << 10, Patience: 20 * time.Second, Quiet: 10 * time.Second,
+		Recipients: []crypt.Recipient{to}, Chunk: 64 << 10, Patience: 20 * time.Second, Quiet: 10 * time.Second,
 		Now: func() time.Time { w.mu.Lock(); defer w.mu.Unlock(); return w.now }}
 	for i := range targets {
 		w.cfg.Targets = append(w.cfg.Targets, w.folder(fmt.Sprintf("disk%d", i+1)))

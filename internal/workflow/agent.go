@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/cron"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
 // RunAgent makes backups by the schedule of a configuration, or a single one, until ctx ends.

@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cron"
-	"github.com/salvor-project/salvor/internal/drill"
-	"github.com/salvor-project/salvor/internal/metrics"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 )
 
 // driller drills by schedule for an agent. Agents agree through the vault: a due time is
@@ -37,7 +37,7 @@ func (w *agentWork) drills(ctx context.Context) (text func() string, stop func()
 		wg.Go(func() {
 			for more := true; more; more = pause(ctx, min(slowly, time.Until(d.schedule.Next(time.Now().UTC())))) {
 				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
-					d.broken = d.notify(ctx, d.cfg, agent.Event{Event: "drill"}, say.New("drill.impossible", err))
+					d.broken = d.notify(ctx, d.cfg, agent.Event{Event: "drill"}, i18n.New("drill.impossible", err))
 				}
 			}
 		})
@@ -82,7 +82,7 @@ func (d *driller) tellDrill(ctx context.Context, r drill.Record, wasBad bool) {
 	for _, f := range r.Findings {
 		d.notify(ctx, d.cfg, agent.Event{Event: "drill", Backup: r.Backup}, f.Text)
 	}
-	if d.log("drill of %s: %s, %d findings", r.Backup, say.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
-		d.notify(ctx, d.cfg, agent.Event{Event: "drill-recovery", Backup: r.Backup}, say.New("drill.passed"))
+	if d.log("drill of %s: %s, %d findings", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
+		d.notify(ctx, d.cfg, agent.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
 	}
 }

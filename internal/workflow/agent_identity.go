@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -21,7 +21,7 @@ func (w *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
 	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
 		w.replaced.Store(true)
 		w.notify(ctx, w.cfg, critical("finding", key), backup.NoteText(m.Missing[i]))
-	} else if w.replaced.Load() && w.notify(ctx, w.cfg, critical("finding-recovery", key), say.New("verify.over", key)) {
+	} else if w.replaced.Load() && w.notify(ctx, w.cfg, critical("finding-recovery", key), i18n.New("verify.over", key)) {
 		w.replaced.Store(false)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // keyPoll is how often an agent reads salvor.yaml for changed keys.

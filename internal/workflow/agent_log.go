@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/ship"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/walship"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -40,7 +40,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	if err != nil {
 		return nil, nil, errors.Join(err, v.Close())
 	}
-	s := ship.New(ship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
+	s := walship.New(walship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
 		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
 		Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
@@ -73,7 +73,7 @@ func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context
 	if conf.Notify == nil {
 		return nil
 	}
-	lang := say.English
+	lang := i18n.English
 	if forPeople(cfg) {
 		lang = w.Lang
 	}

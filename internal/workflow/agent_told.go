@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 

@@ -14,13 +14,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/audit"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -29,7 +29,7 @@ import (
 const auditLimit = 2 * time.Minute
 
 // Audit looks at a cluster and its vault, and grades them.
-func (w *Workflow) Audit(ctx context.Context, fleet *remote.Fleet) (audit.Audit, error) {
+func (w *Workflow) Audit(ctx context.Context, fleet *rpc.Fleet) (audit.Audit, error) {
 	now := w.Look(ctx, fleet) // alone: the other questions must not make it slow
 	s := audit.Seen{Facts: now.Facts, Diagnosis: now.Diagnosis}
 	asking, cancel := context.WithTimeout(ctx, auditLimit)
@@ -65,24 +65,24 @@ func (w *Workflow) auditDrill(ctx context.Context, cfg cluster.Config) (d audit.
 	return d, err
 }
 
-func auditHealers(ctx context.Context, fleet *remote.Fleet) map[string]cluster.Known[[]say.Text] {
-	out := map[string]cluster.Known[[]say.Text]{}
+func auditHealers(ctx context.Context, fleet *rpc.Fleet) map[string]cluster.Known[[]i18n.Text] {
+	out := map[string]cluster.Known[[]i18n.Text]{}
 	for name, s := range fleet.Healers(ctx) {
 		switch h, _ := fleet.Config.Host(name); {
 		case h.Gone || !fleet.Config.IsControlPlane(name):
 		case !s.OK:
-			out[name] = cluster.Unknown[[]say.Text]("%s", s.Why)
+			out[name] = cluster.Unknown[[]i18n.Text]("%s", s.Why)
 		case s.Value.Busy:
 		case s.Value.Off != "":
-			out[name] = cluster.Is([]say.Text{say.New("heal.is-off", name, s.Value.Off)})
+			out[name] = cluster.Is([]i18n.Text{i18n.New("heal.is-off", name, s.Value.Off)})
 		case time.Since(s.Value.Last.At) > heal.Gap(fleet.Config.Heal):
-			out[name] = cluster.Is([]say.Text{say.New("audit.no-healer", name)})
+			out[name] = cluster.Is([]i18n.Text{i18n.New("audit.no-healer", name)})
 		}
 	}
 	return out
 }
 
-func (w *Workflow) auditStandby(ctx context.Context, cfg cluster.Config) ([]say.Text, error) {
+func (w *Workflow) auditStandby(ctx context.Context, cfg cluster.Config) ([]i18n.Text, error) {
 	s, err := w.OpenStandby(cfg)
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func (w *Workflow) auditVault(ctx context.Context, cfg cluster.Config) (b audit.
 	return b, errors.Join(err, failed)
 }
 
-func textsOf(notes []catalog.Note) (out []say.Text) {
+func textsOf(notes []catalog.Note) (out []i18n.Text) {
 	for _, n := range notes {
 		out = append(out, backup.NoteText(n))
 	}
@@ -130,7 +130,7 @@ func textsOf(notes []catalog.Note) (out []say.Text) {
 }
 
 // Golden writes a control plane's images and programs into a new folder, whole or not at all.
-func Golden(ctx context.Context, fleet *remote.Fleet, to string) error {
+func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 	if _, err := os.Lstat(to); err == nil {
 		return fmt.Errorf("%s: %w: name a new folder", to, fs.ErrExist)
 	}

@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
@@ -25,7 +25,7 @@ import (
 
 // withBackups adds the vault's backups to an observation if the members may lack data that the
 // vault has, and then diagnoses again.
-func (w *Workflow) withBackups(ctx context.Context, f *remote.Fleet, listed *listedVault, s Seen, budget time.Duration) Seen {
+func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Seen, budget time.Duration) Seen {
 	if listed.cfg.Vault == nil {
 		return s
 	}
@@ -114,7 +114,7 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (fo
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
 		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
 	}
-	log := replay.Of(listed.vault, listed.Listing)
+	log := pitr.Of(listed.vault, listed.Listing)
 	expected := s.Facts.ExpectedIdentity()
 	accepted := expected.Backup != "" && !diagnose.HoldsUnexpected(s.Facts)
 	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
@@ -198,7 +198,7 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 // landing chooses the host to which a backup is fetched. If the operator named no source, it
 // prefers the host with the most advanced WAL that lacks a db: that WAL can be replayed onto the
 // backup only there. Otherwise it is the first member's host that was reached.
-func landing(fleet *remote.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
+func landing(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
 	if host, ok := fleet.Config.Host(diagnose.HostOfLogWithoutDB(f)); ok && !sourceNamed {
 		return host, nil
 	}
@@ -215,7 +215,7 @@ func landing(fleet *remote.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Ho
 // there while it is fetched, and is digested where it is stored: nothing lies
 // here. Then it is checked there, once for all that a recovery asks of it; no
 // later step reads all of it again while nobody touches it.
-func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
+func (w *Workflow) bring(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
@@ -245,13 +245,13 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 	if err != nil {
 		return "", created, err
 	}
-	w.tell("fetching backup %s (%s) from the vault to %s …", id, say.Size(c.Fetch), to.Name)
+	w.tell("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
 	path = filepath.Join(to.Fetched(), caseName, id+".db")
-	err = w.land(ctx, fleet, to.Name, host.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+	err = w.land(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
 		w.tell("fetched %s from %s in %s; it lies in %s on %s until `salvor cleanup %s`",
-			say.Size(in.Size), backup.Sources(in.Fetched()), say.Took(time.Since(begin)), path, to.Name, caseName)
+			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
 		return "", created, AdviseFetch(fmt.Errorf("put backup %s on %s: %w", id, to.Name, err))
@@ -260,7 +260,7 @@ func (w *Workflow) bring(ctx context.Context, fleet *remote.Fleet, to cluster.Ho
 }
 
 // land stores a snapshot on a machine, says so, and has it checked there.
-func (w *Workflow) land(ctx context.Context, fleet *remote.Fleet, to string, c host.Content, path string, arrived func()) error {
+func (w *Workflow) land(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
 	h, err := fleet.Host(to)
 	if err != nil {
 		return err

@@ -6,21 +6,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/verify"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/verify"
 )
 
 // Bake verifies a living cluster again and again: etcd, all that diagnose finds, API, nodes,
 // pods and applications. What is wanting twice in a row is told, to the webhook too, as is its
 // end. The verdict is the last one, and not passed if anything was told.
-func (w *Workflow) Bake(ctx context.Context, fleet *remote.Fleet, long, every time.Duration) (casefile.Verdict, error) {
+func (w *Workflow) Bake(ctx context.Context, fleet *rpc.Fleet, long, every time.Duration) (casefile.Verdict, error) {
 	began := time.Now()
 	var before, told map[string]casefile.Check
 	var ever []casefile.Check
@@ -42,13 +42,13 @@ func (w *Workflow) Bake(ctx context.Context, fleet *remote.Fleet, long, every ti
 			}
 			if still[key] = c; told[key].Name == "" {
 				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-failure", Subject: key}, c.Text)
-				c.Result, c.Text = casefile.Failed, say.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text.In(w.Lang))
+				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text.In(w.Lang))
 				ever = append(ever, c)
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(told)) {
 			if now[key].Name == "" {
-				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-recovery", Subject: key}, say.New("verify.over", key))
+				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
 			}
 		}
 		before, told = now, still
@@ -74,7 +74,7 @@ func wantingOf(v casefile.Verdict) map[string]casefile.Check {
 	return out
 }
 
-func bakeOnce(ctx context.Context, fleet *remote.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
+func bakeOnce(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
 	seen := Observe(ctx, fleet, DefaultBudget, observe.HashNone)
 	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())
 	for _, f := range seen.Diagnosis.Findings {

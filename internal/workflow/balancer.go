@@ -10,21 +10,21 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/haproxy"
-	"github.com/salvor-project/salvor/internal/pki"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/haproxy"
 )
 
 // Pools gives the changes after which the load balancer sends to the API servers of a fleet,
 // and to no others.
-func Pools(ctx context.Context, fleet *remote.Fleet) (plan.Pools, error) {
+func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 	cfg, pools := fleet.Config, plan.Pools{}
 	var want []haproxy.Server
 	for _, n := range cfg.APIServers() {
@@ -64,14 +64,14 @@ func serverOf(n cluster.Node, distant bool) (haproxy.Server, error) {
 	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
 }
 
-func poolOn(ctx context.Context, h *remote.Host, cfg cluster.Config) (found action.Pool, err error) {
+func poolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.Pool, err error) {
 	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{})
 	err = cmp.Or(err, json.Unmarshal(raw, &found))
 	return found, err
 }
 
 // ownWayBack refuses the rollback of plans that have another.
-func ownWayBack(ctx context.Context, fleet *remote.Fleet, p plan.Plan) error {
+func ownWayBack(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	refuse := func(hint string) error {
 		return advise.With(fmt.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
 	}

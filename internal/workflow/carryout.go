@@ -6,17 +6,17 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
 // carryOut runs a plan. accepted are the words with which the operator has agreed to it;
 // they are empty on a resume, where the journal holds them. watch is told each event.
-func (w *Workflow) carryOut(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
+func (w *Workflow) carryOut(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
 	r := run.Runner{Fleet: fleet, Case: folder, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
 	if p.Undoes == "" && p.Task == "" && !fresh(fleet, folder) {
 		r.Recheck = func(ctx context.Context) error { return w.StillHolds(ctx, fleet, folder, p) }
@@ -64,7 +64,7 @@ const freshness = 15 * time.Second
 
 // fresh tells whether a case's facts were gathered under the locks that are held, a
 // moment ago.
-func fresh(fleet *remote.Fleet, folder casefile.Folder) bool {
+func fresh(fleet *rpc.Fleet, folder casefile.Folder) bool {
 	var f cluster.Facts
 	return fleet.Locked() && folder.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < freshness
 }

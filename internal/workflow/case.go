@@ -3,10 +3,10 @@ package workflow
 import (
 	"context"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
 // Approver shows a plan and decides whether it may run. It returns the words of the
@@ -43,7 +43,7 @@ type Result struct {
 
 // RunCase locks the hosts, plans, gets the approval, runs the plan, verifies the result and
 // writes the report. A failed verification is an error, and the result has its verdict.
-func (w *Workflow) RunCase(ctx context.Context, fleet *remote.Fleet, c Case) (r Result, err error) {
+func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Result, err error) {
 	if c.Name == "" {
 		if c.Name, err = NewCase(fleet); err != nil {
 			return r, err
@@ -82,7 +82,7 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *remote.Fleet, c Case) (r 
 
 // Finish runs and verifies a plan that is approved and stored. On a resume approval is
 // empty, because the journal has it. progress may be nil.
-func (w *Workflow) Finish(ctx context.Context, fleet *remote.Fleet, r Result, approval string, progress func(plan.Plan) (func(run.Update), func())) (Result, error) {
+func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, approval string, progress func(plan.Plan) (func(run.Update), func())) (Result, error) {
 	var update func(run.Update)
 	done := func() {}
 	if progress != nil {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
 // CaseLine is one case in a list.

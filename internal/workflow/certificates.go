@@ -8,13 +8,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
 // RenewWithin is how soon a certificate has to end to be renewed where nothing is said.
@@ -25,12 +25,12 @@ var ErrNoneDue = errors.New("no certificate is due")
 
 // PlanRenewal makes the plan of a renewal. It looks at the whole control plane: a renewal
 // starts programs, and what Salvor or a lost disk holds back must stay down.
-func (w *Workflow) PlanRenewal(ctx context.Context, fleet *remote.Fleet, within time.Duration, name string) (plan.Plan, error) {
+func (w *Workflow) PlanRenewal(ctx context.Context, fleet *rpc.Fleet, within time.Duration, name string) (plan.Plan, error) {
 	return w.planRenewal(ctx, fleet, within, "", name)
 }
 
 // planRenewal makes that of a single machine, if one is named.
-func (w *Workflow) planRenewal(ctx context.Context, fleet *remote.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
+func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
 	var now Seen
 	var wg sync.WaitGroup
 	wg.Go(func() { now = Observe(ctx, fleet, w.budget(), observe.HashNone) })

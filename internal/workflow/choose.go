@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -74,7 +74,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		}
 	}
 	for _, p := range cat.Problems {
-		w.remark("%s", say.Translate(backup.ProblemText(p).In(w.Lang), w.Lang))
+		w.remark("%s", i18n.Translate(backup.ProblemText(p).In(w.Lang), w.Lang))
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Away) > 0 {
@@ -114,5 +114,5 @@ func (w *Workflow) noteFurther(chosen backup.Candidate, all []backup.Candidate) 
 	if best.Proven != nil {
 		why = "is proven and bears an older time: a clock was set back"
 	}
-	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, say.Line(why, w.Lang))
+	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, i18n.Line(why, w.Lang))
 }

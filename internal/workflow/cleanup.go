@@ -9,17 +9,17 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // PlanCleanup makes the plan that deletes what a case has set aside; it refuses a case
 // without a passed verdict, and one whose cluster is no longer well.
-func (w *Workflow) PlanCleanup(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
+func (w *Workflow) PlanCleanup(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
 	var v casefile.Verdict
 	if err := folder.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
 		return plan.Plan{}, advise.With(fmt.Errorf("case %s has no passed verdict: nothing is deleted", folder.Name()), "`salvor verify %s` looks again", folder.Dir)
@@ -37,7 +37,7 @@ func (w *Workflow) PlanCleanup(ctx context.Context, fleet *remote.Fleet, folder 
 // stillProven looks again before anything is deleted: a passed verdict may be
 // old, and the case may have been rolled back since, as a whole or in part. That
 // a node or a load balancer is out of service today has nothing to do with it.
-func stillProven(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
+func stillProven(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
 	if p.Task != "" {
 		return nil // what it set aside are copies; later plans may have changed what it put
 	}
@@ -88,7 +88,7 @@ func (w *Workflow) IdleCase(arg string) (c Idle, ok bool, err error) {
 
 // PlanForget makes the plan that removes what was fetched for a case that has done
 // nothing: there is nothing to be proven before.
-func (w *Workflow) PlanForget(ctx context.Context, fleet *remote.Fleet, c Idle) (plan.Plan, error) {
+func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c Idle) (plan.Plan, error) {
 	away, err := unreached(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
@@ -116,7 +116,7 @@ func (w *Workflow) PlanForget(ctx context.Context, fleet *remote.Fleet, c Idle) 
 
 // notBegun asks the mirrors on the hosts: a case that was begun from another
 // machine still needs what was fetched for it.
-func notBegun(ctx context.Context, fleet *remote.Fleet, name string, at map[string]string) error {
+func notBegun(ctx context.Context, fleet *rpc.Fleet, name string, at map[string]string) error {
 	for _, host := range slices.Sorted(maps.Keys(at)) {
 		h, err := fleet.Host(host)
 		if err != nil {

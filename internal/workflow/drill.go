@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/drill"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -38,7 +38,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
 	r.Machine, _ = os.Hostname() // it only tells which times compare
 	below := cmp.Or(Scratch(cfg), os.TempDir())
-	dir, done, err := scratch.Make(below, "salvor-drill-")
+	dir, done, err := tempdir.Make(below, "salvor-drill-")
 	if err != nil {
 		return r, err
 	}
@@ -51,7 +51,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, room+256<<20)); err != nil {
 		return r, err
 	}
-	w.tell("%s", say.New("drill.begins", c.ID).In(w.Lang))
+	w.tell("%s", i18n.New("drill.begins", c.ID).In(w.Lang))
 	o := drill.Orders{Dir: dir, Token: w.productionToken(ctx, cfg)}
 	var image string
 	if withLog {
@@ -66,13 +66,13 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 // replayCopy replays the shipped log on a backup, and gives the snapshot file that comes of
 // it; none where no log goes on from that backup, or the phase has failed.
 func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, dir string, r *drill.Record) (image string) {
-	log, err := replay.Open(ctx, v, c.Cluster.Name)
+	log, err := pitr.Open(ctx, v, c.Cluster.Name)
 	listed := time.Now()
 	if err == nil {
 		log.Remark = w.tell
 		log.From(c.ID)
-		if _, err = log.End(ctx); errors.Is(err, replay.ErrOutOfReach) {
-			w.tell("%s", say.New("drill.no-log").In(w.Lang))
+		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfReach) {
+			w.tell("%s", i18n.New("drill.no-log").In(w.Lang))
 			return ""
 		}
 	}
@@ -80,7 +80,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 		if err != nil {
 			return err
 		}
-		img, err := log.Image(ctx, replay.Moment{}, dir)
+		img, err := log.Image(ctx, pitr.Moment{}, dir)
 		if err = cmp.Or(err, img.Damage); err == nil {
 			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
 		}
@@ -146,7 +146,7 @@ func (w *Workflow) KeepDrill(ctx context.Context, v *backup.Vault, cfg cluster.C
 func (w *Workflow) Drills(ctx context.Context, v *backup.Vault, name string, last int) ([]drill.Record, error) {
 	found, doubtful, err := v.Drills(ctx, name, last)
 	for _, key := range doubtful {
-		w.tell("%s", say.New("drill.doubtful", cluster.PrintableLine(key)).In(w.Lang))
+		w.tell("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)).In(w.Lang))
 	}
 	all := make([]drill.Record, len(found))
 	for i, raw := range found {

@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // BeginCase makes the case folder and preserves the evidence, before anything
 // is done.
-func (w *Workflow) BeginCase(ctx context.Context, fleet *remote.Fleet, name string, s Seen) (casefile.Folder, error) {
+func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Seen) (casefile.Folder, error) {
 	folder, err := w.writeSeen(name, s)
 	if err != nil {
 		return folder, err
@@ -49,7 +49,7 @@ const evidenceBudget = 20 * time.Second
 
 // preserve stores what every host can still show; all are asked at the same
 // time. A host that cannot be asked is noted, never an error.
-func preserve(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder) error {
+func preserve(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) error {
 	hosts := fleet.Hosts()
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup

@@ -14,9 +14,9 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
 // EvidencePack is the file in a case folder that holds everything which may

@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // fetchCase copies a case's mirror from a host into the cases folder.
@@ -31,7 +31,7 @@ func (w *Workflow) fetchCase(ctx context.Context, from, name string) error {
 	return w.copyMirror(ctx, h, filepath.Base(name))
 }
 
-func (w *Workflow) copyMirror(ctx context.Context, h *remote.Host, name string) error {
+func (w *Workflow) copyMirror(ctx context.Context, h *rpc.Host, name string) error {
 	client, err := h.Client(ctx)
 	if err != nil {
 		return err

@@ -5,12 +5,12 @@ import (
 	"sort"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // fetchedFor finds the folders of fetched backups: case, host, path. A host that
 // cannot be asked is left out; who lists cases has said so already.
-func fetchedFor(ctx context.Context, fleet *remote.Fleet) map[string]map[string]string {
+func fetchedFor(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	at := map[string]map[string]string{}

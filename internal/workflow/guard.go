@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -57,7 +57,7 @@ func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluste
 	for _, e := range cat.Entries {
 		old := time.Since(e.Manifest.Created)
 		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.Of(e.Manifest, of) && old >= 0 && old <= within {
-			w.tell("backup %s is %s old and proven %s", e.Manifest.ID, say.Ago(old), proof.When.Format(time.RFC3339))
+			w.tell("backup %s is %s old and proven %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
 			return true, nil
 		}
 	}

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 // healer looks after the control plane from one of its machines.
@@ -66,7 +66,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 			h.repair(ctx, d.Need)
 		case d.Call.Key != "":
 			h.call(ctx, d.Call)
-		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), say.New("heal.over")):
+		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), i18n.New("heal.over")):
 			clear(h.told)
 		}
 		h.followPool(ctx)
@@ -82,13 +82,13 @@ func (h *healer) untilTurn() time.Duration {
 	return every - (time.Duration(time.Now().UnixNano())+offset)%every
 }
 
-func (h *healer) call(ctx context.Context, why say.Text) {
+func (h *healer) call(ctx context.Context, why i18n.Text) {
 	if !h.told[why.Key] {
-		h.told[why.Key] = h.notify(ctx, h.cfg, critical("heal", ""), say.New("heal.call", why.In(h.Lang)))
+		h.told[why.Key] = h.notify(ctx, h.cfg, critical("heal", ""), i18n.New("heal.call", why.In(h.Lang)))
 	}
 }
 
-func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
+func (h *healer) look(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
 	seen := Observe(ctx, fleet, h.budget(), hashes)
 	h.looked = time.Now()
 	signsOfLife(ctx, h.cfg, seen.Facts.Hosts)
@@ -102,20 +102,20 @@ func (h *healer) look(ctx context.Context, fleet *remote.Fleet, hashes observe.H
 	}
 	for _, host := range back {
 		if !heal.Joined(host, repairs) {
-			h.notify(ctx, h.cfg, agent.Event{Event: "heal", Subject: host}, say.New("heal.returned", host))
+			h.notify(ctx, h.cfg, agent.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
 		}
 	}
 	if s.Awaits(all) {
 		h.streak = heal.Streak{}
 	}
 	if err := errors.Join(h.folder.Keep(h.state), h.folder.Note(s)); err != nil {
-		s.Doubt = say.New("heal.failed", err)
+		s.Doubt = i18n.New("heal.failed", err)
 	}
 	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
 }
 
 // expiring is the first machine with certificates that are due.
-func expiring(ctx context.Context, fleet *remote.Fleet) string {
+func expiring(ctx context.Context, fleet *rpc.Fleet) string {
 	if due := certs.Decide(fleet.Certificates(ctx, DefaultBudget), RenewWithin).Tasks; len(due) > 0 {
 		return due[0].Host
 	}
@@ -123,7 +123,7 @@ func expiring(ctx context.Context, fleet *remote.Fleet) string {
 }
 
 // stillWell spares a cluster that serves all but one diagnosis an hour.
-func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
+func (h *healer) stillWell(ctx context.Context, fleet *rpc.Fleet) bool {
 	if !h.state.Last.Well() || len(h.told) > 0 || time.Since(h.looked) > time.Hour {
 		return false
 	}
@@ -153,7 +153,7 @@ func (h *healer) stillWell(ctx context.Context, fleet *remote.Fleet) bool {
 func signsOfLife(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
 	for i, f := range hosts {
 		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
-			hosts[i].Heard = slices.Sorted(maps.Keys(outage.Listen(ctx, portsOf(cfg, h))))
+			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Listen(ctx, portsOf(cfg, h))))
 		}
 	}
 }

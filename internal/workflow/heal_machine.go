@@ -9,20 +9,20 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // planFiles makes the first plan for a machine that has come bare: it gets the files of the one
 // that it stands in for.
-func (h *healer) planFiles(ctx context.Context, fleet *remote.Fleet, seen Seen, name string) (plan.Plan, error) {
+func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Seen, name string) (plan.Plan, error) {
 	b, err := h.ownFiles(ctx, seen)
 	if err != nil {
 		return plan.Plan{}, err
@@ -100,7 +100,7 @@ func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 // join goes on from the first plan, which has brought the files or failed at it. Unless it comes to
 // the start of the member, the machine is held back: its next boot would start an etcd without
 // data, and an API server on that.
-func (h *healer) join(ctx context.Context, fleet *remote.Fleet, need heal.Need, folder casefile.Folder, err error) (casefile.Folder, error) {
+func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, folder casefile.Folder, err error) (casefile.Folder, error) {
 	if err == nil {
 		var second casefile.Folder
 		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
@@ -129,7 +129,7 @@ func cameToAStart(folder casefile.Folder) bool {
 
 // joinMember makes and carries out the second plan. Only now that the machine has its files can
 // they be held against the cluster's.
-func (h *healer) joinMember(ctx context.Context, fleet *remote.Fleet, need heal.Need) (casefile.Folder, error) {
+func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Need) (casefile.Folder, error) {
 	return h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		seen := Observe(ctx, fleet, h.budget(), h.Hashes)
 		if _, err := h.writeSeen(name, seen); err != nil {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
 func TestFilesFromBeforeAnUpgradeOrARotationAreOutdated(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // refusal is a change of the pool that has failed.
@@ -18,7 +18,7 @@ type refusal struct {
 	at time.Time
 	on bool
 	// untold is the call for a person, until the webhook has taken it.
-	untold say.Text
+	untold i18n.Text
 }
 
 // followPool has the load balancer send to the ordered machines again whose members serve, however
@@ -58,13 +58,13 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 	}
 	if err == nil {
 		if delete(h.refused, host); on {
-			h.notify(ctx, h.cfg, critical("heal-recovery", host), say.New("heal.pooled", host))
+			h.notify(ctx, h.cfg, critical("heal-recovery", host), i18n.New("heal.pooled", host))
 		}
 		return true
 	}
 	r, failed := h.refused[host]
 	if !failed || r.on != on {
-		r = refusal{on: on, untold: say.New("heal.pool", host, err)}
+		r = refusal{on: on, untold: i18n.New("heal.pool", host, err)}
 	}
 	r.at = time.Now()
 	h.refused[host] = r
@@ -74,7 +74,7 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 
 func (h *healer) tellRefusal(ctx context.Context, host string) {
 	if r := h.refused[host]; r.untold.Key != "" && h.notify(ctx, h.cfg, critical("heal", host), r.untold) {
-		r.untold = say.Text{}
+		r.untold = i18n.Text{}
 		h.refused[host] = r
 	}
 }

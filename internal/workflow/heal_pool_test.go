@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/integration"
 )
 
@@ -93,9 +93,9 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 		t.Fatal(err)
 	}
 	cfg.Backup, cfg.Heal.May = &cluster.Backup{WebhookFile: filepath.Join(dir, "hook")}, []cluster.Repair{cluster.FollowPool}
-	side := host.Command{Version: "test", Sources: remote.Sources(), Methods: func(string) host.Methods { return run.Methods("test") }}
+	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
 	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Tell: t.Logf,
-		Transport: func(cluster.Host) (host.Transport, error) { return host.Local{Run: side.Run}, nil }}
+		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
 	return &healer{Workflow: w, whole: cfg, cfg: cfg, folder: heal.Folder(filepath.Join(dir, "heal")), refused: map[string]refusal{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}
 }

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/heal"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 var errChanged = errors.New("it looks different now")
@@ -30,9 +30,9 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		if folder.Dir != "" { // it has begun
 			clear(h.told)
 		}
-		h.call(context.WithoutCancel(ctx), say.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
+		h.call(context.WithoutCancel(ctx), i18n.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
 	default:
-		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, say.New("heal.done", need.Repair, need.Host, folder.Dir))
+		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, folder.Dir))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}
@@ -97,7 +97,7 @@ func (h *healer) approval(r cluster.Repair) string {
 }
 
 // finish counts the members once more, and takes the kill switch back.
-func (h *healer) finish(ctx context.Context, fleet *remote.Fleet, need heal.Need) error {
+func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) error {
 	if need.Repair == cluster.OrderMachine {
 		h.state.Ordered = append(h.state.Ordered, need.Host)
 		if slices.Contains(h.cfg.Heal.May, cluster.FollowPool) && !slices.Contains(h.state.Disabled, need.Host) {
@@ -119,7 +119,7 @@ func (h *healer) finish(ctx context.Context, fleet *remote.Fleet, need heal.Need
 	return h.folder.On()
 }
 
-func (h *healer) plan(ctx context.Context, fleet *remote.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {
+func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {
 	switch need.Repair {
 	case cluster.RenewCertificates:
 		return h.planRenewal(ctx, fleet, RenewWithin, h.me, name)

@@ -7,16 +7,16 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
-func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *remote.Fleet) Seen {
+func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Seen {
 	facts, listed := observeWithVault(ctx, f, w.budget(), observe.HashNone)
 	defer listed.close()
 	facts.Identity = w.identityIn(listed)
@@ -82,7 +82,7 @@ func identityOfCase(f cluster.Facts) string {
 // revisionInVault returns the newest backup or end of the log, if it has writes that the running
 // cluster lacks. Either may have been written after the members were observed, so they are asked
 // again.
-func (w *Workflow) revisionInVault(ctx context.Context, f *remote.Fleet, listed *listedVault, s Seen) (cluster.BackupFacts, bool) {
+func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Seen) (cluster.BackupFacts, bool) {
 	id := s.Diagnosis.ClusterID.Value
 	var live cluster.LiveMember
 	for _, h := range s.Facts.Hosts {

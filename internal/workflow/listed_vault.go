@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // listedVault is the listing of the vault that one observation uses for all its questions.
@@ -25,7 +25,7 @@ type listedVault struct {
 
 // observeWithVault observes the hosts and lists the vault at the same time. The vault gets a
 // quarter of the budget, so that it cannot hold up the diagnosis of a healthy cluster for long.
-func observeWithVault(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes observe.Hashes) (cluster.Facts, *listedVault) {
+func observeWithVault(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) (cluster.Facts, *listedVault) {
 	listed, cfg := make(chan *listedVault, 1), f.Config
 	go func() { listed <- listVault(ctx, cfg, budget/4) }()
 	facts := f.Observe(ctx, time.Now(), budget, hashes)

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // orphanLimit is how long what is left of a killed run may hold its locks: until it has
@@ -15,10 +15,10 @@ const orphanLimit = 10 * time.Second
 
 // Lock takes the locks of all hosts that can be reached for a case. It waits a while for what
 // is left of a run of this very case; a lock that somebody else holds is an error at once.
-func Lock(ctx context.Context, fleet *remote.Fleet, caseName string) error {
+func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
 	for end := time.Now().Add(orphanLimit); ; {
-		err := fleet.Lock(ctx, host.NewOwner(caseName))
-		var held *host.LockedError
+		err := fleet.Lock(ctx, transport.NewOwner(caseName))
+		var held *transport.LockedError
 		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 || time.Now().After(end) {
 			return err
 		}

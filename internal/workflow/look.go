@@ -5,14 +5,14 @@ import (
 	"errors"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // DefaultBudget is how long an observation may take as a whole.
@@ -36,11 +36,11 @@ type Seen struct {
 	Takeover *plan.Takeover
 
 	// readableLog is the replayed log, if damage made it stop before the listed end.
-	readableLog *replay.Image
+	readableLog *pitr.Image
 }
 
 // Observe observes and diagnoses, and does nothing else.
-func Observe(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
+func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
 	facts := f.Observe(ctx, time.Now(), budget, hashes)
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
@@ -48,16 +48,16 @@ func Observe(ctx context.Context, f *remote.Fleet, budget time.Duration, hashes 
 // Look observes and diagnoses within the budget. It says so when it takes long, believes
 // machines more than what salvor.yaml assumes of them, and asks the vault for its backups
 // where the data is not alive.
-func (w *Workflow) Look(ctx context.Context, f *remote.Fleet) Seen {
+func (w *Workflow) Look(ctx context.Context, f *rpc.Fleet) Seen {
 	return w.lookAfter(ctx, f, Seen{})
 }
 
 // lookAfter is Look a moment after another: if the cluster is as dead as it was, the
 // backups that were found then are used again.
-func (w *Workflow) lookAfter(ctx context.Context, f *remote.Fleet, before Seen) Seen {
+func (w *Workflow) lookAfter(ctx context.Context, f *rpc.Fleet, before Seen) Seen {
 	budget := w.budget()
 	notice := time.AfterFunc(silence, func() {
-		w.tell("looking at %s, for %s at most …", say.Count(len(f.Hosts()), "machine"), budget)
+		w.tell("looking at %s, for %s at most …", i18n.Count(len(f.Hosts()), "machine"), budget)
 	})
 	defer notice.Stop()
 	facts, listed := observeWithVault(ctx, f, budget, w.Hashes)
@@ -91,7 +91,7 @@ func (w *Workflow) budget() time.Duration {
 
 // learn asks machines of which the configuration only assumes something, and
 // that answer now, for what is really on them.
-func (w *Workflow) learn(ctx context.Context, f *remote.Fleet, seen cluster.Facts) (cfg cluster.Config, corrected bool) {
+func (w *Workflow) learn(ctx context.Context, f *rpc.Fleet, seen cluster.Facts) (cfg cluster.Config, corrected bool) {
 	cfg = f.Config
 	for _, h := range f.Config.Hosts {
 		if facts, ok := seen.Host(h.Name); !h.Assumed || !ok || !facts.Reached.OK {

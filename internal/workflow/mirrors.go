@@ -10,15 +10,15 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // mirrors lists the cases that hosts keep, a line for each case with all its
 // hosts; a host that cannot be asked says so in a line of its own.
-func mirrors(ctx context.Context, hosts []*remote.Host) []CaseLine {
+func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 	found := make([][]CaseLine, len(hosts))
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup
@@ -57,7 +57,7 @@ func furthest(state string) int {
 	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
 }
 
-func mirrorsOn(ctx context.Context, h *remote.Host) ([]CaseLine, error) {
+func mirrorsOn(ctx context.Context, h *rpc.Host) ([]CaseLine, error) {
 	client, err := h.Client(ctx)
 	if err != nil {
 		return nil, err

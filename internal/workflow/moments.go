@@ -10,16 +10,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/scratch"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -28,13 +28,13 @@ import (
 const verifyLogFor = 2 * time.Second
 
 // logEnd describes the newest moment of the shipped log like a backup, if there is one.
-func (w *Workflow) logEnd(ctx context.Context, log *replay.Log) []cluster.BackupFacts {
+func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
 	log.Remark = w.tell
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
 	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
-		if !errors.Is(err, replay.ErrOutOfReach) {
+		if !errors.Is(err, pitr.ErrOutOfReach) {
 			w.tell("the vault holds a log that goes beyond its backups, and it cannot be read: %s", err)
 		}
 		return nil
@@ -42,14 +42,14 @@ func (w *Workflow) logEnd(ctx context.Context, log *replay.Log) []cluster.Backup
 	if end.Base.Superseded() {
 		return nil
 	}
-	b := endFacts(replay.Newest, end)
+	b := endFacts(pitr.Newest, end)
 	b.LastTerm, b.LastIndex, b.Superseded = end.Term, end.Index, end.Superseded
 	return []cluster.BackupFacts{b}
 }
 
 // contestedEnds describes the end of each contender's log, so that the operator can name it.
 func contestedEnds(ctx context.Context, listed *listedVault, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
-	log := replay.Of(listed.vault, listed.Listing)
+	log := pitr.Of(listed.vault, listed.Listing)
 	for _, c := range contenders {
 		log.From(c.ID)
 		if end, err := log.End(ctx); err == nil {
@@ -59,7 +59,7 @@ func contestedEnds(ctx context.Context, listed *listedVault, contenders []backup
 	return ends
 }
 
-func endFacts(id string, end replay.End) cluster.BackupFacts {
+func endFacts(id string, end pitr.End) cluster.BackupFacts {
 	b := backupFacts(end.Base)
 	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
 	return b
@@ -72,14 +72,14 @@ func sameCluster(of catalog.Cluster) func(backup.Candidate) bool {
 
 // Replay makes a snapshot file of a moment in a scratch folder below dir, which done
 // removes. With a UID, only that Kubernetes cluster's backups and log count.
-func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m replay.Moment, dir string) (img replay.Image, done func() error, err error) {
-	log, err := replay.Open(ctx, v, of.Name)
+func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m pitr.Moment, dir string) (img pitr.Image, done func() error, err error) {
+	log, err := pitr.Open(ctx, v, of.Name)
 	if err != nil {
 		return img, nil, err
 	}
 	log.Remark = w.tell
 	log.Only(sameCluster(of))
-	if dir, done, err = scratch.Make(datadir.TempDir(dir), "salvor-replay-"); err != nil {
+	if dir, done, err = tempdir.Make(datadir.TempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
 	w.remark("fetching a backup and the log after it from the vault …")
@@ -95,7 +95,7 @@ func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Clust
 
 // bringMoment replays the log here, puts the result on a machine and returns its path there.
 // If the log turns out to end earlier than s has it, s is corrected.
-func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s *Seen, m replay.Moment) (string, error) {
+func (w *Workflow) bringMoment(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, m pitr.Moment) (string, error) {
 	cfg := fleet.Config
 	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
 	if err != nil {
@@ -104,7 +104,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 	defer v.Close()
 	v.Home = homeOf(*s)
 	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
-	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == replay.Newest {
+	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
 		of.KubeSystemUID = known[0].KubeSystemUID
 	} else if s.Diagnosis.Replaced() {
 		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
@@ -123,7 +123,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 		s.readableLog = &img
 	}
 	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(img.At))
-	content := host.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
+	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
 	err = w.land(ctx, fleet, to.Name, content, path, func() {
 		w.tell("it lies in %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
 	})
@@ -135,8 +135,8 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *remote.Fleet, to clus
 
 // withReadableLog corrects the end of the shipped log to where its replay had to stop.
 // Otherwise a disk with more data than the replay could be passed over.
-func withReadableLog(s Seen, img *replay.Image) Seen {
-	i := slices.IndexFunc(s.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.ID == replay.Newest })
+func withReadableLog(s Seen, img *pitr.Image) Seen {
+	i := slices.IndexFunc(s.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.ID == pitr.Newest })
 	if img == nil || i < 0 {
 		return s
 	}
@@ -149,12 +149,12 @@ func withReadableLog(s Seen, img *replay.Image) Seen {
 
 // adviseReplay names the best that can be had without the log.
 func adviseReplay(err error, d diagnose.Diagnosis) error {
-	if errors.Is(err, replay.ErrOutOfReach) {
+	if errors.Is(err, pitr.ErrOutOfReach) {
 		err = noCandidate{err}
 	}
 	var best diagnose.Candidate
 	for _, c := range d.Candidates {
-		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && cluster.ParseSource(c.ID).Name != replay.Newest && c.Revision.Value > best.Revision.Value {
+		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
 			best = c
 		}
 	}

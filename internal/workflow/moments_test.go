@@ -4,16 +4,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 func TestReplayCorrectsTheEndOfTheLog(t *testing.T) {
 	var s Seen
 	now := time.Now()
-	s.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: replay.Newest, Created: now, Revision: 90, LastTerm: 3, LastIndex: 100}})
-	img := replay.Image{At: now.Add(-time.Hour), Report: datadir.Report{Revision: 40, LastTerm: 2, LastIndex: 50}}
+	s.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: pitr.Newest, Created: now, Revision: 90, LastTerm: 3, LastIndex: 100}})
+	img := pitr.Image{At: now.Add(-time.Hour), Report: datadir.Report{Revision: 40, LastTerm: 2, LastIndex: 50}}
 	got := withReadableLog(s, &img).Facts.Backups.Value[0]
 	if !got.Created.Equal(img.At) || got.Revision != 40 || got.LastTerm != 2 || got.LastIndex != 50 {
 		t.Errorf("the log ends at %+v, want the end of the replay", got)

@@ -11,28 +11,28 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/quarantine"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
 // Nodes is one look at all nodes.
 type Nodes struct {
-	outage.Outage
+	nodehealth.Outage
 	in    *inventory.Inventory
-	signs outage.Signs
+	signs nodehealth.Signs
 }
 
 // LookAtNodes asks etcd what Kubernetes thinks of its nodes, the machines what runs on them,
 // and a control plane whom it hears. It needs no API server; without etcd it goes by salvor.yaml.
-func (w *Workflow) LookAtNodes(ctx context.Context, fleet *remote.Fleet) (Nodes, error) {
+func (w *Workflow) LookAtNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, error) {
 	var n Nodes
 	var err error
 	var wg sync.WaitGroup
@@ -47,14 +47,14 @@ func (w *Workflow) LookAtNodes(ctx context.Context, fleet *remote.Fleet) (Nodes,
 	} else {
 		n.listen(ctx, fleet)
 	}
-	n.Outage = outage.Judge(n.in, n.signs)
+	n.Outage = nodehealth.Judge(n.in, n.signs)
 	return n, err
 }
 
-func (w *Workflow) askNodes(ctx context.Context, fleet *remote.Fleet) outage.Signs {
+func (w *Workflow) askNodes(ctx context.Context, fleet *rpc.Fleet) nodehealth.Signs {
 	ctx, cancel := context.WithTimeout(ctx, w.budget())
 	defer cancel()
-	s := outage.Signs{Own: map[string]outage.Own{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
+	s := nodehealth.Signs{Own: map[string]nodehealth.Own{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, h := range fleet.Hosts() {
@@ -76,7 +76,7 @@ func (w *Workflow) askNodes(ctx context.Context, fleet *remote.Fleet) outage.Sig
 }
 
 // listen adds who renews a lease, and whose kubelet a control plane reaches.
-func (n Nodes) listen(ctx context.Context, fleet *remote.Fleet) {
+func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 	for _, l := range n.in.Leases {
 		if l.Namespace == "kube-node-lease" && time.Since(l.Renewed).Abs() < 15*time.Second {
 			n.signs.Heard[l.Name] = true
@@ -103,12 +103,12 @@ func (n Nodes) listen(ctx context.Context, fleet *remote.Fleet) {
 }
 
 // Down looks at all nodes for the sake of one.
-func (w *Workflow) Down(ctx context.Context, fleet *remote.Fleet, name string) (plan.Down, Nodes, error) {
+func (w *Workflow) Down(ctx context.Context, fleet *rpc.Fleet, name string) (plan.Down, Nodes, error) {
 	all, err := w.LookAtNodes(ctx, fleet)
 	if err != nil {
 		return plan.Down{}, all, err
 	}
-	i := slices.IndexFunc(all.Nodes, func(m outage.Machine) bool { return m.Name == name })
+	i := slices.IndexFunc(all.Nodes, func(m nodehealth.Machine) bool { return m.Name == name })
 	if i < 0 {
 		return plan.Down{}, all, UsageError{fmt.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
 	}
@@ -137,7 +137,7 @@ func sshdOf(h cluster.Host) string {
 
 // PlanRelease makes the plan that frees what a node holds. While many are down it holds the
 // evictions from the others first.
-func (w *Workflow) PlanRelease(ctx context.Context, fleet *remote.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanRelease(ctx context.Context, fleet *rpc.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
 	d, all, err := w.Down(ctx, fleet, name)
 	if err != nil {
 		return plan.Plan{}, err
@@ -147,18 +147,18 @@ func (w *Workflow) PlanRelease(ctx context.Context, fleet *remote.Fleet, name st
 		return plan.Plan{}, err
 	}
 	var hold []edit.Edit
-	var notes []say.Text
+	var notes []i18n.Text
 	if len(all.Together) > 0 {
 		notes = append(notes, all.Cause())
 	}
 	if len(all.Together) > 0 && quarantine.HasPolicies(all.in) {
-		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, say.New("warning.hold"))
+		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, i18n.New("warning.hold"))
 	}
 	return plan.Release(fleet.Config, d, hold, caseName, notes)
 }
 
 // lastMember refuses a machine without whose member etcd has no quorum.
-func lastMember(ctx context.Context, fleet *remote.Fleet, d plan.Down) error {
+func lastMember(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
 	members := fleet.Config.Members
 	if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Host == d.Host }) {
 		return nil
@@ -176,12 +176,12 @@ func lastMember(ctx context.Context, fleet *remote.Fleet, d plan.Down) error {
 }
 
 // Cause says that many nodes have failed at once, and what they share.
-func (n Nodes) Cause() say.Text {
-	return say.New("nodes.together", len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
+func (n Nodes) Cause() i18n.Text {
+	return i18n.New("nodes.together", len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
 }
 
 // PlanHold makes the plan that holds evictions.
-func (w *Workflow) PlanHold(ctx context.Context, fleet *remote.Fleet, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanHold(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
 	in, h, err := w.living(ctx, fleet)
 	switch {
 	case err != nil:

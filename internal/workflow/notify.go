@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // webhook is that of a configuration; nil where it has none.
@@ -30,13 +30,13 @@ func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.
 	return func(ctx context.Context, e agent.Event) error {
 		switch e.Event {
 		case "failure":
-			e.Text = say.New("watch.failure", e.Text).In(w.Lang)
+			e.Text = i18n.New("watch.failure", e.Text).In(w.Lang)
 		case "recovery":
-			e.Text = say.New("watch.recovery").In(w.Lang)
+			e.Text = i18n.New("watch.recovery").In(w.Lang)
 		case "target-failure":
-			e.Text = say.New("watch.target-failure", e.Target, e.Text).In(w.Lang)
+			e.Text = i18n.New("watch.target-failure", e.Target, e.Text).In(w.Lang)
 		case "target-recovery":
-			e.Text = say.New("watch.target-recovery", e.Target).In(w.Lang)
+			e.Text = i18n.New("watch.target-recovery", e.Target).In(w.Lang)
 		}
 		return send(ctx, e)
 	}
@@ -47,7 +47,7 @@ func forPeople(cfg cluster.Config) bool {
 	return cfg.Backup != nil && cfg.Backup.WebhookFormat != ""
 }
 
-func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) error {
+func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text i18n.Text) error {
 	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Lang)
 	return webhook(cfg)(ctx, e)
 }
@@ -58,7 +58,7 @@ func critical(event, subject string) agent.Event {
 }
 
 // notify tells the log and the webhook; false if that has failed.
-func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event, text say.Text) bool {
+func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event, text i18n.Text) bool {
 	if w.log("%s", cluster.PrintableLine(text.In(w.Lang))); webhook(cfg) == nil {
 		return true
 	}
@@ -74,5 +74,5 @@ func (w *Workflow) TryWebhook(ctx context.Context, cfg cluster.Config) error {
 	if webhook(cfg) == nil {
 		return errors.New("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
 	}
-	return w.post(ctx, cfg, agent.Event{Event: "test"}, say.New("watch.test"))
+	return w.post(ctx, cfg, agent.Event{Event: "test"}, i18n.New("watch.test"))
 }

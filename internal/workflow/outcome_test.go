@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {

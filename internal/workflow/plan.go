@@ -9,17 +9,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/cmdline"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // StillHolds observes the cluster again, and refuses a plan that no longer fits it.
-func (w *Workflow) StillHolds(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
+func (w *Workflow) StillHolds(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
 	var was Seen
 	unread, again := folder.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
 	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
@@ -54,7 +54,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 
 // Plan builds the plan for what was seen; source is the candidate that the operator named,
 // if he did.
-func (w *Workflow) Plan(ctx context.Context, fleet *remote.Fleet, s Seen, caseName string, source cluster.Source) (plan.Plan, error) {
+func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Seen, caseName string, source cluster.Source) (plan.Plan, error) {
 	token, err := randomHex(16)
 	if err != nil {
 		return plan.Plan{}, err
@@ -82,7 +82,7 @@ func randomHex(n int) (string, error) {
 }
 
 // NewCase makes up the name of a new case.
-func NewCase(fleet *remote.Fleet) (string, error) {
+func NewCase(fleet *rpc.Fleet) (string, error) {
 	random, err := randomHex(2)
 	if err != nil {
 		return "", err

@@ -3,8 +3,8 @@ package workflow
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 func TestReplanCommandKeepsTheOperatorsChoices(t *testing.T) {

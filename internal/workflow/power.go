@@ -10,19 +10,19 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 // Stopping is how the operator wants machines stopped.
@@ -35,7 +35,7 @@ type Stopping struct {
 }
 
 // livesOf asks the cluster's machines for which start of theirs this is.
-func livesOf(ctx context.Context, fleet *remote.Fleet) map[string]action.Life {
+func livesOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
 	ctx, cancel := context.WithTimeout(ctx, DefaultBudget)
 	defer cancel()
 	all := map[string]action.Life{}
@@ -57,9 +57,9 @@ func livesOf(ctx context.Context, fleet *remote.Fleet) map[string]action.Life {
 }
 
 // lookForStop gives what the stop of some machines goes by, and what speaks against it.
-func (w *Workflow) lookForStop(ctx context.Context, fleet *remote.Fleet, o Stopping, hosts []string) (plan.Stop, *inventory.Inventory, []say.Text) {
+func (w *Workflow) lookForStop(ctx context.Context, fleet *rpc.Fleet, o Stopping, hosts []string) (plan.Stop, *inventory.Inventory, []i18n.Text) {
 	cfg, s := fleet.Config, plan.Stop{Grace: cluster.Duration(o.Grace), Force: o.Force, At: time.Now().UTC()}
-	var against, ending []say.Text
+	var against, ending []i18n.Text
 	if !o.Force { // alone, since the other questions are load
 		against = wouldNotStart(Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis)
 	}
@@ -75,24 +75,24 @@ func (w *Workflow) lookForStop(ctx context.Context, fleet *remote.Fleet, o Stopp
 	})
 	in, err := w.Inventory(ctx, cfg)
 	if wg.Wait(); err != nil {
-		in, against = inventory.New(), append(against, say.New("power.no-pods", err))
+		in, against = inventory.New(), append(against, i18n.New("power.no-pods", err))
 	}
 	var nodes []string
 	for _, h := range hosts {
 		n, _ := cfg.Node(h)
 		if nodes = append(nodes, n.NodeName()); s.Lives[h].Boot == "" {
-			against = append(against, say.New("power.away", h))
+			against = append(against, i18n.New("power.away", h))
 		}
 	}
 	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Process != nil }) {
-		against = append(against, say.New("power.process"))
+		against = append(against, i18n.New("power.process"))
 	}
 	sortPods(&s, in.Pods, nodes, cfg.Power.Last)
 	return s, in, append(against, ending...)
 }
 
 // wouldNotStart are the findings with which nobody should rely on a next start.
-func wouldNotStart(d diagnose.Diagnosis) (out []say.Text) {
+func wouldNotStart(d diagnose.Diagnosis) (out []i18n.Text) {
 	for _, f := range d.Alarms() {
 		if f.Severity == diagnose.Critical && !strings.HasPrefix(string(f.Code), "backup-") {
 			out = append(out, f.Text)
@@ -100,13 +100,13 @@ func wouldNotStart(d diagnose.Diagnosis) (out []say.Text) {
 	}
 	for _, m := range d.Members {
 		if m.State != diagnose.StateServing {
-			out = append(out, say.New("power.member", m.Name))
+			out = append(out, i18n.New("power.member", m.Name))
 		}
 	}
 	return out
 }
 
-func endingBefore(all []certs.Machine, back time.Time) (out []say.Text) {
+func endingBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
 	for _, m := range all {
 		if m.List == nil {
 			continue
@@ -114,7 +114,7 @@ func endingBefore(all []certs.Machine, back time.Time) (out []say.Text) {
 		if i := slices.IndexFunc(m.Certificates, func(c certs.Certificate) bool {
 			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(back) // what has ended is the diagnosis's
 		}); i >= 0 {
-			out = append(out, say.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(back).Hours()/24)+1))
+			out = append(out, i18n.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(back).Hours()/24)+1))
 		}
 	}
 	return out
@@ -126,11 +126,11 @@ func sortPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 	last = append([]string{"kube-system"}, last...)
 	for _, p := range pods {
 		if strings.Contains(strings.Join(p.Images, " "), "node-driver-registrar") {
-			last, s.Notes = append(last, p.Namespace), []say.Text{say.New("warning.power-mounts")}
+			last, s.Notes = append(last, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts")}
 		}
 	}
 	s.Stateful, s.System, s.Ready = map[string][]string{}, map[string][]string{}, map[string][]string{}
-	var ending []say.Text
+	var ending []i18n.Text
 	for _, p := range pods {
 		switch {
 		case !slices.Contains(nodes, p.Node):
@@ -141,7 +141,7 @@ func sortPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 			s.Stateful[p.Node] = append(s.Stateful[p.Node], p.UID)
 		}
 		if p.Once && p.Phase == "Running" {
-			ending = append(ending, say.New("warning.power-once", p.Namespace+"/"+p.Name))
+			ending = append(ending, i18n.New("warning.power-once", p.Namespace+"/"+p.Name))
 		} else if p.Ready && !strings.HasPrefix(p.Controller, "Node/") {
 			s.Ready[p.Node] = append(s.Ready[p.Node], p.UID)
 		}
@@ -149,7 +149,7 @@ func sortPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 	s.Notes = append(s.Notes, Few(ending)...)
 }
 
-func (w *Workflow) refuse(against []say.Text) error {
+func (w *Workflow) refuse(against []i18n.Text) error {
 	var lines []string
 	for _, t := range against {
 		lines = append(lines, t.In(w.Lang))
@@ -158,16 +158,16 @@ func (w *Workflow) refuse(against []say.Text) error {
 }
 
 // PlanPowerOff makes the plan that stops the cluster.
-func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *remote.Fleet, o Stopping, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stopping, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
 	s, in, against := w.lookForStop(ctx, fleet, o, cfg.Machines())
 	for _, n := range in.Nodes {
 		if !slices.ContainsFunc(cfg.Kubernetes.Nodes, func(known cluster.Node) bool { return known.NodeName() == n.Name }) {
-			against = append(against, say.New("power.stranger", n.Name))
+			against = append(against, i18n.New("power.stranger", n.Name))
 		}
 	}
 	if cfg.Vault == nil {
-		against = append(against, say.New("audit.no-vault"))
+		against = append(against, i18n.New("audit.no-vault"))
 	}
 	switch {
 	case len(s.Lives) == 0:
@@ -175,14 +175,14 @@ func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *remote.Fleet, o Stop
 	case len(against) > 0 && !o.Force:
 		return plan.Plan{}, advise.With(w.refuse(against), "--force stops it all the same")
 	case len(cfg.Hooks.PowerOn) == 0:
-		against = append(against, say.New("warning.power-no-hook"))
+		against = append(against, i18n.New("warning.power-no-hook"))
 	}
 	s.Notes = append(against, s.Notes...)
 	return plan.PowerOff(cfg, s, caseName)
 }
 
 // PlanReboot makes the plan that starts some machines anew while the cluster serves.
-func (w *Workflow) PlanReboot(ctx context.Context, fleet *remote.Fleet, grace time.Duration, hosts []string, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.Duration, hosts []string, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
 	for _, h := range hosts {
 		others := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool { return m.Host == h })
@@ -203,7 +203,7 @@ func (w *Workflow) PlanReboot(ctx context.Context, fleet *remote.Fleet, grace ti
 }
 
 // PlanPowerOn makes the plan that starts the cluster.
-func PlanPowerOn(ctx context.Context, fleet *remote.Fleet, caseName string) (plan.Plan, error) {
+func PlanPowerOn(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
 	cfg, up, hooks := fleet.Config, livesOf(ctx, fleet), map[string]action.SwitchOn{}
 	for _, name := range cfg.Machines() {
 		if h, _ := cfg.Host(name); up[name].Boot == "" {
@@ -221,7 +221,7 @@ func PlanPowerOn(ctx context.Context, fleet *remote.Fleet, caseName string) (pla
 func hookFor(cfg cluster.Config, h cluster.Host, hook []string) ([]string, error) {
 	n, _ := cfg.Node(h.Name)
 	at, _ := cluster.ParseSSHAddress(h.Address) // a local one has none
-	return outage.Machine{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
+	return nodehealth.Machine{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
 }
 
 // LastBackup makes the one before a stop.
@@ -233,24 +233,24 @@ func (w *Workflow) LastBackup(ctx context.Context, cfg cluster.Config) error {
 	defer v.Close()
 	done, err := w.BackUp(ctx, v, cfg, nil)
 	if err == nil {
-		w.tell("%s", say.New("power.backup", done.Manifest.ID).In(w.Lang))
+		w.tell("%s", i18n.New("power.backup", done.Manifest.ID).In(w.Lang))
 	}
 	return err
 }
 
 // AwaitOff names the pods that a stop had to kill, and waits until no other machine answers.
-func (w *Workflow) AwaitOff(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder) error {
+func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) error {
 	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
 	for _, e := range entries {
 		var k action.Killed
 		if json.Unmarshal(e.Result, &k) == nil && len(k.Pods) > 0 {
-			w.tell("%s", say.New("power.killed", strings.Join(k.Pods, ", ")).In(w.Lang))
+			w.tell("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")).In(w.Lang))
 		}
 	}
 	for end := time.Now().Add(3 * time.Minute); err == nil && pause(ctx, time.Second); {
 		up := stillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
-			w.tell("%s", say.New("power.off").In(w.Lang))
+			w.tell("%s", i18n.New("power.off").In(w.Lang))
 			break
 		} else if time.Now().After(end) {
 			return fmt.Errorf("%w: still on: %s", ErrVerdict, strings.Join(up, ", "))
@@ -260,11 +260,11 @@ func (w *Workflow) AwaitOff(ctx context.Context, fleet *remote.Fleet, folder cas
 }
 
 // stillOn are the other machines whose sshd answers.
-func stillOn(ctx context.Context, fleet *remote.Fleet) []string {
+func stillOn(ctx context.Context, fleet *rpc.Fleet) []string {
 	ports := map[string]string{}
 	for _, h := range fleet.Config.Hosts {
 		ports[h.Name] = sshdOf(h)
 	}
-	up, listens := livesOf(ctx, fleet), outage.Listen(ctx, ports)
+	up, listens := livesOf(ctx, fleet), nodehealth.Listen(ctx, ports)
 	return slices.DeleteFunc(fleet.Config.Machines(), func(h string) bool { return !fleet.Config.Distant(h) || up[h].Boot == "" && !listens[h] })
 }

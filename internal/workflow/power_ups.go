@@ -14,14 +14,14 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/durable"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/ups"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/ups"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // onUPS stops and starts a cluster by its UPS.
@@ -52,7 +52,7 @@ func (w *Workflow) FollowUPS(ctx context.Context, cfg cluster.Config) error {
 	u.inMemory = sync.OnceValues(func() (string, error) {
 		dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
 		if err == nil {
-			u.say("power", say.New("ups.no-room", dir, u.Cases))
+			u.say("power", i18n.New("ups.no-room", dir, u.Cases))
 		}
 		return dir, err
 	})
@@ -92,7 +92,7 @@ func (u *onUPS) follow(ctx context.Context) {
 	for tries := 0; pause(ctx, 200*time.Millisecond); {
 		switch want := u.want(); {
 		case want == ups.Prepare && !away && !u.kept.Stopped:
-			u.say("power", say.New("ups.battery", u.need()))
+			u.say("power", i18n.New("ups.battery", u.need()))
 			away, backedUp = true, u.unless(ctx, func() bool { return u.want() == ups.Stop }, func(ctx context.Context) error { return u.LastBackup(ctx, u.cfg) })
 		case want == ups.Stop && !off:
 			away, off, tries = true, u.stop(context.WithoutCancel(ctx), backedUp), 0 // upsmon may be ending this machine
@@ -106,10 +106,10 @@ func (u *onUPS) follow(ctx context.Context) {
 		case u.kept.Stopped:
 			u.keep(false, 0)
 			away, backedUp = false, false
-			u.say("power", say.New("ups.given-up"))
+			u.say("power", i18n.New("ups.given-up"))
 		case away:
 			away, backedUp, off, u.failed = false, false, false, ""
-			u.say("power-recovery", say.New("ups.back"))
+			u.say("power-recovery", i18n.New("ups.back"))
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (u *onUPS) follow(ctx context.Context) {
 func (u *onUPS) startLast(ctx context.Context) {
 	back := u.start(ctx)
 	if u.keep(!back, 0); back {
-		u.say("power-recovery", say.New("ups.back"))
+		u.say("power-recovery", i18n.New("ups.back"))
 	}
 }
 
@@ -132,7 +132,7 @@ func (u *onUPS) keep(stopped bool, took time.Duration) {
 	u.mu.Unlock()
 	b, _ := json.Marshal(u.kept) // plain data
 	if err := overwrite(u.file(), fmt.Appendf(nil, "%-127s\n", b)); err != nil {
-		u.say("power", say.New("ups.unkept", err))
+		u.say("power", i18n.New("ups.unkept", err))
 	}
 }
 
@@ -157,7 +157,7 @@ func (u *onUPS) want() ups.Want {
 }
 
 // say does not wait for the webhook, whose network may have no power.
-func (u *onUPS) say(event string, text say.Text) {
+func (u *onUPS) say(event string, text i18n.Text) {
 	select {
 	case u.news <- func(ctx context.Context) { u.notify(ctx, u.cfg, agent.Event{Event: event}, text) }:
 	default:
@@ -182,12 +182,12 @@ func (u *onUPS) read(ctx context.Context) {
 		r, err := ups.Read(ctx, u.cfg.Power.UPS)
 		if err != nil {
 			if failures++; failures == patience {
-				u.say("ups", say.New("ups.silent", u.cfg.Power.UPS, err))
+				u.say("ups", i18n.New("ups.silent", u.cfg.Power.UPS, err))
 			}
 			continue
 		}
 		if failures >= patience {
-			u.say("ups-recovery", say.New("ups.heard", u.cfg.Power.UPS))
+			u.say("ups-recovery", i18n.New("ups.heard", u.cfg.Power.UPS))
 		}
 		failures = 0
 		u.mu.Lock()
@@ -207,7 +207,7 @@ func (u *onUPS) unless(ctx context.Context, overtaken func() bool, do func(conte
 		case err := <-done:
 			if err != nil && ctx.Err() == nil {
 				if err.Error() != u.failed {
-					u.say("power", say.New("ups.failed", err))
+					u.say("power", i18n.New("ups.failed", err))
 				}
 				u.failed = err.Error()
 				pause(ctx, 5*time.Second)
@@ -256,8 +256,8 @@ func (u *onUPS) stop(ctx context.Context, backedUp bool) bool {
 			p, err := u.PlanPowerOff(ctx, fleet, Stopping{Grace: 30 * time.Second, Force: true}, name)
 			if err = cmp.Or(ctx.Err(), err); err == nil { // what somebody else has switched off stays so
 				u.keep(true, 0)
-				if u.say("power", say.New("ups.stopping")); !backedUp {
-					u.say("power", say.New("ups.no-backup"))
+				if u.say("power", i18n.New("ups.stopping")); !backedUp {
+					u.say("power", i18n.New("ups.no-backup"))
 				}
 			}
 			return p, err

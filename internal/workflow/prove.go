@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/verify"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/verify"
 )
 
 const (
@@ -31,7 +31,7 @@ const (
 )
 
 // prove verifies until the verdict is passed or the patience is over.
-func prove(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
+func prove(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
 	var before, v casefile.Verdict
 	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
 	if err != nil {
@@ -61,7 +61,7 @@ func prove(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p p
 
 // Judge holds what was recovered against what its plan expects, for as long as patience
 // lasts, and stores the verdict with the reports.
-func (w *Workflow) Judge(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
+func (w *Workflow) Judge(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
 	v, err := prove(ctx, fleet, folder, p, patience)
 	if err != nil {
 		return v, interrupted(ctx, folder, p, err)

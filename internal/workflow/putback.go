@@ -9,15 +9,15 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/putback"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
 // PutBackLine is a host, and what becomes of its files.
@@ -28,10 +28,10 @@ type PutBackLine struct {
 	// Kubelet is the state of its unit, as systemd says it, or "stopped".
 	Kubelet string `json:"kubelet,omitempty"`
 	// Why says why nothing was put there, or not all.
-	Why   string          `json:"why,omitempty"`
-	Files []putback.State `json:"files"`
+	Why   string            `json:"why,omitempty"`
+	Files []hostfiles.State `json:"files"`
 
-	machine *remote.Host
+	machine *rpc.Host
 	bundle  bundle.Host
 }
 
@@ -52,7 +52,7 @@ type PutBackRequest struct {
 // PutBack compares the files of a backup with the hosts, and restores them in a case. A host
 // that is refused, cannot receive its files or fails a step is not an error: its line has the
 // reason.
-func (w *Workflow) PutBack(ctx context.Context, fleet *remote.Fleet, r PutBackRequest) (Result, error) {
+func (w *Workflow) PutBack(ctx context.Context, fleet *rpc.Fleet, r PutBackRequest) (Result, error) {
 	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, refills(r.Lines, r.Replace), r.Name) }
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name
@@ -83,7 +83,7 @@ func (w *Workflow) PutBack(ctx context.Context, fleet *remote.Fleet, r PutBackRe
 }
 
 // PutBackLines pairs the hosts of the backup with the machines.
-func PutBackLines(fleet *remote.Fleet, b bundle.Bundle, only []string) ([]*PutBackLine, error) {
+func PutBackLines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*PutBackLine, error) {
 	var lines []*PutBackLine
 	for _, h := range b.Hosts {
 		if len(h.Files) == 0 || len(only) > 0 && !slices.Contains(only, h.Name) {
@@ -93,7 +93,7 @@ func PutBackLines(fleet *remote.Fleet, b bundle.Bundle, only []string) ([]*PutBa
 		if err != nil {
 			return nil, advise.With(fmt.Errorf("the backup has files of %s: %w", h.Name, err), "name it there as the backup does, or leave it out with --host")
 		}
-		lines = append(lines, &PutBackLine{Host: h.Name, Files: []putback.State{}, machine: machine, bundle: h})
+		lines = append(lines, &PutBackLine{Host: h.Name, Files: []hostfiles.State{}, machine: machine, bundle: h})
 	}
 	for _, name := range only {
 		if !slices.ContainsFunc(lines, func(l *PutBackLine) bool { return l.Host == name }) {
@@ -127,7 +127,7 @@ func lookBare(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, rep
 }
 
 // judge says whether files may be put onto a machine.
-func (l *PutBackLine) judge(look putback.Bare, replace []string, other bool) {
+func (l *PutBackLine) judge(look hostfiles.Bare, replace []string, other bool) {
 	l.Hostname, l.Kubelet, l.Files = look.Hostname, look.Kubelet, look.Files
 	switch {
 	case look.Hostname != l.bundle.Hostname && len(look.Has) == 0 && !other:
@@ -140,11 +140,11 @@ func (l *PutBackLine) judge(look putback.Bare, replace []string, other bool) {
 
 // Changes tells whether anything would be written.
 func (l *PutBackLine) Changes(replace []string) bool {
-	return slices.ContainsFunc(l.Files, func(s putback.State) bool { return toBeWritten(s, replace) })
+	return slices.ContainsFunc(l.Files, func(s hostfiles.State) bool { return toBeWritten(s, replace) })
 }
 
-func toBeWritten(s putback.State, replace []string) bool {
-	return s.Standing == putback.Missing || s.Standing == putback.Differs && putback.Covered(s.Path, replace)
+func toBeWritten(s hostfiles.State, replace []string) bool {
+	return s.Standing == hostfiles.Missing || s.Standing == hostfiles.Differs && hostfiles.Covered(s.Path, replace)
 }
 
 // refills returns what is to be written to each host that may get its files.
@@ -156,8 +156,8 @@ func refills(lines []*PutBackLine, replace []string) []plan.Refill {
 		}
 		r := plan.Refill{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
 		for _, f := range l.chosen(replace) {
-			e := putback.EntryOf(f)
-			e.Replace = putback.Covered(f.Path, replace)
+			e := hostfiles.EntryOf(f)
+			e.Replace = hostfiles.Covered(f.Path, replace)
 			r.Files = append(r.Files, e)
 		}
 		all = append(all, r)
@@ -184,7 +184,7 @@ func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, cas
 func (l *PutBackLine) chosen(replace []string) []bundle.File {
 	var out []bundle.File
 	for _, f := range l.bundle.Files {
-		i := slices.IndexFunc(l.Files, func(s putback.State) bool { return s.Path == f.Path })
+		i := slices.IndexFunc(l.Files, func(s hostfiles.State) bool { return s.Path == f.Path })
 		if i >= 0 && toBeWritten(l.Files[i], replace) {
 			out = append(out, f)
 		}
@@ -209,7 +209,7 @@ func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 				continue
 			}
 			for _, s := range r.Files {
-				if i := slices.IndexFunc(l.Files, func(f putback.State) bool { return f.Path == s.Path }); i >= 0 {
+				if i := slices.IndexFunc(l.Files, func(f hostfiles.State) bool { return f.Path == s.Path }); i >= 0 {
 					l.Files[i] = s
 				}
 			}

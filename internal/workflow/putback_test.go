@@ -4,25 +4,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/putback"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
 // TestPutBackRefuses takes another machine, or one that runs etcd, for what it is.
 func TestPutBackRefuses(t *testing.T) {
-	missing := []putback.State{{Path: "/etc/kubernetes/pki/ca.key", Standing: putback.Missing}}
+	missing := []hostfiles.State{{Path: "/etc/kubernetes/pki/ca.key", Standing: hostfiles.Missing}}
 	for name, k := range map[string]struct {
-		look  putback.Bare
+		look  hostfiles.Bare
 		other bool
 		says  string
 	}{
-		"it is it":            {putback.Bare{Hostname: "cp-1"}, false, ""},
-		"a new name":          {putback.Bare{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
-		"another one":         {putback.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
-		"another one, meant":  {putback.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
-		"it runs etcd":        {putback.Bare{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
-		"etcd, and all there": {putback.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
+		"it is it":            {hostfiles.Bare{Hostname: "cp-1"}, false, ""},
+		"a new name":          {hostfiles.Bare{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
+		"another one":         {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
+		"another one, meant":  {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
+		"it runs etcd":        {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
+		"etcd, and all there": {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
 	} {
 		l := PutBackLine{Host: "cp-1", bundle: bundle.Host{Name: "cp-1", Hostname: "cp-1"}}
 		l.judge(k.look, nil, k.other)

@@ -7,19 +7,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/objects"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/quarantine"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // propose has the machine with a plan's source say what is to be held. Data that cannot be
 // read before the restore is restored all the same, with a warning.
-func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
+func (w *Workflow) propose(ctx context.Context, fleet *rpc.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
 	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
@@ -42,10 +42,10 @@ func (w *Workflow) propose(ctx context.Context, fleet *remote.Fleet, s Seen, p p
 		out, err = h.Quarantine(ctx, fleet.Config, q)
 	}
 	if err != nil {
-		return quarantine.Proposal{Warnings: []say.Text{say.New("quarantine.none", err)}}
+		return quarantine.Proposal{Warnings: []i18n.Text{i18n.New("quarantine.none", err)}}
 	}
 	if p.Source.Base != nil {
-		out.Warnings = append(out.Warnings, say.New("quarantine.base"))
+		out.Warnings = append(out.Warnings, i18n.New("quarantine.base"))
 	}
 	return out
 }
@@ -74,7 +74,7 @@ func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventor
 }
 
 // living gives a cluster's objects, and a host through whose API server they are changed.
-func (w *Workflow) living(ctx context.Context, fleet *remote.Fleet) (*inventory.Inventory, *remote.Host, error) {
+func (w *Workflow) living(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inventory, *rpc.Host, error) {
 	h, err := fleet.API(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -87,7 +87,7 @@ func (w *Workflow) living(ctx context.Context, fleet *remote.Fleet) (*inventory.
 const notesOnScreen = 12
 
 // PlanLift makes the plan that lifts what is named of a quarantine.
-func (w *Workflow) PlanLift(ctx context.Context, fleet *remote.Fleet, names []string, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
 	in, h, err := w.living(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
@@ -119,7 +119,7 @@ func leading(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
 }
 
 // Few shortens a list of consequences to the first of each kind.
-func Few(all []say.Text) (out []say.Text) {
+func Few(all []i18n.Text) (out []i18n.Text) {
 	seen := map[string]int{}
 	for _, t := range all {
 		if seen[t.Key]++; seen[t.Key] <= notesOnScreen {
@@ -127,7 +127,7 @@ func Few(all []say.Text) (out []say.Text) {
 		}
 	}
 	if more := len(all) - len(out); more > 0 {
-		out = append(out, say.New("would.more", more))
+		out = append(out, i18n.New("would.more", more))
 	}
 	return out
 }

@@ -3,11 +3,11 @@ package workflow
 import (
 	"context"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // Recovery is what the operator asks of Recover.
@@ -33,7 +33,7 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 
 // Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
 // the plan as a case.
-func (w *Workflow) Recover(ctx context.Context, fleet *remote.Fleet, r Recovery) (Result, error) {
+func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
 	var folder casefile.Folder
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		seen, source, err := w.stage(ctx, fleet, name, w.Look(ctx, fleet), r)

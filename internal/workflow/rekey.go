@@ -10,18 +10,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/certs"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/objects"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/rekey"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/repair/rotate"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // Rotation is one half of the change of a CA, or of the service-account key.
@@ -39,7 +39,7 @@ const (
 )
 
 // PlanRotation makes its plan, and gives the files that Bring has to take to the machines.
-func (w *Workflow) PlanRotation(ctx context.Context, fleet *remote.Fleet, o Rotation, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
+func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotation, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	in, h, err := w.living(ctx, fleet)
 	if err != nil {
 		return p, r, err
@@ -48,15 +48,15 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *remote.Fleet, o Rota
 	if err != nil {
 		return p, r, err
 	}
-	prepare, complete, planner, patience := rekey.PrepareCA, rekey.CompleteCA, plan.RotateCA, caPatience
+	prepare, complete, planner, patience := rotate.PrepareCA, rotate.CompleteCA, plan.RotateCA, caPatience
 	if o.SAKey {
-		prepare, complete, planner, patience = rekey.PrepareSAKey, rekey.CompleteSAKey, plan.RotateSAKey, saPatience
+		prepare, complete, planner, patience = rotate.PrepareSAKey, rotate.CompleteSAKey, plan.RotateSAKey, saPatience
 	}
 	if o.Completes {
 		prepare = complete
 	}
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, Completes: o.Completes}
-	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rekey.Machine) bool { return m.ChecksKubelets })
+	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.Machine) bool { return m.ChecksKubelets })
 	r.Change, err = prepare(all, time.Now())
 	if left := patience - time.Since(r.Since); err == nil && left > 0 && !o.Early {
 		err = fmt.Errorf("programs may need %s more to take up what was prepared; --now does not wait", left.Round(time.Second))
@@ -64,8 +64,8 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *remote.Fleet, o Rota
 	if err = cmp.Or(err, whole(ctx, fleet, in, !o.SAKey)); err != nil {
 		return p, r, fmt.Errorf("%w: %w", plan.ErrRefused, err)
 	}
-	if r.Edits = rekey.Edits(in, r.Old, r.Bundle, false); o.SAKey {
-		r.Warnings = append(r.Warnings, rekey.Dead(in)[0])
+	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); o.SAKey {
+		r.Warnings = append(r.Warnings, rotate.Dead(in)[0])
 	}
 	p, err = planner(r)
 	return p, r, err
@@ -73,7 +73,7 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *remote.Fleet, o Rota
 
 // whole demands that all API servers answer, and that salvor.yaml has every control plane
 // and, where kubelets need new files, every node.
-func whole(ctx context.Context, fleet *remote.Fleet, in *inventory.Inventory, kubelets bool) error {
+func whole(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubelets bool) error {
 	for _, n := range in.Nodes {
 		_, plane := n.Labels["node-role.kubernetes.io/control-plane"]
 		if (kubelets || plane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
@@ -91,12 +91,12 @@ func whole(ctx context.Context, fleet *remote.Fleet, in *inventory.Inventory, ku
 }
 
 // collectKeys asks all machines that are not gone; those that are bare make new files.
-func collectKeys(ctx context.Context, fleet *remote.Fleet, bare []string, kubeadm string) ([]*rekey.Machine, error) {
-	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *remote.Host) bool { return h.Gone })
+func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.Machine, error) {
+	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
 	if len(hosts) == 0 {
 		return nil, errors.New("all hosts of salvor.yaml are gone")
 	}
-	all, errs, began := make([]*rekey.Machine, len(hosts)), make([]error, len(hosts)), time.Now()
+	all, errs, began := make([]*rotate.Machine, len(hosts)), make([]error, len(hosts)), time.Now()
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() {
@@ -118,7 +118,7 @@ func collectKeys(ctx context.Context, fleet *remote.Fleet, bare []string, kubead
 
 // PlanNewCA makes the plan that replaces what is lost or has expired. From is the cluster's
 // data, which control planes without any files need; it may be nil.
-func (w *Workflow) PlanNewCA(ctx context.Context, fleet *remote.Fleet, from *objects.Source, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
+func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *objects.Source, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Restarts: plan.None}
 	all, err := collectKeys(ctx, fleet, nil, "")
 	if err != nil {
@@ -140,18 +140,18 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *remote.Fleet, from *obj
 	} else if all, err = collectKeys(ctx, fleet, r.Bare, strings.Join(in.Kubeadm, "\n---\n")); err != nil {
 		return p, r, err
 	}
-	if r.Change, err = rekey.Replace(all, r.Bare, time.Now()); err != nil {
+	if r.Change, err = rotate.Replace(all, r.Bare, time.Now()); err != nil {
 		return p, r, fmt.Errorf("%w: %w", plan.ErrRefused, err)
 	}
-	if r.Edits = rekey.Edits(in, r.Old, r.Bundle, false); len(r.Bare) > 0 {
-		r.Warnings = append(r.Warnings, rekey.Dead(in)...)
+	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); len(r.Bare) > 0 {
+		r.Warnings = append(r.Warnings, rotate.Dead(in)...)
 	}
 	p, err = plan.NewCA(r)
 	return p, r, err
 }
 
 // barePlanes names the control planes without a CA: all or none.
-func barePlanes(ctx context.Context, fleet *remote.Fleet, all []*rekey.Machine, data bool) (bare []string, err error) {
+func barePlanes(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, data bool) (bare []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
 		return nil, fmt.Errorf("the API server of %s works: `salvor certs rotate-ca prepare` changes the CA without an outage", h.Name)
 	}
@@ -175,7 +175,7 @@ func barePlanes(ctx context.Context, fleet *remote.Fleet, all []*rekey.Machine, 
 }
 
 // Bring takes the contents of new files to their machines, into Salvor's own folder.
-func Bring(ctx context.Context, fleet *remote.Fleet, r plan.Rekeying) error {
+func Bring(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
 	for i, stage := range r.Stages {
 		for name, files := range stage {
 			h, err := fleet.Host(name)
@@ -192,7 +192,7 @@ func Bring(ctx context.Context, fleet *remote.Fleet, r plan.Rekeying) error {
 
 // stillAsRekeyed demands that new keys are taken back everywhere, and only while nothing
 // builds on them: a part of the old trust would lock the cluster out.
-func stillAsRekeyed(ctx context.Context, fleet *remote.Fleet, p plan.Plan, journal []casefile.Entry) error {
+func stillAsRekeyed(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.ReplaceFiles); !ok || a.Passing || casefile.Result(journal, s.ID, new(any)) != nil {
 			continue

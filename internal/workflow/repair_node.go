@@ -8,19 +8,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/bundle"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/putback"
-	"github.com/salvor-project/salvor/internal/rekey"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/repair/rotate"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
 // PlanNodeRepair makes the plan that gives a kubeadm control plane node the keys, kubeconfigs
 // and manifests that it has lost, derived from another node's. Bring takes the returned
 // files to the host.
-func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
+func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	host, err := fleet.Host(name)
 	if err != nil {
 		return p, r, UsageError{err}
@@ -44,7 +44,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 		if files, err = keepEmptyMemberDown(ctx, seen, host, id.Member, files); err != nil {
 			return p, r, err
 		}
-		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rekey.Change{Stages: []rekey.Stage{{name: files}}}}
+		r = plan.Rekeying{Config: fleet.Config, Case: caseName, Change: rotate.Change{Stages: []rotate.Stage{{name: files}}}}
 		p, err = plan.RepairNode(r, seen.Facts, seen.Diagnosis, name, source.Name)
 		return p, r, err
 	}
@@ -54,7 +54,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *remote.Fleet, name
 
 // kubeadmNode returns the names and the manifests of a host that runs etcd and the API server
 // as static pods.
-func kubeadmNode(cfg cluster.Config, host string) (id rekey.Node, manifests []string, ok bool) {
+func kubeadmNode(cfg cluster.Config, host string) (id rotate.Node, manifests []string, ok bool) {
 	n, _ := cfg.Node(host)
 	i := slices.IndexFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.StaticPod != "" })
 	if i < 0 || n.APIServer.StaticPod == "" {
@@ -66,16 +66,16 @@ func kubeadmNode(cfg cluster.Config, host string) (id rekey.Node, manifests []st
 		return id, nil, false
 	}
 	manifests = []string{m.Run.StaticPod, n.APIServer.StaticPod, n.ControllerManager.StaticPod, n.Scheduler.StaticPod}
-	return rekey.Node{Name: n.NodeName(), Member: m.Name, Address: peer.Hostname()}, slices.DeleteFunc(manifests, func(s string) bool { return s == "" }), true
+	return rotate.Node{Name: n.NodeName(), Member: m.Name, Address: peer.Hostname()}, slices.DeleteFunc(manifests, func(s string) bool { return s == "" }), true
 }
 
 // missingFiles derives a host's files from another's, and returns those that it lacks.
-func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.Host) (out []bundle.File, err error) {
+func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Host) (out []bundle.File, err error) {
 	has, err := source.Bundle(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	c := rekey.Clone{Now: time.Now()}
+	c := rotate.Clone{Now: time.Now()}
 	c.From, _, _ = kubeadmNode(cfg, source.Name)
 	c.To, c.Manifests, _ = kubeadmNode(cfg, host.Name)
 	c.Member, _ = cfg.Member(c.To.Member)
@@ -88,7 +88,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 	if err != nil {
 		return nil, fmt.Errorf("look at %s: %w", host.Name, err)
 	}
-	standing := map[string]putback.State{}
+	standing := map[string]hostfiles.State{}
 	for _, s := range look.Files {
 		standing[s.Path] = s
 	}
@@ -97,12 +97,12 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 			return nil, fmt.Errorf("it lacks %s", path)
 		}
 	}
-	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rekey.IsShared(f) && standing[f.Path].Why == "content" }); i >= 0 {
+	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && standing[f.Path].Why == "content" }); i >= 0 {
 		return nil, fmt.Errorf("its %s differs from that of %s", all[i].Path, host.Name)
 	}
 	for _, group := range groups {
 		last := group[len(group)-1] // the target of a link has another name on each host
-		if last.Link != "" && standing[last.Path].Standing != putback.Missing {
+		if last.Link != "" && standing[last.Path].Standing != hostfiles.Missing {
 			continue
 		}
 		if slices.ContainsFunc(group, func(f bundle.File) bool { return isLost(standing[f.Path]) }) {
@@ -115,7 +115,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *remote.
 // keepEmptyMemberDown adds the node's own etcd manifest, changed by rekey.RequireData, if the
 // member has no WAL and could otherwise start once the files are back. Where that is not
 // possible, the plan has a warning.
-func keepEmptyMemberDown(ctx context.Context, seen Seen, host *remote.Host, member string, files []bundle.File) ([]bundle.File, error) {
+func keepEmptyMemberDown(ctx context.Context, seen Seen, host *rpc.Host, member string, files []bundle.File) ([]bundle.File, error) {
 	m, _ := seen.Facts.Config.Member(member)
 	isManifest := func(file bundle.File) bool { return file.Path == m.Run.StaticPod }
 	if len(files) == 0 || slices.ContainsFunc(files, isManifest) || !plan.KeepsDown(seen.Facts, seen.Diagnosis, member) {
@@ -128,7 +128,7 @@ func keepEmptyMemberDown(ctx context.Context, seen Seen, host *remote.Host, memb
 	}
 	manifest := own.Files[i]
 	manifest.Modified = time.Time{}
-	if manifest.Data, err = rekey.RequireData(manifest.Data, m); err != nil {
+	if manifest.Data, err = rotate.RequireData(manifest.Data, m); err != nil {
 		return nil, fmt.Errorf("%s: %s: %w", host.Name, manifest.Path, err)
 	}
 	return slices.Insert(files, 0, manifest), nil
@@ -136,4 +136,6 @@ func keepEmptyMemberDown(ctx context.Context, seen Seen, host *remote.Host, memb
 
 // isLost reports whether a file is missing or empty. A kubelet creates an empty file in place
 // of a missing one that a static pod mounts.
-func isLost(s putback.State) bool { return s.Standing == putback.Missing || s.Why == putback.Empty }
+func isLost(s hostfiles.State) bool {
+	return s.Standing == hostfiles.Missing || s.Why == hostfiles.Empty
+}

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/report"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // WriteReports renders the case folder in every form.

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // ErrOver tells that a case must not go on: it was taken back, or its cluster lives without it.
@@ -27,7 +27,7 @@ var ErrOver = errors.New("this case is over")
 
 // Resumable refuses a case that was rolled back, and one whose cluster was brought back
 // without it: its old plan would stop living members and replace their data.
-func (w *Workflow) Resumable(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
+func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
 	if by := rolledBack(ctx, fleet, folder); by != "" {
 		return advise.With(fmt.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` says what the cluster needs now")
 	}
@@ -74,7 +74,7 @@ func rollbackOf(name string) string { return name + "-" + rollback + "-" }
 
 // rolledBack names the case that has rolled one back, as its folder here or a host's mirror
 // tells; empty for none.
-func rolledBack(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder) string {
+func rolledBack(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) string {
 	prefix, parent := rollbackOf(folder.Name()), filepath.Dir(folder.Dir)
 	if here, err := os.ReadDir(parent); err == nil {
 		for _, e := range here {
@@ -100,7 +100,7 @@ func rolledBack(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder
 	return ""
 }
 
-func rolledBackOn(ctx context.Context, h *remote.Host, prefix string) string {
+func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
 	client, err := h.Client(ctx)
 	if err != nil {
 		return ""

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // CaseToResume gives the case that is meant, fetched from a host's mirror where it is not
@@ -36,7 +36,7 @@ func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string,
 
 // CatchUp takes the longest journal of the case that any host keeps: the one at
 // hand may be a mirror that missed the last lines, or nearly all.
-func CatchUp(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) error {
+func CatchUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
 	path := folder.Path(casefile.JournalFile)
 	own, err := casefile.ReadJournal(path)
 	if err != nil {
@@ -57,7 +57,7 @@ func CatchUp(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p
 
 // journalsOf gives the journal that each host keeps of a case, asked at the same
 // time; nil of one that keeps none or cannot be reached: the run itself says so.
-func journalsOf(ctx context.Context, fleet *remote.Fleet, name string, hosts []string) [][]byte {
+func journalsOf(ctx context.Context, fleet *rpc.Fleet, name string, hosts []string) [][]byte {
 	out := make([][]byte, len(hosts))
 	var wg sync.WaitGroup
 	for i, host := range hosts {

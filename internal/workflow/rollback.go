@@ -9,20 +9,20 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/run/action"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // rollback is in the name of a case that rolls another one back.
 const rollback = "rollback"
 
 // PlanRollback makes the plan that takes back what a case has done.
-func (w *Workflow) PlanRollback(ctx context.Context, fleet *remote.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
+func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
 	if err := ownWayBack(ctx, fleet, p); err != nil {
 		return plan.Plan{}, err
 	}
@@ -70,7 +70,7 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *remote.Fleet, folder
 
 // unreached are the hosts that cannot be reached now, with the reason. One that
 // answers and refuses is an error.
-func unreached(ctx context.Context, fleet *remote.Fleet) (map[string]error, error) {
+func unreached(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) {
 	hosts := fleet.Hosts()
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup
@@ -94,7 +94,7 @@ func unreached(ctx context.Context, fleet *remote.Fleet) (map[string]error, erro
 // stillAside demands that everything that is to be put back is there, before
 // the members are stopped for it: a clean-up may have deleted it. What an
 // earlier rollback has put back left its successor beside.
-func stillAside(ctx context.Context, fleet *remote.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
+func stillAside(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
 		if !ok || effects[s.ID] != plan.EffectHad || away[s.Host] != nil {
@@ -122,7 +122,7 @@ func stillAside(ctx context.Context, fleet *remote.Fleet, p plan.Plan, effects m
 
 // logsWhole demands that no log was left half set aside: its member would be started
 // on the other half.
-func logsWhole(ctx context.Context, fleet *remote.Fleet, p plan.Plan, away map[string]error) error {
+func logsWhole(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
 		if !ok || !a.LogFiles || away[s.Host] != nil {
@@ -147,7 +147,7 @@ func logsWhole(ctx context.Context, fleet *remote.Fleet, p plan.Plan, away map[s
 // effectsOf tells which steps of a case have had their effect: what the
 // journal shows as done and, where a start has no end, what the host says. On
 // a host that is away only a step that could not be undone has to be known.
-func effectsOf(ctx context.Context, fleet *remote.Fleet, p plan.Plan, entries []casefile.Entry, away map[string]error) (map[plan.StepID]plan.Effect, error) {
+func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []casefile.Entry, away map[string]error) (map[plan.StepID]plan.Effect, error) {
 	started, effects := map[plan.StepID]bool{}, map[plan.StepID]plan.Effect{}
 	for _, e := range entries {
 		switch e.Event {

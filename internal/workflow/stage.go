@@ -11,26 +11,26 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/replay"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // stage makes the source of a recovery a candidate. A backup or a local file is copied to a
 // member's host, where it is checked like any snapshot; stage then returns its new name.
-func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName string, s Seen, r Recovery) (Seen, cluster.Source, error) {
+func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string, s Seen, r Recovery) (Seen, cluster.Source, error) {
 	source := r.Source
 	if c, ok := s.Diagnosis.Chosen(); ok && source.Kind == "" {
 		source = cluster.ParseSource(c.ID)
 	}
-	var moment replay.Moment
-	if source.Kind == cluster.SourceVault && replay.Names(source.Name) {
+	var moment pitr.Moment
+	if source.Kind == cluster.SourceVault && pitr.Names(source.Name) {
 		var err error
-		if moment, err = replay.Parse(source.Name, time.Now()); err != nil {
+		if moment, err = pitr.Parse(source.Name, time.Now()); err != nil {
 			return s, source, UsageError{err}
 		}
 	}
@@ -65,7 +65,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *remote.Fleet, caseName stri
 
 // checkExists fails if a source names a backup or a local file that does not exist, so that no
 // command to restore it is suggested.
-func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m replay.Moment) error {
+func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.Moment) error {
 	if source.Kind == cluster.SourceFile {
 		if _, err := os.Stat(source.Name); err != nil {
 			return advise.With(fmt.Errorf("read the source: %w", err), "name a snapshot file, or a candidate that `salvor diagnose` lists")
@@ -80,7 +80,7 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	}
 	defer v.Close()
 	want := Choice{Name: source.Name, Any: true}
-	if replay.Names(source.Name) || source.Name == "newest" {
+	if pitr.Names(source.Name) || source.Name == "newest" {
 		want.Name = m.Backup
 	}
 	_, err = w.ChooseBackup(ctx, v, want)
@@ -88,7 +88,7 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 }
 
 // lookWith observes the cluster again, with one more snapshot file to read.
-func (w *Workflow) lookWith(ctx context.Context, fleet *remote.Fleet, before Seen, snapshot cluster.Source) Seen {
+func (w *Workflow) lookWith(ctx context.Context, fleet *rpc.Fleet, before Seen, snapshot cluster.Source) Seen {
 	place := cluster.SnapshotPlace{Host: snapshot.Host, Path: snapshot.Name}
 	if !slices.Contains(fleet.Config.Snapshots, place) {
 		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
@@ -100,8 +100,8 @@ func (w *Workflow) lookWith(ctx context.Context, fleet *remote.Fleet, before See
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, to cluster.Host, caseName string, s *Seen, source cluster.Source, m replay.Moment) (staged cluster.Source, at time.Time, err error) {
-	var content host.Content
+func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, source cluster.Source, m pitr.Moment) (staged cluster.Source, at time.Time, err error) {
+	var content transport.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
 			return staged, at, advise.With(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
@@ -118,7 +118,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, to clust
 		err = w.land(ctx, fleet, to.Name, content, staged.Name, func() {
 			w.tell("it lies in %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
 		})
-	case replay.Names(source.Name):
+	case pitr.Names(source.Name):
 		staged.Name, err = w.bringMoment(ctx, fleet, to, caseName, s, m) // its name has its time
 	default:
 		staged.Name, at, err = w.bring(ctx, fleet, to, caseName, source.Name, *s)
@@ -127,7 +127,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *remote.Fleet, to clust
 }
 
 // fileContent describes a local file for upload, and returns its modification time.
-func fileContent(path string) (c host.Content, modified time.Time, err error) {
+func fileContent(path string) (c transport.Content, modified time.Time, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return c, modified, fmt.Errorf("read the source: %w", err)

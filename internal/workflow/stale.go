@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // changesTold is how many changes a refusal names; briefRun, in seconds, is a run of etcd
@@ -23,7 +23,7 @@ const (
 
 // stale returns the error for a plan that no longer fits the cluster, with a line for each
 // change. command is the one that makes a new plan.
-func stale(was, is Seen, command string, l say.Language) error {
+func stale(was, is Seen, command string, l i18n.Language) error {
 	c := changes{was: was, is: is, lang: l, told: map[string]bool{}}
 	looping := c.restarting()
 	c.appeared(looping)
@@ -31,11 +31,11 @@ func stale(was, is Seen, command string, l say.Language) error {
 	c.data()
 	c.over()
 	if len(c.lines) == 0 {
-		c.add(say.New("changed.now", is.Diagnosis.Summary.In(l)))
+		c.add(i18n.New("changed.now", is.Diagnosis.Summary.In(l)))
 	}
 	if more := len(c.lines) - changesTold; more > 1 {
 		c.lines = c.lines[:changesTold]
-		c.add(say.New("changed.more", more))
+		c.add(i18n.New("changed.more", more))
 	}
 	err := fmt.Errorf("%w\n%s", ErrStale, strings.Join(c.lines, "\n"))
 	next := fmt.Sprintf("`%s` looks again and makes a new plan", command)
@@ -48,13 +48,13 @@ func stale(was, is Seen, command string, l say.Language) error {
 // changes are the differences between two looks, as they are put into words.
 type changes struct {
 	was, is Seen
-	lang    say.Language
+	lang    i18n.Language
 	lines   []string
 	// told are the members of whose change a line tells.
 	told map[string]bool
 }
 
-func (c *changes) add(t say.Text) { c.lines = append(c.lines, "- "+t.In(c.lang)) }
+func (c *changes) add(t i18n.Text) { c.lines = append(c.lines, "- "+t.In(c.lang)) }
 
 // restarting tells of the members whose etcd ends and is started again and again, and
 // gives them: whether such a one is found stopped or running is chance.
@@ -69,7 +69,7 @@ func (c *changes) restarting() (names []string) {
 		if now.Last.OK {
 			exit = strconv.Itoa(now.Last.Value.Exit)
 		}
-		c.add(say.New("changed.restarting", m.Name, now.Restarts, exit))
+		c.add(i18n.New("changed.restarting", m.Name, now.Restarts, exit))
 		c.told[m.Name], names = true, append(names, m.Name)
 	}
 	return names
@@ -104,7 +104,7 @@ func (c *changes) appeared(looping []string) {
 		for _, f := range class {
 			c.told[f.Subject] = true
 		}
-		c.add(say.New("changed.new", class[0].Text.In(c.lang), subjects(class[1:])))
+		c.add(i18n.New("changed.new", class[0].Text.In(c.lang), subjects(class[1:])))
 	}
 }
 
@@ -123,7 +123,7 @@ func (c *changes) members() {
 		became[m.State], c.told[m.Name] = append(became[m.State], m.Name), true
 	}
 	for _, s := range states {
-		c.add(say.New("became."+string(s), strings.Join(became[s], ", ")))
+		c.add(i18n.New("became."+string(s), strings.Join(became[s], ", ")))
 	}
 }
 
@@ -131,15 +131,15 @@ func (c *changes) members() {
 func (c *changes) data() {
 	was, is := c.was.Diagnosis, c.is.Diagnosis
 	if was.ClusterID.OK && is.ClusterID.OK && was.ClusterID.Value != is.ClusterID.Value {
-		c.add(say.New("changed.cluster", was.ClusterID.Value, is.ClusterID.Value))
+		c.add(i18n.New("changed.cluster", was.ClusterID.Value, is.ClusterID.Value))
 	}
 	before, had := was.Chosen()
 	now, has := is.Chosen()
 	switch {
 	case has && now.ID != before.ID:
-		c.add(say.New("changed.source", now.ID))
+		c.add(i18n.New("changed.source", now.ID))
 	case had && !has && !slices.ContainsFunc(is.Candidates, func(o diagnose.Candidate) bool { return o.ID == before.ID }):
-		c.add(say.New("changed.no-source", before.ID))
+		c.add(i18n.New("changed.no-source", before.ID))
 	}
 }
 
@@ -148,7 +148,7 @@ func (c *changes) data() {
 func (c *changes) over() {
 	gone := slices.DeleteFunc(lacking(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f diagnose.Finding) bool { return c.told[f.Subject] })
 	for _, class := range byCode(gone) {
-		c.add(say.New("changed.over", say.New("title."+string(class[0].Code)).In(c.lang), subjects(class)))
+		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)).In(c.lang), subjects(class)))
 	}
 }
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 func seenIn(w *stories.World) Seen {
@@ -16,14 +16,14 @@ func seenIn(w *stories.World) Seen {
 }
 
 // refusalOf is all that is said of a stale plan.
-func refusalOf(t *testing.T, was, is *stories.World, l say.Language) string {
+func refusalOf(t *testing.T, was, is *stories.World, l i18n.Language) string {
 	t.Helper()
 	err := stale(seenIn(was), seenIn(is), "salvor recover", l)
 	var advice interface{ Hint() string }
 	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
 		t.Fatalf("no stale plan with advice: %v", err)
 	}
-	return say.Translate(err.Error()+"\n"+advice.Hint(), l)
+	return i18n.Translate(err.Error()+"\n"+advice.Hint(), l)
 }
 
 // TestWhatChanged: a stale plan names what is different, each thing once.
@@ -36,7 +36,7 @@ func TestWhatChanged(t *testing.T) {
 		{"majority-lost", "two-unreached", "- m2, m3: the state of etcd cannot be seen now", "no longer found"},
 		{"no-space", "healthy", "- no longer found: ", "- now: "},
 	} {
-		if got := refusalOf(t, all[c.was].World, all[c.is].World, say.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+		if got := refusalOf(t, all[c.was].World, all[c.is].World, i18n.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
 			t.Errorf("from %s to %s: want %q and no %q in\n%s", c.was, c.is, c.want, c.not, got)
 		}
 	}
@@ -53,7 +53,7 @@ func TestEveryChangeHasWords(t *testing.T) {
 			if seen[from].Diagnosis.Fingerprint() == is.Diagnosis.Fingerprint() {
 				continue
 			}
-			if got := stale(seen[from], is, "salvor recover", say.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
+			if got := stale(seen[from], is, "salvor recover", i18n.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
 				t.Errorf("from %s to %s: %s", from, to, got)
 			}
 		}
@@ -85,17 +85,17 @@ func TestAMemberThatKeepsRestarting(t *testing.T) {
 		"systemd has given up":     {run("active/running", 0, 0, 0), run("failed/failed", 5, 1, 0.2), false},
 	} {
 		was, is := with(stories.Serving(), c.before), with(stories.Serving().Dead("m2"), c.now)
-		got := refusalOf(t, was, is, say.English)
+		got := refusalOf(t, was, is, i18n.English)
 		if strings.Contains(got, "- m2's etcd keeps restarting") != c.loops || strings.Contains(got, "m2 is not running") == c.loops || strings.Contains(got, "`salvor diagnose`") != c.loops {
 			t.Errorf("%s: want a loop: %v; got\n%s", name, c.loops, got)
 		}
-		if got = refusalOf(t, was, is, say.Chinese); c.loops && (!strings.Contains(got, "m2 的 etcd 在反复重启") || !strings.Contains(got, "说明它为何退出")) {
+		if got = refusalOf(t, was, is, i18n.Chinese); c.loops && (!strings.Contains(got, "m2 的 etcd 在反复重启") || !strings.Contains(got, "说明它为何退出")) {
 			t.Errorf("%s in Chinese: %s", name, got)
 		}
 	}
 	// One that serves has got over it.
 	was, is := with(stories.Serving().Dead("m2"), run("exited", 4, 2, 1)), with(stories.Serving(), run("running", 9, 2, 1))
-	if got := refusalOf(t, was, is, say.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
+	if got := refusalOf(t, was, is, i18n.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
 		t.Errorf("a member that serves again: %s", got)
 	}
 }

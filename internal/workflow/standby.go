@@ -11,16 +11,16 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/replay"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/scratch"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -73,7 +73,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return cmp.Or(err, fmt.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
-	dir, done, err := scratch.Make(string(s.folder), "salvor-next-")
+	dir, done, err := tempdir.Make(string(s.folder), "salvor-next-")
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 	if err != nil || v.Config.Log.Every == 0 {
 		return err
 	}
-	img, replayed, err := s.Replay(ctx, v, newest.Cluster, replay.Moment{}, dir)
+	img, replayed, err := s.Replay(ctx, v, newest.Cluster, pitr.Moment{}, dir)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ type Standing struct {
 	// Serves tells that it has taken over.
 	Serves bool `json:"serves"`
 	// Obstacles keep it from that.
-	Obstacles []say.Text `json:"obstacles,omitempty"`
+	Obstacles []i18n.Text `json:"obstacles,omitempty"`
 
 	// looked tells that the standby has said whose data it has.
 	looked bool
@@ -131,7 +131,7 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 		return out, err
 	}
 	if !s.folder.Whole(out.State) {
-		out.Obstacles = []say.Text{say.New("standby.no-copy")}
+		out.Obstacles = []i18n.Text{i18n.New("standby.no-copy")}
 		return out, nil
 	}
 	fleet, err := s.Fleet(s.Own)
@@ -170,8 +170,8 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 }
 
 // Text says how far behind it is.
-func (s Standing) Text() say.Text {
-	return say.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
+func (s Standing) Text() i18n.Text {
+	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
 func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
@@ -196,7 +196,7 @@ func (s *Standby) Follow(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			told = told || s.notify(ctx, s.First, agent.Event{Event: "standby"}, say.New("standby.unready", err))
+			told = told || s.notify(ctx, s.First, agent.Event{Event: "standby"}, i18n.New("standby.unready", err))
 		case told:
 			told = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:

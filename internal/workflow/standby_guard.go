@@ -9,23 +9,23 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/node"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 // guard disables one machine as soon as it answers, while that is pending.
 func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 	for told := false; pause(ctx, 300*time.Millisecond); {
 		state, _ := s.folder.Read() // Follow tells of it
-		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !outage.Listen(ctx, map[string]string{at: at})[at] {
+		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Listen(ctx, map[string]string{at: at})[at] {
 			continue
 		}
 		if err := s.disable(ctx, h, state); err == nil {
@@ -33,9 +33,9 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 			if told {
 				e, told = critical("fenced-recovery", h.Name), false
 			}
-			s.notify(ctx, s.First, e, say.New("standby.disabled", h.Name))
+			s.notify(ctx, s.First, e, i18n.New("standby.disabled", h.Name))
 		} else if pause(ctx, 2*time.Second) && !told && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
-			told = s.notify(ctx, s.First, critical("fenced", h.Name), say.New("standby.undisabled", h.Name, err))
+			told = s.notify(ctx, s.First, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 
 // stillTheFirsts refuses a machine that was installed anew as a member of the standby's etcd, and one
 // of which that cannot be ruled out: by the standby's members, or else by its own disk.
-func (s *Standby) stillTheFirsts(ctx context.Context, fleet *remote.Fleet, name, id string) error {
+func (s *Standby) stillTheFirsts(ctx context.Context, fleet *rpc.Fleet, name, id string) error {
 	i := slices.IndexFunc(s.First.Members, func(m cluster.Member) bool { return m.Host == name })
 	if i < 0 {
 		return nil
@@ -113,7 +113,7 @@ func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known
 func (s *Standby) GateUnit() (string, error) {
 	state, err := s.folder.Read()
 	if err != nil || state.KubeSystemUID == "" {
-		return "", cmp.Or(err, s.refuse([]say.Text{say.New("standby.no-copy")}))
+		return "", cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.no-copy")}))
 	}
 	g := standby.Gate{KubeSystemUID: state.KubeSystemUID}
 	for _, n := range s.Own.APIServers() {

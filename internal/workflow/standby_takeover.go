@@ -11,17 +11,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/outage"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run/action"
-	"github.com/salvor-project/salvor/internal/say"
-	"github.com/salvor-project/salvor/internal/standby"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 // Ready refuses a takeover before anything is fenced for it: for an obstacle of Standing, a
@@ -30,7 +30,7 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	s.tryRefresh(ctx)
 	now, err := s.Standing(ctx)
 	if now.Serves {
-		now.Obstacles = append(now.Obstacles, say.New("standby.serves"))
+		now.Obstacles = append(now.Obstacles, i18n.New("standby.serves"))
 	}
 	if err != nil || len(now.Obstacles) > 0 {
 		return now, cmp.Or(err, s.refuse(now.Obstacles))
@@ -52,7 +52,7 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 			continue
 		}
 		if pool, err := poolOn(ctx, h, fleet.Config); err != nil || pool.Refused != "" {
-			return now, cmp.Or(err, s.refuse([]say.Text{say.New("standby.haproxy", h.Name, pool.Refused)}))
+			return now, cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.haproxy", h.Name, pool.Refused)}))
 		}
 	}
 	return now, nil
@@ -61,7 +61,7 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 // tryRefresh does without the vault, which may have gone with the first one.
 func (s *Standby) tryRefresh(ctx context.Context) {
 	if err := s.Refresh(ctx); err != nil {
-		s.tell("%s", say.New("standby.unrefreshed", err).In(s.Lang))
+		s.tell("%s", i18n.New("standby.unrefreshed", err).In(s.Lang))
 	}
 }
 
@@ -88,21 +88,21 @@ func (s *Standby) Joined() cluster.Config {
 }
 
 // PlanFence makes the first plan of a takeover, for the fleet of First; off are the machines that it cannot disable.
-func (s *Standby) PlanFence(ctx context.Context, fleet *remote.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
+func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
 	cfg, answering, hooks := s.First, livesOf(ctx, fleet), map[string]action.RunHook{}
-	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.Own().Name), []say.Text{now.Text(), say.New("warning.takeover")}
+	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.Own().Name), []i18n.Text{now.Text(), i18n.New("warning.takeover")}
 	var up []string
 	for _, h := range cfg.ControlPlanes().Hosts {
 		ports := portsOf(cfg, h)
 		switch {
 		case answering[h.Name].Boot != "":
-			up, notes = append(up, h.Name), append(notes, say.New("warning.first-answers", h.Name, s.Own.Standby.Of))
+			up, notes = append(up, h.Name), append(notes, i18n.New("warning.first-answers", h.Name, s.Own.Standby.Of))
 			continue
-		case h.Gone && len(outage.Listen(ctx, ports)) > 0:
-			return p, nil, s.refuse([]say.Text{say.New("standby.not-gone", h.Name)})
+		case h.Gone && len(nodehealth.Listen(ctx, ports)) > 0:
+			return p, nil, s.refuse([]i18n.Text{i18n.New("standby.not-gone", h.Name)})
 		case h.Gone:
 		case len(cfg.Hooks.Fence) == 0 || hookHost == "":
-			return p, nil, s.refuse([]say.Text{say.New("standby.silent", h.Name)})
+			return p, nil, s.refuse([]i18n.Text{i18n.New("standby.silent", h.Name)})
 		default:
 			command, err := hookFor(cfg, h, cfg.Hooks.Fence)
 			if err != nil {
@@ -150,14 +150,14 @@ func (s *Standby) MarkRestoring(caseName string) error {
 }
 
 // PlanTakeover makes the second plan, for the fleet of Joined.
-func (s *Standby) PlanTakeover(ctx context.Context, fleet *remote.Fleet, caseName string) (plan.Plan, error) {
+func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
 	s.tryRefresh(ctx) // what was shipped until the fence
 	have, err := s.folder.Read()
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	if is, err := backup.Identity(ctx, fleet); err != nil || is.KubeSystemUID == have.KubeSystemUID { // now under the locks
-		return plan.Plan{}, cmp.Or(err, s.refuse([]say.Text{say.New("standby.serves")}))
+		return plan.Plan{}, cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.serves")}))
 	}
 	pools, err := Pools(ctx, fleet)
 	if err != nil {
@@ -165,7 +165,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *remote.Fleet, caseNam
 	}
 	to, _ := s.Own.Host(s.Own.Members[0].Host)
 	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(have.At))
-	content := host.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.folder.Copy(have)) }}
+	content := transport.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.folder.Copy(have)) }}
 	if err := s.land(ctx, fleet, to.Name, content, path, func() {}); err != nil {
 		return plan.Plan{}, err
 	}
@@ -189,7 +189,7 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 	case !now.looked:
 		return plan.Plan{}, s.refuse(now.Obstacles)
 	case now.Serves:
-		return plan.Plan{}, advise.With(s.refuse([]say.Text{say.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
+		return plan.Plan{}, advise.With(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
 	}
 	return plan.Unfence(s.First, caseName)
 }

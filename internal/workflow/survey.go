@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/remote"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
 // SurveyBudget is how long a machine may take to be reached and to tell what is
@@ -39,7 +39,7 @@ func (w *Workflow) surveyAll(ctx context.Context, hosts []cluster.Host, o config
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, SurveyBudget)
 			defer cancel()
-			machine := remote.New(h, t, w.Version)
+			machine := rpc.New(h, t, w.Version)
 			defer machine.Close()
 			out[i].Found, out[i].Err = machine.Survey(ctx, o)
 		})

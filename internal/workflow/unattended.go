@@ -4,21 +4,21 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
 // unattended runs a case that salvor.yaml has approved in advance. The folder is empty if
 // no plan was made.
-func (w *Workflow) unattended(ctx context.Context, fleet *remote.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Folder, error) {
+func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Folder, error) {
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
 		Approve: func(_ context.Context, p plan.Plan) (string, error) {
-			w.log("%s: %s, %s", filepath.Join(w.Cases, p.Case), say.Count(len(p.Steps), "step"), approval)
+			w.log("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Count(len(p.Steps), "step"), approval)
 			for _, warning := range p.Warnings {
 				w.log("%s", cluster.PrintableLine(warning.In(w.Lang)))
 			}

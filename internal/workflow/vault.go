@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/advise"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // OpenVault opens the vault of a configuration.

@@ -4,17 +4,17 @@ import (
 	"context"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/verify"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/verify"
 )
 
 // VerifyLiving holds a cluster against its configuration alone. It looks twice: members are
 // asked one after the other while writes go on, so only a later look can tell whether any is
 // behind what was seen before.
-func VerifyLiving(ctx context.Context, fleet *remote.Fleet) casefile.Verdict {
+func VerifyLiving(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
 	before := Observe(ctx, fleet, DefaultBudget, observe.HashNone).Diagnosis
 	expect := plan.Expect{ClusterID: before.ClusterID.Value, MinRevision: before.HighestRevision.Value}
 	for _, m := range fleet.Config.Members {

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/quarantine"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/volumes"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
 // PlanRebind makes the plan that puts a claim on another disk.
-func (w *Workflow) PlanRebind(ctx context.Context, fleet *remote.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
 	in, h, err := w.living(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
@@ -47,7 +47,7 @@ func held(in *inventory.Inventory, waves ...quarantine.Wave) error {
 }
 
 // PlanVelero makes the plan by which Velero restores namespaces.
-func (w *Workflow) PlanVelero(ctx context.Context, fleet *remote.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanVelero(ctx context.Context, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
 	in, h, err := w.living(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err

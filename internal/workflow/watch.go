@@ -12,16 +12,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/agent"
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/metrics"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/say"
 )
 
 // watcher diagnoses again and again for an agent.
@@ -69,7 +69,7 @@ func (w *agentWork) watch(ctx context.Context, folder string) (text func() strin
 	return func() string { s, _ := x.text.Load().(string); return s }, func() { cancel(); wg.Wait() }, nil
 }
 
-func (x *watcher) run(ctx context.Context, fleet *remote.Fleet) {
+func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	var certificates string
 	var read time.Time
 	var seen Seen
@@ -131,7 +131,7 @@ func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
 			continue
 		}
 		if delete(x.fresh, key); d.Judged(f.Code) {
-			x.send(ctx, "finding-recovery", key, f, say.New("verify.over", key))
+			x.send(ctx, "finding-recovery", key, f, i18n.New("verify.over", key))
 		}
 	}
 	x.before = now
@@ -139,7 +139,7 @@ func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
 
 func findingKey(f diagnose.Finding) string { return string(f.Code) + " " + f.Subject }
 
-func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Finding, text say.Text) {
+func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Finding, text i18n.Text) {
 	e := agent.Event{Event: event, Subject: key, Severity: string(f.Severity)}
 	if !x.notify(ctx, x.cfg, e, text) {
 		x.failed = time.Now()

@@ -10,14 +10,14 @@ import (
 	"os/user"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/observe"
-	"github.com/salvor-project/salvor/internal/plan"
-	"github.com/salvor-project/salvor/internal/remote"
-	"github.com/salvor-project/salvor/internal/report"
-	"github.com/salvor-project/salvor/internal/run"
-	"github.com/salvor-project/salvor/internal/say"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // Errors by which a caller decides.
@@ -45,14 +45,14 @@ type Workflow struct {
 	Cases string
 	// Config reads salvor.yaml, Transport gives the way to a machine.
 	Config    func() (cluster.Config, error)
-	Transport func(cluster.Host) (host.Transport, error)
+	Transport func(cluster.Host) (transport.Transport, error)
 	// Version names this build.
 	Version string
 	// Budget is how long a look may take, Hashes whether members are asked for hashes.
 	Budget time.Duration
 	Hashes observe.Hashes
 	// Lang is the language of errors, Reports how reports are written into a case.
-	Lang    say.Language
+	Lang    i18n.Language
 	Reports report.Options
 	// Tell gets a line about what takes time and what was passed over.
 	Tell func(line string, args ...any)
@@ -78,8 +78,8 @@ type Workflow struct {
 }
 
 // Fleet prepares the machines of a configuration.
-func (w *Workflow) Fleet(cfg cluster.Config) (*remote.Fleet, error) {
-	return remote.NewFleet(cfg, w.Version, w.Transport)
+func (w *Workflow) Fleet(cfg cluster.Config) (*rpc.Fleet, error) {
+	return rpc.NewFleet(cfg, w.Version, w.Transport)
 }
 
 // Operator names who works here: the person behind sudo too.

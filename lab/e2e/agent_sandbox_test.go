@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // TestAgentSandbox runs a watching agent from the shipped unit on cp-1, and from the shipped

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // TestAllWiped: all data dirs are deleted and nothing is stopped, so an empty cluster starts.

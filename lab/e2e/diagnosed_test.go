@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/observe"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/captured"

@@ -3,7 +3,7 @@ package e2e
 import (
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // machineFaults are those of machines and of the Kubernetes on them.

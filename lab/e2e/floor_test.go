@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
 // span is when a step of a recovery ran.

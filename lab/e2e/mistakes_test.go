@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/machine"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/lab/layout"
 	"github.com/salvor-project/salvor/lab/machine"

@@ -15,8 +15,8 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"

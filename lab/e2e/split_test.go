@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/casefile"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
 // caseDir is the newest case of the operator.

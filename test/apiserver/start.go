@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/pki"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"

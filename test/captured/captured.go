@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // dirEnv names the folder into which fixtures are written.

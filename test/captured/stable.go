@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cluster"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // at is when every fixture was observed.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/loopback"
+	"github.com/salvor-project/salvor/internal/demo/loopback"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

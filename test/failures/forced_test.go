@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
-	"github.com/salvor-project/salvor/internal/plan"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // TestForcedAlone starts one member with --force-new-cluster: it lacks the last write that

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // TestIntegrationLists: what a list of members says and the configuration does not.

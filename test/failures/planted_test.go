@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // TestRenamedInTheDataDir: a db and a log that were renamed where they lay are named, and

@@ -46,7 +46,7 @@ type stage struct {
 }
 
 // subjects is the folder with the big snapshot, made by go run
-// ./internal/datadir/bench; the test works beside it, on the same disk.
+// ./test/bench/datadir; the test works beside it, on the same disk.
 func subjects(t testing.TB) string {
 	dir := os.Getenv("SALVOR_BENCH")
 	if dir == "" {

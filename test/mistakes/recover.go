@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

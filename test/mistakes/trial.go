@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/ports"
 )

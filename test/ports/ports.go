@@ -4,7 +4,7 @@ package ports
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/loopback"
+	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
 // Free gives a port of the loopback interface on which nothing listens now, and

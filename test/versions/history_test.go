@@ -7,8 +7,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/history"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/repair/deletions"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -42,7 +42,7 @@ func TestIntegrationHistory(t *testing.T) {
 			cfg := cluster.Config{Members: []cluster.Member{{Name: s.name, ClientURLs: []string{s.client}}}}
 			found := 0
 			for next := int64(1); next > 0; {
-				p, err := history.Read(ctx, cfg, s.name, next)
+				p, err := deletions.Read(ctx, cfg, s.name, next)
 				if err != nil {
 					t.Fatal(err)
 				}

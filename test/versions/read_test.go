@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cluster"
-	"github.com/salvor-project/salvor/internal/datadir"
-	"github.com/salvor-project/salvor/internal/node"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/test/etcds"
 )
 

@@ -40,10 +40,10 @@ type subject struct {
 // guarded is the code that protects data: what `make mutants` looks at by itself.
 func guarded() []subject {
 	return []subject{
-		{dir: "internal/plan"}, {dir: "internal/diagnose"}, {dir: "internal/verify"}, {dir: "internal/run"},
-		{dir: "internal/run/action", long: true}, {dir: "internal/run/internal/operate"},
+		{dir: "internal/engine/plan"}, {dir: "internal/engine/diagnose"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
+		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
 		{dir: "internal/vault/policy"}, {dir: "internal/vault"},
-		{dir: "internal/datadir", files: []string{"salvage.go", "received.go"}},
+		{dir: "internal/etcd/datadir", files: []string{"salvage.go", "received.go"}},
 	}
 }
 
@@ -115,7 +115,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		}
 	}
 	if len(list) == 0 {
-		fmt.Fprintln(out, "no package that protects data was changed; PKGS=./internal/plan tries one")
+		fmt.Fprintln(out, "no package that protects data was changed; PKGS=./internal/engine/plan tries one")
 	}
 	if len(low) > 0 {
 		return fmt.Errorf("the tests of %s notice too little: write what is missing, or name a change that makes no difference in %s",

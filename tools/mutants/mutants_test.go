@@ -120,7 +120,7 @@ func TestAChangeComesFirst(t *testing.T) {
 // touches; of datadir only the files that salvage.
 func TestWhichPackages(t *testing.T) {
 	line := map[int]bool{1: true}
-	changed := map[string]map[int]bool{"internal/plan/build.go": line, "internal/run/run_test.go": line, "internal/datadir/page.go": line, "cmd/salvor/main.go": line}
+	changed := map[string]map[int]bool{"internal/engine/plan/build.go": line, "internal/engine/run/run_test.go": line, "internal/etcd/datadir/page.go": line, "cmd/salvor/main.go": line}
 	names := func(list []subject) string {
 		var out []string
 		for _, s := range list {
@@ -128,15 +128,15 @@ func TestWhichPackages(t *testing.T) {
 		}
 		return strings.Join(out, " ")
 	}
-	if got := names(chosen(nil, changed)); got != "internal/plan" {
+	if got := names(chosen(nil, changed)); got != "internal/engine/plan" {
 		t.Errorf("got %q", got)
 	}
-	changed["internal/datadir/salvage.go"] = line
-	if got := names(chosen(nil, changed)); got != "internal/plan internal/datadir" {
+	changed["internal/etcd/datadir/salvage.go"] = line
+	if got := names(chosen(nil, changed)); got != "internal/engine/plan internal/etcd/datadir" {
 		t.Errorf("got %q", got)
 	}
-	asked := chosen([]string{"./internal/datadir/", "internal/kube"}, changed)
-	if names(asked) != "internal/datadir internal/kube" || !asked[0].has("internal/datadir/salvage.go") || asked[0].has("internal/datadir/page.go") || !asked[1].has("internal/kube/key.go") {
+	asked := chosen([]string{"./internal/etcd/datadir/", "internal/kube"}, changed)
+	if names(asked) != "internal/etcd/datadir internal/kube" || !asked[0].has("internal/etcd/datadir/salvage.go") || asked[0].has("internal/etcd/datadir/page.go") || !asked[1].has("internal/kube/key.go") {
 		t.Errorf("got %+v", asked)
 	}
 }

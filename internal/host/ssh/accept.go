@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"github.com/salvor-project/salvor/internal/durable"
+	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
 // Accept makes the host keys known that are not known yet, of the machine and

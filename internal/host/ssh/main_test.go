@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/host"
-	"github.com/salvor-project/salvor/internal/host/hosttest"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
 )
 
 // TestMain makes the test binary the salvor that is placed on the machines.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "host" {
-		if err := hosttest.Command().Main(context.Background(), os.Args[1:]); err != nil {
+		if err := transporttest.Command().Main(context.Background(), os.Args[1:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -52,9 +52,9 @@ func machine(t *testing.T, o Options) *Transport {
 }
 
 // dial connects to a machine's salvor.
-func dial(t *testing.T, m *Transport, dir string) *host.Client {
+func dial(t *testing.T, m *Transport, dir string) *transport.Client {
 	t.Helper()
-	c, err := host.Dial(t.Context(), m, host.DialOptions{Version: hosttest.Version, StateDir: dir})
+	c, err := transport.Dial(t.Context(), m, transport.DialOptions{Version: transporttest.Version, StateDir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestConformance(t *testing.T) {
 	o.Limits.Linger = time.Minute
 	m := machine(t, o)
 	dial(t, m, t.TempDir())
-	hosttest.Run(t, func(*testing.T) host.Transport { return m })
+	transporttest.Run(t, func(*testing.T) transport.Transport { return m })
 	if n := m.Stats().Connections; n != 1 {
 		t.Errorf("%d connections, want one for all sessions", n)
 	}

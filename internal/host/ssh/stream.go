@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // stream is one session. Two goroutines carry its bytes, so that Close frees
@@ -26,8 +26,8 @@ type stream struct {
 	session *ssh.Session
 	in      *io.PipeWriter
 	out     *io.PipeReader
-	tail    host.Tail // standard error
-	noise   host.Tail // what came before the launcher's word
+	tail    transport.Tail // standard error
+	noise   transport.Tail // what came before the launcher's word
 	pid     atomic.Int64
 	done    chan struct{}
 	err     error // written before done is closed
@@ -211,7 +211,7 @@ func (s *stream) Close() error {
 	s.once.Do(func() {
 		_ = s.in.CloseWithError(io.ErrClosedPipe)
 		_ = s.out.CloseWithError(io.ErrClosedPipe)
-		grace := orDefault(s.opts.Limits.Grace, host.DefaultGrace)
+		grace := orDefault(s.opts.Limits.Grace, transport.DefaultGrace)
 		select {
 		case <-s.done:
 		case <-time.After(grace):

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/host"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // Transport is one machine, reached over SSH. It is safe for use by many
@@ -33,7 +33,7 @@ type use struct {
 	path     string // of the binary, once it was verified on this connection
 }
 
-var _ host.Transport = (*Transport)(nil)
+var _ transport.Transport = (*Transport)(nil)
 
 // New prepares a machine; nothing is dialled yet.
 func New(o Options) (*Transport, error) {
@@ -54,7 +54,7 @@ func (t *Transport) String() string { return t.opts.Name }
 
 // Start runs salvor there, after it has connected and placed the binary where
 // that is still to be done. ctx bounds that too.
-func (t *Transport) Start(ctx context.Context, args ...string) (host.Stream, error) {
+func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
 	for first := true; ; first = false {
 		c, path, err := t.ready(ctx)
 		if err != nil {

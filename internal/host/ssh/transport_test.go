@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"github.com/salvor-project/salvor/internal/host"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -99,7 +99,7 @@ func TestSilentMachineIsFoundDead(t *testing.T) {
 	}
 	s.Freeze(t)
 	err := c.Call(t.Context(), "echo", nil, nil, nil)
-	wants(t, "a call to a frozen machine", err, host.ErrDisconnected, "fell silent")
+	wants(t, "a call to a frozen machine", err, transport.ErrDisconnected, "fell silent")
 	if !errors.Is(err, ErrDead) {
 		t.Errorf("%v is not ErrDead", err)
 	}
@@ -116,19 +116,19 @@ func TestCutInTheMiddleOfACall(t *testing.T) {
 	m := machine(t, to(s, t.TempDir()))
 	dir := t.TempDir()
 	c := dial(t, m, dir)
-	if err := c.Lock(t.Context(), host.NewOwner("one")); err != nil {
+	if err := c.Lock(t.Context(), transport.NewOwner("one")); err != nil {
 		t.Fatal(err)
 	}
 	block := map[string]any{"Stopped": dir + "/stopped", "Linger": 0}
-	err := c.Call(t.Context(), "block", block, nil, func(host.Progress) { s.KillSessions(t) })
-	wants(t, "a call whose connection is cut", err, host.ErrDisconnected)
+	err := c.Call(t.Context(), "block", block, nil, func(transport.Progress) { s.KillSessions(t) })
+	wants(t, "a call whose connection is cut", err, transport.ErrDisconnected)
 	if err := c.Close(); err != nil {
 		t.Errorf("close after the break: %v", err)
 	}
 	next := dial(t, m, dir)
 	// The far side has stopped its work and freed the lock by itself.
 	for last := range wait.Attempts() {
-		err := next.Lock(t.Context(), host.NewOwner("two"))
+		err := next.Lock(t.Context(), transport.NewOwner("two"))
 		if err == nil {
 			break
 		}
@@ -156,18 +156,18 @@ func TestBulkTransferResumesAfterACut(t *testing.T) {
 		t.Fatal(err)
 	}
 	cut := false
-	err := c.Put(t.Context(), dir+"/src", dir+"/dst", func(p host.Progress) {
+	err := c.Put(t.Context(), dir+"/src", dir+"/dst", func(p transport.Progress) {
 		if p.Done > size/2 && !cut {
 			cut = true
 			s.KillSessions(t)
 		}
 	})
-	wants(t, "a transfer that is cut", err, host.ErrDisconnected)
+	wants(t, "a transfer that is cut", err, transport.ErrDisconnected)
 	if _, err := os.Stat(dir + "/dst"); err == nil {
 		t.Fatal("a half file stands under its final name")
 	}
 	first := int64(-1)
-	err = dial(t, m, dir).Put(t.Context(), dir+"/src", dir+"/dst", func(p host.Progress) {
+	err = dial(t, m, dir).Put(t.Context(), dir+"/src", dir+"/dst", func(p transport.Progress) {
 		if first < 0 && p.Done > 0 {
 			first = p.Done
 		}

@@ -10,7 +10,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Webhooks is a configuration of admission webhooks.

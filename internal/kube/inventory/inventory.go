@@ -17,9 +17,9 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/salvor-project/salvor/internal/edit"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Meta is what is kept of every object.

@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/salvor-project/salvor/internal/edit"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Claim is a persistent volume claim.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 )
 
 // Format is the version of blocks. Readers refuse a higher one.
@@ -82,7 +82,7 @@ type block struct {
 
 // encode completes a header and writes the block: the length of the signed header in
 // four bytes, big-endian, the signed header, the sealed entries.
-func encode(h *Header, entries []Entry, sealer *seal.Sealer, signer ed25519.PrivateKey) ([]byte, error) {
+func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.PrivateKey) ([]byte, error) {
 	size := 0
 	for _, e := range entries {
 		size += len(e.Data) + 16
@@ -128,7 +128,7 @@ func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err er
 }
 
 // open gives a block's entries.
-func (k block) open(o *seal.Opener) ([]Entry, error) {
+func (k block) open(o *crypt.Opener) ([]Entry, error) {
 	plain, err := o.Open(k.sealed, k.Encrypted, k.Key)
 	if err != nil {
 		return nil, fmt.Errorf("open the log's entries %d to %d: %w", k.First, k.Last, err)

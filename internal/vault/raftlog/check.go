@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -43,7 +43,7 @@ type Keys struct {
 	// none pass, because older agents did not record them.
 	Recipients []string
 	// Opener, if set, must decrypt every block.
-	Opener *seal.Opener
+	Opener *crypt.Opener
 }
 
 // check returns the fault of a block, if it has one.
@@ -59,7 +59,7 @@ func (keys Keys) check(k block) (Fault, bool) {
 		return f, false
 	}
 	_, err := k.open(keys.Opener)
-	if errors.Is(err, seal.ErrKey) {
+	if errors.Is(err, crypt.ErrKey) {
 		f.Why = "they are encrypted for another key"
 	} else if err != nil {
 		f.Why = err.Error()

@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -81,7 +81,7 @@ func (failingReads) Get(context.Context, string, int64, int64) (io.ReadCloser, e
 func TestCheck(t *testing.T) {
 	sealFor := func(s shelf, fingerprint string) {
 		other := must(age.GenerateX25519Identity())
-		s.Sealer = must(seal.NewSealer([]seal.Recipient{{Recipient: other.Recipient(), Fingerprint: fingerprint}}))
+		s.Sealer = must(crypt.NewSealer([]crypt.Recipient{{Recipient: other.Recipient(), Fingerprint: fingerprint}}))
 	}
 	for name, c := range map[string]struct {
 		change func(s shelf, merged string, keys *Keys)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -100,7 +100,7 @@ var ErrChain = errors.New("the log's segments do not fit together")
 
 // Read visits the entries of a span block by block, each once and in order. An error
 // of visit ends it and is returned as it is.
-func (r *Reader) Read(ctx context.Context, o *seal.Opener, s Span, visit func(Header, []Entry) error) error {
+func (r *Reader) Read(ctx context.Context, o *crypt.Opener, s Span, visit func(Header, []Entry) error) error {
 	sum := "" // of the entry before s.First
 	for s.First <= s.Last {
 		blocks, err := r.blocks(ctx, s.First)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/seal"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -34,7 +34,7 @@ type Store struct {
 	Prepared func(context.Context, target.Target) error
 	// Signer and Sealer are needed to write.
 	Signer ed25519.PrivateKey
-	Sealer *seal.Sealer
+	Sealer *crypt.Sealer
 	// LockFor is how long merged segments are locked where a target can.
 	LockFor time.Duration
 

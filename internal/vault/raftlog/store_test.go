@@ -19,9 +19,9 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/s3"
-	"github.com/salvor-project/salvor/internal/vault/seal"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
 )
@@ -39,14 +39,14 @@ type shelf struct {
 	*Store
 	t      *testing.T
 	dirs   []string
-	opener *seal.Opener
+	opener *crypt.Opener
 }
 
 func newShelf(t *testing.T, folders int) shelf {
 	id, key := must(age.GenerateX25519Identity()), ed25519.NewKeyFromSeed(make([]byte, 32))
-	s := shelf{t: t, opener: must(seal.NewOpener([]age.Identity{id})), Store: &Store{Cluster: "prod", Signer: key,
+	s := shelf{t: t, opener: must(crypt.NewOpener([]age.Identity{id})), Store: &Store{Cluster: "prod", Signer: key,
 		Trusted: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}, Prepared: func(context.Context, target.Target) error { return nil },
-		Sealer: must(seal.NewSealer([]seal.Recipient{{Recipient: id.Recipient()}}))}}
+		Sealer: must(crypt.NewSealer([]crypt.Recipient{{Recipient: id.Recipient()}}))}}
 	for i := range folders {
 		s.dirs = append(s.dirs, t.TempDir())
 		s.Targets = append(s.Targets, must(dir.New(fmt.Sprint("disk", i), s.dirs[i], target.Properties{})))
@@ -189,12 +189,12 @@ func TestMerge(t *testing.T) {
 func TestPassphraseIsUsedOnce(t *testing.T) {
 	s, r := newShelf(t, 1), must(age.NewScryptRecipient("open sesame"))
 	r.SetWorkFactor(10)
-	s.Sealer = must(seal.NewSealer([]seal.Recipient{{Recipient: r}}))
+	s.Sealer = must(crypt.NewSealer([]crypt.Recipient{{Recipient: r}}))
 	s.ship(0, "secret", 1, 2, 4)
-	if err := s.read(s.list(), 1, 4); !errors.Is(err, seal.ErrKey) || len(s.Sealer.Key) == 0 {
+	if err := s.read(s.list(), 1, 4); !errors.Is(err, crypt.ErrKey) || len(s.Sealer.Key) == 0 {
 		t.Errorf("with another key: %v", err)
 	}
-	s.opener = must(seal.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
+	s.opener = must(crypt.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
 	must(0, s.read(s.list(), 1, 4))
 }
 
@@ -238,7 +238,7 @@ func TestBucketWithLocks(t *testing.T) {
 
 func FuzzBlocks(f *testing.F) {
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
-	f.Add(must(encode(&Header{Marks: []Mark{{}}}, []Entry{entry("a", 1)}, must(seal.NewSealer(nil)), key)))
+	f.Add(must(encode(&Header{Marks: []Mark{{}}}, []Entry{entry("a", 1)}, must(crypt.NewSealer(nil)), key)))
 	f.Add(entry("a", 1).appendTo(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		parseEntries(b, 1)
@@ -252,7 +252,7 @@ func FuzzBlocks(f *testing.F) {
 func TestFormat1(t *testing.T) {
 	s := newShelf(t, 1)
 	must(0, os.CopyFS(s.dirs[0], os.DirFS("testdata/format1")))
-	s.opener = must(seal.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
+	s.opener = must(crypt.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
 	s.holds("1:1-4 0:5-6")
 	must(0, s.read(s.list(), 1, 6))
 }

@@ -1,0 +1,115 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// token has the copy accept one that production has signed: just now, or else for a Secret.
+func (p *plane) token(ctx context.Context) error {
+	if p.Token != "" {
+		return p.review(ctx, edit.Object{"token": p.Token, "audiences": []string{Audience}})
+	}
+	secrets, err := p.api.List(ctx, "/api/v1/secrets?fieldSelector=type="+kube.ServiceAccountToken)
+	for _, s := range secrets { // some may have been revoked
+		if token, _ := base64.StdEncoding.DecodeString(edit.Text(s, "data", "token")); len(token) > 0 {
+			if err = p.review(ctx, edit.Object{"token": string(token)}); err == nil {
+				return nil
+			}
+		}
+	}
+	return cmp.Or(err, errSkipped)
+}
+
+func (p *plane) review(ctx context.Context, spec edit.Object) error {
+	var answer struct {
+		Status struct {
+			Authenticated bool
+			Error         string
+		}
+	}
+	_, err := p.api.Do(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", edit.Object{"spec": spec}, &answer)
+	if err == nil && !answer.Status.Authenticated {
+		return errors.New("the copy refuses a token of production: " + answer.Status.Error)
+	}
+	return err
+}
+
+// pod has one bound to a node of the backup. No kubelet runs it.
+func (p *plane) pod(ctx context.Context) error {
+	const pods = "/api/v1/namespaces/kube-system/pods"
+	var made edit.Object
+	if _, err := p.api.Do(ctx, http.MethodPost, pods, json.RawMessage(`{"metadata": {"generateName": "salvor-drill-"}, "spec": {
+		"priorityClassName": "system-node-critical", "tolerations": [{"operator": "Exists"}], "containers": [{"name": "none", "image": "none"}]}}`), &made); err != nil {
+		return err
+	}
+	path := pods + "/" + edit.Text(made, "metadata", "name")
+	return until(ctx, func() error {
+		o, _, err := p.api.Object(ctx, path)
+		if edit.Text(o, "spec", "nodeName") == "" {
+			return cmp.Or(err, errors.New("it has no node: "+edit.Text(o, "status", "conditions", "type=PodScheduled", "message")))
+		}
+		_, err = p.api.Do(ctx, http.MethodDelete, path+"?gracePeriodSeconds=0", nil, nil)
+		return err
+	})
+}
+
+// count has the API server decrypt and decode every object. Custom resources are asked for in
+// the version in which they are stored, which spares their webhooks.
+func (p *plane) count(ctx context.Context) error {
+	paths, converted, err := p.collections(ctx)
+	p.Objects = map[string]int{}
+	for _, kind := range slices.Sorted(maps.Keys(paths)) {
+		n, failed := p.api.ReadAll(ctx, paths[kind])
+		switch p.Objects[kind] = n; {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case failed != nil && converted[kind] && strings.Contains(failed.Error(), "conversion webhook"):
+			p.Objects[kind] = -1
+		default:
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// collections gives the path of each kind that lies in etcd, and which have a conversion webhook.
+func (p *plane) collections(ctx context.Context) (paths map[string]string, converted map[string]bool, err error) {
+	paths, converted = map[string]string{}, map[string]bool{}
+	services, err := p.api.List(ctx, "/apis/apiregistration.k8s.io/v1/apiservices")
+	for _, s := range services {
+		if edit.Get(s, "spec", "service") != nil {
+			continue // another server's
+		}
+		group := edit.Text(s, "spec", "group")
+		root := strings.Replace("/apis/"+group+"/"+edit.Text(s, "spec", "version"), "/apis//", "/api/", 1)
+		served, failed := p.api.Served(ctx, root)
+		err = errors.Join(err, failed)
+		for _, r := range served {
+			if slices.Contains(r.Verbs, "watch") && group != "events.k8s.io" {
+				paths[strings.TrimSuffix(r.Name+"."+group, ".")] = root + "/" + r.Name
+			}
+		}
+	}
+	definitions, failed := p.api.List(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
+	for _, d := range definitions {
+		kind := edit.Text(d, "metadata", "name")
+		converted[kind] = edit.Text(d, "spec", "conversion", "strategy") == "Webhook"
+		for _, v := range edit.List(d, "spec", "versions") {
+			if edit.Get(v, "storage") == true && edit.Get(v, "served") == true && paths[kind] != "" {
+				paths[kind] = "/apis/" + edit.Text(d, "spec", "group") + "/" + edit.Text(v, "name") + "/" + edit.Text(d, "spec", "names", "plural")
+			}
+		}
+	}
+	return paths, converted, errors.Join(err, failed)
+}

@@ -1,0 +1,43 @@
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// Flags gives what of the command line of a backup's API server decides how data and tokens
+// are read, and writes the keys that it names into dir. All other flags lead outside.
+func Flags(c bundle.Command, dir string) (out []string, err error) {
+	for i, word := range c.Argv {
+		name, value, has := cmdline.Flag(word)
+		if !has && i+1 < len(c.Argv) {
+			value = c.Argv[i+1]
+		}
+		switch name {
+		case "service-account-key-file", "service-account-signing-key-file", "encryption-provider-config":
+			data := c.File(value)
+			if data == nil {
+				return nil, fmt.Errorf("the backup lacks %s, which --%s names", value, name)
+			}
+			// A plugin's socket is a file, which no network namespace hides.
+			if e, err := kube.ReadEncryption(data); err == nil && slices.ContainsFunc(e.Names, func(n string) bool { return strings.HasPrefix(n, "kms/") }) {
+				return nil, errors.New("the data is encrypted through a KMS plugin, which a drill must not call; `salvor vault prove` goes as far as etcd")
+			}
+			value = filepath.Join(dir, fmt.Sprint(name, "-", i))
+			err = errors.Join(err, os.WriteFile(value, data, 0o600))
+		case "service-account-issuer", "api-audiences", "etcd-prefix", "service-cluster-ip-range", "runtime-config", "feature-gates", "emulated-version":
+		default:
+			continue
+		}
+		out = append(out, "--"+name+"="+value)
+	}
+	return out, err
+}

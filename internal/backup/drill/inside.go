@@ -1,0 +1,169 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// plane is the throwaway control plane.
+type plane struct {
+	Orders
+	Record
+	etcd     string
+	api      *kube.Client
+	programs sync.WaitGroup
+	memory   atomic.Int64
+	// end gives up, as when a program has died.
+	end context.CancelCauseFunc
+}
+
+// The programs are open files of the process, in the order of Programs.
+const (
+	apiServer = 3 + iota
+	scheduler
+)
+
+// Inside is the process that Run starts: it reads its orders and writes a record. It gives
+// up when its input ends.
+func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
+	if err := loopbackOnly(); err != nil {
+		return err
+	}
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0o600) // the copy dies before production does
+	p := &plane{}
+	if err := json.NewDecoder(in).Decode(&p.Orders); err != nil {
+		return err
+	}
+	ctx, p.end = context.WithCancelCause(ctx)
+	go func() {
+		_, err := io.Copy(io.Discard, in)
+		p.end(err)
+	}()
+	try := func(name string, limit time.Duration, do func(context.Context) error) bool {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return ctx.Err() == nil && p.Try(name, func() error { return do(ctx) })
+	}
+	if try("etcd", 10*time.Minute, p.startEtcd) && try("api", 5*time.Minute, func(limit context.Context) error { return p.startAPI(ctx, limit) }) {
+		p.start(ctx, scheduler, "scheduler", "--kubeconfig="+p.at("kubeconfig"), "--leader-elect=false", "--secure-port=0")
+		try("token", time.Minute, p.token)
+		try("pod", 3*time.Minute, p.pod)
+		try("objects", 20*time.Minute, p.count)
+	}
+	if ctx.Err() != nil && p.Whole() {
+		return context.Cause(ctx)
+	}
+	p.end(nil)
+	p.programs.Wait()
+	p.Memory = p.memory.Load() + kilobytes("/proc/self/status", "VmHWM")
+	return json.NewEncoder(out).Encode(p.Record)
+}
+
+func (p *plane) at(name string) string { return filepath.Join(p.Dir, name) }
+
+func (p *plane) startEtcd(ctx context.Context) (err error) {
+	p.etcd, err = datadir.ServeCopy(ctx, p.Member())
+	return err
+}
+
+// start runs a program under a name that nobody takes for production's.
+func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...string) {
+	p.programs.Go(func() {
+		log, err := os.Create(p.at(name + ".log"))
+		if err != nil {
+			p.end(err)
+			return
+		}
+		defer log.Close()
+		cmd := exec.CommandContext(ctx, "/proc/self/fd/3", flags...)
+		cmd.Args[0], cmd.ExtraFiles, cmd.Stderr = "drill-"+name, []*os.File{os.NewFile(file, name)}, log
+		cmd.Env = []string{"GODEBUG=netdns=go"} // the system's resolver may be a socket that leads outside
+		err = cmd.Run()
+		if cmd.ProcessState != nil {
+			p.memory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
+		}
+		p.end(fmt.Errorf("the %s has ended: %w: %s", name, err, node.LastWords(log.Name(), 0)))
+	})
+}
+
+// startAPI starts one that runs as long as ctx, and waits for it as long as limit.
+func (p *plane) startAPI(ctx, limit context.Context) (err error) {
+	if p.api, err = p.credentials(); err != nil {
+		return err
+	}
+	advertised := "192.0.2.1"
+	if first, _, _ := strings.Cut(cmdline.Flags(p.Flags)["service-cluster-ip-range"], ","); strings.Contains(first, ":") {
+		advertised = "2001:db8::1"
+	}
+	p.start(ctx, apiServer, "apiserver", append(p.Flags, "--etcd-servers="+p.etcd, "--bind-address=127.0.0.1", "--advertise-address="+advertised,
+		"--tls-cert-file="+p.at("tls.crt"), "--tls-private-key-file="+p.at("tls.key"), "--token-auth-file="+p.at("tokens"),
+		"--authorization-mode=RBAC", "--endpoint-reconciler-type=none", "--watch-cache=false",
+		"--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ValidatingAdmissionPolicy,ServiceAccount,ResourceQuota,LimitRanger,PodSecurity")...)
+	return until(limit, func() error {
+		version, _, err := p.api.Object(limit, "/version")
+		p.Version = edit.Text(version, "gitVersion")
+		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); kube.Answered(unread, http.StatusInternalServerError) {
+			p.end(unread) // it would never be ready
+		}
+		return cmp.Or(err, p.api.Ready(limit))
+	})
+}
+
+// credentials are new, and good for nothing but the copy.
+func (p *plane) credentials() (*kube.Client, error) {
+	now, token := time.Now(), rand.Text()
+	ca, err := pki.NewAuthority("drill", now)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := ca.Issue(pki.Request{Use: pki.Server, CommonName: "drill", Hosts: []string{"127.0.0.1"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour)})
+	for name, data := range map[string][]byte{"ca.crt": ca.Certificate(), "tls.crt": pair.Cert, "tls.key": pair.Key,
+		"tokens": []byte(token + ",drill,drill,system:masters\n"),
+		"kubeconfig": []byte(`apiVersion: v1
+kind: Config
+current-context: drill
+contexts: [{name: drill, context: {cluster: drill, user: drill}}]
+clusters: [{name: drill, cluster: {server: "https://127.0.0.1:6443", certificate-authority: ca.crt}}]
+users: [{name: drill, user: {token: "` + token + `"}}]`)} {
+		err = errors.Join(err, os.WriteFile(p.at(name), data, 0o600))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return kube.Open(p.at("kubeconfig"), "")
+}
+
+func until(ctx context.Context, try func() error) error {
+	for {
+		err := try()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w; last: %w", context.Cause(ctx), err)
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package pitr
+
+import (
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// Change is a write in the log.
+type Change struct {
+	datadir.Write
+	Index uint64
+	// At is by when it was committed. Before is a revision shortly before it, 0 where none is known.
+	At     time.Time
+	Before int64
+}
+
+// Deletes tells whether a change removes its object, or writes one that is being deleted.
+func (c Change) Deletes() bool {
+	if c.Delete {
+		return true
+	}
+	o, err := kube.Glimpse(string(c.Key), c.Value, false)
+	return err == nil && o.Deleting
+}
+
+// Changes visits the writes between two times in their order; a zero time is no bound.
+// The log holds requests, not their results: those that it shows to have lost a
+// conflict are left out. Damaged parts of the log are skipped with a remark.
+func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Change)) error {
+	visited := map[raftlog.Timeline]uint64{}
+	for {
+		all := l.stretches()
+		if len(all) == 0 {
+			return l.outOfReach()
+		}
+		var err error
+		for i := len(all) - 1; i >= 0 && err == nil; i-- {
+			s, before := all[i], visited[all[i].Timeline]
+			err = l.changes(ctx, s, s.between(since, until), func(c Change) {
+				if c.Index > before && !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
+					visited[s.Timeline] = c.Index
+					visit(c)
+				}
+			})
+		}
+		if !l.skipDamage(err) {
+			return err
+		}
+		l.remark("part of the log is damaged and cannot be replayed: %v", err)
+	}
+}
+
+// between gives the entries of the segments that touch a time, and one before them.
+func (s stretch) between(since, until time.Time) raftlog.Span {
+	some := s.segments().Where(func(one raftlog.Segment) bool {
+		return !one.Latest.Before(since) && (until.IsZero() || !one.Earliest.After(until))
+	})
+	if len(some) == 0 {
+		return raftlog.Span{First: 1}
+	}
+	return raftlog.Span{First: max(s.First, some[0].First-1), Last: some.Furthest().Last}
+}
+
+func (l *Log) changes(ctx context.Context, s stretch, span raftlog.Span, visit func(Change)) error {
+	opener, err := l.vault.LogOpener()
+	if err != nil {
+		return err
+	}
+	var before int64
+	seen := guards{}
+	return s.Read(ctx, opener, span, func(h raftlog.Header, entries []raftlog.Entry) error {
+		marks := h.Marks
+		for _, e := range entries {
+			for len(marks) > 1 && marks[0].Index < e.Index {
+				before, marks = marks[0].Revision, marks[1:]
+			}
+			for _, w := range datadir.Entry(e).Writes() {
+				if seen.allow(w) {
+					visit(Change{w, e.Index, marks[0].At, before})
+				}
+			}
+		}
+		before = h.End().Revision
+		return nil
+	})
+}
+
+// guards holds the last guard under which each key was written.
+type guards map[string]guard
+
+type guard struct {
+	revision int64
+	exists   bool
+}
+
+// maxGuards bounds the memory; conflicts are matters of moments.
+const maxGuards = 200_000
+
+// allow tells whether a write can have succeeded: of two that expect the same revision
+// of a key, or both that it is missing, the second has failed.
+func (g guards) allow(w datadir.Write) bool {
+	last := g[string(w.Key)]
+	if w.Guard > 0 && w.Guard <= last.revision || w.Guard == 0 && last.exists {
+		return false
+	}
+	if len(g) == maxGuards || len(w.End) > 0 {
+		clear(g)
+	}
+	g[string(w.Key)] = guard{max(last.revision, w.Guard), !w.Delete}
+	return true
+}

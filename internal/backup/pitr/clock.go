@@ -1,0 +1,98 @@
+package pitr
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// skew is how far the agents' clocks may differ before a time counts as having come twice.
+const skew = 30 * time.Second
+
+// point is a mark in its stretch.
+type point struct {
+	raftlog.Mark
+	in stretch
+}
+
+// at finds the last mark that is not after a time; exact tells that the log goes on
+// behind it. Where clocks were set back a time comes twice, which is an error.
+func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err error) {
+	var passed []point
+	for _, s := range slices.Backward(l.stretches()) {
+		// Targets are read apart: one that has caught up late may have late times.
+		var best []raftlog.Mark
+		for _, on := range l.store.Targets {
+			marks, err := s.marksAround(ctx, on.Name(), t)
+			if err != nil {
+				return p, false, err
+			}
+			if len(marks) == 0 {
+				continue
+			}
+			if found := passing(marks, t); len(found) > len(best) || len(found) == 1 && len(best) == 1 && found[0].Index > best[0].Index {
+				best = found
+			}
+			if end := marks[len(marks)-1]; !end.At.After(t) && end.At.After(p.At) {
+				p = point{end, s}
+			}
+		}
+		for _, m := range best {
+			passed = append(passed, point{m, s})
+		}
+	}
+	switch len(passed) {
+	case 0:
+		return p, false, nil
+	case 1:
+		return passed[0], true, nil
+	}
+	var revisions []int64
+	for _, one := range passed {
+		if one.Revision == 0 {
+			if headers, err := one.in.Headers(ctx, one.Index); err == nil {
+				one.Revision = headers[0].End().Revision
+			}
+		}
+		revisions = append(revisions, one.Revision)
+	}
+	return p, false, fmt.Errorf("%s came %d times, since a clock was set back: name one of the revisions %v instead", stamp(t), len(passed), revisions)
+}
+
+// passing gives the marks behind which the clock went past a time.
+func passing(marks []raftlog.Mark, t time.Time) (found []raftlog.Mark) {
+	armed := true
+	for i, m := range marks[:len(marks)-1] {
+		next := marks[i+1].At
+		if armed && !m.At.After(t) && next.After(t) {
+			found, armed = append(found, m), false
+		}
+		armed = armed || m.At.Sub(next) > skew
+	}
+	return found
+}
+
+// marksAround gives the marks on a target by index: all of those segments in which a time
+// lies, and of the others the last, which their names tell.
+func (s stretch) marksAround(ctx context.Context, target string, t time.Time) (marks []raftlog.Mark, err error) {
+	for _, one := range s.segments().Where(func(one raftlog.Segment) bool { return one.Target.Name() == target }) {
+		if t.Before(one.Earliest) || !t.Before(one.Latest) {
+			marks = append(marks, raftlog.Mark{Index: one.Last, At: one.Latest})
+			continue
+		}
+		headers, err := s.HeadersOf(ctx, one)
+		if err != nil {
+			return nil, err
+		}
+		for _, h := range headers {
+			marks = append(marks, h.Marks...)
+		}
+	}
+	marks = slices.DeleteFunc(marks, func(m raftlog.Mark) bool { return m.Index < s.First })
+	slices.SortFunc(marks, func(a, b raftlog.Mark) int { return cmp.Or(cmp.Compare(a.Index, b.Index), a.At.Compare(b.At)) })
+	return slices.CompactFunc(marks, func(a, b raftlog.Mark) bool { return a.Index == b.Index }), nil
+}

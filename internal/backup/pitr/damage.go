@@ -1,0 +1,65 @@
+package pitr
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// skipDamage reports whether err is about an entry that is damaged on every target that
+// responds. If so, it removes the damaged entries from the log, which leaves a gap.
+func (l *Log) skipDamage(err error) bool {
+	e, ok := errors.AsType[*raftlog.EntryError](err)
+	if !ok || !errors.Is(e, raftlog.ErrBad) {
+		return false
+	}
+	holds := func(one raftlog.Segment) bool { return one.Timeline == e.Timeline && one.Has(e.Index) }
+	if !slices.ContainsFunc(l.segments, holds) {
+		return false // another attempt would fail in the same way
+	}
+	l.segments = l.store.Without(l.segments, e)
+	return true
+}
+
+// ReadableEnd is End, but also verifies the log between the backup and the end, and stops
+// before any damage. That is limited by the verify context: the rest is assumed intact.
+func (l *Log) ReadableEnd(ctx, verify context.Context) (End, error) {
+	for {
+		end, err := l.End(ctx)
+		if err != nil {
+			return end, err
+		}
+		for next := end.Base.Index(); next <= end.Index && err == nil && verify.Err() == nil; {
+			var headers []raftlog.Header
+			if headers, err = end.in.Headers(verify, next); err == nil {
+				next = headers[len(headers)-1].Last + 1
+			}
+		}
+		if !l.skipDamage(err) {
+			return end, nil
+		}
+		l.remark("part of the log is damaged and cannot be replayed: %v", err)
+	}
+}
+
+// imageDespiteDamage makes an image, and starts over whenever it runs into damage. The end
+// of the log is then the last entry before the damage.
+func (l *Log) imageDespiteDamage(ctx context.Context, m Moment, dir string) (Image, error) {
+	listed := l.stretches()
+	var damage error
+	img, err := l.image(ctx, m, dir)
+	for l.skipDamage(err) {
+		l.remark("part of the log is damaged and cannot be replayed: %v", err)
+		damage = cmp.Or(damage, err)
+		img, err = l.image(ctx, m, dir)
+	}
+	noLogLeft := errors.Is(err, ErrOutOfReach) || errors.Is(err, raftlog.ErrBad)
+	if damage != nil && m.IsEnd() && noLogLeft {
+		img, err = l.onto(ctx, listed[0].bases[0], goal{}, dir)
+	}
+	img.Damage = damage
+	return img, err
+}

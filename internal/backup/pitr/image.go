@@ -1,0 +1,277 @@
+package pitr
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// Image is a snapshot file that holds a moment.
+type Image struct {
+	datadir.Report
+	Base backup.Candidate
+	// At is when the data was so, to about the time between two segments.
+	At time.Time
+	// Damage is the first damage that the replay ran into, if any.
+	Damage error
+}
+
+// String says what an image was made of.
+func (i Image) String() string {
+	return fmt.Sprintf("backup %s and %d entries of the log: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, stamp(i.At))
+}
+
+// Image makes a snapshot file of a moment in a scratch folder, which needs room for
+// three times a backup's snapshot and four times the log after it.
+func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
+	for _, name := range l.Down {
+		l.remark("target %s does not answer: it may hold more of the log", name)
+	}
+	if m.Backup != "" {
+		l.From(m.Backup)
+	} else if _, err := backup.Own(l.backups); err != nil {
+		return Image{}, err
+	}
+	if len(l.backups) == 0 {
+		return Image{}, fmt.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
+	}
+	return l.imageDespiteDamage(ctx, m, dir)
+}
+
+func (l *Log) image(ctx context.Context, m Moment, dir string) (Image, error) {
+	switch {
+	case m.Deleted != "":
+		return l.beforeDeletion(ctx, m.Deleted, dir)
+	case m.Revision > 0:
+		return l.atRevision(ctx, m.Revision, dir)
+	case !m.At.IsZero():
+		return l.atTime(ctx, m.At, dir)
+	}
+	end, err := l.End(ctx)
+	if err != nil {
+		return Image{}, err
+	}
+	if newer, ok := l.Beyond(end); ok {
+		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, stamp(end.At))
+		return l.onto(ctx, newer, goal{}, dir)
+	}
+	return l.build(ctx, goal{in: end.in, index: end.Index, orLater: true}, dir)
+}
+
+// atRevision replays the stretch that holds a revision, or ends nearest before it: its
+// last mark may tell a little less than it has.
+func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image, error) {
+	var best stretch
+	var reach int64
+	var holding []string
+	for _, s := range l.stretches() {
+		i := slices.IndexFunc(s.bases, func(c backup.Candidate) bool { return c.Revision <= revision })
+		if i < 0 {
+			continue
+		}
+		end := revision // where its end is damaged, the replay finds out
+		if headers, err := s.Headers(ctx, s.Last); err == nil {
+			end = headers[0].End().Revision
+		}
+		if end >= revision {
+			holding = append(holding, cluster.VaultSource(s.bases[i].ID).At(strconv.FormatInt(revision, 10)).String())
+		}
+		if end > reach {
+			best, reach = s, end
+		}
+	}
+	switch {
+	case reach == 0:
+		return Image{}, l.outOfReach()
+	case len(holding) > 1:
+		return Image{}, fmt.Errorf("revision %d came again after a restore: name the source, of which the first is the newest: %s", revision, strings.Join(holding, ", "))
+	}
+	img, err := l.build(ctx, goal{in: best, index: best.Last, revision: revision}, dir)
+	if err == nil && img.Revision < revision {
+		err = fmt.Errorf("%w: the nearest revision before %d is %d, of %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
+	}
+	return img, err
+}
+
+// atTime takes the last moment that is not after a time: of the log, or where that has a
+// gap or never was, of a backup alone.
+func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, err error) {
+	p, exact, err := l.at(ctx, t)
+	if err != nil {
+		return img, err
+	}
+	alone := l.backupBefore(t)
+	switch {
+	case !exact && time.Until(t) > skew:
+		return img, fmt.Errorf("%w: %s lies in the future", ErrOutOfReach, stamp(t))
+	case alone.Created.Sub(p.At) > raftlog.Slack:
+		img, err = l.onto(ctx, alone, goal{}, dir)
+	case p.Index > 0:
+		img, err = l.build(ctx, goal{in: p.in, index: p.Index}, dir)
+	default:
+		err = l.outOfReach()
+	}
+	if c, ok := l.backupForPrintedTime(t); ok && errors.Is(err, ErrOutOfReach) {
+		img, err = l.onto(ctx, c, goal{}, dir)
+	}
+	if err == nil && t.Sub(img.At) > raftlog.Slack {
+		l.remark("the last moment before %s that the vault knows is %s", stamp(t), stamp(img.At))
+	}
+	return img, err
+}
+
+// backupBefore returns the last usable backup that is not later than t, or the zero value.
+func (l *Log) backupBefore(t time.Time) (last backup.Candidate) {
+	for _, c := range l.backups {
+		if usable(c) && !c.Created.After(t) && c.Created.After(last.Created) {
+			last = c
+		}
+	}
+	return last
+}
+
+// backupForPrintedTime returns the backup to use if t is a backup's time as Salvor prints it, in
+// whole seconds. That backup may be up to a second later than t and hold the change that the
+// operator wants to undo, so an earlier one of any age is preferred.
+func (l *Log) backupForPrintedTime(t time.Time) (backup.Candidate, bool) {
+	var first backup.Candidate
+	found := false
+	for _, c := range l.backups {
+		if usable(c) && c.Created.Truncate(time.Second).Equal(t) && (!found || c.Created.Before(first.Created)) {
+			first, found = c, true
+		}
+	}
+	if earlier := l.backupBefore(t); found && earlier.ID != "" {
+		return earlier, true
+	}
+	return first, found
+}
+
+func usable(c backup.Candidate) bool { return !c.Failed && len(c.Here) > 0 }
+
+// goal is where a replay ends: with an entry, or before that with a revision. The zero
+// goal replays nothing.
+type goal struct {
+	in       stretch
+	index    uint64
+	revision int64
+	// orLater takes a backup that goes further than the log does.
+	orLater bool
+}
+
+func (g goal) passed(index uint64, revision int64) bool {
+	return g.index > 0 && index > g.index || g.revision > 0 && revision > g.revision
+}
+
+// errLater says that a backup holds more than its manifest tells, and than is wanted.
+var errLater = errors.New("the backup is of a later moment")
+
+var errOtherHistory = errors.New("backup and log are not of one history")
+
+// build replays on the newest backup before a goal, and on an older one if that is unfit.
+func (l *Log) build(ctx context.Context, g goal, dir string) (Image, error) {
+	failed := l.outOfReach()
+	for _, base := range g.in.bases {
+		if g.passed(base.Index(), base.Revision) {
+			continue
+		}
+		switch img, err := l.onto(ctx, base, g, dir); {
+		case errors.Is(err, vault.ErrChunk), errors.Is(err, errOtherHistory):
+			l.remark("%v", err)
+			failed = err
+		case !errors.Is(err, errLater):
+			return img, err
+		}
+	}
+	return Image{}, failed
+}
+
+func (l *Log) onto(ctx context.Context, base backup.Candidate, g goal, dir string) (Image, error) {
+	work := filepath.Join(dir, "replay")
+	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
+		return Image{}, err
+	}
+	source := datadir.Source{DB: filepath.Join(work, "backup.db"), Until: g.revision}
+	if _, err := l.vault.Fetch(ctx, base, source.DB); err != nil {
+		return Image{}, err
+	}
+	defer os.Remove(source.DB)
+	db, err := datadir.Head(ctx, source.DB)
+	if err != nil {
+		return Image{}, err
+	}
+	if g.passed(db.ConsistentIndex, db.Revision) && !g.orLater {
+		return Image{}, errLater
+	}
+	img, end := Image{Base: base}, raftlog.Mark{At: base.Created}
+	if g.index > db.ConsistentIndex {
+		source.WALDir = filepath.Join(work, "log")
+		defer os.RemoveAll(source.WALDir)
+		if end, err = l.fetchLog(ctx, db, g, source.WALDir); err != nil {
+			return Image{}, err
+		}
+	}
+	if img.Report, err = datadir.Salvage(ctx, source, filepath.Join(work, "image.db"), nil); err != nil {
+		return Image{}, err
+	}
+	if img.At = end.At; img.Revision < end.Revision || g.revision == 0 && img.LastIndex < g.index {
+		return Image{}, fmt.Errorf("%w: the log leads %s to revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
+	}
+	return img, nil
+}
+
+// errEnough ends the reading of a log.
+var errEnough = errors.New("enough was read")
+
+// fetchLog writes the entries from a db's last to a goal into a folder. It gives the
+// time of the goal, and the revision that the cluster had at least there.
+func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (end raftlog.Mark, err error) {
+	opener, err := l.vault.LogOpener()
+	if err != nil {
+		return end, err
+	}
+	w, err := datadir.CreateLog(dir, db)
+	if err != nil {
+		return end, err
+	}
+	err = g.in.Read(ctx, opener, raftlog.Span{First: db.ConsistentIndex, Last: g.index}, func(h raftlog.Header, entries []raftlog.Entry) error {
+		if e := entries[0]; e.Index == db.ConsistentIndex && db.Term > 0 && e.Term != db.Term {
+			return fmt.Errorf("%w: they have entry %d from the terms %d and %d", errOtherHistory, e.Index, db.Term, e.Term)
+		}
+		all := make([]datadir.Entry, len(entries))
+		for i, e := range entries {
+			all[i] = datadir.Entry(e)
+		}
+		if err := w.Append(all); err != nil {
+			return err
+		}
+		for _, m := range h.Marks {
+			if end.At = m.At; !g.passed(m.Index, m.Revision) {
+				end.Revision = m.Revision
+			}
+			if g.passed(m.Index+1, m.Revision+1) {
+				return errEnough
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	if err != nil && end.Revision > 0 && ctx.Err() == nil {
+		err = fmt.Errorf("the log can be read up to revision %d, of %s, and no further: %w", end.Revision, stamp(end.At), err)
+	}
+	return end, errors.Join(err, w.Close())
+}

@@ -1,0 +1,133 @@
+package pitr
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
+)
+
+// Newest names the newest moment of a vault.
+const Newest = "newest@end"
+
+// Moment is a point in a cluster's past. With none of At, Revision and Deleted it is the
+// end of the log.
+type Moment struct {
+	// Backup is the one to go on from; empty takes the newest before the moment.
+	Backup   string
+	At       time.Time
+	Revision int64
+	// Deleted is the key of an object: the moment is that before its last deletion began.
+	Deleted string
+}
+
+// IsEnd tells the end of the log from a moment before it.
+func (m Moment) IsEnd() bool { return m == Moment{Backup: m.Backup} }
+
+// Names tells whether what follows "vault:" is a moment, and not a backup alone.
+func Names(name string) bool { return strings.Contains(name, "@") }
+
+// Parse reads what follows "vault:": a backup's ID or "newest", an @, and "end", a
+// time, a revision or delete/RESOURCE[/NAMESPACE]/NAME.
+func Parse(name string, now time.Time) (m Moment, err error) {
+	id, when, _ := strings.Cut(name, "@")
+	if id != "newest" {
+		m.Backup = id
+	}
+	revision, notNumber := strconv.ParseInt(when, 10, 64)
+	switch {
+	case when == "end":
+	case strings.HasPrefix(when, "delete/"):
+		m.Deleted, err = ParseDeletion(when)
+	case notNumber == nil && revision > 0:
+		m.Revision = revision
+	default:
+		if m.At, _ = ParseTime(when, now); m.At.IsZero() {
+			err = fmt.Errorf("%q is no moment: write a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
+		}
+	}
+	return m, err
+}
+
+// ParseDeletion gives the key of the object in delete/RESOURCE[/NAMESPACE]/NAME.
+func ParseDeletion(text string) (string, error) {
+	parts := strings.Split(text, "/")
+	if len(parts) < 3 || len(parts) > 4 || parts[0] != "delete" || slices.Contains(parts, "") {
+		return "", fmt.Errorf("%q names no deletion: write delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as `salvor timeline` does", text)
+	}
+	resource, group, _ := strings.Cut(strings.ToLower(parts[1]), ".")
+	if resource == "ns" {
+		resource = "namespaces"
+	}
+	for _, plural := range []string{resource, resource + "s", resource + "es"} {
+		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} {
+			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) {
+				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
+					return "", fmt.Errorf("%q: write delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
+				}
+				return kube.Root + r.Path + "/" + strings.Join(parts[2:], "/"), nil
+			}
+		}
+	}
+	return "", fmt.Errorf("%q: no resource is called %s; write it in full (deployments), a custom one with its group (widgets.example.com)", text, parts[1])
+}
+
+// ResourceName is how ParseDeletion and kubectl call what is stored below a path.
+func ResourceName(path string) string {
+	switch r, ok := api.ByPath(path); {
+	case !ok:
+		return path
+	case r.Kind == "":
+		return r.Name + "." + r.Group
+	default:
+		return r.Name
+	}
+}
+
+// ParseTime parses a time of day, a date with a time, or a duration before now. A time may
+// end in " UTC" or in the abbreviation of now's location, as Salvor prints it. Without a zone
+// it is in now's location. The empty string returns the zero time.
+func ParseTime(s string, now time.Time) (time.Time, error) {
+	if s == "" {
+		return time.Time{}, nil
+	}
+	if d, err := time.ParseDuration(s); err == nil && d > 0 {
+		return now.Add(-d), nil
+	}
+	if t, ok := parseLocal(s, now); ok {
+		return t, nil
+	}
+	// The layout element MST is avoided: it reads unknown zone abbreviations as UTC.
+	if i := strings.LastIndex(s, " "); i > 0 {
+		for _, in := range []time.Time{now.UTC(), now} {
+			if t, ok := parseLocal(s[:i], in); ok && t.Format("MST") == s[i+1:] {
+				return t, nil
+			}
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
+}
+
+// parseLocal parses a time in now's location. A time of day is its latest occurrence.
+func parseLocal(text string, now time.Time) (time.Time, bool) {
+	for _, form := range []string{time.TimeOnly, "15:04"} {
+		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
+			y, m, d := now.Date()
+			t = time.Date(y, m, d, t.Hour(), t.Minute(), t.Second(), 0, now.Location())
+			if t.After(now) { // shortly after midnight
+				t = t.AddDate(0, 0, -1)
+			}
+			return t, true
+		}
+	}
+	for _, form := range []string{time.RFC3339, "20060102T150405Z0700", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
+		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}

@@ -1,0 +1,53 @@
+package cluster_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// TestOldCases: cases that were written when a reason was a text alone are read with
+// the reasons that those texts stood for; the texts of new ones stand for nothing.
+func TestOldCases(t *testing.T) {
+	for why, want := range map[string]cluster.Reason{
+		"ask status: dial tcp 10.0.0.1:2379: connect: connection refused":                            cluster.ReasonRefused,
+		"ask status: no answer in time":                                                              cluster.ReasonSilent,
+		"ask status: read tcp 10.0.0.1:4->10.0.0.1:2379: read: connection reset by peer":             cluster.ReasonRejected,
+		"ask status: authentication handshake failed: x509: certificate signed by unknown authority": cluster.ReasonRejected,
+		"ask status: etcdserver: user name is empty":                                                 cluster.ReasonLogin,
+		cluster.CutOff: cluster.ReasonCutOff,
+		"process 7 is an etcd whose files may not be looked at: run salvor as root or as its user": cluster.ReasonDenied,
+		"GET /api/v1/nodes: status 429: Too many requests, please try again later.":                cluster.ReasonTooMany,
+		"GET /api/v1/nodes: status 429: storage is (re)initializing":                               "",
+		"EOF": "",
+	} {
+		live := cluster.Unknown[cluster.LiveMember]("%s", why)
+		f := cluster.Facts{Hosts: []cluster.HostFacts{{ClientProblem: why, Members: []cluster.MemberFacts{{Live: live}}}}}
+		if got := reread(t, f); got.Hosts[0].Members[0].Live.Reason != want || got.Hosts[0].ClientReason != want || got.Format != cluster.FactsFormat {
+			t.Errorf("%q is %q, want %q", why, got.Hosts[0].Members[0].Live.Reason, want)
+		}
+		f.Format = cluster.FactsFormat
+		if got := reread(t, f); got.Hosts[0].Members[0].Live.Reason != "" || got.Hosts[0].ClientReason != "" {
+			t.Errorf("%q decides in a new case", why)
+		}
+	}
+	hook := cluster.Sign{Cause: cluster.SaidWebhook, Sample: `failed calling webhook \"mpod.kb.io\": Post …`}
+	f := cluster.Facts{Hosts: []cluster.HostFacts{{Node: cluster.NodeFacts{Logs: []cluster.LogFacts{{Signs: cluster.Is([]cluster.Sign{hook})}}}}}}
+	if got := reread(t, f).Hosts[0].Node.Logs[0].Signs.Value[0].Names; len(got) != 1 || got[0] != "mpod.kb.io" {
+		t.Errorf("the webhook is %q", got)
+	}
+}
+
+func reread(t *testing.T, f cluster.Facts) cluster.Facts {
+	t.Helper()
+	b, err := json.Marshal(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out cluster.Facts
+	if err := json.Unmarshal(b, &out); err != nil {
+		t.Fatal(err)
+	}
+	return out
+}

@@ -1,0 +1,145 @@
+package i18n
+
+// actions are the steps of a plan, and what the operator has to know first.
+var actions = map[string]entry{
+	"action.stop-member":       {"Stop %[1]s and make sure that it stays stopped", "停止 %[1]s，并确保它不会自行启动"},
+	"action.stop-member-loose": {"Leave %[1]s stopped, and enable its unit again", "让 %[1]s 保持停止，并重新启用它的 unit"},
+	"action.start-member":      {"Start %[1]s", "启动 %[1]s"},
+	"action.mend-start": {
+		"Remove --force-new-cluster from %[2]s: with it, %[1]s removes all other members from the cluster at its next start",
+		"从 %[2]s 中去掉 --force-new-cluster：否则 %[1]s 下次启动会把其他成员全部踢出集群"},
+	"action.mend-start-undone": {
+		"Restore %[2]s, from which %[1]s is started, with --force-new-cluster",
+		"把启动 %[1]s 所用的 %[2]s 恢复原样，包括 --force-new-cluster"},
+	"action.salvage":         {"Replay the log %[2]s on the db %[1]s into a new image; both stay unchanged", "把 WAL %[2]s 重放到 db %[1]s，生成新的镜像；原文件保持不变"},
+	"action.salvage-alone":   {"Make a new image from the db %[1]s alone, without a log; it stays unchanged", "只用 db %[1]s（不含 WAL）生成新的镜像；原文件保持不变"},
+	"action.salvage-log":     {"Make a new image by replaying the WAL %[1]s from its first entry; it stays unchanged", "从第一条记录起重放 WAL %[1]s，生成新的镜像；原文件保持不变"},
+	"action.scavenge":        {"Recover the readable pages of the damaged db %[1]s into a new image; it stays unchanged", "取出损坏的 db %[1]s 中仍可读的页，生成新的镜像；原文件保持不变"},
+	"action.check-image":     {"Check the snapshot %[1]s: checksum, structure, content", "检查快照 %[1]s：校验和、结构、内容"},
+	"action.copy-files":      {"Copy %[1]s from %[2]s and compare checksums", "从 %[2]s 拷贝 %[1]s 并核对校验和"},
+	"action.build-member":    {"Build the new data dir of %[1]s beside the old one: %[2]s", "在旧数据目录旁为 %[1]s 建立新数据目录：%[2]s"},
+	"action.set-aside":       {"Rename %[1]s to %[2]s; nothing is deleted", "把 %[1]s 改名为 %[2]s；不删除任何内容"},
+	"action.set-aside-log":   {"Move the log's files from %[1]s to %[2]s; nothing is deleted", "把 WAL 文件从 %[1]s 移到 %[2]s；不删除任何内容"},
+	"action.put-in-place":    {"Move the new data dir into place: %[1]s", "把新数据目录移动到位：%[1]s"},
+	"action.await-quorum":    {"Wait until %[1]s can read with a quorum of %[2]s voting members", "等待 %[1]s 能在 %[2]s 个投票成员的 quorum 下读取"},
+	"action.save-snapshot":   {"Save a snapshot from %[1]s before anything changes", "改动之前，先从 %[1]s 保存快照"},
+	"action.remove-member":   {"Remove %[1]s (member ID %[2]s) from the member list of the running cluster", "从运行中集群的成员列表移除 %[1]s（成员 ID %[2]s）"},
+	"action.add-learner":     {"Add %[1]s to the running cluster as a learner (no vote yet)", "把 %[1]s 作为 learner 加入运行中的集群（暂无投票权）"},
+	"action.promote-learner": {"Promote %[1]s to a voting member as soon as it has caught up", "%[1]s 追上进度后，将其提升为投票成员"},
+	"action.compact":         {"Compact the history below revision %[1]s; current values stay", "compact revision %[1]s 之前的历史；当前值不变"},
+	"action.defragment":      {"Defragment %[1]s; it does not answer meanwhile", "对 %[1]s 做 defrag；期间它不响应请求"},
+	"action.disarm-alarm":    {"Disarm the %[1]s alarm, now that its cause is gone", "原因已排除，解除 %[1]s 告警"},
+	"action.canary":          {"Test that the cluster works: write a key through %[1]s, read it from every member, see it in a watch", "验证集群可用：经 %[1]s 写入一个键，从每个成员读出，并在 watch 中收到"},
+
+	"action.fence-component":         {"Disable %[1]s: its manifest or unit, until process, port and sandbox are gone", "停用 %[1]s：停用其清单或 unit，直到进程、端口、sandbox 全部消失"},
+	"action.release-component":       {"Enable %[1]s again", "重新启用 %[1]s"},
+	"action.await-api":               {"Wait until this machine's API server is ready", "等待本机的 API server 就绪"},
+	"action.await-api-write":         {"Wait until this machine's API server is ready, and write through it", "等待本机的 API server 就绪，并经它写入一次"},
+	"action.restart-kubelet":         {"Restart the kubelet; pods keep running", "重启 kubelet；Pod 继续运行"},
+	"action.restart-kubelet-held-up": {"Restart the kubelet if its pods stay NotReady although their containers are ready; pods keep running", "如果容器都已就绪而 Pod 仍为 NotReady，则重启 kubelet；Pod 继续运行"},
+	"action.await-nodes":             {"Wait until these nodes are Ready and renew their leases: %[1]s", "等待这些节点 Ready 并更新 Lease：%[1]s"},
+	"action.await-balancer":          {"Wait until the load balancer %[1]s reaches all %[2]s API servers", "等待负载均衡 %[1]s 能到达全部 %[2]s 个 API server"},
+
+	"action.put-files":          {"Put %[1]s files in their place; what they replace is kept in %[2]s", "放回 %[1]s 个文件；被替换的原文件保留在 %[2]s"},
+	"action.take-files-back":    {"Remove %[1]s files again, and restore what they replaced from %[2]s", "撤回 %[1]s 个文件，并从 %[2]s 恢复被替换的原文件"},
+	"action.start-kubelet":      {"Start the kubelet", "启动 kubelet"},
+	"action.restart-component":  {"Restart %[1]s", "重启 %[1]s"},
+	"action.await-certificates": {"Wait until every port serves its new certificate", "等待所有端口都使用新证书"},
+	"action.stop-kubelet":       {"Stop the kubelet; pods keep running", "停止 kubelet；Pod 继续运行"},
+
+	"action.renew-certificates":  {"Renew %[1]s certificates (%[3]s); the old files are kept in %[2]s", "续签 %[1]s 份证书（%[3]s）；旧文件保留在 %[2]s"},
+	"action.issue-certificates":  {"Sign %[1]s new certificates for %[2]s, which has no CA's key", "为 %[2]s 签发 %[1]s 份新证书（该主机没有 CA 私钥）"},
+	"action.return-certificates": {"Put the old certificates back from %[1]s", "从 %[1]s 放回旧证书"},
+
+	"action.edit-objects":      {"Edit objects through the API (%[1]s)", "通过 API 修改 %[1]s 个对象"},
+	"action.await-field":       {"Wait until %[1]s has %[2]s %[3]s", "等待 %[1]s 的 %[2]s 变为 %[3]s"},
+	"action.await-quarantine":  {"Prove that the API server holds: %[1]s", "验证 API server 已隔离：%[1]s"},
+	"action.await-lifted":      {"Prove that the API server no longer holds %[1]s", "验证 API server 已不再隔离 %[1]s"},
+	"action.record-pods":       {"Record the pods that will be ended (%[1]s) in %[2]s", "把将被终止的 %[1]s 个 Pod 记录到 %[2]s"},
+	"action.start-canary":      {"Start the canary %[1]s in kube-system, on %[2]s nodes", "在 kube-system 中启动金丝雀 %[1]s，覆盖 %[2]s 个节点"},
+	"action.walk-canary":       {"Try Service, DNS and ingress from its pod; restart here what stays stuck, and pods without a network", "从其 Pod 访问 Service、DNS 和 Ingress；重启本机上持续不通的组件和已断网的 Pod"},
+	"action.end-canary":        {"Delete the canary %[1]s", "删除金丝雀 %[1]s"},
+	"action.replace-files":     {"Write %[1]s anew; the old files are kept in %[2]s", "重写 %[1]s；旧文件保留在 %[2]s"},
+	"action.restart-pods":      {"Restart the pods that know the old CA only: %[1]s", "重启只信任旧 CA 的 Pod：%[1]s"},
+	"action.await-not-ready":   {"Make sure that %[1]s is not Ready", "确认 %[1]s 处于未就绪状态"},
+	"action.run-hook":          {"Run %[1]s", "执行 %[1]s"},
+	"action.prove-idle":        {"Prove that neither the kubelet nor a pod runs here", "确认本机上 kubelet 和 Pod 均未运行"},
+	"action.release-node":      {"Once %[1]s is not Ready, taint it as out of service, delete its pods by force and wait for its volumes", "待 %[1]s 变为未就绪后，添加 out-of-service 污点，强制删除其 Pod 并等待卷分离"},
+	"action.make-objects":      {"Bring back deleted objects (%[1]s), each after those that it needs; what stands in their place is kept in %[2]s", "按依赖顺序重新创建 %[1]s 个对象；被替换的原对象保留在 %[2]s"},
+	"action.take-objects-back": {"Remove the objects that were brought back (%[1]s), and restore what stood in their place; what was changed since stays", "删除已找回的对象（%[1]s 个），并恢复原先的对象；此后被改动过的保持不变"},
+
+	"action.discard": {"DELETE %[1]s, which an earlier case has left behind", "删除 %[1]s（先前 case 留下的）"},
+
+	"warning.undo-certificates": {
+		"The old certificates are put back, also those that have expired. Programs take them up by themselves: nothing is started anew.",
+		"将放回以前的证书，包括已过期的。各程序会自行读取：不重启任何进程。"},
+	"warning.undo-forced": {
+		"%[1]s was started with --force-new-cluster (%[2]s). That flag is not put back: the next start would remove all other members from the cluster. The old file is kept beside it.",
+		"%[1]s 原先带 --force-new-cluster 启动（%[2]s）。该参数不会放回：否则它下次启动会把其他成员全部踢出集群。原文件保留在旁边。"},
+	"warning.left-out": {
+		"%[1]s is left out: its host %[2]s cannot be reached. Keep it stopped until it has joined again; its old data must not start beside the new cluster.",
+		"%[1]s 不参与：主机 %[2]s 无法访问。在重新加入之前不要让它启动：旧数据不能与新集群同时运行。"},
+	"warning.reset": {
+		"%[1]s is left out: the keys and manifests of %[2]s are gone, as after `kubeadm reset`. The other members can go on without it.",
+		"%[1]s 不参与：%[2]s 上的密钥和清单都没有了，与执行过 `kubeadm reset` 一样。其余成员不依赖它。"},
+	"warning.undo-left-out": {
+		"%[1]s is left out: its host %[2]s cannot be reached. What was done there stays: keep it stopped until it has joined again.",
+		"%[1]s 不参与：主机 %[2]s 无法访问。那里已做的改动保持原样：在重新加入之前不要让它启动。"},
+	"warning.undo-no-data": {
+		"%[1]s stays stopped: its data dir %[2]s on %[3]s was missing or empty before. Started like that, it would bootstrap an empty cluster, or vote although its data is gone. `salvor diagnose` says what it needs.",
+		"%[1]s 保持停止：它在 %[3]s 上的数据目录 %[2]s 此前就已丢失或为空。这样启动，它会引导出一个空集群，或在没有数据的情况下投票。`salvor diagnose` 会说明需要做什么。"},
+	"warning.failed-join": {
+		"The member at %[1]s was added but has not started, and will be removed. If that node is joining right now, wait for it instead.",
+		"位于 %[1]s 的成员已添加但尚未启动，将被移除。如果该节点正在加入，请等它完成。"},
+	"warning.even": {
+		"The cluster will have %[1]s members, an even number: that tolerates no more failures than one member less. Add one soon.",
+		"集群将有 %[1]s 个成员，是偶数：容错能力与少一个成员时相同。请尽快再加一个。"},
+	"warning.history-compacted": {
+		"The history below revision %[1]s is compacted: older watches have to list again. Current values stay.",
+		"revision %[1]s 之前的历史将被 compact：更早的 watch 需要重新 LIST。当前值不变。"},
+	"warning.watchers-relist": {
+		"The cluster gets a new cluster ID and a higher revision: every client has to list again. kube-apiserver does so by itself; expect a burst of requests.",
+		"集群将使用新的集群 ID 和更高的 revision：所有客户端都要重新 LIST。kube-apiserver 会自动完成；短时间内请求会增多。"},
+	"warning.quota": {
+		"The data may not fit the quota of %[1]s: %[2]s MiB are in use, the quota is %[3]s MiB. Above it etcd takes no writes (NOSPACE): raise --quota-backend-bytes first.",
+		"数据可能超出 %[1]s 的配额：已用 %[2]s MiB，配额 %[3]s MiB。超出后 etcd 拒绝写入（NOSPACE）：请先调高 --quota-backend-bytes。"},
+
+	"warning.api-down": {
+		"The API servers on %[1]s are disabled until etcd is verified. Running pods keep running.",
+		"在 etcd 通过验证之前，%[1]s 上的 API server 会停用。正在运行的 Pod 不受影响。"},
+	"warning.api-quiet": {
+		"The API server on %[1]s is disabled while the etcd member of that machine is started. The other API servers keep serving if they have a quorum.",
+		"启动 %[1]s 上的 etcd 成员期间，该机器的 API server 会停用。只要有 quorum，其他 API server 继续服务。"},
+	"warning.other-history-seen": {
+		"The revision is not raised. A controller or kubelet that has seen the other history can miss changes until it is restarted.",
+		"revision 不会被抬高。见过另一段历史的控制器或 kubelet 在重启之前可能会漏掉变更。"},
+	"warning.api-unreached": {
+		"The API server on %[1]s cannot be disabled because the machine cannot be reached. If it still runs, it serves only what its own etcd member has.",
+		"无法停用 %[1]s 上的 API server，因为访问不到该机器。如果它仍在运行，只能提供它自己的 etcd 成员中的数据。"},
+
+	"loss.none-of-cluster": {"No write of this cluster is lost.", "本集群的写入不会丢失。"},
+	"loss.separate":        {"Up to %[1]s writes that a member accepted as a separate cluster are set aside with its data.", "某个成员作为独立集群接受的至多 %[1]s 次写入会随其数据另存。"},
+	"loss.none":            {"Nothing is lost: all acknowledged writes are kept.", "不丢失任何数据：所有已确认的写入都会保留。"},
+	"loss.none-known":      {"No loss is known, but that is not proven.", "未发现丢失，但无法证明。"},
+	"loss.unknown":         {"How much is lost is unknown (%[1]s).", "丢失多少未知（%[1]s）。"},
+	"loss.revisions":       {"LOSS: %[1]s revisions.", "丢失：%[1]s 个 revision。"},
+	"loss.objects":         {"LOSS: %[1]s revisions, which touch %[2]s objects.", "丢失：%[1]s 个 revision，涉及 %[2]s 个对象。"},
+	"loss.sample":          {"Objects whose changes are lost (%[1]s of %[2]s):", "变更会丢失的对象（%[2]s 个中的 %[1]s 个）："},
+	"loss.created":         {"created: %[1]s", "创建：%[1]s"},
+	"loss.changed":         {"changed: %[1]s", "修改：%[1]s"},
+	"loss.deleted":         {"deleted: %[1]s", "删除：%[1]s"},
+	"loss.written":         {"written %[1]s", "写入于 %[1]s"},
+	"loss.images":          {"images %[1]s", "镜像 %[1]s"},
+	"loss.running":         {"Pods that were found running and are not in this data (%[1]s of %[2]s):", "发现正在运行、但不在这份数据中的 Pod（%[2]s 个中的 %[1]s 个）："},
+	"loss.pod":             {"%[1]s on %[2]s", "%[2]s 上的 %[1]s"},
+	"loss.started":         {"started %[1]s", "启动于 %[1]s"},
+	"loss.since-file-time": {"That is everything written since %[1]s. This is only the file's time: if the file is a copy, its data is older.",
+		"即 %[1]s 之后的全部写入。这只是文件的修改时间，如果该文件是副本，其中的数据会更旧。"},
+	"loss.since":       {"That is everything written since %[1]s.", "即 %[1]s 之后的全部写入。"},
+	"loss.forked":      {"Earlier writes that exist only in another history are also lost.", "更早的写入如果只存在于另一段历史中，也会丢失。"},
+	"loss.short.none":  {"loses nothing", "无丢失"},
+	"loss.short.known": {"no known loss", "未见丢失"},
+	"loss.short.what":  {"loss unknown", "丢失未知"},
+	"loss.short.revs":  {"loses %[1]s revisions", "丢失 %[1]s 个 revision"},
+	"loss.short.objs":  {"%[1]s objects", "%[1]s 个对象"},
+}

@@ -1,0 +1,68 @@
+package i18n
+
+// undeletes are the words about objects that were deleted and come back.
+var undeletes = map[string]entry{
+	"undelete.column.when":   {"deleted", "删除时间"},
+	"undelete.column.object": {"object", "对象"},
+	"undelete.column.by":     {"by", "操作者"},
+	"undelete.column.size":   {"bytes", "字节"},
+
+	"undelete.about":    {"about %[1]s", "约 %[1]s"},
+	"undelete.before":   {"before %[1]s", "%[1]s 之前"},
+	"undelete.none":     {"Nothing that people make was deleted since about %[1]s. Further back reaches a backup: salvor undelete --from vault:newest KIND/NAME", "自约 %[1]s 以来，没有人工创建的对象被删除。更早的对象可从备份中找回：salvor undelete --from vault:newest KIND/NAME"},
+	"undelete.reach":    {"etcd's own history reaches back to about %[1]s. It is compacted every few minutes: bring back soon what you need.", "etcd 自身的历史可追溯到约 %[1]s，每隔几分钟就会被 compact：需要的对象请尽快恢复。"},
+	"undelete.times":    {"Times that begin with \"about\" are estimated: etcd stores none.", "带“约”的时间为估计值：etcd 不保存时间。"},
+	"undelete.children": {"%[1]s more are not shown: controllers recreate them, or they are obsolete. --with-children shows them.", "另有 %[1]s 个未显示：它们由控制器自动重建，或已失效。加 --with-children 可显示。"},
+	"undelete.no-audit": {"Who deleted them is not known: no API server writes an audit log.", "无法得知操作者：没有 API server 写审计日志。"},
+	"undelete.unasked":  {"The audit log could not be read: %[1]s", "无法读取审计日志：%[1]s"},
+	"undelete.next":     {"Next: salvor undelete %[1]s", "下一步：salvor undelete %[1]s"},
+
+	"undelete.source":       {"From %[1]s", "来源：%[1]s"},
+	"undelete.source-at":    {"From %[1]s, as it was at %[2]s", "来源：%[1]s，%[2]s 时的状态"},
+	"undelete.head.create":  {"CREATED: %[1]s", "将创建：%[1]s"},
+	"undelete.head.change":  {"CHANGED: %[1]s", "将修改：%[1]s"},
+	"undelete.head.left":    {"LEFT ALONE: %[1]s", "不处理：%[1]s"},
+	"undelete.head.notes":   {"KNOW FIRST", "请先了解"},
+	"undelete.head.stays":   {"STAYS AS IT IS: %[1]s", "保持现状：%[1]s"},
+	"undelete.more":         {"… and %[1]s more", "……另有 %[1]s 个"},
+	"undelete.field.new":    {"%[1]s: new: %[2]s", "%[1]s：新增：%[2]s"},
+	"undelete.field.gone":   {"%[1]s: removed, was %[2]s", "%[1]s：移除，原为 %[2]s"},
+	"undelete.field.change": {"%[1]s: %[2]s → %[3]s", "%[1]s：由 %[2]s 改为 %[3]s"},
+
+	"undelete.why.passing":     {"whoever they are about makes them", "由相关组件自动生成"},
+	"undelete.why.node":        {"they belong to a machine, whose kubelet makes them", "属于某台机器，由其 kubelet 生成"},
+	"undelete.why.token":       {"a token of a service account that is gone; a new one: kubectl create token", "所属的 ServiceAccount 已不存在，token 已失效；新 token：kubectl create token"},
+	"undelete.why.expired":     {"expired bootstrap tokens; create a new one with: kubeadm token create", "引导令牌已过期；如需新令牌，请运行：kubeadm token create"},
+	"undelete.why.child":       {"their controllers make them again", "由各自的控制器自动重建"},
+	"undelete.why.made":        {"the control plane makes them by itself", "由控制面自动生成"},
+	"undelete.why.finished":    {"they had ended, and would run once more; name one to bring it back", "已运行结束，恢复后会再次运行；如确需恢复，请指定其名称"},
+	"undelete.why.canary":      {"Salvor made them to test the cluster, and removed them again", "由 Salvor 为检验集群而创建，之后已自行删除"},
+	"undelete.why.unreadable":  {"their content cannot be read{: %[1]s}", "无法读取内容{：%[1]s}"},
+	"undelete.why.volume-gone": {"the volume is gone{ (%[1]s)}; name the claim to give it a new, empty one", "卷已不存在{（%[1]s）}；如接受新的空卷，请指定该 PVC 的名称"},
+	"undelete.why.claim":       {"the claim %[1]s has to come back first, or an empty one would take its place", "须先恢复 PVC %[1]s，否则会被空的 PVC 取代"},
+	"undelete.why.same":        {"they are there as they were", "与原来相同，已经存在"},
+	"undelete.why.exists":      {"they are there and differ; --conflict merge or replace changes them", "已存在但内容不同；--conflict merge 或 replace 可修改"},
+	"undelete.why.ending":      {"they{, or the namespace %[1]s,} are still being deleted; run this again when that has ended", "它们{或命名空间 %[1]s }仍在删除中；删除结束后请再次执行"},
+	"undelete.why.not-served":  {"this API server does not serve that kind, or not in that version{; of its group it serves %[1]s}", "此 API server 不提供该类型或该版本{；该组提供的版本：%[1]s}"},
+	"undelete.why.refused":     {"the API server refuses: %[1]s", "API server 拒绝：%[1]s"},
+
+	"undelete.warning.omitted": {"Requested objects that are NOT restored (%[1]s): %[2]s.", "以下请求的对象不会恢复（%[1]s 个）：%[2]s。"},
+	"undelete.warning.operators": {
+		"Custom resources are removed (%[1]s). Their operator may then delete what it keeps for them, such as volumes and databases, with all DATA, old and new. Save that first.",
+		"将删除自定义资源（%[1]s）。其 operator 随后可能删除为它们管理的卷、数据库等，连同全部新旧数据。请先备份这些数据。"},
+
+	"undelete.note.held": {
+		"starts with no replicas, because the volume of %[1]s is gone: an empty one would look like lost data. When you have decided: kubectl scale %[2]s/%[3]s -n %[4]s --replicas=%[5]s",
+		"以 0 副本创建，因为 %[1]s 的卷已不存在：空卷看起来就像数据丢失。确定之后执行：kubectl scale %[2]s/%[3]s -n %[4]s --replicas=%[5]s"},
+	"undelete.note.suspended":    {"is suspended, because the volume of %[1]s is gone", "以暂停状态创建，因为 %[1]s 的卷已不存在"},
+	"undelete.note.waits":        {"waits for the claim %[1]s, whose volume is gone", "将等待 PVC %[1]s，其卷已不存在"},
+	"undelete.note.empty-volume": {"gets a new, EMPTY volume: the old one (%[1]s) is gone", "将得到新的空卷：原来的卷（%[1]s）已不存在"},
+	"undelete.note.kept":         {"waits for its claim again, and is never deleted with it any more (Retain)", "重新等待原来的 PVC，且不再随之删除（Retain）"},
+	"undelete.note.managed":      {"%[1]s keeps it (%[2]s), and deletes it again unless it is written there", "由 %[1]s 管理（%[2]s）：若其来源中没有该对象，会再次被删除"},
+	"undelete.note.owner-gone":   {"stands alone: its owner %[1]s is gone", "独立存在：其 owner %[1]s 已不存在"},
+	"undelete.note.rights":       {"comes along: it gives service accounts of the namespace the role %[1]s in the whole cluster", "一并恢复：它在整个集群范围内向该命名空间的 ServiceAccount 授予角色 %[1]s"},
+	"undelete.note.taken":        {"gets a new %[1]s: somebody else has the old one", "将分配新的 %[1]s：原值已被占用"},
+	"undelete.note.warning":      {"the API server warns: %[1]s", "API server 警告：%[1]s"},
+	"undelete.note.untried":      {"could not be tried in its own place, and may be refused: %[1]s", "无法在原处预先验证，可能被拒绝：%[1]s"},
+	"undelete.note.untried-kind": {"could not be tried: the definition of %[1]s comes first", "无法预先验证：须先恢复 %[1]s 的定义"},
+}

@@ -1,0 +1,102 @@
+package agent
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// Over tells an event that ends a trouble.
+func (e Event) Over() bool { return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current" }
+
+// glad tells an event that is no trouble, and ends none.
+func (e Event) glad() bool {
+	return e.Event == "test" || e.Event == "healed" || e.Event == "fenced" && e.Severity == ""
+}
+
+// about is the same for a trouble and its end.
+func (e Event) about() string {
+	if e.Event == "failure" || e.Event == "recovery" {
+		return "backup"
+	}
+	first, _, _ := strings.Cut(e.Event, "-")
+	return first
+}
+
+// maxLine is what the shortest of the chats takes, in bytes.
+const maxLine = 2000
+
+// line is the event for a chat. It begins with a word that a robot's keyword can be, and
+// nothing in it calls anybody: Slack and Feishu do that with <…>.
+func (e Event) line() string {
+	mark := "✗"
+	if e.Over() || e.glad() {
+		mark = "✓"
+	}
+	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
+	return strings.ToValidUTF8(text[:min(len(text), maxLine)], "")
+}
+
+type object = map[string]any
+
+// alert is for Alertmanager's /api/v2/alerts. Only findings are sent again, so it has to last.
+func (e Event) alert() []object {
+	end := e.At.AddDate(0, 0, 30)
+	if e.Over() {
+		end = e.At
+	} else if e.glad() {
+		end = e.At.Add(5 * time.Minute)
+	}
+	return []object{{"startsAt": e.At.Add(-time.Second), "endsAt": end, "annotations": object{"summary": e.Text, "agent": e.Agent},
+		"labels": object{"alertname": "Salvor", "cluster": e.Cluster, "about": e.about(), "subject": e.Subject + e.Target, "severity": cmp.Or(e.Severity, "warning")}}}
+}
+
+// request gives URL and body in a service's own form, signed if it has a secret.
+func (e Event) request(format cluster.WebhookFormat, to, secret string, now time.Time) (string, any) {
+	switch format {
+	case cluster.Alertmanager:
+		return to, e.alert()
+	case cluster.Slack:
+		return to, object{"text": strings.ReplaceAll(e.line(), "&", "&amp;"), "mrkdwn": false}
+	case cluster.Feishu:
+		body := object{"msg_type": "text", "content": object{"text": e.line()}}
+		if at := fmt.Sprint(now.Unix()); secret != "" {
+			body["timestamp"], body["sign"] = at, sign(at+"\n"+secret, "")
+		}
+		return to, body
+	case cluster.DingTalk, cluster.WeCom:
+		if at := fmt.Sprint(now.UnixMilli()); secret != "" && format == cluster.DingTalk {
+			to += "&timestamp=" + at + "&sign=" + url.QueryEscape(sign(secret, at+"\n"+secret))
+		}
+		return to, object{"msgtype": "text", "text": object{"content": e.line()}}
+	}
+	return to, e
+}
+
+func sign(key, text string) string {
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(text))
+	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
+
+// refusal reads the answer of the chats that say no with status 200.
+func refusal(format cluster.WebhookFormat, answer io.Reader) error {
+	var said struct {
+		ErrCode, Code int
+		ErrMsg, Msg   string
+	}
+	chat := format == cluster.DingTalk || format == cluster.Feishu || format == cluster.WeCom
+	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&said) == nil && cmp.Or(said.ErrCode, said.Code) != 0 {
+		return fmt.Errorf("call webhook: it answered %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// Webhook gives a Notify that posts an event to the URL in a file, up to three times. A
+// second line is the secret to sign with. Its errors never hold the URL, which is a secret.
+func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context, e Event) error {
+	client := &http.Client{Timeout: 10 * time.Second, CheckRedirect: func(next *http.Request, before []*http.Request) error {
+		if next.Method != http.MethodPost || len(before) >= 10 { // a GET has lost the event, as to a login page
+			return http.ErrUseLastResponse
+		}
+		return nil
+	}}
+	return func(ctx context.Context, e Event) error {
+		b, err := os.ReadFile(file)
+		if err != nil {
+			return fmt.Errorf("read webhook: %w", err)
+		}
+		to, secret, _ := strings.Cut(strings.Trim(string(b), "\ufeff \t\r\n"), "\n")
+		to, message := e.request(format, strings.TrimSpace(to), strings.TrimSpace(secret), time.Now())
+		body, err := json.Marshal(message)
+		if err != nil {
+			return fmt.Errorf("write webhook: %w", err)
+		}
+		for try := range 3 {
+			if err = sleep(ctx, time.Duration(try)*time.Second); err != nil {
+				return err
+			}
+			if err = post(ctx, client, format, to, body); err == nil {
+				return nil
+			}
+		}
+		return err
+	}
+}
+
+func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat, to string, body []byte) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+	if err != nil {
+		return errors.New("call webhook: the file holds no URL")
+	}
+	req.Header.Set("Content-Type", "application/json")
+	res, err := client.Do(req)
+	var failed *url.Error
+	if errors.As(err, &failed) {
+		err = failed.Err
+	}
+	if err != nil {
+		return fmt.Errorf("call webhook: %w", err)
+	}
+	defer res.Body.Close()
+	if res.StatusCode >= 300 {
+		return fmt.Errorf("call webhook: it answered %s", res.Status)
+	}
+	return refusal(format, res.Body)
+}

@@ -1,0 +1,77 @@
+package walship
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// baseNeeded is the entry that a backup must hold for a replay to reach the newest entry.
+func (p progress) baseNeeded() uint64 {
+	if p.unreadable.Last > 0 {
+		return max(p.first, p.unreadable.Last+1)
+	}
+	return p.first
+}
+
+// bases makes sure that a backup exists to replay the log on. It checks whenever the log
+// starts again, and once a round, because backups can be deleted at any time.
+func (s *Shipper) bases(ctx context.Context) {
+	var trouble complaint
+	var checked time.Time
+	for wait := time.Second; pause(ctx, wait); {
+		v := s.look()
+		need, have := uint64(0), uint64(math.MaxUint64)
+		for _, l := range s.lanes {
+			p := l.progress(v.Timeline)
+			need, have = max(need, p.baseNeeded()), min(have, p.based)
+		}
+		satisfied := need <= have && time.Since(checked) < s.Round
+		if !v.ships() || need == 0 || satisfied {
+			wait = time.Second
+			continue
+		}
+		checked = time.Now()
+		err := s.ensureBase(ctx, v.Timeline, need)
+		if err != nil && wait > s.Round {
+			for _, l := range s.lanes {
+				l.note(v.Timeline, func(p *progress) { p.baseless = p.baseNeeded() > p.based })
+			}
+		}
+		if wait = min(2*wait, 30*s.Round); err == nil {
+			wait = time.Second
+		}
+		trouble.note(s, "making a backup to go on from", err)
+	}
+}
+
+// ensureBase makes a backup unless one holds an entry.
+func (s *Shipper) ensureBase(ctx context.Context, t raftlog.Timeline, need uint64) error {
+	var lookErr error
+	lacking := func() bool {
+		var index uint64
+		if index, lookErr = s.FindBase(ctx, t, need); lookErr != nil {
+			return false // no target would take a backup either
+		}
+		for _, l := range s.lanes {
+			l.note(t, func(p *progress) {
+				vanished := index < p.based
+				p.based, p.baseless = index, p.baseNeeded() > index && (p.baseless || vanished)
+			})
+		}
+		return index < need
+	}
+	if !lacking() {
+		return lookErr
+	}
+	if err := s.Backup(ctx, lacking); err != nil {
+		return err
+	}
+	if lacking() {
+		return fmt.Errorf("no backup has entry %d of timeline %s", need, t)
+	}
+	return lookErr
+}

@@ -1,0 +1,95 @@
+package walship
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// writeAndPurge has etcd's own code write ten files of one entry each and purge all but
+// three, while the spool is kept. It gives the spool's last answer.
+func writeAndPurge(t *testing.T, s spool) (last error) {
+	wal.SegmentSizeBytes = 4096
+	metadata, _ := proto.Marshal(&etcdserverpb.Metadata{ClusterID: new(uint64(7))})
+	w, err := wal.Create(zap.NewNop(), s.wal, metadata)
+	check(t, err)
+	defer w.Close()
+	stop := make(chan struct{})
+	defer close(stop)
+	fileutil.PurgeFile(zap.NewNop(), s.wal, "wal", 3, time.Millisecond, stop)
+	reader := datadir.Follow(7, 1, s.wal)
+	defer reader.Close()
+	_, err = reader.Read(datadir.Applied{}, 1) // it holds the first file open
+	check(t, err)
+	for i := uint64(1); i <= 10; i++ {
+		check(t, w.Save(&raftpb.HardState{Term: new(uint64(1)), Commit: &i}, []*raftpb.Entry{{Term: new(uint64(1)), Index: &i, Data: make([]byte, 200<<10)}}))
+		last = s.keep(1)
+		check(t, w.ReleaseLockTo(i+1))
+		for last := range wait.Attempts() {
+			if files, _ := datadir.LogFiles(s.wal); len(files) <= 3 {
+				break
+			} else if last {
+				t.Fatalf("etcd cannot purge: %v", files)
+			}
+		}
+	}
+	return last
+}
+
+func (s spool) reaches(t *testing.T, first uint64) {
+	t.Helper()
+	f := datadir.Follow(7, 1, s.wal, s.dir)
+	defer f.Close()
+	all, err := f.Read(datadir.Applied{}, 1<<30)
+	if check(t, err); all[0].Index != first || all[len(all)-1].Index != 10 {
+		t.Errorf("entries %d to %d can be read, want %d to 10", all[0].Index, all[len(all)-1].Index, first)
+	}
+}
+
+func TestSpoolOutlivesThePurge(t *testing.T) {
+	otherMount, err := os.MkdirTemp("/dev/shm", "salvor-spool-")
+	check(t, err)
+	defer os.RemoveAll(otherMount)
+	for _, root := range []string{t.TempDir(), otherMount} {
+		s := spool{wal: filepath.Join(t.TempDir(), "wal"), dir: filepath.Join(root, "now"), bound: 1 << 30}
+		check(t, os.Mkdir(filepath.Join(root, "of-an-earlier-timeline"), 0o700))
+		check(t, writeAndPurge(t, s))
+		s.reaches(t, 1)
+		check(t, s.keep(5))
+		s.reaches(t, 5)
+		check(t, s.keep(11))
+		s.reaches(t, 9)
+		if left, _ := filepath.Glob(root + "/*"); len(left) != 1 {
+			t.Errorf("left behind: %v", left)
+		}
+	}
+}
+
+func TestSpoolGivesTheLogUpAndNotTheDisk(t *testing.T) {
+	for first, s := range map[uint64]spool{6: {bound: 1100 << 10}, 9: {bound: 1 << 30, reserve: 1 << 60}} {
+		s.wal, s.dir = filepath.Join(t.TempDir(), "wal"), filepath.Join(t.TempDir(), "now")
+		if err := writeAndPurge(t, s); !errors.Is(err, errSpoolFull) {
+			t.Errorf("it says %v", err)
+		}
+		s.reaches(t, first)
+	}
+}

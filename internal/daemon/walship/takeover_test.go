@@ -1,0 +1,57 @@
+package walship
+
+import (
+	"context"
+	"crypto/ed25519"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/crypt"
+	"github.com/salvor-project/salvor/internal/vault/dir"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// TestMemberDown has the member of the shipping agent go down after entry 10.
+func TestMemberDown(t *testing.T) {
+	const timeline = "000001-abc-x"
+	for name, takenOver := range map[string]bool{"another agent takes over": true, "no agent takes over": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				key := ed25519.NewKeyFromSeed(make([]byte, 32))
+				store := &raftlog.Store{Cluster: "prod", Signer: key, Trusted: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)},
+					Sealer: must(crypt.NewSealer(nil)), Prepared: func(context.Context, target.Target) error { return nil },
+					Targets: []target.Target{must(dir.New("disk", t.TempDir(), target.Properties{}))}}
+				put := func(index uint64) {
+					h := raftlog.Header{Timeline: timeline, Marks: []raftlog.Mark{{Index: index, At: time.Now()}}}
+					must(store.Put(t.Context(), store.Targets[0], h, []raftlog.Entry{{Index: index}}))
+				}
+				put(10)
+				s := New(Config{Store: store, Every: time.Second, Log: t.Logf})
+				s.view = view{session: session{Current: raftlog.Current{Timeline: timeline}, shipping: time.Now()}, answered: time.Now(), reached: 10}
+				w := watcher{Shipper: s, now: s.view, confirmed: time.Now()}
+				go s.lanes[0].tend(t.Context())
+
+				stopped := false
+				for second := range 40 {
+					if time.Sleep(time.Second); second == 12 && takenOver {
+						put(11)
+					}
+					synctest.Wait()
+					stopped = stopped || s.Standings()[0].State == raftlog.Stopped
+				}
+				if stopped == takenOver || w.overtaken() != takenOver || s.Shipping() {
+					t.Errorf("reported as stopped: %v, gives up the turn: %v, reported as shipping: %v", stopped, w.overtaken(), s.Shipping())
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,129 @@
+package walship
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// tending is what the rounds of one session remember.
+type tending struct {
+	hopeless map[raftlog.Span]bool // gaps that this log cannot close
+	scrubber scrubber
+}
+
+// tend lists the target once a round, and closes the gaps that this member's log can.
+// Where this agent has the turn, it also scrubs and merges.
+func (l *lane) tend(ctx context.Context) {
+	var trouble complaint
+	var of session
+	var tended time.Time
+	var state *tending
+	for pause(ctx, min(l.Round, time.Second)) {
+		v := l.look()
+		// One extra round finds out whether another agent has taken over from a silent member.
+		probe := v.silent(takeoverGrace) && tended.Sub(v.answered) < takeoverGrace
+		if due := v.session != of || probe || time.Since(tended) >= l.Round; v.Timeline == "" || !due {
+			continue
+		}
+		if v.session != of {
+			state = &tending{hopeless: map[raftlog.Span]bool{}}
+		}
+		of, tended = v.session, time.Now()
+		if err := l.round(ctx, v, state); ctx.Err() == nil {
+			trouble.note(l.Shipper, "looking after target "+l.target.Name(), err)
+		}
+	}
+}
+
+// survey lists the target's segments of the current timeline, without the entries that are
+// found damaged.
+func (l *lane) survey(ctx context.Context, v view, state *tending) (raftlog.Segments, error) {
+	begin, before := time.Now(), l.progress(v.Timeline)
+	all, err := l.Store.List(ctx, l.target)
+	all = all.Of(v.Timeline)
+	last, reached := all.Furthest().Last, l.look().reached
+	l.note(v.Timeline, func(p *progress) {
+		if p.listed = begin; !v.ships() {
+			p.err = err
+		}
+		if last > max(reached, p.lastListed) {
+			p.othersAt = begin
+		}
+		p.lastListed = max(p.lastListed, last)
+	})
+	if err != nil || !v.ships() {
+		return all, err
+	}
+	l.scrub(ctx, &state.scrubber, v.Timeline, all)
+	all = l.Store.Readable(all)
+	l.note(v.Timeline, func(p *progress) {
+		// If more was shipped meanwhile, the next round finds a gap instead.
+		p.truncated = all.Furthest().Last < before.verified && p.verified == before.verified
+	})
+	return all, nil
+}
+
+func (l *lane) round(ctx context.Context, v view, state *tending) error {
+	all, err := l.survey(ctx, v, state)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	hopeless := state.hopeless
+	spans := all.Spans()
+	newest, known := spans[len(spans)-1], l.progress(v.Timeline)
+	if newest.First != known.first {
+		known.gap = l.Store.LastGap(ctx, all)
+	}
+	for i, s := range spans[1:] {
+		if gap := (raftlog.Span{First: spans[i].Last + 1, Last: s.First - 1}); !hopeless[gap] {
+			closed, failed := l.fill(ctx, v, all, gap)
+			hopeless[gap], err = !closed && failed == nil, errors.Join(err, failed)
+		}
+	}
+	l.note(v.Timeline, func(p *progress) {
+		if p.first <= newest.Last { // else a gap has opened since the list was made
+			p.first, p.gap = newest.First, known.gap
+		}
+		if !v.ships() {
+			p.last = newest.Last
+		}
+		if err == nil {
+			p.settled = min(p.last, newest.Last)
+		}
+	})
+	if v.ships() {
+		err = errors.Join(err, l.Store.Merge(ctx, all))
+	}
+	return err
+}
+
+// fill ships the entries of a gap as far as this member's log has them, and the one
+// behind it: by that one a reader sees that both sides are of one history.
+func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
+	if v.applied.Index <= gap.Last {
+		return false, errors.New("the member has not got as far as a gap yet")
+	}
+	c, err := l.behind(ctx, v, all.Where(func(s raftlog.Segment) bool { return s.Last < gap.First }))
+	if err != nil {
+		return false, err
+	}
+	defer c.close()
+	c.latest = all.Where(func(s raftlog.Segment) bool { return s.First > gap.Last })[0].Earliest
+	for c.tail.Last <= gap.Last {
+		if err := c.read(v.applied); errors.Is(err, errOtherHistory) {
+			return false, nil
+		} else if err != nil || len(c.unsent) == 0 || c.jumps() {
+			return false, err
+		}
+		c.unsent = slices.DeleteFunc(c.unsent, func(e raftlog.Entry) bool { return e.Index > gap.Last+1 })
+		if err := c.send(ctx, v.Timeline); err != nil {
+			return false, err
+		}
+	}
+	l.Log("log: the gap from entry %d to %d on target %s is closed", gap.First, gap.Last, l.target.Name())
+	return true, nil
+}

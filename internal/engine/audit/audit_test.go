@@ -1,0 +1,144 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+func ready() Seen {
+	s := Seen{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[Machine]{},
+		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]i18n.Text{})})}
+	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
+	cfg := &s.Facts.Config
+	cfg.Vault, cfg.Backup, cfg.Watch.Every, cfg.Runbook.Contacts = &cluster.Vault{}, &cluster.Backup{Schedule: "@daily", Listen: ":1"}, 1, []cluster.Contact{{}}
+	cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: "https://lb", Nodes: []cluster.Node{{API: "https://a:6443", APIServer: cluster.Component{Systemd: "a"}}}}
+	for i, h := range cfg.Hosts {
+		cfg.Hosts[i].Via = cluster.ViaSSH
+		cfg.Hosts[i].Zone, s.Facts.Hosts[i].Node.Clock.Value.Synchronized = h.Name, cluster.Is(true)
+		s.Machines[h.Name] = cluster.Is(Machine{Boot: h.Name, Backends: map[string]bool{"api": true}})
+	}
+	return s
+}
+
+func TestGrades(t *testing.T) {
+	ends := func(use string, days int) func(*Seen) {
+		return func(s *Seen) {
+			c := cluster.Certificate{Use: use, NotAfter: s.Facts.At.AddDate(0, 0, days)}
+			s.Certificates = []certs.Machine{{List: &certs.List{At: s.Facts.At, Certificates: []certs.Certificate{{Certificate: c}}}}}
+		}
+	}
+	first := func(m Machine) func(*Seen) { return func(s *Seen) { s.Machines["hm1"] = cluster.Is(m) } }
+	for _, x := range []struct {
+		want  string
+		spoil func(*Seen)
+	}{
+		{"pass", ends("server", 31)},
+		{"warn certificates", ends("server", 29)},
+		{"fail certificates", ends("ca", 80)},
+		{"unknown certificates", func(s *Seen) {
+			s.Facts.Config.Kubernetes.Nodes[0].Host, s.Certificates = "hm1", []certs.Machine{{Host: "hm1", List: &certs.List{}}}
+		}},
+		{"warn health", func(s *Seen) {
+			s.Diagnosis.Findings = []diagnose.Finding{{Code: "a", Severity: diagnose.Info}, {Severity: diagnose.Warning, CausedBy: []diagnose.Code{"a"}}}
+		}},
+		{"unknown health", func(s *Seen) { s.Diagnosis.Unjudged = []diagnose.Unjudged{{Why: "no log"}} }},
+		{"fail health", func(s *Seen) { s.Diagnosis.Findings = []diagnose.Finding{{Severity: diagnose.Critical}} }},
+		{"fail backups", func(s *Seen) { s.Backups.Value.Proven = false }},
+		{"warn backups", func(s *Seen) { s.Backups.Value.Unmet = []i18n.Text{{}} }},
+		{"fail keys", func(s *Seen) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},
+		{"warn drill", func(s *Seen) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
+		{"warn drill", func(s *Seen) { s.Drill.Value.Findings = []i18n.Text{{}} }},
+		{"unknown drill", func(s *Seen) { s.Drill = cluster.Unknown[Drill]("away") }},
+		{"unknown standby", func(s *Seen) { s.Facts.Config.Standby.Of = "first.yaml" }},
+		{"warn power", func(s *Seen) { s.Facts.Config.Power.UPS = "ups@localhost" }},
+		{"pass", func(s *Seen) {
+			s.Facts.Config.Power.UPS, s.Facts.Config.Hooks.PowerOn = "ups@localhost", []string{"wake"}
+		}},
+		{"warn alarm", func(s *Seen) { s.Facts.Config.Backup = nil }},
+		{"warn clocks", func(s *Seen) { s.Facts.Hosts[0].Node.Clock.Value.Synchronized.Value = false }},
+		{"pass", func(s *Seen) {
+			s.Facts.Config.Hosts[0].Via, s.Facts.Hosts[0].Node = cluster.ViaChild, cluster.NodeFacts{}
+		}},
+		{"warn failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "hm2" }},
+		{"unknown failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "" }},
+		{"fail failure-domains", first(Machine{Boot: "hm2"})},
+		{"warn load-balancer", first(Machine{Backends: map[string]bool{"api": false}})},
+		{"warn rebuild", first(Machine{Stock: Stock{Absent: []string{"pause"}}})},
+		{"warn api-versions", first(Machine{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
+		{"warn volumes", func(s *Seen) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
+		{"unknown write-caches load-balancer rebuild api-versions", func(s *Seen) { s.Machines["hm1"] = cluster.Unknown[Machine]("away") }},
+	} {
+		s := ready()
+		x.spoil(&s)
+		a := Judge(s)
+		got := string(a.Grade)
+		for _, i := range a.Items {
+			if i.Grade != Pass {
+				got += " " + i.Check
+			}
+		}
+		if got != x.want {
+			t.Errorf("%q, want %q", got, x.want)
+		}
+	}
+}
+
+func TestHAProxy(t *testing.T) {
+	got := backends(`defaults
+  default-server check
+backend kubeadm
+  option httpchk
+  http-check send meth GET uri /readyz
+  server a 10.0.0.1:6443
+backend tcp
+  # option httpchk GET /readyz
+  server a 10.0.0.1:6443
+backend web
+  server a 10.0.0.1:80
+defaults
+  option httpchk GET /readyz
+listen never
+  server a 10.0.0.1:6443
+backend inherited
+  server a 10.0.0.1:6443 check
+backend healthz
+  server a 10.0.0.1:6443 check
+  option httpchk GET /healthz`, ready().Facts.Config)
+	if fmt.Sprint(got) != "map[healthz:false inherited:true kubeadm:true never:false tcp:false]" {
+		t.Error(got)
+	}
+}
+
+func TestUnflushed(t *testing.T) {
+	sys := t.TempDir()
+	for name, kernel := range map[string]string{"vda": "write back", "vdc": "write through"} {
+		at := sys + "/block/" + name
+		if err := errors.Join(os.MkdirAll(at+"/queue", 0o700), os.WriteFile(at+"/queue/write_cache", []byte(kernel), 0o600), os.WriteFile(at+"/cache_type", []byte("write back\n"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for dir, want := range map[string]string{"/etcd/wal": "[/etcd (nobarrier)]", "/etcd2": "[]", "/hidden": "[" + sys + "/block/vdc/queue/write_cache]"} {
+		if got := unflushed("/dev/vdb /etcd ext4 rw,nobarrier 0 0\n/dev/vda1 / ext4 rw 0 0\n/dev/vdc1 /hidden xfs rw 0 0\n", dir, sys); fmt.Sprint(got) != want {
+			t.Errorf("%s: %v", dir, got)
+		}
+	}
+}
+
+func TestHAProxyInTheFileThatIsConfigured(t *testing.T) {
+	cfg := ready().Facts.Config
+	cfg.Balancer.File = t.TempDir() + "/api.cfg"
+	err := os.WriteFile(cfg.Balancer.File, []byte("backend api\n  server a 10.0.0.1:6443\n"), 0o600)
+	m, failed := Look(t.Context(), cfg, "lb")
+	if err = errors.Join(err, failed); err != nil || fmt.Sprint(m.Backends) != "map[api:false]" {
+		t.Errorf("%v, %v; want the backend api", m.Backends, err)
+	}
+}

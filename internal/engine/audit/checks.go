@@ -1,0 +1,217 @@
+package audit
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
+)
+
+func ofClock(c diagnose.Code) bool { return strings.Contains(string(c), "clock") }
+
+// findings takes some of the diagnosis in.
+func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
+	for _, f := range s.Diagnosis.Findings {
+		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a diagnose.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
+		switch {
+		case len(f.CausedBy) > 0 && !alarm || !wanted(f):
+		case f.Severity == diagnose.Critical:
+			i.note(Fail, f.Text)
+		default:
+			i.note(Warn, f.Text)
+		}
+	}
+}
+
+func (s Seen) health(i *Item) {
+	s.findings(i, func(f diagnose.Finding) bool { return f.Severity != diagnose.Info && !ofClock(f.Code) })
+	for _, t := range s.Diagnosis.Unknown {
+		i.note(Unknown, t)
+	}
+	for _, u := range s.Diagnosis.Unjudged {
+		if !u.Skipped && len(s.Diagnosis.Unknown) == 0 {
+			i.unknown(u.Subject + ": " + u.Why)
+		}
+	}
+}
+
+func (s Seen) clocks(i *Item) {
+	s.findings(i, func(f diagnose.Finding) bool { return ofClock(f.Code) })
+	for _, h := range s.Facts.Hosts {
+		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // it has no clock of its own
+			continue
+		}
+		if is := h.Node.Clock.Value.Synchronized; !is.OK {
+			i.unknown(h.Name + ": " + cmp.Or(h.Reached.Why, h.Node.Clock.Why, is.Why))
+		} else if !is.Value && i.Grade != Warn {
+			i.note(Warn, i18n.New("audit.clock", h.Name))
+		}
+	}
+}
+
+func (s Seen) backups(i *Item) {
+	switch b := s.Backups; {
+	case s.Facts.Config.Vault == nil:
+		i.note(Fail, i18n.New("audit.no-vault"))
+	case !b.OK:
+		i.note(Fail, i18n.New("verify.unknown", b.Why))
+	case !b.Value.Proven:
+		i.note(Fail, i18n.New("audit.unproven"))
+	}
+	for _, t := range s.Backups.Value.Unmet {
+		i.note(Warn, t)
+	}
+}
+
+func (s Seen) keys(i *Item) {
+	if !s.Backups.Value.Missing.OK {
+		i.note(Unknown, i18n.New("audit.no-backup"))
+	}
+	for _, t := range s.Backups.Value.Missing.Value {
+		i.note(Fail, t)
+	}
+}
+
+func (s Seen) alarm(i *Item) {
+	cfg := s.Facts.Config
+	b := cmp.Or(cfg.Backup, &cluster.Backup{})
+	for _, f := range []struct {
+		name string
+		set  bool
+	}{{"backup.schedule", b.Schedule != ""}, {"watch.every", cfg.Watch.Every > 0}, {"backup.webhookFile / backup.listen", b.WebhookFile+b.Listen != ""}, {"runbook.contacts", len(cfg.Runbook.Contacts) > 0}} {
+		if !f.set {
+			i.note(Warn, i18n.New("audit.unset", f.name))
+		}
+	}
+}
+
+func (s Seen) certificates(i *Item) {
+	const day = 24 * time.Hour
+	for _, m := range s.Certificates {
+		if m.List == nil {
+			i.unknown(m.Host + ": " + m.Why)
+			continue
+		}
+		if n, _ := s.Facts.Config.Node(m.Host); n.API != "" && len(m.Certificates) == 0 {
+			i.note(Unknown, i18n.New("audit.no-certificate", m.Host))
+		}
+		for _, u := range m.Unread {
+			i.unknown(m.Host + ": " + u.Path + ": " + u.Why)
+		}
+		for _, c := range m.Certificates {
+			end := c.NotAfter.Format(time.DateOnly)
+			soon, t := 30*day, i18n.New("audit.ends", m.Host, c.Source, end, "salvor certs renew")
+			if c.CA() {
+				soon, t = 365*day, i18n.New("audit.ca-ends", m.Host, c.Source, end)
+			}
+			if left := c.NotAfter.Sub(m.At); left < soon/4 {
+				i.note(Fail, t)
+			} else if left < soon {
+				i.note(Warn, t)
+			}
+		}
+	}
+}
+
+// domains demands that no one machine or zone takes the quorum with it.
+func (s Seen) domains(i *Item) {
+	cfg := s.Facts.Config
+	spare, in := (len(cfg.Members)-1)/2, map[string][]string{}
+	for _, m := range cfg.Members {
+		n, _ := cfg.Node(m.Host)
+		h, _ := cfg.Host(m.Host)
+		known, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
+		on, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, known.Zone())
+		if in[on] = append(in[on], m.Name); zone == "" {
+			i.note(Unknown, i18n.New("audit.no-zone"))
+		} else {
+			in["zone "+zone] = append(in["zone "+zone], m.Name)
+		}
+	}
+	for _, domain := range slices.Sorted(maps.Keys(in)) {
+		switch zone, is := strings.CutPrefix(domain, "zone "); {
+		case len(in[domain]) <= spare:
+		case is:
+			i.note(Warn, i18n.New("audit.one-zone", strings.Join(in[domain], ", "), zone))
+		default:
+			i.note(Fail, i18n.New("audit.one-machine", strings.Join(in[domain], ", ")))
+		}
+	}
+}
+
+// each visits the machines that have answered; the others make the item unknown.
+func (s Seen) each(i *Item, visit func(host string, m Machine)) {
+	for _, name := range slices.Sorted(maps.Keys(s.Machines)) {
+		if m := s.Machines[name]; m.OK {
+			visit(name, m.Value)
+		} else {
+			i.unknown(name + ": " + m.Why)
+		}
+	}
+}
+
+func (s Seen) caches(i *Item) {
+	s.each(i, func(name string, m Machine) {
+		for _, what := range m.Unflushed {
+			i.note(Fail, i18n.New("audit.unflushed", name, what))
+		}
+	})
+}
+
+func (s Seen) balancer(i *Item) {
+	cfg, found := s.Facts.Config, false
+	s.each(i, func(name string, m Machine) {
+		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
+			if found = true; !m.Backends[backend] {
+				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
+			}
+		}
+	})
+	if cfg.Kubernetes.LoadBalancer == "" && !found {
+		i.note(Warn, i18n.New("audit.no-balancer"))
+	} else if !found {
+		i.note(Unknown, i18n.New("audit.balancer-unseen", cfg.Kubernetes.LoadBalancer))
+	}
+}
+
+func (s Seen) rebuild(i *Item) {
+	s.each(i, func(name string, m Machine) {
+		if len(m.Stock.Absent) > 0 {
+			i.note(Warn, i18n.New("audit.absent", name, strings.Join(m.Stock.Absent, ", ")))
+		}
+	})
+}
+
+func (s Seen) volumes(i *Item) {
+	if !s.Objects.OK {
+		i.unknown(s.Objects.Why)
+		return
+	}
+	var bare []string
+	for _, v := range volumes.List(s.Objects.Value) {
+		if v.Phase == "Bound" && (len(v.Copies) == 0 || s.Facts.At.Sub(v.Copies[0].At) > 8*24*time.Hour) {
+			bare = append(bare, v.Claim)
+		}
+	}
+	if len(bare) > 0 {
+		i.note(Warn, i18n.New("audit.unprotected", len(bare), strings.Join(bare[:min(len(bare), 5)], ", ")))
+	}
+}
+
+func (s Seen) versions(i *Item) {
+	s.each(i, func(name string, m Machine) {
+		if m.Dropped.Why != "" {
+			i.unknown(name + ": " + m.Dropped.Why)
+		}
+		for _, what := range slices.Sorted(maps.Keys(m.Dropped.Value)) {
+			i.note(Warn, i18n.New("audit.dropped", what, m.Dropped.Value[what]))
+		}
+	})
+}

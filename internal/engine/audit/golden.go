@@ -1,0 +1,113 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Stock is what a control plane is rebuilt from without a registry.
+type Stock struct {
+	// Programs are paths, Images names. Absent are those of both that the machine lacks.
+	Programs []string `json:"programs,omitempty"`
+	Images   []string `json:"images,omitempty"`
+	Absent   []string `json:"absent,omitempty"`
+}
+
+func stockOf(ctx context.Context, cfg cluster.Config, n cluster.Node) (s Stock) {
+	for i, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
+		if path, err := exec.LookPath(name); err == nil {
+			s.Programs = append(s.Programs, path)
+		} else if i == 0 || i == 1 && n.APIServer.StaticPod != "" {
+			s.Absent = append(s.Absent, name)
+		}
+	}
+	for _, pattern := range []string{"/opt/cni/bin/*", "/etc/containerd/config.toml", "/*/systemd/system/containerd.service", "/usr/local/lib/systemd/system/containerd.service"} {
+		found, _ := filepath.Glob(pattern)
+		s.Programs = append(s.Programs, found...)
+	}
+	if err := s.findImages(ctx, cfg, n); err != nil {
+		s.Absent = append(s.Absent, "images ("+err.Error()+")")
+	}
+	return s
+}
+
+// findImages takes those of the manifests, of the sandbox, and of the network that runs here.
+func (s *Stock) findImages(ctx context.Context, cfg cluster.Config, n cluster.Node) error {
+	c, err := cri.Dial(ctx, n.Socket())
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	pause, noPause := c.PauseImage(ctx)
+	pods, noPods := c.Pods(ctx)
+	running, err := c.RunningImages(ctx)
+	if err = errors.Join(err, noPause, noPods); err != nil {
+		return err
+	}
+	wanted, manifests := []string{pause}, text(n.APIServer.StaticPod)+"\n"+text(n.ControllerManager.StaticPod)+"\n"+text(n.Scheduler.StaticPod)
+	for _, m := range cfg.Members {
+		manifests += "\n" + text(m.Run.StaticPod)
+	}
+	for _, found := range regexp.MustCompile(`(?m)^[ -]*image: *["']?([^\s"']+)`).FindAllStringSubmatch(manifests, -1) {
+		wanted = append(wanted, found[1])
+	}
+	for _, p := range pods {
+		if layer := kube.LayerOf(p.Namespace, p.Name); p.Static || layer != "" && layer != kube.LayerIngress {
+			wanted = append(wanted, running[p.UID]...)
+		}
+	}
+	slices.Sort(wanted)
+	for _, name := range slices.Compact(wanted) {
+		switch full, err := c.FullName(ctx, name); {
+		case err != nil:
+			return err
+		case full == "":
+			s.Absent = append(s.Absent, name)
+		default:
+			s.Images = append(s.Images, full)
+		}
+	}
+	return nil
+}
+
+// The files of an offline set.
+const (
+	ImagesFile   = "images.tar"
+	ProgramsFile = "programs.tar"
+)
+
+// Export writes one of them from this machine's stock.
+func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Writer) (Stock, error) {
+	n, _ := cfg.Node(name)
+	s := stockOf(ctx, cfg, n)
+	for _, name := range []string{"containerd", "containerd-shim-runc-v2"} {
+		if _, err := exec.LookPath(name); err != nil {
+			s.Absent = append(s.Absent, name+" (in PATH)")
+		}
+	}
+	if len(s.Absent) > 0 {
+		return s, fmt.Errorf("%s lacks %s", name, strings.Join(s.Absent, ", "))
+	}
+	cmd := exec.CommandContext(ctx, "tar", append([]string{"-chf", "-", "--"}, s.Programs...)...)
+	if file == ImagesFile {
+		cmd = exec.CommandContext(ctx, "ctr", append([]string{"--address", n.Socket(), "--namespace", "k8s.io", "images", "export", "-"}, s.Images...)...)
+	}
+	var said bytes.Buffer
+	cmd.Stdout, cmd.Stderr = w, &said
+	if err := cmd.Run(); err != nil {
+		return s, fmt.Errorf("%s on %s: %w: %s", cmd.Args[0], name, err, said.Bytes())
+	}
+	return s, nil
+}

@@ -1,0 +1,63 @@
+package diagnose_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// TestAnswersChangeOnlyOnPurpose holds the whole answer to every known incident against a
+// golden file. Other tests ask whether a class is found; this one notices who else is
+// accused, with which figures, and what is advised.
+func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
+	const golden = "testdata/answers.golden"
+	var got []string
+	for _, x := range worlds(t) {
+		name, _, _ := strings.Cut(x.name, "/") // a new fixture renumbers the others
+		got = append(got, name+": "+answer(diagnose.Diagnose(x.build().Facts), x.code))
+	}
+	slices.Sort(got)
+	if diagnose.Update() {
+		if err := os.WriteFile(golden, []byte(strings.Join(got, "\n")), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), strings.Join(got, "\n")); diff != "" {
+		t.Errorf("if this is meant: go test ./internal/engine/diagnose -run TestAnswers -update\n%s", diff)
+	}
+}
+
+// answer gives a diagnosis without the catalogue's wording, and with the evidence for one class.
+func answer(d diagnose.Diagnosis, shown diagnose.Code) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s %s, %s, highest %d, %d unknown, %d unjudged, next %q\n ", d.Level, d.Scenario, d.Summary.Key, d.HighestRevision.Value, len(d.Unknown), len(d.Unjudged), d.Next)
+	for _, m := range d.Members {
+		fmt.Fprintf(&b, " %s", m.State)
+	}
+	for _, a := range d.Allowed {
+		fmt.Fprintf(&b, " +%s", a.Action)
+	}
+	for _, a := range d.Forbidden {
+		fmt.Fprintf(&b, " -%s", a.Action)
+	}
+	for _, c := range d.Candidates {
+		fmt.Fprintf(&b, "\n  from %s %s at %d, %s, loses %d, proven %v, %s", c.ID, c.Member, c.Revision.Value, c.Integrity, c.Loss.Revisions.Value, c.Loss.Proven, c.Why.Key)
+	}
+	for _, f := range d.Findings {
+		fmt.Fprintf(&b, "\n  %s %s %s %s %v", f.Severity, f.Code, f.Subject, f.Confidence, f.CausedBy)
+		if f.Code == shown {
+			fmt.Fprintf(&b, " %.100q\n    %.200q", f.Text.Args[1:], slices.Concat(f.Evidence, f.Against))
+		}
+	}
+	return b.String() + "\n"
+}

@@ -1,0 +1,187 @@
+package diagnose_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// aside puts a data dir beside that of m1, with so many more revisions in its db, and
+// entries in its log, of which some are known as committed.
+func aside(w *stories.World, applied, logged, committed int64) *stories.World {
+	d := stories.Serving().M("m1").Disk.Value
+	d.DB.Value.Revision += applied
+	log := &d.Log.Value
+	log.RevisionsBeyondDB, log.Commit = logged, log.LastIndex+uint64(committed)
+	log.LastIndex += uint64(logged)
+	log.ReachIndex = log.LastIndex
+	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/d/m1.old", Stray: true, Disk: cluster.Is(d)}}
+	return w
+}
+
+// A restore without flags names its only member "default", so that name identifies no cluster.
+func TestACopyWithOtherMembers(t *testing.T) {
+	unnamed := cluster.MemberEntry{Name: "default", PeerURLs: []string{"http://localhost:2380"}}
+	for name, tc := range map[string]struct {
+		members []cluster.MemberEntry
+		usable  bool
+	}{
+		"restored without flags": {[]cluster.MemberEntry{unnamed}, true},
+		"another name":           {[]cluster.MemberEntry{{Name: "other", PeerURLs: unnamed.PeerURLs}}, false},
+		"another address":        {[]cluster.MemberEntry{{Name: "default", PeerURLs: peerURLs("other")}}, false},
+		"a second member":        {[]cluster.MemberEntry{unnamed, {Name: "other"}}, false},
+	} {
+		w := aside(allGone(), 0, 0, 0)
+		w.Facts.Hosts[0].Copies[0].Disk.Value.DB.Value.Members = tc.members
+		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == diagnose.Partial) != tc.usable {
+			t.Errorf("%s: the copy is %s: %s", name, c.Integrity, c.Why)
+		}
+	}
+}
+
+// TestWhatLiesAsideGoesFurther: then it is not true that nothing is lost.
+func TestWhatLiesAsideGoesFurther(t *testing.T) {
+	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
+	snapshot := stopped().Snapshot(120)
+	for i := range snapshot.Facts.Hosts {
+		for j := range snapshot.Facts.Hosts[i].Snapshots {
+			snapshot.Facts.Hosts[i].Snapshots[j].Stray = true
+		}
+	}
+	for name, x := range map[string]struct {
+		w    *stories.World
+		lost int64
+	}{
+		"a copy of the same":            {aside(stopped(), 0, 0, 0), 0},
+		"an entry that nobody else has": {aside(stopped(), 0, 1, 0), 0},
+		"more in its db":                {aside(stopped(), 40, 0, 0), 40},
+		"more in its log":               {aside(stopped(), 0, 3, 3), 3},
+		"more than the survivor":        {aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0), 40},
+		"a snapshot":                    {snapshot, 40},
+	} {
+		if _, c := chosen(x.w); c.Loss.Revisions.Value != x.lost || c.Loss.None() != (x.lost == 0) || (c.Loss.Doubt == nil) != (x.lost == 0) {
+			t.Errorf("%s: %s loses %+v, want %d revisions", name, c.ID, c.Loss, x.lost)
+		}
+	}
+}
+
+// TestAnEmptyClusterBesideItsData is not healthy; one that was restored, or has lived
+// for long, is what its people want.
+func TestAnEmptyClusterBesideItsData(t *testing.T) {
+	for name, x := range map[string]struct {
+		born           bool
+		revision, more int64
+		want           diagnose.Scenario
+	}{
+		"born a moment ago":  {true, 90, 5000, diagnose.Rewound},
+		"beside an old copy": {true, 90, 0, diagnose.Healthy},
+		"restored":           {false, 90, 5000, diagnose.Healthy},
+		"born long ago":      {true, cluster.Young, 50_000, diagnose.Healthy},
+	} {
+		w := aside(stories.Serving(), x.more, 0, 0)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Disk.Value.Log.Value.FromBirth, w.M(n).Live.Value.Revision = x.born, x.revision
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
+			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
+		}
+	}
+}
+
+// TestWhatLiesAsideIsDamaged, which is why it was moved, or could not be read.
+func TestWhatLiesAsideIsDamaged(t *testing.T) {
+	damaged := func(d *cluster.Known[cluster.DataDir]) { d.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDB}} }
+	zeros := func(d *cluster.Known[cluster.DataDir]) { d.Value.DB = cluster.Unknown[cluster.DB]("zeros") }
+	unread := func(d *cluster.Known[cluster.DataDir]) { *d = cluster.Unknown[cluster.DataDir]("too late") }
+	for name, x := range map[string]struct {
+		born    bool
+		more    int64
+		spoil   func(*cluster.Known[cluster.DataDir])
+		serving diagnose.Scenario
+		doubted bool
+	}{
+		"damaged":                   {true, 30, damaged, diagnose.Rewound, true},
+		"damaged, and no further":   {true, 0, damaged, diagnose.Healthy, false},
+		"damaged, beside a restore": {false, 30, damaged, diagnose.Healthy, true},
+		"a log alone":               {true, 30, zeros, diagnose.Rewound, true},
+		"a log beside a restore":    {false, 30, zeros, diagnose.Healthy, false},
+		"unread":                    {true, 0, unread, diagnose.Unreachable, true},
+		"unread beside a restore":   {false, 0, unread, diagnose.Healthy, false},
+	} {
+		w := aside(stories.Serving(), x.more, x.more, x.more)
+		x.spoil(&w.Facts.Hosts[0].Copies[0].Disk)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.M(n).Disk.Value.Log.Value.FromBirth = x.born
+		}
+		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.serving {
+			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
+		}
+		d := diagnose.Diagnose(w.Dead("m1", "m2", "m3").Facts)
+		disks := d.Candidates[slices.IndexFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromDisks })]
+		if disks.Loss.None() == x.doubted {
+			t.Errorf("%s, stopped: the disks lose %+v", name, disks.Loss)
+		}
+	}
+}
+
+// TestACopyOfALaggingMemberAccusesNobody: it and its copy are no quorum that lacks something.
+func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3")
+	for _, n := range []string{"m1", "m3"} {
+		d := &w.M(n).Disk.Value
+		log, db := &d.Log.Value, &d.DB.Value
+		d.MemberID = w.M("m1").Disk.Value.MemberID
+		log.LastIndex, log.ReachIndex, log.Commit = log.LastIndex-10, log.ReachIndex-10, log.Commit-10
+		db.ConsistentIndex, db.Revision = db.ConsistentIndex-10, db.Revision-10
+	}
+	got := codesOf(diagnose.Diagnose(w.Facts))
+	if slices.Contains(got, diagnose.DiskReverted) || !slices.Contains(got, diagnose.DirOfOtherMember) {
+		t.Errorf("found %v", got)
+	}
+}
+
+// TestALaterSnapshotWithLessIsNamed: the cluster may have been put back in between.
+func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
+	for later, named := range map[time.Duration]bool{time.Minute: false, 24 * time.Hour: true} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
+		h := &w.Facts.Hosts[slices.IndexFunc(w.Facts.Hosts, func(h cluster.HostFacts) bool { return len(h.Snapshots) > 0 })]
+		less := h.Snapshots[0]
+		less.Path, less.Modified, less.DB.Value.Revision = "/b/wednesday.db", less.Modified.Add(later), 60
+		h.Snapshots = append(h.Snapshots, less)
+		if _, c := chosen(w); c.Revision.Value != 70 || strings.Contains(fmt.Sprint(c.Loss.Doubt), less.Path) != named {
+			t.Errorf("%s later: %s, %v", later, c.ID, c.Loss.Doubt)
+		}
+	}
+}
+
+// TestNoSourceIsAdvisedThatWouldBeRefused: a bare db counts against the disks, and is no snapshot.
+func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
+	for trailer, advised := range map[cluster.Trailer]bool{cluster.TrailerGood: true, cluster.TrailerMissing: false} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(120)
+		s := &w.Facts.Hosts[0].Snapshots[0]
+		s.Stray, s.Trailer = true, trailer
+		if _, c := chosen(w); c.Loss.Revisions.Value != 40 || strings.Contains(fmt.Sprint(c.Loss.Doubt), "--source") != advised {
+			t.Errorf("trailer %s: loses %+v, %v", trailer, c.Loss.Revisions, c.Loss.Doubt)
+		}
+	}
+}
+
+// A restore by hand left the old data dir behind, with a higher revision.
+func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
+	for age, want := range map[time.Duration]string{0: "salvor recover --source copy:hm1:/d/m1.old", 14 * 24 * time.Hour: "salvor recover"} {
+		w := aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
+		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
+		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
+		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.M("m3").Hazards}
+		w.Facts.Hosts[0].Copies = slices.Insert(w.Facts.Hosts[0].Copies, 0, other)
+		if d := diagnose.Diagnose(w.Facts); d.Next != want {
+			t.Errorf("a copy that is %s older than the survivor: next is %q, want %q", age, d.Next, want)
+		}
+	}
+}

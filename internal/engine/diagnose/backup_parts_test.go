@@ -1,0 +1,54 @@
+package diagnose_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestBackupIncomplete: keys count wherever among the places they lie; a vault
+// has its own, and only what the cluster has is wanted.
+func TestBackupIncomplete(t *testing.T) {
+	lacking := func() *stories.World {
+		w := stories.Control()
+		w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{})
+		return w
+	}
+	found := func(w *stories.World) bool {
+		return has(diagnose.Diagnose(w.Facts).Findings, diagnose.BackupIncomplete)
+	}
+	if !found(lacking()) {
+		t.Fatal("snapshots alone are called a backup")
+	}
+	w := lacking()
+	w.Facts.Config.Vault = &cluster.Vault{}
+	if found(w) {
+		t.Error("with a vault")
+	}
+	w = lacking()
+	w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Known[[]string]{}
+	if found(w) {
+		t.Error("never looked")
+	}
+	w = lacking()
+	w.Facts.Config.Snapshots = append(w.Facts.Config.Snapshots, cluster.SnapshotPlace{Host: "hm2", Path: "/keys"})
+	w.Facts.Hosts[1].Node.Places = []cluster.BackupPlace{{Path: "/keys", Files: cluster.Is(4),
+		Parts: cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption})}}
+	if found(w) {
+		t.Error("the keys lie in another place")
+	}
+	w = lacking()
+	for _, n := range []string{"m1", "m2", "m3"} {
+		w.Kube(n).Identity, w.Kube(n).Encrypt = nil, cluster.Known[cluster.EncryptionFacts]{}
+	}
+	if found(w) {
+		t.Error("nothing of the kind is on the machines")
+	}
+	w = stories.Control()
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Here: []string{"disk"}, Missing: []string{"cp-1: sa.key"}}})
+	if f, ok := find(diagnose.Diagnose(w.Facts), diagnose.BackupIncomplete); !ok || f.Subject != "vault:b1" {
+		t.Errorf("a backup whose manifest names what is missing: %+v", f)
+	}
+}

@@ -1,0 +1,94 @@
+package diagnose
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// shipped is the end of the log in the vault.
+func (v view) shipped() (cluster.BackupFacts, bool) {
+	for _, b := range v.facts.Backups.Value {
+		if b.LastIndex > 0 {
+			return b, true
+		}
+	}
+	return cluster.BackupFacts{}, false
+}
+
+// ownShipped is that, where it is of the history that the members' disks are of.
+func (v view) ownShipped() (cluster.BackupFacts, bool) {
+	b, ok := v.shipped()
+	return b, ok && !b.Superseded && v.lineage.OK && b.ClusterID == v.lineage.Value.String()
+}
+
+// behindShipped tells a survivor that lacks entries which the shipped log has. Those were
+// committed, and what the survivor has in their place was not. One that went on after the
+// log's end may have been restored under its old cluster ID, which counts entries anew.
+func (v view) behindShipped(c Candidate) bool {
+	b, ok := v.ownShipped()
+	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+observationLead {
+		return false
+	}
+	if v.forkedFromShipped(c) && c.Revision.Value >= b.Revision {
+		return false
+	}
+	return ok && !b.Untrusted && c.Integrity != Unusable && (b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm)
+}
+
+// forkedFromShipped reports whether the shipped log ends in a later term than a survivor, at an
+// index that the survivor has committed. Both entries were committed, so there are two histories:
+// members on old disks have elected each other and continued to ship their log.
+func (v view) forkedFromShipped(c Candidate) bool {
+	b, ok := v.ownShipped()
+	if !ok || b.Untrusted || c.Kind != FromSurvivor {
+		return false
+	}
+	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
+	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= settledUpTo(v.named(c.Member))
+}
+
+// doubtShippedFork marks the loss of both sides of such a fork as unknown.
+func (v view) doubtShippedFork(cs []Candidate) {
+	if !slices.ContainsFunc(cs, v.forkedFromShipped) {
+		return
+	}
+	b, _ := v.ownShipped()
+	for i, c := range cs {
+		if _, replayed := cluster.ReplayedAt(c.Path); replayed || c.ID == vaultID(b) || v.forkedFromShipped(c) {
+			cs[i].Loss = uncountedLoss()
+		}
+	}
+}
+
+// dateReplayed gives what comes from the shipped log the time and the doubts of that.
+func (v view) dateReplayed(c *Candidate) {
+	at, replayed := cluster.ReplayedAt(c.Path)
+	if replayed {
+		c.date(at)
+	}
+	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
+		return
+	}
+	b, ok := v.shipped()
+	if !ok {
+		return
+	}
+	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {
+		doubt := i18n.New("candidate.log-end", b.Created.UTC().Format(time.RFC3339))
+		c.Loss.Doubt = &doubt
+	}
+	v.caution(c, b, v.restoredSince())
+}
+
+// superseded names the backups of timelines that a later one has replaced. Their
+// revisions may be higher, as after a recovery that was rolled back.
+func (v view) superseded() map[string]bool {
+	ids := map[string]bool{}
+	for _, b := range v.facts.Backups.Value {
+		ids[vaultID(b)] = b.Superseded && b.LastIndex == 0
+	}
+	return ids
+}

@@ -1,0 +1,46 @@
+package diagnose_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestTheNewestThatCannotServe: what is newer and of another cluster, damaged or not
+// proven to be restorable is passed over, and that is said.
+func TestTheNewestThatCannotServe(t *testing.T) {
+	for name, spoil := range map[string]func(*cluster.SnapshotFacts){
+		"another cluster's": func(s *cluster.SnapshotFacts) {
+			s.DB.Value.Members = []cluster.MemberEntry{{ID: 99, Name: "x", PeerURLs: []string{"https://x:2380"}}}
+		},
+		"damaged":        func(s *cluster.SnapshotFacts) { s.Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "bad"}} },
+		"a wrong digest": func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong },
+		"no digest":      func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing },
+	} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
+		newer := w.Facts.Hosts[0].Snapshots[0]
+		newer.Path, newer.DB.Value.Revision = "/b/newer.db", 75
+		spoil(&newer)
+		w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, newer)
+		d, c := chosen(w)
+		if c.ID != "snapshot:hm1:/b/s.db" {
+			t.Errorf("%s: %s is chosen", name, c.ID)
+		}
+		for _, o := range d.Candidates {
+			if o.ID == "snapshot:hm1:/b/newer.db" && (o.Integrity != diagnose.Unusable || o.Why.Key == "") {
+				t.Errorf("%s: %+v", name, o)
+			}
+		}
+	}
+	w := stories.Serving().Gone("m1", "m2", "m3")
+	backup := cluster.BackupFacts{ID: "b-older", Created: w.Facts.At.Add(-2 * time.Hour), Revision: 60, KubeSystemUID: "uid", Here: []string{"disk"}}
+	failed := backup
+	failed.ID, failed.Created, failed.Revision, failed.Failed = "b-failed", w.Facts.At.Add(-time.Hour), 70, true
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{failed, backup})
+	if _, c := chosen(w); c.ID != "vault:b-older" {
+		t.Errorf("%s is chosen, though the proof of the newest failed", c.ID)
+	}
+}

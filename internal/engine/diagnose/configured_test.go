@@ -1,0 +1,144 @@
+package diagnose
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// twoMachines are h1 and h2, reached by SSH, each with a member and a Kubernetes.
+func twoMachines() cluster.Facts {
+	var f cluster.Facts
+	for _, n := range []string{"1", "2"} {
+		f.Config.Hosts = append(f.Config.Hosts, cluster.Host{Name: "h" + n, Via: cluster.ViaSSH, Address: "ssh" + n})
+		f.Config.Members = append(f.Config.Members, cluster.Member{Name: "m" + n, Host: "h" + n,
+			PeerURLs: []string{"https://10.0.0." + n + ":2380"}, ClientURLs: []string{"https://10.0.1." + n + ":2379"}})
+		f.Hosts = append(f.Hosts, cluster.HostFacts{Name: "h" + n, Reached: cluster.Is(cluster.HostInfo{}),
+			Node: cluster.NodeFacts{Kubernetes: cluster.Is(cluster.KubernetesFacts{Present: true})}})
+	}
+	return f
+}
+
+func manifests(pods ...cluster.StaticPod) cluster.Known[[]cluster.Manifest] {
+	var out []cluster.Manifest
+	for _, p := range pods {
+		out = append(out, cluster.Manifest{Path: "/k/manifests/" + p.Name, Pod: cluster.Is(p)})
+	}
+	return cluster.Is(out)
+}
+
+func TestWhichMembersAnAPIServerMayUse(t *testing.T) {
+	for servers, want := range map[string]string{
+		"https://10.0.1.2:2379":                     "m2",
+		"https://127.0.0.1:2379":                    "m1",
+		"https://localhost:2379":                    "m1",
+		"https://10.0.1.2:2379,https://[::1]:2379":  "m2, m1",
+		"https://10.0.1.2:2379,://no URL, /no/host": "m2",
+		// What leads to no member that is known may lead to any.
+		"https://127.0.0.1:12379": "m1, m2",
+		"https://proxy:2379":      "m1, m2",
+		"":                        "m1, m2",
+	} {
+		f := twoMachines()
+		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "other", Command: []string{"other", "--etcd-servers=https://10.0.1.1:2379"}},
+			cluster.StaticPod{Name: "kube-apiserver", Command: []string{"kube-apiserver", "--etcd-servers=" + servers}})
+		if got := names(newView(f).behind("h1")); got != want {
+			t.Errorf("that of h1 with %q: %s, want %s", servers, got, want)
+		}
+	}
+}
+
+func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
+	const address, name = `s/\b10\.0\.0\.1\b/10.0.0.2/g`, `; s/\bh1\b/h2/g`
+	peer := func(i int, urls ...string) func(*cluster.Config) {
+		return func(c *cluster.Config) { c.Members[i].PeerURLs = urls }
+	}
+	for what, x := range map[string]struct {
+		change func(*cluster.Config)
+		want   string // what sed is told; empty: there is no command
+	}{
+		"by the members' addresses":  {func(*cluster.Config) {}, address + name},
+		"by the API server's first":  {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", API: "https://api2:6443"}} }, `s/\b10\.0\.0\.1\b/api2/g` + name},
+		"a name that sed would read": {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", Name: "a&b"}} }, address},
+		"from no address":            {peer(0), ""},
+		"to no address":              {peer(1), ""},
+		"to the loopback":            {peer(1, "https://127.0.0.1:2380"), ""},
+		"from localhost":             {peer(0, "https://localhost:2380"), ""},
+	} {
+		f := twoMachines()
+		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd"})
+		x.change(&f.Config)
+		command := newView(f).adapted("h2", "etcd")
+		if !strings.Contains(command, "{"+x.want+"}") && command+x.want != "" {
+			t.Errorf("%s: %q, want %s in it", what, command, x.want)
+		}
+		if own := newView(f).adapted("h1", "etcd"); own != "" {
+			t.Errorf("%s: a machine is sent to itself: %s", what, own)
+		}
+	}
+}
+
+func TestAHostIsKnownByItsOwnAddresses(t *testing.T) {
+	f := twoMachines()
+	f.Config.Members[0].ClientURLs = append(f.Config.Members[0].ClientURLs, "https://127.0.0.1:2379")
+	if got, want := newView(f).addressesFor("h1"), []string{"ssh1", "10.0.0.1", "10.0.1.1"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if v := newView(f); !v.hasMember("h1") || v.hasMember("worker") {
+		t.Errorf("h1 has a member: %v, a worker has: %v", v.hasMember("h1"), v.hasMember("worker"))
+	}
+}
+
+func TestTheQuotaIsReadFromTheCommandWhereNobodyTellsIt(t *testing.T) {
+	for flag, want := range map[string]int64{"4096": 4096, "0": defaultQuota, "-1": math.MaxInt64, "much": defaultQuota} {
+		command := []string{"etcd", "--quota-backend-bytes=" + flag}
+		if got := quotaOf(memberView{facts: cluster.MemberFacts{Process: cluster.Is(cluster.ProcessFacts{Command: command})}}); got != want {
+			t.Errorf("%s: %d, want %d", flag, got, want)
+		}
+	}
+	f := twoMachines()
+	f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd", Command: []string{"etcd", "--quota-backend-bytes=4096"}})
+	if got, _ := newView(f).quota(); got != 4096 {
+		t.Errorf("by the manifest of a member that is down: %d", got)
+	}
+}
+
+func TestOnlyAKubeletThatWasStoppedIsIdle(t *testing.T) {
+	for state, want := range map[string]bool{"inactive loaded": true, "inactive ": true, "inactive masked": false, "failed loaded": false} {
+		f := twoMachines()
+		active, load, _ := strings.Cut(state, " ")
+		f.Hosts[0].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: "active"})
+		f.Hosts[1].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: active, Load: load})
+		if got := newView(f).idle("h2"); got != want {
+			t.Errorf("%s: idle is %v", state, got)
+		}
+	}
+}
+
+func TestAnAPIServerLacksEtcdIfNothingElseFails(t *testing.T) {
+	for failed, want := range map[string]bool{"etcd etcd-readiness": true, "etcd informer-sync": false, "": false} {
+		f := twoMachines()
+		f.Hosts[0].Node.APIServers = []cluster.APIServer{{Direct: true, Layer: cluster.LayerHTTP, Ready: cluster.Is(cluster.APIHealth{Failed: strings.Fields(failed)})}}
+		if v := newView(f); v.apiLacksEtcd("h1") != want || v.apiLacksEtcd("h2") {
+			t.Errorf("on h1 fail %q: it lacks etcd %v, that of h2 does %v", failed, v.apiLacksEtcd("h1"), v.apiLacksEtcd("h2"))
+		}
+	}
+}
+
+func TestAPastedTextMeansAMessageByEightLetters(t *testing.T) {
+	for _, x := range []struct {
+		message, pasted string
+		want            bool
+	}{
+		{"no space left", " NO SPACE ", true}, {"no space left", "no spac", false}, {"no space left", "something else", false},
+		{"no space", "write: no space left", true}, {"timeout", "there was a timeout", false},
+		{"member … is gone", "member 8e9e is gone", true}, {"member … is gone", "is gone: member", false},
+	} {
+		if meant(x.message, x.pasted) != x.want {
+			t.Errorf("%+v", x)
+		}
+	}
+}

@@ -1,0 +1,279 @@
+package diagnose
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// When copies of the data conflict, Salvor does not choose one by itself. It lists every
+// copy as a source, and prints the command for the one with the most writes.
+
+// conflicting reports whether no copy of the data is known to include all the others.
+func (v view) conflicting(fs []Finding) bool {
+	return twoWays(fs) || split(fs) || has(fs, RestoredAlone) || v.quorumReliesOnOtherData()
+}
+
+// offerMembers adds the data dir of every member that is not a candidate yet, whatever its
+// cluster ID, and whether it runs or not.
+func (v view) offerMembers(cs []Candidate) []Candidate {
+	for _, m := range v.members {
+		listed := slices.ContainsFunc(cs, func(c Candidate) bool {
+			return c.Member == m.cfg.Name && (c.Kind == FromSurvivor || c.Kind == FromPages)
+		})
+		if listed || m.replaced || m.facts.Disk.Value.State != cluster.DirData {
+			continue
+		}
+		if v.logless(m) {
+			cs = append(cs, pageRecoveryOf(m))
+			continue
+		}
+		// Another member's db may belong to another history, so it must not be borrowed.
+		c := v.survivor(m, uncountedLoss())
+		if c.Integrity == Unusable || c.Base != nil || c.DB != "" && c.DB != m.cfg.Name {
+			continue
+		}
+		c.Loss, c.Why = uncountedLoss(), i18n.New("candidate.one-history", c.ID)
+		if v.foreign(m) {
+			c.Why = i18n.New("candidate.other-history", c.ID)
+		}
+		cs = append(cs, c)
+	}
+	return cs
+}
+
+// MemberSources returns the data dir of every member as a source, for a restore that names
+// one which the diagnosis has no reason to list.
+func MemberSources(f cluster.Facts) []Candidate {
+	v := newView(f)
+	sources := v.offerMembers(nil)
+	for i, c := range sources {
+		if v.named(c.Member).state == StateServing { // in a conflict, the diagnosis lists it
+			unknown := cluster.Unknown[int64]("the cluster still takes writes")
+			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, i18n.New("candidate.chosen.quorum")
+		}
+	}
+	v.countSeparateWrites(sources)
+	return sources
+}
+
+// doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
+// logs. All disks were then reverted, and other writes have replaced those in the snapshot.
+func (v view) doubtForked(cs []Candidate) {
+	for _, b := range v.backups() {
+		if !v.soundBackup(b) || !slices.ContainsFunc(v.members, func(m memberView) bool { return v.forkedFrom(b, m) }) {
+			continue
+		}
+		doubt := i18n.New("candidate.forked", b.id())
+		for i, c := range cs {
+			if c.Loss.Proven && (c.Kind == FromDisks || c.Kind == FromSurvivor) {
+				cs[i].Loss.Proven, cs[i].Loss.Doubt = false, &doubt
+			}
+		}
+	}
+}
+
+// forkedFrom reports whether a snapshot and a member's log cannot come from one history. Restored
+// logs and other clusters are skipped, because they count entries and terms from the start.
+func (v view) forkedFrom(b backup, m memberView) bool {
+	db, log := b.DB.Value, m.facts.Disk.Value.Log.Value
+	otherCluster := age{system: m.facts.Hazards.Value.System}.foreign(age{system: b.Hazards.Value.System})
+	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.Term == 0 {
+		return false
+	}
+	switch term := log.TermAt(db.ConsistentIndex); {
+	case term == db.Term:
+		return slices.Contains(b.ForkedFromLogs, m.cfg.Name)
+	case db.ConsistentIndex <= settledUpTo(m):
+		return term > 0
+	}
+	// Terms never decrease. A log that has lost its beginning may still follow a restore.
+	return log.FromBirth && log.TermAt(settledUpTo(m)) > db.Term
+}
+
+// markForked records that the time of a source does not limit its loss, because the histories may
+// have split before that time. An empty replacement cluster does not count: it started later.
+func (v view) markForked(d Diagnosis) {
+	if d.Replaced() {
+		return
+	}
+	_, stoppedFork := v.twoHistories()
+	forked := stoppedFork || v.conflicting(d.Findings)
+	for i, c := range d.Candidates {
+		l := &d.Candidates[i].Loss
+		if l.Since.IsZero() {
+			continue
+		}
+		// The conflict is no longer reported once the cluster passes the copy's revision.
+		leftByRestore := c.Kind == FromCopy && v.restoredByHand()
+		l.Forked = forked || leftByRestore
+		if forked && l.NoneKnown() { // the highest revision need not include the other history's writes
+			l.Revisions, l.Proven = uncountedLoss().Revisions, false
+		}
+	}
+}
+
+// uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
+func uncountedLoss() Loss {
+	doubt, unknown := i18n.New("candidate.other-life"), cluster.Unknown[int64]("there are two histories")
+	return Loss{Doubt: &doubt, Revisions: unknown, Objects: unknown}
+}
+
+// resolution returns the command that ends a conflict by keeping the most writes, and its source.
+func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
+	if !v.conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
+		return "", source, false
+	}
+	oneLog := shareOneLog(v.with(StateServing)) && !has(d.Findings, SameIDOtherHistory)
+	source, ok = v.fullest(d)
+	// Replacing the one member that differs needs no outage, and is right if the others have more.
+	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
+	if has(d.Findings, Diverged, CorruptAlarm) && d.Scenario != Rewound && (oneLog || majorityHasMost) {
+		return v.resolveByMajority(d)
+	}
+	if !ok {
+		return "", source, false
+	}
+	if source.Kind != FromQuorum {
+		return RestoreCommand(source.ID), source, true
+	}
+	if onlyReplacements(d) && len(v.with(StateServing)) >= v.quorum && v.canAddMember() {
+		return "salvor recover --source quorum", source, true
+	}
+	source, ok = d.survivorOn(source.Member)
+	return RestoreCommand(source.ID), source, ok
+}
+
+// resolveByMajority handles members that have applied the same writes and hold different
+// data. Their revisions cannot show which is damaged, but a majority of hashes can.
+func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, ok bool) {
+	if slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted }) {
+		source, ok = d.Chosen()
+		return "salvor recover --hash --source quorum", source, ok
+	}
+	_, camps := v.camps()
+	for _, names := range camps {
+		if len(names) >= v.quorum {
+			source, ok = d.survivorOn(names[0])
+			return RestoreCommand(source.ID), source, ok
+		}
+	}
+	if m, found := v.tieBreaker(); found {
+		source, ok = d.survivorOn(m.facts.HashComparison.Same[0])
+		return RestoreCommand(source.ID), source, ok
+	}
+	return "", source, false
+}
+
+// fullest returns the usable source with the most writes. Among equals it prefers a member,
+// then one whose hash more members share, and then the first.
+func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
+	members, stored := v.contenders(d)
+	if len(members) > 0 {
+		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
+			return cmp.Or(v.compareMemberWrites(a, b), cmp.Compare(v.sharingHash(a.Member), v.sharingHash(b.Member)))
+		}), true
+	}
+	_, bumped := v.lostByBump()
+	own := v.ownRevision()
+	writes := func(c Candidate) int64 {
+		if bumped && HiddenByBump(own, c.Revision.Value) {
+			return c.Revision.Value + raised
+		}
+		return c.Revision.Value
+	}
+	for _, c := range stored {
+		if !found || writes(c) > writes(best) {
+			best, found = c, true
+		}
+	}
+	return best, found
+}
+
+// sharingHash returns how many members have a member's hash, or 0 if no hashes differ.
+func (v view) sharingHash(member string) int {
+	_, camps := v.camps()
+	for _, names := range camps {
+		if slices.Contains(names, member) {
+			return len(names)
+		}
+	}
+	return 0
+}
+
+// contenders returns the sources that could end a conflict: the members' data, and the backups
+// and copies of this cluster.
+func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
+	// A quorum stands for its members only if they agree.
+	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	superseded, expected := v.superseded(), age{system: v.facts.ExpectedIdentity().KubeSystemUID}
+	for _, c := range d.Candidates {
+		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
+		switch {
+		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
+		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed:
+		case !c.stored():
+			members = append(members, c)
+		case !expected.foreign(v.ageOf(c)):
+			stored = append(stored, c)
+		}
+	}
+	return members, stored
+}
+
+// compareMemberWrites orders two members' data by the number of writes.
+//
+// A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
+// add one billion. Whole billions are therefore left out. That does not apply to a backup or a
+// copy that is a billion behind: it belongs to a history that the restore ended. The exception
+// is lostByBump.
+func (v view) compareMemberWrites(a, b Candidate) int {
+	return cmp.Compare(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised), 0)
+}
+
+// withoutRepeats returns a source's revision without the writes that it has applied twice. A
+// member that was restored on its own and then rejoined has applied the leader's whole log on
+// top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
+func (v view) withoutRepeats(c Candidate) int64 {
+	m := v.named(c.Member)
+	if c.Kind != FromSurvivor || m.facts.Disk.Value.Log.Value.Restored == 0 {
+		return c.Revision.Value
+	}
+	for _, o := range v.with(StateServing) {
+		if r := revisionOf(o).Value; o.facts.Disk.Value.Log.Value.FromBirth && akin(m, o) && r < c.Revision.Value {
+			return max(c.Revision.Value-r, r) + 1
+		}
+	}
+	return c.Revision.Value
+}
+
+// onlyReplacements reports whether some members have to be replaced, and all others serve.
+func onlyReplacements(d Diagnosis) bool {
+	replaceable := []State{StateLost, StateDamaged, StateOtherCluster, StateRemoved, StateReverted, StateHeld}
+	others := slices.DeleteFunc(slices.Clone(d.Members), func(m MemberState) bool { return m.State == StateServing })
+	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
+}
+
+func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
+	for _, c := range d.Candidates {
+		if c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable {
+			return c, true
+		}
+	}
+	return Candidate{}, false
+}
+
+// countSeparateWrites adds to every loss the writes that members have accepted as clusters
+// of one. Replacing such a member sets them aside.
+func (v view) countSeparateWrites(cs []Candidate) {
+	for _, m := range v.with(StateOtherCluster) {
+		for i := range cs {
+			if len(memberList(m)) == 1 && cs[i].Member != m.cfg.Name {
+				cs[i].Loss.Separate += m.facts.Disk.Value.Log.Value.Writes
+			}
+		}
+	}
+}

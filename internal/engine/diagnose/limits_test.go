@@ -1,0 +1,51 @@
+package diagnose_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestNodesAreDownTogether from three of them on, if that is half of all.
+func TestNodesAreDownTogether(t *testing.T) {
+	for _, c := range []struct {
+		down, all int
+		together  bool
+	}{{2, 2, false}, {3, 3, true}, {3, 6, true}, {3, 7, false}, {50, 100, true}, {49, 100, false}} {
+		w := stories.Control()
+		w.EachObjects(func(o *cluster.APIObjects) {
+			like := o.Nodes.Value[0]
+			o.Nodes.Value = nil
+			for i := range c.all {
+				like.Ready = i >= c.down
+				o.Nodes.Value = append(o.Nodes.Value, like)
+			}
+		})
+		if _, got := find(diagnose.Diagnose(w.Facts), diagnose.NodesDown); got != c.together {
+			t.Errorf("%d of %d nodes are not ready: together is %t", c.down, c.all, got)
+		}
+	}
+}
+
+// TestFilesAreNotWiped while they may hold what is missing; where nothing is left, and
+// where nothing is wrong, nobody is warned.
+func TestFilesAreNotWiped(t *testing.T) {
+	all := []string{"m1", "m2", "m3"}
+	for name, c := range map[string]struct {
+		world  *stories.World
+		warned bool
+	}{
+		"healthy":            {stories.Serving(), false},
+		"a quorum is gone":   {stories.Serving().Gone("m2", "m3").Dead("m1"), true},
+		"only a snapshot":    {stories.Serving().Gone(all...).Snapshot(80), false},
+		"nothing at all":     {stories.Serving().Gone(all...), false},
+		"all have only died": {stories.Serving().Dead(all...), true},
+	} {
+		d := diagnose.Diagnose(c.world.Facts)
+		if forbids(d, diagnose.ActWipe) != c.warned || forbids(d, diagnose.ActForceNew) != c.warned {
+			t.Errorf("%s: %s %s: %+v", name, d.Scenario, d.Level.Data, d.Forbidden)
+		}
+	}
+}

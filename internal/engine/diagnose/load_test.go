@@ -1,0 +1,97 @@
+package diagnose_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestALateAPIServerIsNotCutOff: on a machine on which nothing is done in time, a health
+// check that fails says nothing of the way to an etcd that serves. With time enough, or
+// with an etcd that does not serve, it does.
+func TestALateAPIServerIsNotCutOff(t *testing.T) {
+	checks := func(a *cluster.APIServer) {
+		a.Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
+	}
+	hangs := func(a *cluster.APIServer) {
+		a.Layer, a.Why = cluster.LayerTLS, "i/o timeout"
+		a.Ready = cluster.Unknown[cluster.APIHealth]("i/o timeout")
+	}
+	for name, c := range map[string]struct {
+		late    func(*cluster.APIServer)
+		waits   float64
+		wrong   func(*stories.World)
+		accused diagnose.Code
+	}{
+		"no time":               {checks, 97, nil, ""},
+		"no time, it hangs":     {hangs, 97, nil, ""},
+		"time enough":           {checks, 40, nil, diagnose.APIEtcdUnreachable},
+		"time enough, it hangs": {hangs, 40, nil, diagnose.APIHangs},
+		"its log says why":      {checks, 97, func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3) }, diagnose.APIEtcdUnreachable},
+		"something else is wrong": {func(a *cluster.APIServer) {
+			checks(a)
+			a.Ready.Value.Failed = append(a.Ready.Value.Failed, "informer-sync")
+		}, 97, nil, diagnose.APIEtcdUnreachable},
+		"its etcd is down": {checks, 97, func(w *stories.World) { w.Dead("m2") }, diagnose.APIEtcdUnreachable},
+	} {
+		w := stories.Control()
+		c.late(w.API("m2"))
+		w.Node("m2").Pressure.Value.CPU.Value.Some = c.waits
+		if c.wrong != nil {
+			c.wrong(w)
+		}
+		d := diagnose.Diagnose(w.Facts)
+		if c.accused != "" {
+			if !has(d.Findings, c.accused) {
+				t.Errorf("%s: %s is not found: %+v", name, c.accused, d.Findings)
+			}
+			continue
+		}
+		if d.Scenario != diagnose.Healthy || !has(d.Findings, diagnose.CPUStarved) {
+			t.Errorf("%s: %s, %+v", name, d.Scenario, d.Findings)
+		}
+	}
+}
+
+// TestDefragmentationIsNoFault: nothing is started, replaced or restored for it.
+func TestDefragmentationIsNoFault(t *testing.T) {
+	w := stories.Control()
+	w.Dead("m2")
+	w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+	w.M("m2").Metrics.Value.Defragmenting = true
+	d := diagnose.Diagnose(w.Facts)
+	if d.Scenario != diagnose.Degraded || d.Cause == nil || d.Cause.Code != diagnose.Defragmenting || d.Next == "salvor recover" {
+		t.Errorf("%s, cause %+v, next %q", d.Scenario, d.Cause, d.Next)
+	}
+	// The log alone, while not even the metrics answer; once it is over, it is.
+	w.M("m2").Metrics = cluster.Unknown[cluster.EtcdMetrics]("timeout")
+	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
+		t.Error("without a word of it")
+	}
+	w.SaidAt("m2", "etcd", cluster.SaidDefragBegun, 1, w.Facts.At.Add(-20*time.Second))
+	if d = diagnose.Diagnose(w.Facts); !has(d.Findings, diagnose.Defragmenting) {
+		t.Errorf("its log says so: %v", codesOf(d))
+	}
+	w.SaidAt("m2", "etcd", cluster.SaidDefragEnded, 1, w.Facts.At.Add(-10*time.Second))
+	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
+		t.Error("its log says that it is over")
+	}
+}
+
+// TestCPUExplainsElections: a machine that is busy is no fault by itself; it is
+// the cause when leaders change for it.
+func TestCPUExplainsElections(t *testing.T) {
+	w := stories.Control()
+	w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+	w.Node("m2").Pressure.Value.CPU.Value.Some = 91
+	if d := diagnose.Diagnose(w.Facts); d.Cause != nil || d.Scenario != diagnose.Healthy || !has(d.Findings, diagnose.CPUStarved) {
+		t.Errorf("%s, cause %+v", d.Scenario, d.Cause)
+	}
+	w.M("m2").Metrics.Value.LeaderChanges = 900
+	if d := diagnose.Diagnose(w.Facts); d.Cause == nil || d.Cause.Code != diagnose.CPUStarved || !has(d.Findings, diagnose.LeaderUnstable) {
+		t.Errorf("cause %+v", d.Cause)
+	}
+}

@@ -1,0 +1,33 @@
+package diagnose_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestWhoIsNotLetInIsToldWhatToMend: the password, where salvor.yaml has a user; else to name one.
+func TestWhoIsNotLetInIsToldWhatToMend(t *testing.T) {
+	for _, x := range []struct {
+		user   string
+		reason cluster.Reason
+		want   string
+	}{
+		{"root", cluster.ReasonLogin, "unknown.login"},
+		{"", cluster.ReasonLogin, "unknown.user"},
+		{"root", cluster.ReasonSilent, "unknown.hidden"},
+	} {
+		w := stories.Serving()
+		w.Facts.Config.Client.User = x.user
+		w.M("m2").Live.Value.Alarms = cluster.Unknown[[]cluster.Alarm]("refused").For(x.reason)
+		w.M("m2").Live.Value.Members = cluster.Unknown[[]cluster.MemberEntry]("refused").For(x.reason)
+		w.M("m2").Live.Value.Linearizable = cluster.Known[bool]{Value: true, Why: "refused", Reason: x.reason}
+		if got := diagnose.Diagnose(w.Facts).Unknown; !slices.ContainsFunc(got, func(u i18n.Text) bool { return u.Key == x.want }) {
+			t.Errorf("as %q, %s: %v, want %s", x.user, x.reason, got, x.want)
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package diagnose
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+func withLog(l cluster.Log) memberView {
+	m := onDisk(cluster.DB{})
+	m.facts.Disk.Value.Log = cluster.Is(l)
+	return m
+}
+
+func TestLogsAreAkinByARequestOfOneTerm(t *testing.T) {
+	type first = cluster.TermStart
+	for pair, want := range map[[2]first]bool{
+		{{Term: 2, Sum: 7}, {Term: 2, Sum: 7}}: true,
+		{{Term: 2, Sum: 7}, {Term: 2, Sum: 8}}: false,
+		{{Term: 2, Sum: 7}, {Term: 3, Sum: 7}}: false,
+		{{Term: 2}, {Term: 2}}:                 false,
+	} {
+		if akin(withLog(cluster.Log{Terms: pair[:1]}), withLog(cluster.Log{Terms: pair[1:]})) != want {
+			t.Errorf("%+v: want %v", pair, want)
+		}
+	}
+}
+
+func TestAMemberIsThrownOutIfItHasAnotherEntryThere(t *testing.T) {
+	by := withLog(cluster.Log{Forced: []uint64{50}})
+	for _, x := range []struct {
+		log  cluster.Log
+		want bool
+	}{
+		{cluster.Log{FirstIndex: 50, LastIndex: 50}, true},
+		{cluster.Log{FirstIndex: 51, LastIndex: 60}, false},
+		{cluster.Log{FirstIndex: 1, LastIndex: 49}, false},
+		{cluster.Log{LastIndex: 60}, false}, // no entries, a snapshot's record
+		{cluster.Log{FirstIndex: 1, LastIndex: 60, Forced: []uint64{50}}, false},
+	} {
+		if got := thrownOut(by, withLog(x.log)); (got != "") != x.want {
+			t.Errorf("%+v: %q", x.log, got)
+		}
+	}
+}
+
+// TestADBSettlesEntriesOnlyOfItsOwnStillLog: one that is written to was read at another
+// moment than the log.
+func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
+	damage := func(k cluster.DamageKind) func(*cluster.MemberFacts) {
+		return func(m *cluster.MemberFacts) { m.Disk.Value.Damage = []cluster.Damage{{Kind: k}} }
+	}
+	for name, x := range map[string]struct {
+		change func(*cluster.MemberFacts)
+		want   uint64
+	}{
+		"stopped":         {func(*cluster.MemberFacts) {}, 90},
+		"running":         {func(m *cluster.MemberFacts) { m.Process = cluster.Is(cluster.ProcessFacts{Running: true}) }, 80},
+		"damaged":         {damage(cluster.DamageDB), 80},
+		"of another life": {damage(cluster.DamageOtherLog), 80},
+	} {
+		m := withLog(cluster.Log{Commit: 80, LastIndex: 100})
+		m.facts.Disk.Value.DB.Value.ConsistentIndex = 90
+		if x.change(&m.facts); settledUpTo(m) != x.want {
+			t.Errorf("%s: up to entry %d, want %d", name, settledUpTo(m), x.want)
+		}
+	}
+}
+
+func TestOfTwoLineagesThatNobodyServesTheBetterAttestedCounts(t *testing.T) {
+	member := func(name string, id cluster.ID, listed ...string) memberView {
+		m := withLog(cluster.Log{})
+		m.cfg.Name, m.facts.Disk.Value.ClusterID = name, cluster.Is(id)
+		for _, l := range listed {
+			m.facts.Disk.Value.DB.Value.Members = append(m.facts.Disk.Value.DB.Value.Members, cluster.MemberEntry{Name: l})
+		}
+		return m
+	}
+	for name, members := range map[string][]memberView{
+		"it lists more of the members": {member("a", 1, "a"), member("b", 1, "b"), member("c", 2, "a", "b", "c")},
+		"more of them hold it":         {member("a", 1, "a"), member("b", 2, "b"), member("c", 2, "c")},
+	} {
+		if got := lineageOf(members); got.Value != 2 {
+			t.Errorf("%s, and %s is taken", name, got.Value)
+		}
+	}
+}

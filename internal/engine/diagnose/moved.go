@@ -1,0 +1,78 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// oldPeerURLs returns the peer URLs that the member list still has for a member that has
+// moved. The member's own flags must agree with salvor.yaml, or a typing error there would
+// cut a healthy member off.
+func (v view) oldPeerURLs(m memberView) []string {
+	id, moves := memberID(m), v.facts.Config.Moves
+	advertised := slices.ContainsFunc(m.facts.Start.Value.PeerURLs, func(u string) bool { return slices.Contains(m.cfg.PeerURLs, moves.Replace(u)) })
+	if !id.OK || !advertised || !v.isOnlyHolder(m) {
+		return nil
+	}
+	for _, e := range v.list {
+		if e.ID == id.Value && !cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) && cluster.Owner(e, m.cfg, v.facts.Config.Members) == "" {
+			return e.PeerURLs
+		}
+	}
+	return nil
+}
+
+// isOnlyHolder reports whether a member is of this cluster, and no other has its ID, as a
+// copy of its data dir would.
+func (v view) isOnlyHolder(m memberView) bool {
+	return v.sameLineage(m) && !slices.ContainsFunc(v.members, func(o memberView) bool {
+		return o.cfg.Name != m.cfg.Name && v.sameLineage(o) && memberID(o) == memberID(m)
+	})
+}
+
+func (v view) hasMoved(m memberView) bool { return len(v.oldPeerURLs(m)) > 0 }
+
+// tooManyMoved reports whether too few members are at their listed peer URLs to form a quorum.
+// Only a quorum can change that list, so the cluster must be rebuilt.
+func (v view) tooManyMoved() bool {
+	sound := v.sound()
+	inPlace := len(slices.DeleteFunc(slices.Clone(sound), v.hasMoved))
+	return !v.alive && v.quorum > 1 && inPlace < len(sound) && inPlace+v.unseen() < v.quorum
+}
+
+// withMoves returns Readdressed instead of a scenario, if changed addresses are what a plan
+// has to repair. Plans for lost members and lost data repair them too.
+func (v view) withMoves(s Scenario, fs []Finding) Scenario {
+	changed := has(fs, AddressOutdated) || slices.ContainsFunc(v.members, v.hasMoved)
+	if !changed || has(fs, AddressNotHere, DataDirUnmounted) || split(fs) {
+		return s
+	}
+	if slices.ContainsFunc(v.with(StateStopped, StateStuck), func(m memberView) bool { return !v.startable(m, fs) }) {
+		return s
+	}
+	serves := v.alive && (s == Healthy || s == Degraded || s == Unreachable)
+	apart := s == Blocked && !v.unmountedDecide() && !v.held(fs)
+	if serves || apart || s == Stopped {
+		return Readdressed
+	}
+	return s
+}
+
+// movedNames returns the members that have moved, or else the hosts with outdated files.
+func (v view) movedNames(fs []Finding) (out []string) {
+	for _, m := range v.members {
+		if v.hasMoved(m) {
+			out = append(out, m.cfg.Name)
+		}
+	}
+	if len(out) > 0 {
+		return out
+	}
+	for _, f := range fs {
+		if f.Code == AddressOutdated {
+			out = append(out, f.Subject)
+		}
+	}
+	return out
+}

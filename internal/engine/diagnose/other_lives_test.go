@@ -1,0 +1,44 @@
+package diagnose_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestWhichDataOfAnotherClusterCounts: m1 and m2 began empty; m3 is stopped, under another cluster ID.
+func TestWhichDataOfAnotherClusterCounts(t *testing.T) {
+	type dir = *cluster.DataDir
+	onlyItsLog := func(whole bool) func(dir) {
+		return func(d dir) {
+			d.DB, d.Log.Value.FromBirth, d.Log.Value.RevisionsBeyondDB = cluster.Unknown[cluster.DB]("gone"), whole, 30
+		}
+	}
+	for name, x := range map[string]struct {
+		change   func(dir)
+		revision string // that is named; empty: it does not count
+	}{
+		"written with the others":  {func(dir) {}, "80"},
+		"from the first entry on":  {func(d dir) { d.Log.Value.FromBirth = true }, "80"},
+		"with one other":           {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[1:] }, "80"},
+		"alone":                    {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[2:] }, ""},
+		"its db lists nobody":      {func(d dir) { d.DB.Value.Members = nil }, "80"},
+		"never written to":         {func(d dir) { d.DB.Value.Revision = 1 }, ""},
+		"restored and not started": {func(d dir) { d.Log.Value.Restored = d.Log.Value.LastIndex }, ""},
+		"a whole log without a db": {onlyItsLog(true), "31"},
+		"the end of a log":         {onlyItsLog(false), ""},
+	} {
+		w := stories.Serving().Dead("m3")
+		w.M("m1").Disk.Value.Log.Value.FromBirth = true
+		w.M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
+		x.change(&w.M("m3").Disk.Value)
+		all := diagnose.Diagnose(w.Facts).Findings
+		i := slices.IndexFunc(all, func(f diagnose.Finding) bool { return f.Code == diagnose.OtherLife })
+		if (i >= 0) != (x.revision != "") || i >= 0 && !slices.Contains(all[i].Text.Args, x.revision) {
+			t.Errorf("%s: want revision %q: %v", name, x.revision, all)
+		}
+	}
+}

@@ -1,0 +1,259 @@
+package diagnose_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestWhatIsPastIsNotTold: a webhook that the API does not have any more blocks
+// nobody, and what an earlier run of an API server said is past once it is ready.
+func TestWhatIsPastIsNotTold(t *testing.T) {
+	says := func(w *stories.World, cause cluster.Cause, previous bool, line string) {
+		w.Said("m1", "kube-apiserver", cause, 3)
+		for i := range w.Node("m1").Logs {
+			if l := &w.Node("m1").Logs[i]; l.Component == "kube-apiserver" {
+				s := &l.Signs.Value[len(l.Signs.Value)-1]
+				l.Previous, s.Sample, s.Names = previous, line, cluster.Named(cause, line)
+			}
+		}
+	}
+	hook := `err="Internal error occurred: failed calling webhook \"mpod.kb.io\": failed to call webhook: Post …"`
+	for _, c := range []struct {
+		name  string
+		world func(*stories.World)
+		code  diagnose.Code
+		told  bool
+	}{
+		{"a webhook that is there", func(w *stories.World) { says(w, cluster.SaidWebhook, false, hook) }, diagnose.WebhookDeadlock, true},
+		{"a webhook that was deleted", func(w *stories.World) {
+			says(w, cluster.SaidWebhook, false, hook)
+			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Is([]string{"another.kb.io"}) })
+		}, diagnose.WebhookDeadlock, false},
+		{"a webhook of which nothing is known", func(w *stories.World) {
+			says(w, cluster.SaidWebhook, false, hook)
+			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Unknown[[]string]("no answer") })
+		}, diagnose.WebhookDeadlock, true},
+		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.SaidWebhook, false, "failed calling webhook") }, diagnose.WebhookDeadlock, true},
+		{"a key that is missing now", func(w *stories.World) { says(w, cluster.SaidNoEncryptionKey, false, "x") }, diagnose.APICannotDecrypt, true},
+		{"a key that an earlier run missed", func(w *stories.World) { says(w, cluster.SaidNoEncryptionKey, true, "x") }, diagnose.APICannotDecrypt, false},
+		{"a key that an earlier run missed, and it is not ready", func(w *stories.World) {
+			says(w, cluster.SaidNoEncryptionKey, true, "x")
+			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
+		}, diagnose.APICannotDecrypt, true},
+		{"a key that an earlier run missed, and it lacks only etcd", func(w *stories.World) {
+			says(w, cluster.SaidNoEncryptionKey, true, "x")
+			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 35})
+		}, diagnose.APICannotDecrypt, false},
+		{"a key that was missed an hour ago", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+		}, diagnose.APICannotDecrypt, false},
+		{"a key that was missed an hour ago, and etcd is gone now", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
+		}, diagnose.APICannotDecrypt, false},
+		{"a key that was missed an hour ago, and nobody answers", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+			w.API("m1").Layer = cluster.LayerNone
+			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
+		}, diagnose.APICannotDecrypt, true},
+		{"tokens that are refused", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 10) }, diagnose.TokenRejected, true},
+		{"tokens that were refused four minutes ago", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
+		}, diagnose.TokenRejected, false},
+		{"tokens that were refused, and nobody answers now", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
+			w.API("m1").Layer = cluster.LayerNone
+			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
+		}, diagnose.TokenRejected, true},
+		{"a cache that was behind for a moment", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidRVTooLarge, 1) }, diagnose.RVRegressed, false},
+		{"clients that have seen more", func(w *stories.World) { w.Said("m1", "kubelet", cluster.SaidRVTooLarge, 20) }, diagnose.RVRegressed, true},
+		{"a role that an API server did not know yet", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 1) }, diagnose.RBACMissing, false},
+		{"a role that was missing an hour ago", func(w *stories.World) {
+			w.SaidAt("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 100, w.Facts.At.Add(-time.Hour))
+			for _, n := range []string{"m1", "m2", "m3"} { // and now no API server answers
+				w.API(n).Ready = cluster.Unknown[cluster.APIHealth]("no answer")
+			}
+		}, diagnose.RBACMissing, false},
+		{"a role that is missing", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 100) }, diagnose.RBACMissing, true},
+		{"another leader of the same term", func(w *stories.World) { w.M("m2").Live.Value.Leader = '2' }, diagnose.MembersDisagree, true},
+		{"an election between two answers", func(w *stories.World) {
+			w.M("m2").Live.Value.Leader, w.M("m2").Live.Value.Term = '2', w.M("m1").Live.Value.Term+1
+		}, diagnose.MembersDisagree, false},
+	} {
+		w := stories.Control()
+		c.world(w)
+		d := diagnose.Diagnose(w.Facts)
+		if _, told := find(d, c.code); told != c.told {
+			t.Errorf("%s: %s told: %v, of %v", c.name, c.code, told, codesOf(d))
+		}
+	}
+}
+
+// TestWhatClientsSayWhileAnAPIServerBegins: it refuses every list of a scheduler
+// until it knows its roles. Those lines are no finding; later ones are.
+func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
+	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.SaidForbiddenRBAC: diagnose.RBACMissing, cluster.SaidUnauthorized: diagnose.CannotReadClient,
+		cluster.SaidRVTooLarge: diagnose.RVRegressed, cluster.SaidTooManyRequests: diagnose.APIOverloaded} {
+		for _, c := range []struct {
+			name, on, component string
+			ago                 time.Duration
+			unready, told       bool
+		}{
+			{"its own API server began", "m1", "kube-apiserver", 12 * time.Second, false, false},
+			{"its own is not ready yet", "m1", "kube-apiserver", 12 * time.Second, true, false},
+			{"one behind the balancer began", "m2", "kube-apiserver", 12 * time.Second, false, false},
+			{"one was started to mend it", "m2", "kube-apiserver", 5 * time.Second, false, false},
+			{"the client was started anew", "m1", "kube-controller-manager", 5 * time.Second, false, false},
+			{"the client that runs said it", "m1", "kube-controller-manager", 12 * time.Second, false, true},
+			{"another begins again and again", "m2", "kube-apiserver", 12 * time.Second, true, true},
+			{"it goes on after the start", "m1", "kube-apiserver", 70 * time.Second, false, true},
+		} {
+			w := stories.Control()
+			w.SaidAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
+			w.Started(c.on, c.component, c.ago)
+			if c.unready {
+				w.API(c.on).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"poststarthook/rbac/bootstrap-roles"}})
+			}
+			if _, told := find(diagnose.Diagnose(w.Facts), code); told != c.told {
+				t.Errorf("%s: %s told: %v, want %v", c.name, code, told, c.told)
+			}
+		}
+	}
+}
+
+// TestARealStartAccusesNobody looks at what a real scheduler said at a real start,
+// half a minute later.
+func TestARealStartAccusesNobody(t *testing.T) {
+	w := worldOf(fixtures(t)["etcd-member-stopped.external"])
+	for i := range w.Facts.Hosts {
+		clock := &w.Facts.Hosts[i].Reached.Value.Clock
+		*clock = clock.Add(-2 * time.Minute)
+	}
+	if f, told := find(diagnose.Diagnose(w.Facts), diagnose.RBACMissing); told {
+		t.Errorf("told: %v", f.Evidence)
+	}
+}
+
+// TestLinesOfAHealthyCluster: lines that add up over days, that every start leaves, or
+// that a fact of now contradicts accuse nobody.
+func TestLinesOfAHealthyCluster(t *testing.T) {
+	const api, controllers = "kube-apiserver", "kube-controller-manager"
+	type world = *stories.World
+	say := func(w world, component string, cause cluster.Cause, count int, ago time.Duration) *cluster.Sign {
+		at := w.Facts.At.Add(-ago)
+		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: component, Member: map[string]string{"etcd": "m1"}[component], Source: "0.log",
+			Newest: at, Signs: cluster.Is([]cluster.Sign{{Cause: cause, Count: count, Sample: "x", Last: at, Names: []string{"mpod.kb.io"}}})})
+		return &w.Node("m1").Logs[len(w.Node("m1").Logs)-1].Signs.Value[0]
+	}
+	hook := func(w world, ago, changed time.Duration, backend bool) {
+		say(w, api, cluster.SaidWebhook, 12, ago)
+		w.EachObjects(func(o *cluster.APIObjects) {
+			o.Closed.Value[0].Backend, o.Closed.Value[0].Changed = backend, w.Facts.At.Add(-changed)
+		})
+	}
+	portOnce := func(w world, then time.Duration) {
+		say(w, "etcd", cluster.SaidPortInUse, 1, 10*time.Minute)
+		from := w.Facts.At.Add(-9 * time.Minute)
+		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: "etcd", Member: "m1", Source: "1.log", Oldest: from, Newest: from.Add(then), Signs: cluster.Is([]cluster.Sign{})})
+		w.Dead("m1")
+	}
+	unready := func(w world, check string) {
+		w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{check}, Passed: 30})
+	}
+	for _, c := range []struct {
+		name  string
+		world func(world)
+		code  diagnose.Code
+		told  bool
+	}{
+		{"one old token", func(w world) { say(w, api, cluster.SaidTokenSignature, 1, time.Second) }, diagnose.TokenRejected, false},
+		{"an old token every day", func(w world) { say(w, api, cluster.SaidTokenSignature, 30, time.Second).Earlier = 29 }, diagnose.TokenRejected, false},
+		{"tokens that a balancer spreads", func(w world) {
+			w.Said("m1", api, cluster.SaidTokenSignature, 4).Said("m2", api, cluster.SaidTokenSignature, 3).Said("m3", api, cluster.SaidTokenSignature, 3)
+		}, diagnose.TokenRejected, true},
+		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, time.Second).Earlier = 398 }, diagnose.ControllersFight, false},
+		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
+		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.SaidRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
+		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, true},
+		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
+		{"a webhook that failed while the API server began", func(w world) {
+			hook(w, 5*time.Minute, time.Hour, true)
+			w.Started("m1", api, 330*time.Second)
+		}, diagnose.WebhookDeadlock, false},
+		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
+		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
+		{"an aggregated API that is available", func(w world) { say(w, api, cluster.SaidAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
+		{"a front proxy that was mended", func(w world) { say(w, api, cluster.SaidFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
+		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.SaidSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
+		{"a controller's flag that was mended", func(w world) {
+			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			w.Started("m1", controllers, 30*time.Second)
+		}, diagnose.APIBadFlag, false},
+		{"a controller's flag that is wrong", func(w world) {
+			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			delete(w.Kube("m1").Running.Value, controllers)
+		}, diagnose.APIBadFlag, true},
+		{"a flag that was mended, and etcd is gone", func(w world) { say(w, api, cluster.SaidBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
+		{"an etcd that has come", func(w world) { say(w, api, cluster.SaidEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
+		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, diagnose.PortInUse, false},
+		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, diagnose.PortInUse, true},
+	} {
+		w := stories.Control()
+		c.world(w)
+		if _, told := find(diagnose.Diagnose(w.Facts), c.code); told != c.told {
+			t.Errorf("%s: %s told: %v, want %v", c.name, c.code, told, c.told)
+		}
+	}
+}
+
+// TestAStoppedMemberWithPasswords locks nobody out who has one.
+func TestAStoppedMemberWithPasswords(t *testing.T) {
+	for user, want := range map[string]bool{"": true, "root": false} {
+		w := stories.Serving().Dead("m3")
+		w.M("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
+		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
+			t.Errorf("as %q: told %v, want %v", user, told, want)
+		}
+	}
+}
+
+// TestAnOldTokenIsNoOutage: kubelets renew the pods' tokens within the hour, so only
+// an API server that has read its keys lately can refuse them all.
+func TestAnOldTokenIsNoOutage(t *testing.T) {
+	for m2, want := range map[time.Duration]diagnose.Code{3 * time.Hour: diagnose.TokenOutdated, 90 * time.Minute: diagnose.TokenRejected} {
+		w := stories.Control().Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 60)
+		for n, ago := range map[string]time.Duration{"m1": 48 * time.Hour, "m2": m2, "m3": 48 * time.Hour} {
+			w.Started(n, "kube-apiserver", ago)
+		}
+		if got := diagnose.Diagnose(w.Facts).Alarms(); len(got) != 1 || got[0].Code != want {
+			t.Errorf("an API server of %s: %v, want %s", m2, got, want)
+		}
+	}
+}
+
+func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
+	for changed, want := range map[time.Duration]diagnose.State{-time.Minute: diagnose.StateHeld, time.Minute: diagnose.StateStopped} {
+		w := stories.Control().Dead("m2")
+		logged := w.Facts.At.Add(-5 * time.Minute)
+		w.SaidAt("m2", "etcd", cluster.SaidPermission, 1, logged)
+		w.M("m2").Start.Value.Changed = logged.Add(changed)
+		if got := diagnose.Diagnose(w.Facts).Members[1].State; got != want {
+			t.Errorf("files changed %s after the line: m2 is %s, want %s", changed, got, want)
+		}
+	}
+}
+
+func TestFaultOfOneMemberDoesNotHoldItsNeighbor(t *testing.T) {
+	w := stories.Control().Dead("m1", "m2")
+	w.Facts.Config.Members[1].Host = "hm1"
+	w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members = append(w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members...), nil
+	w.Said("m1", "etcd", cluster.SaidPermission, 1)
+	if m := diagnose.Diagnose(w.Facts).Members; m[0].State != diagnose.StateHeld || m[1].State != diagnose.StateStopped {
+		t.Errorf("got %v, want m1 held and m2 stopped", m)
+	}
+}

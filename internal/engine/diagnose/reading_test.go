@@ -1,0 +1,90 @@
+package diagnose_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+func TestNobodyIsWokenTwiceForOneFault(t *testing.T) {
+	const info, warning, critical = diagnose.Info, diagnose.Warning, diagnose.Critical
+	for _, x := range []struct {
+		cause, effect diagnose.Severity
+		follows       bool
+		want          string
+	}{
+		{critical, critical, true, "cause"}, {critical, warning, true, "cause"}, {warning, warning, true, "cause"},
+		{warning, critical, true, "cause effect"}, {critical, warning, false, "cause effect"}, {info, warning, true, "effect"},
+	} {
+		d := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: "cause", Severity: x.cause}, {Code: "effect", Severity: x.effect}}}
+		if x.follows {
+			d.Findings[1].CausedBy = []diagnose.Code{"cause"}
+		}
+		var got []string
+		for _, f := range d.Alarms() {
+			got = append(got, string(f.Code))
+		}
+		if strings.Join(got, " ") != x.want {
+			t.Errorf("%+v: alarms for %v", x, got)
+		}
+	}
+}
+
+func TestAClassIsJudgedUnlessItsFactsCouldNotBeRead(t *testing.T) {
+	d := diagnose.Diagnosis{Unjudged: []diagnose.Unjudged{{Codes: []diagnose.Code{"unread"}}, {Codes: []diagnose.Code{"skipped"}, Skipped: true}}}
+	if d.Judged("unread") || !d.Judged("skipped") || !d.Judged("other") || d.Unread() != 1 {
+		t.Errorf("unread %v, skipped %v, other %v; %d are unread", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
+	}
+	if d.Unknown = []i18n.Text{i18n.New("unknown.host", "hm1", "down")}; d.Judged("other") {
+		t.Error("a class is judged although a machine was not seen")
+	}
+}
+
+func TestAClassHasItsOwnPageAndNeeds(t *testing.T) {
+	if page, ok := diagnose.Explain(diagnose.DiskFull, i18n.English); !ok || !strings.Contains(page, string(diagnose.DiskFull)) || !slices.Contains(diagnose.NeedsOf(diagnose.DiskFull), diagnose.NeedSpace) {
+		t.Errorf("it needs %v; its page:\n%s", diagnose.NeedsOf(diagnose.DiskFull), page)
+	}
+	if page, ok := diagnose.Explain("no-such-class", i18n.English); ok || diagnose.NeedsOf("no-such-class") != nil {
+		t.Errorf("no class has the page:\n%s", page)
+	}
+}
+
+func TestAMemberThatWasNotAskedMayBeServing(t *testing.T) {
+	for reason, want := range map[cluster.Reason]bool{"": true, cluster.ReasonLogin: true, cluster.ReasonRefused: false, cluster.ReasonSilent: false, cluster.ReasonCutOff: false} {
+		m := stories.Serving().M("m1")
+		if diagnose.Unasked(*m) {
+			t.Fatal("one that has answered was not asked")
+		}
+		if m.Live = cluster.Unknown[cluster.LiveMember]("no answer").For(reason); diagnose.Unasked(*m) != want {
+			t.Errorf("it runs, and the reason is %q: want %v", reason, want)
+		}
+		if m.Process.Value.Running = false; diagnose.Unasked(*m) {
+			t.Errorf("it does not run, and the reason is %q: it may be serving", reason)
+		}
+	}
+}
+
+func TestWhichReleasesOfEtcdHaveWhichDefect(t *testing.T) {
+	const hazard, race, zombies = diagnose.VersionHazard, diagnose.VersionRace, diagnose.VersionZombies
+	for version, want := range map[string][]diagnose.Code{
+		"3.4.0": {race}, "3.4.37": {race}, "3.4.38": nil,
+		"3.5.5": {hazard}, "3.5.6": {race, zombies}, "3.5.22": {race, zombies}, "3.5.23": {zombies}, "3.5.25": {zombies}, "3.5.26": nil,
+		"3.6.4": {race}, "3.6.5": nil,
+	} {
+		w := stories.Control()
+		for _, m := range []string{"m1", "m2", "m3"} {
+			w.M(m).Live.Value.Version = version
+		}
+		d := diagnose.Diagnose(w.Facts)
+		for _, c := range []diagnose.Code{hazard, race, zombies} {
+			if has(d.Findings, c) != slices.Contains(want, c) {
+				t.Errorf("%s has %s: %v", version, c, has(d.Findings, c))
+			}
+		}
+	}
+}

@@ -1,0 +1,199 @@
+package diagnose_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestReverted: a quorum of sound disks proves nothing where a member knows of more, or
+// of a term that too few remember.
+func TestReverted(t *testing.T) {
+	all := []string{"m1", "m2", "m3"}
+	dead := func() *stories.World { return stories.Serving().Dead(all...) }
+	log := func(w *stories.World, n string) *cluster.Log { return &w.M(n).Disk.Value.Log.Value }
+	change := func(f func(w *stories.World)) *stories.World { w := dead(); f(w); return w }
+	for name, x := range map[string]struct {
+		w        *stories.World
+		scenario diagnose.Scenario
+		source   string
+		proven   bool
+	}{
+		"nobody":       {dead(), diagnose.Stopped, "disks", true},
+		"one of three": {dead().Reverted("m1"), diagnose.Stopped, "disks", true},
+		"two of three": {dead().Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
+		"all, to the same moment, which nothing tells": {dead().Reverted(all...), diagnose.Stopped, "disks", true},
+		"all, and a snapshot knows more":               {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "disks", false},
+		"all, and a witness knows more":                {dead().Reverted(all...).Witness(70), diagnose.Rewound, "disks", false},
+		"all, and a backup knows more": {change(func(w *stories.World) {
+			backedUp(w.Reverted(all...), 70, w.M("m1").Disk.Value.ClusterID.Value)
+		}), diagnose.Rewound, "disks", false},
+		"all, and a backup of another cluster": {change(func(w *stories.World) { backedUp(w.Reverted(all...), 70, 99) }), diagnose.Stopped, "disks", true},
+		"two, as only a db tells": {change(func(w *stories.World) {
+			w.Reverted("m1", "m3")
+			log(w, "m2").Commit = 30
+		}), diagnose.DataDamaged, "survivor:m2", false},
+		"two, as only the third log's commit tells": {change(func(w *stories.World) {
+			w.Reverted("m1", "m3")
+			w.M("m2").Disk.Value.DB.Value.ConsistentIndex, w.M("m2").Disk.Value.DB.Value.Term = 30, 2
+		}), diagnose.DataDamaged, "survivor:m2", false},
+		"two, within one term": {change(func(w *stories.World) {
+			w.Reverted("m1", "m3")
+			for _, n := range []string{"m1", "m3"} {
+				log(w, n).Term, log(w, n).LastTerm, w.M(n).Disk.Value.DB.Value.Term = 3, 3, 3
+			}
+		}), diagnose.DataDamaged, "survivor:m2", false},
+		"two of an idle cluster: they lack no entry, but a term": {change(func(w *stories.World) {
+			for _, n := range []string{"m1", "m3"} {
+				log(w, n).Term, log(w, n).LastTerm, log(w, n).LastIndex = 2, 2, 100
+			}
+			log(w, "m2").Commit = 100
+		}), diagnose.DataDamaged, "survivor:m2", false},
+		"one that lags by an entry": {change(func(w *stories.World) { log(w, "m3").LastIndex = 99 }), diagnose.Stopped, "disks", true},
+		"one is back, one is lost":  {dead().Reverted("m1").Gone("m3"), diagnose.Stopped, "disks", false},
+		"one is back, one unseen":   {dead().Reverted("m1").Unreached("m3"), diagnose.Stopped, "disks", false},
+		"one is back, one log unread": {change(func(w *stories.World) {
+			w.Reverted("m1")
+			w.M("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
+		}), diagnose.Stopped, "disks", false},
+		"two are back, and somebody has started one": {stories.Serving().Dead("m1", "m2").Alone("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
+	} {
+		d, c := chosen(x.w)
+		if d.Scenario != x.scenario || c.ID != x.source || c.Loss.None() != x.proven {
+			t.Errorf("%s: %s %s from %s, loss %+v", name, d.Scenario, d.Level, c.ID, c.Loss)
+		}
+		if _, told := find(d, diagnose.DiskReverted); told != (x.scenario == diagnose.DataDamaged) {
+			t.Errorf("%s: told %v", name, told)
+		}
+	}
+}
+
+// five are five stopped members.
+func five() *stories.World {
+	names := []string{"m1", "m2", "m3", "m4", "m5"}
+	return stories.ServingMembers(names...).Dead(names...)
+}
+
+// TestRevertedOfFive: two disks of five hide nothing that the others do not have; a
+// third tips it, and a lost one takes the proof.
+func TestRevertedOfFive(t *testing.T) {
+	for name, x := range map[string]struct {
+		w        *stories.World
+		scenario diagnose.Scenario
+		proven   bool
+	}{
+		"none":              {five(), diagnose.Stopped, true},
+		"two":               {five().Reverted("m1", "m2"), diagnose.Stopped, true},
+		"two, and one lost": {five().Reverted("m1", "m2").Gone("m3"), diagnose.Stopped, false},
+		"three":             {five().Reverted("m1", "m2", "m3"), diagnose.DataDamaged, false},
+	} {
+		if d, c := chosen(x.w); d.Scenario != x.scenario || c.Loss.None() != x.proven {
+			t.Errorf("%s: %s %s from %s, loss %+v", name, d.Scenario, d.Level, c.ID, c.Loss)
+		}
+	}
+}
+
+// backedUp puts one backup into the vault.
+func backedUp(w *stories.World, revision int64, of cluster.ID) {
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-time.Hour), Revision: revision, ClusterID: of.String(), Here: []string{"disk"}}})
+}
+
+// Two reverted members can elect each other. Their logs then end in a later term without new writes.
+func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
+	for _, c := range []struct {
+		revision  int64
+		want, why string
+	}{{30, "survivor:m2", "candidate.chosen.unreverted"}, {200, "survivor:m1", "candidate.chosen.survivor"}} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Snapshot(70)
+		for _, name := range []string{"m1", "m3"} {
+			disk := &w.M(name).Disk.Value
+			disk.Log.Value.Term, disk.Log.Value.LastTerm, disk.DB.Value.Revision = 9, 9, c.revision
+		}
+		if d, got := chosen(w); got.ID != c.want || got.Why.Key != c.why || got.Loss.Proven || d.Next != "salvor recover" {
+			t.Errorf("reverted members at revision %d: %s, chose %s with loss %+v, next is %q; want %s", c.revision, d.Scenario, got.ID, got.Loss, d.Next, c.want)
+		}
+	}
+}
+
+func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
+	for _, name := range []string{"m1", "m3"} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = 9, 9
+	}
+	w.M("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
+	if got := diagnose.Diagnose(w.Facts).Candidates[1]; got.ID != "survivor:m1" || got.Loss.Revisions.Value != 55 {
+		t.Errorf("%s loses %d revisions, want survivor:m1 and 55", got.ID, got.Loss.Revisions.Value)
+	}
+}
+
+// Starting these disks would let m1 win the election and overwrite m2's committed entries.
+func TestLaterTermWithoutACommittedEntryShowsARevert(t *testing.T) {
+	for name, change := range map[string]func(*stories.World){
+		"third member lost": func(w *stories.World) { w.Gone("m3") },
+		"crash loop": func(w *stories.World) {
+			w.M("m1").Process.Value.Running, w.M("m2").Process.Value.Running = true, true
+		},
+	} {
+		for term, want := range map[uint64]string{2: "disks", 9: "survivor:m2"} {
+			w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
+			log := &w.M("m1").Disk.Value.Log.Value
+			log.Term, log.LastTerm = term, term
+			change(w)
+			d, got := chosen(w)
+			for _, f := range d.Findings {
+				if f.Code == diagnose.DiskReverted && f.Text.Args[3] != "m2" {
+					t.Errorf("%s: the finding names %q as the member with the entry, want m2", name, f.Text.Args[3])
+				}
+			}
+			if got.ID != want || term == 9 && got.Loss.Proven || d.Next != "salvor recover" {
+				t.Errorf("%s, term %d: chose %s with loss %+v, next is %q; want %s", name, term, got.ID, got.Loss, d.Next, want)
+			}
+		}
+	}
+}
+
+// With five members, a quorum can commit an old entry after a leader without it was deposed.
+func TestDeposedLeaderIsNotReverted(t *testing.T) {
+	w := five().Reverted("m1")
+	for name, term := range map[string]uint64{"m1": 8, "m3": 9, "m4": 9, "m5": 9} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = term, term
+	}
+	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != diagnose.StateStopped {
+		t.Errorf("m1 is %s, want stopped", d.Members[0].State)
+	}
+}
+
+func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
+	for name, change := range map[string]func(*stories.World){
+		"another cluster": func(w *stories.World) { w.M("m1").Disk.Value.ClusterID = cluster.Is(cluster.ID(7)) },
+		"damaged WAL":     func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL).Gone("m3") },
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1")
+		w.M("m1").Disk.Value.Log.Value.LastTerm = 9
+		for _, member := range []string{"m1", "m2", "m3"} {
+			w.M(member).Disk.Value.Log.Value.Term = 9
+		}
+		change(w)
+		for _, f := range diagnose.Diagnose(w.Facts).Findings {
+			if f.Code == diagnose.DiskReverted {
+				t.Errorf("%s: got %v, want no reverted disk", name, f.Evidence)
+			}
+		}
+	}
+}
+
+func TestDamagedRevertedMemberDoesNotOutrankTheIntactOne(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Damaged("m3", cluster.DamageWAL)
+	for _, name := range []string{"m1", "m3"} {
+		log := &w.M(name).Disk.Value.Log.Value
+		log.Term, log.LastTerm = 9, 9
+	}
+	if _, got := chosen(w); got.ID != "survivor:m2" {
+		t.Errorf("chose %s, want survivor:m2", got.ID)
+	}
+}

@@ -1,0 +1,87 @@
+package diagnose_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// With stacked etcd, an API server uses only the member on its own host.
+func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
+	for cause, breakM2 := range map[diagnose.Code]func(*stories.World){
+		diagnose.DataDirLost: func(w *stories.World) { w.Gone("m2") },
+		diagnose.WALDamaged:  func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) },
+		diagnose.DataDirUnmounted: func(w *stories.World) {
+			mount := &w.Gone("m2").M("m2").Mount.Value
+			mount.Expected, mount.ExpectedBy = "/d", "/etc/fstab"
+		},
+	} {
+		for host, explained := range map[string]bool{"m2": true, "m3": false} {
+			w := unready(stories.Control(), host).Said(host, "kube-apiserver", cluster.SaidEtcdUnreachable, 3)
+			breakM2(w)
+			f, found := find(diagnose.Diagnose(w.Facts), diagnose.APIEtcdUnreachable)
+			if !found || slices.Contains(f.CausedBy, cause) != explained {
+				t.Errorf("%s on m2, API server on %s: found %t, caused by %v, want explained %t", cause, host, found, f.CausedBy, explained)
+			}
+		}
+	}
+}
+
+// A finding without a cause stops automatic repairs, so a warning must not explain it away.
+func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
+	w := unready(stories.Control(), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", "kubelet", cluster.SaidTooManyFiles, 5)
+	d := diagnose.Diagnose(w.Facts)
+	f, found := find(d, diagnose.APIEtcdUnreachable)
+	if !has(d.Findings, diagnose.TooManyOpenFiles) || !found || len(f.CausedBy) > 0 {
+		t.Errorf("want both findings, and no cause for the etcd errors: %+v", d.Findings)
+	}
+}
+
+func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
+	for component, want := range map[string]bool{"etcd": true, "kubelet": false} {
+		w := unready(stories.Control().Dead("m2"), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", component, cluster.SaidTooManyFiles, 5)
+		d := diagnose.Diagnose(w.Facts)
+		for _, code := range []diagnose.Code{diagnose.MemberStopped, diagnose.APIEtcdUnreachable} {
+			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, diagnose.TooManyOpenFiles) != want {
+				t.Errorf("in the log of %s: %s is found: %v, with the causes %v", component, code, found, f.CausedBy)
+			}
+		}
+	}
+}
+
+func TestAPIServerGetsTimeToReconnect(t *testing.T) {
+	const explain = "salvor explain apiserver-etcd-unreachable"
+	for name, c := range map[string]struct {
+		external  bool
+		restarted []string
+		ago       time.Duration
+		next      string
+	}{
+		"its member has just started":     {false, []string{"m2"}, 20 * time.Second, "salvor diagnose"},
+		"its member started long ago":     {false, []string{"m2"}, 3 * time.Minute, explain},
+		"another member has just started": {false, []string{"m3"}, 20 * time.Second, explain},
+		"external, all have just started": {true, []string{"m1", "m2", "m3"}, 20 * time.Second, "salvor diagnose"},
+		"external, one has just started":  {true, []string{"m2"}, 20 * time.Second, explain},
+	} {
+		w := stories.Control()
+		for _, member := range c.restarted {
+			w.M(member).Process.Value.Since = w.Facts.At.Add(-c.ago)
+		}
+		api := w.API("m2")
+		if c.external {
+			cp := cluster.HostFacts{Name: "cp", Reached: w.Facts.Hosts[0].Reached}
+			cp.Node.APIServers = []cluster.APIServer{*api}
+			api, w.Facts.Hosts = &cp.Node.APIServers[0], append(w.Facts.Hosts, cp)
+		}
+		api.Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
+		d := diagnose.Diagnose(w.Facts)
+		waits := slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActWait })
+		if d.Next != c.next || waits != (c.next != explain) {
+			t.Errorf("%s: next is %q, want %q; advice: %+v", name, d.Next, c.next, d.Allowed)
+		}
+	}
+}

@@ -1,0 +1,261 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of backups that cannot be restored, or are too old.
+const (
+	BackupUnusable     Code = "backup-unusable"
+	BackupNoDigest     Code = "backup-without-digest"
+	BackupOtherCluster Code = "backup-of-other-cluster"
+	BackupNone         Code = "backup-none"
+	BackupStale        Code = "backup-stale"
+)
+
+// backupRules are backups that cannot be restored, or are too old.
+func backupRules() []rule {
+	return []rule{
+		{
+			code: BackupUnusable, severity: Warning, needs: []Need{NeedSnapshots},
+			find: findBackupUnusable, gives: []string{"why"},
+			title: text{"Backup cannot be restored", "备份无法恢复"},
+			finding: text{
+				"{subject} cannot be restored: {why}.",
+				"{subject} 无法用于恢复：{why}。",
+			},
+			repair: text{
+				"Save a new one. Keep this file only if there is nothing else.",
+				"重新保存一份。除非没有别的备份，否则不要依赖这个文件。",
+			},
+			wrong: text{
+				"--skip-hash-check restores flipped bytes, too; `etcdutl snapshot status` accepts truncated files.",
+				"--skip-hash-check 会把出错的字节也恢复进去；`etcdutl snapshot status` 查不出被截断的文件。",
+			},
+			messages:   []string{"snapshot missing hash but --skip-hash-check=false", "expected sha256 […], got […]", "seek …: invalid argument"},
+			references: []string{"etcd-io/etcd#18340", "gardener/etcd-backup-restore#749"},
+		},
+		{
+			code: BackupNoDigest, severity: Info, needs: []Need{NeedSnapshots},
+			find:  findBackupNoDigest,
+			title: text{"Backup has no checksum", "备份没有校验和"},
+			finding: text{
+				"{subject} does not end with a checksum: it is a copied db file, or was cut off exactly there. Nothing shows that it is complete.",
+				"{subject} 末尾没有校验和：它是直接拷贝的 db 文件，或恰好在那里被截断。无法确认它是完整的。",
+			},
+			repair: text{
+				"Save snapshots through etcd (`etcdctl snapshot save`), not by copying member/snap/db.",
+				"通过 etcd 保存快照（`etcdctl snapshot save`），不要拷贝 member/snap/db。",
+			},
+			wrong: text{
+				"Choosing among such files by size or name.",
+				"按大小或文件名在这类文件中挑选。",
+			},
+			messages: []string{"snapshot missing hash but --skip-hash-check=false"},
+		},
+		{
+			code: BackupOtherCluster, severity: Warning, needs: []Need{NeedSnapshots},
+			find: findBackupOther, gives: []string{"member", "members"},
+			title: text{"Backup of another cluster", "备份属于另一个集群"},
+			finding: text{
+				"{subject} lists member {member} ({members} members), which salvor.yaml does not have: it is a backup of another cluster.",
+				"{subject} 中的成员 {member}（共 {members} 个）不在 salvor.yaml 中：它是另一个集群的备份。",
+			},
+			repair: text{
+				"Move it to where it belongs, and look for this cluster's own.",
+				"把它移到该放的地方，再找本集群自己的备份。",
+			},
+			wrong: text{
+				"Restoring it because it is the newest.",
+				"因为它最新就用它恢复。",
+			},
+		},
+		{
+			code: BackupNone, severity: Warning, needs: []Need{NeedPlaces, NeedSnapshots},
+			causes: []Code{BackupUnusable, BackupOtherCluster},
+			find:   findBackupNone, gives: []string{"places", "files"},
+			title: text{"No usable backup", "没有可用的备份"},
+			finding: text{
+				"{places} places for snapshots hold {files} files, and none of them can be restored.",
+				"{places} 个快照目录中共有 {files} 个文件，没有一个能用于恢复。",
+			},
+			repair: text{
+				"Save a snapshot to another machine now: `salvor backup`, or `etcdctl snapshot save` on any member that answers.",
+				"现在就把快照保存到另一台机器：执行 `salvor backup`，或在任一有应答的成员上执行 `etcdctl snapshot save`。",
+			},
+			wrong: text{
+				"Waiting until a disk fails.",
+				"等到磁盘坏了再说。",
+			},
+		},
+		{
+			code: BackupStale, severity: Warning, needs: []Need{NeedSnapshots},
+			causes: []Code{BackupUnusable, BackupOtherCluster},
+			find:   findBackupStale, gives: []string{"age", "limit"},
+			passing: true,
+			title:   text{"Newest backup is too old", "最新备份过旧"},
+			finding: text{
+				"The newest intact snapshot {subject} is {age} old; the limit is {limit}.",
+				"最新的完好快照 {subject} 距今 {age}，上限为 {limit}。",
+			},
+			repair: text{
+				"Save a snapshot now, then find out why the backup job stopped.",
+				"立即保存快照，再查明备份任务为何停了。",
+			},
+			wrong: text{
+				"Counting files without reading them.",
+				"只数文件个数，不看内容。",
+			},
+		},
+	}
+}
+
+// defaultRPO is how old the newest snapshot may be where salvor.yaml promises
+// nothing.
+const defaultRPO = 48 * time.Hour
+
+// promised is how old the newest backup may be.
+func (v view) promised() time.Duration {
+	if limit := time.Duration(v.facts.Config.Objectives.RPO); limit != 0 {
+		return limit
+	}
+	return defaultRPO
+}
+
+// backup is one snapshot file with its host.
+type backup struct {
+	host string
+	cluster.SnapshotFacts
+}
+
+func (v view) backups() []backup {
+	var out []backup
+	for _, h := range v.facts.Hosts {
+		for _, s := range h.Snapshots {
+			if !s.Stray && !s.Unfinished { // nobody has promised those
+				out = append(out, backup{h.Name, s})
+			}
+		}
+	}
+	return out
+}
+
+func (b backup) inPieces() bool { return b.Packed == cluster.PackedSplit }
+
+// sound tells whether a snapshot could be restored.
+func (v view) soundBackup(b backup) bool {
+	return b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerGood && v.ofThisCluster(b.DB.Value.Members)
+}
+
+func (b backup) id() string { return b.host + ":" + b.Path }
+
+func findBackupUnusable(v view) []sighting {
+	var out []sighting
+	for _, b := range v.backups() {
+		why := ""
+		switch {
+		case b.Trailer == "":
+			continue // it could not be read: that is unknown, not broken
+		case !b.DB.OK:
+			why = b.DB.Why
+		case b.Trailer == cluster.TrailerWrong:
+			why = "its digest is wrong: the file is not what was saved"
+		case len(b.Damage) > 0:
+			why = b.Damage[0].What
+		}
+		if why != "" {
+			out = append(out, sighting{b.id(), []any{why}, []string{fmt.Sprintf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)}})
+		}
+	}
+	return out
+}
+
+func findBackupNoDigest(v view) []sighting {
+	var out []sighting
+	for _, b := range v.backups() {
+		if b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerMissing {
+			out = append(out, sighting{b.id(), []any{}, []string{fmt.Sprintf("%s: %d bytes end in no digest", b.Path, b.Size)}})
+		}
+	}
+	return out
+}
+
+func findBackupOther(v view) []sighting {
+	var out []sighting
+	for _, b := range v.backups() {
+		if b.DB.OK && !v.ofThisCluster(b.DB.Value.Members) {
+			e := b.DB.Value.Members[0]
+			out = append(out, sighting{b.id(), []any{e.Name, len(b.DB.Value.Members)}, []string{fmt.Sprintf("%s lists %s (%v), whom salvor.yaml does not know", b.Path, e.Name, e.PeerURLs)}})
+		}
+	}
+	return out
+}
+
+// findBackupNone finds that places for snapshots are named, could be read, and
+// hold nothing that could be restored.
+func findBackupNone(v view) []sighting {
+	if len(v.facts.Config.Snapshots) == 0 {
+		return nil
+	}
+	read := 0
+	for _, h := range v.facts.Hosts {
+		for _, p := range h.Node.Places {
+			if !p.Files.OK {
+				return nil // perhaps it lies there
+			}
+			read++
+		}
+		if !h.Reached.OK {
+			for _, p := range v.facts.Config.Snapshots {
+				if p.Host == h.Name {
+					return nil
+				}
+			}
+		}
+	}
+	if read == 0 || slices.ContainsFunc(v.copies(cluster.Known[int64]{}), func(c Candidate) bool { return c.Integrity != Unusable }) {
+		return nil
+	}
+	for _, b := range v.backups() {
+		if v.soundBackup(b) || b.perhapsSound() {
+			return nil
+		}
+	}
+	return []sighting{{"snapshots", []any{read, len(v.backups())}, []string{fmt.Sprintf("%d places, %d files, none that could be restored", read, len(v.backups()))}}}
+}
+
+// perhapsSound tells a file that is there, and that nobody has read. A dead link must not
+// silence the warning that there is nothing to restore.
+func (b backup) perhapsSound() bool {
+	return unreadSnapshot(b.SnapshotFacts) && !deadLink(b.SnapshotFacts) || glanced(b.SnapshotFacts)
+}
+
+func findBackupStale(v view) []sighting {
+	limit := v.promised()
+	var newest *backup
+	for _, b := range v.backups() {
+		if v.soundBackup(b) && (newest == nil || b.saved().After(newest.saved())) {
+			newest = &b
+		}
+	}
+	if newest == nil || v.facts.At.Sub(newest.saved()) <= limit {
+		return nil
+	}
+	for _, b := range v.backups() {
+		if b.perhapsSound() && v.facts.At.Sub(b.saved()) <= limit {
+			return nil
+		}
+	}
+	age := v.facts.At.Sub(newest.saved()).Round(time.Minute)
+	return []sighting{{newest.id(), []any{age, limit}, []string{fmt.Sprintf("%s was written %s ago, the limit is %s", newest.Path, age, limit)}}}
+}
+
+// saved returns when a snapshot was taken. Copying it changes the file's time, but not the
+// last lease renewal in its data.
+func (b backup) saved() time.Time {
+	return age{renewed: b.Hazards.Value.Renewed}.caps(b.Modified, packing)
+}

@@ -1,0 +1,243 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of the CA and of the certificates of etcd.
+const (
+	CAExpired       Code = "ca-expired"
+	CertExpired     Code = "etcd-cert-expired"
+	CertNotYetValid Code = "etcd-cert-not-yet-valid"
+	CertExpiring    Code = "etcd-cert-expiring"
+	ServesOldCert   Code = "etcd-serves-old-cert"
+	CertWrongName   Code = "etcd-cert-address-missing"
+)
+
+// etcdCertificateRules judge the CA and the certificates of etcd by the clock of the machine they lie on.
+func etcdCertificateRules() []rule {
+	return []rule{
+		{
+			code: CAExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
+			causes: []Code{ClockSkew},
+			find:   findAuthorityExpired, gives: []string{"file", "from", "to", "clock"},
+			title: text{"CA has expired", "CA 已过期"},
+			finding: text{
+				"{subject}: the CA {file} expired at {to} (the clock says {clock}). No certificate that it signed is valid any more.",
+				"{subject}：CA {file} 已于 {to} 过期（时钟为 {clock}）。它签发的所有证书都已失效。",
+			},
+			repair: text{
+				"Sign the CA again with the same key and subject: the certificates below it stay valid. Copy it to every machine.",
+				"用同一私钥和相同的 Subject 重签 CA：它签发过的证书继续有效。然后分发到每台机器。",
+			},
+			wrong: text{
+				"Making a new CA with a new key: every kubelet, token and webhook bundle has to follow.",
+				"用新私钥做新 CA：所有 kubelet、token、webhook 的 CA bundle 都得跟着换。",
+			},
+			messages: []string{"x509: certificate has expired", "x509: certificate signed by unknown authority"},
+		},
+		{
+			code: CertExpired, severity: Critical, needs: []Need{NeedCertificates, NeedHost},
+			causes: []Code{ClockSkew, CAExpired},
+			find:   findCerts(expired), gives: []string{"file", "from", "to", "clock"},
+			title: text{"etcd certificate has expired", "etcd 证书已过期"},
+			finding: text{
+				"{subject}: certificate {file} expired at {to} (the host's clock says {clock}). The data is not the problem.",
+				"{subject}：证书 {file} 已于 {to} 过期（该主机时钟为 {clock}）。数据没有问题。",
+			},
+			repair: text{
+				"Check the clock, then `salvor certs renew`: new certificates from the same CA on all machines, and only what does not reload them by itself is restarted.",
+				"先核对时钟，再执行 `salvor certs renew`：用原来的 CA 在所有机器上续签，只重启不会自动加载新证书的组件。",
+			},
+			wrong: text{
+				"Restoring a snapshot: restored members fail on the same certificate. Restarting members that still serve on old connections: a warning becomes an outage.",
+				"恢复快照：恢复出来的成员同样卡在这张证书上。重启仍靠旧连接提供服务的成员：警告会变成停服。",
+			},
+			messages:   []string{"remote error: tls: expired certificate", "remote error: tls: bad certificate", "rejected connection on peer endpoint", "transport: authentication handshake failed: … certificate has expired or is not yet valid"},
+			references: []string{"kubernetes/kubeadm#581", "kubernetes/kubernetes#78382"},
+		},
+		{
+			code: CertNotYetValid, severity: Critical, needs: []Need{NeedCertificates, NeedHost},
+			causes: []Code{ClockSkew},
+			find:   findCerts(notYetValid), gives: []string{"file", "from", "to", "clock"},
+			title: text{"etcd certificate is not valid yet", "etcd 证书尚未生效"},
+			finding: text{
+				"{subject}: certificate {file} is valid only from {from}, and the host's clock says {clock}. Check the clock before you issue new certificates.",
+				"{subject}：证书 {file} 从 {from} 起才生效，而该主机时钟为 {clock}。先核对时钟，再考虑重签。",
+			},
+			repair: text{
+				"Set the clock. Then the certificate is valid.",
+				"校准时钟，证书随即生效。",
+			},
+			wrong: text{
+				"Issuing new certificates: they are wrong as soon as the clock is right.",
+				"重签证书：时钟一校准，新证书就不对了。",
+			},
+			messages: []string{"current time … is before …", "remote error: tls: expired certificate"},
+		},
+		{
+			code: CertExpiring, severity: Warning, needs: []Need{NeedCertificates},
+			find: findCerts(expiring), gives: []string{"file", "from", "to", "clock"},
+			title: text{"etcd certificate expires soon", "etcd 证书即将过期"},
+			finding: text{
+				"{subject}: certificate {file} expires at {to}. A running etcd may hide this until its next restart: renew it before.",
+				"{subject}：证书 {file} 将于 {to} 过期。运行中的 etcd 可能到下次重启才暴露问题：请提前续签。",
+			},
+			repair: text{
+				"`salvor certs renew` before it expires. It also checks that the new certificate is served.",
+				"在过期前执行 `salvor certs renew`；它还会确认新证书已经生效。",
+			},
+			wrong: text{
+				"Waiting because the cluster is healthy: open connections hide an expired peer certificate until the next restart.",
+				"因为集群健康就先不管：已建立的连接会掩盖过期的 peer 证书，直到下次重启。",
+			},
+		},
+		{
+			code: ServesOldCert, severity: Warning, needs: []Need{NeedCertificates},
+			find: findServesOld, gives: []string{"served", "file"},
+			title: text{"etcd serves an old certificate", "etcd 仍在使用旧证书"},
+			finding: text{
+				"{subject} serves another certificate at {served} than the one in {file}.",
+				"{subject} 在 {served} 上使用的证书与 {file} 中的不同。",
+			},
+			repair: text{
+				"Check which file its flags name, and renew that one. etcd loads a changed file at the next connection.",
+				"查看启动参数指向哪个文件，并续签那一个。etcd 会在下一次连接时加载新文件。",
+			},
+			wrong: text{
+				"Checking only the files: what counts is what the port serves.",
+				"只检查文件：关键是端口上实际使用的证书。",
+			},
+		},
+		{
+			code: CertWrongName, severity: Critical, needs: []Need{NeedCertificates},
+			find: findWrongName, gives: []string{"file", "name"},
+			title: text{"etcd certificate lacks the member's address", "etcd 证书中缺少成员地址"},
+			finding: text{
+				"{subject}: certificate {file} does not include {name}; the other members refuse it.",
+				"{subject}：证书 {file} 中没有 {name}，其他成员会拒绝它。",
+			},
+			repair: text{
+				"Issue it again with that address among its names (SANs), or give the host its old address back. The log says the same if the source address has become a virtual one: look at remote-addr.",
+				"重签证书，在 SAN 中加入该地址；或恢复主机的旧地址。若源地址变成了 VIP，报错相同：看 remote-addr。",
+			},
+			wrong: text{
+				"Switching the check off for good (`--peer-skip-client-san-verification`).",
+				"长期关闭校验（`--peer-skip-client-san-verification`）。",
+			},
+			messages:   []string{"certificate is valid for …, not …", "tls: … does not match any of DNSNames"},
+			references: []string{"kubernetes/kubeadm#2614"},
+		},
+	}
+}
+
+// findAuthorityExpired finds authorities that have ended: of Kubernetes, and
+// of the members.
+func findAuthorityExpired(v view) []sighting {
+	var out []sighting
+	told := map[string]bool{}
+	add := func(subject, path string, c cluster.Certificate, now time.Time) {
+		if told[subject] {
+			return
+		}
+		told[subject] = true
+		out = append(out, sighting{subject, []any{path, stamp(c.NotBefore), stamp(c.NotAfter), stamp(now)},
+			[]string{fmt.Sprintf("%s (%s): valid %s to %s, clock %s", path, c.Subject, stamp(c.NotBefore), stamp(c.NotAfter), stamp(now))}})
+	}
+	for _, k := range v.kubes() {
+		for _, c := range k.facts.Certs {
+			if strings.HasSuffix(c.Role, "ca") && c.Certificate.OK && expired(c.Certificate.Value, k.now) {
+				add(k.host, c.Path, c.Certificate.Value, k.now)
+			}
+		}
+	}
+	for _, m := range v.members {
+		for _, c := range m.facts.Certificates {
+			if c.OK && c.Value.Use == "ca" && expired(c.Value, m.now) && !told[m.cfg.Host] {
+				add(m.cfg.Name, c.Value.Source, c.Value, m.now)
+			}
+		}
+	}
+	return out
+}
+
+// findCerts finds the certificates of each member that a test hits, judged by
+// the clock of the member's own host.
+func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view) []sighting {
+	return func(v view) []sighting {
+		var out []sighting
+		for _, m := range v.members {
+			s := sighting{subject: m.cfg.Name}
+			for _, c := range m.facts.Certificates {
+				if !c.OK || !hit(c.Value, m.now) {
+					continue
+				}
+				s.evidence = append(s.evidence, fmt.Sprintf("%s (%s, %s): valid %s to %s, clock %s", c.Value.Source, c.Value.Use,
+					c.Value.Subject, stamp(c.Value.NotBefore), stamp(c.Value.NotAfter), stamp(m.now)))
+				if len(s.args) == 0 {
+					s.args = []any{c.Value.Source, stamp(c.Value.NotBefore), stamp(c.Value.NotAfter), stamp(m.now)}
+				}
+			}
+			if len(s.evidence) > 0 {
+				out = append(out, s)
+			}
+		}
+		return out
+	}
+}
+
+// findServesOld finds members that still show another certificate than the one
+// on disk.
+func findServesOld(v view) []sighting {
+	var out []sighting
+	for _, m := range v.members {
+		disk := map[string]cluster.Certificate{}
+		for _, c := range m.facts.Certificates {
+			if c.OK && !strings.HasPrefix(c.Value.Source, "served:") && disk[c.Value.Use].Source == "" {
+				disk[c.Value.Use] = c.Value
+			}
+		}
+		for _, c := range m.facts.Certificates {
+			d := disk[c.Value.Use]
+			if c.OK && strings.HasPrefix(c.Value.Source, "served:") && d.SHA256 != "" && c.Value.SHA256 != "" && d.SHA256 != c.Value.SHA256 {
+				out = append(out, sighting{m.cfg.Name, []any{c.Value.Source, d.Source},
+					[]string{fmt.Sprintf("%s shows serial %s until %s; %s has serial %s until %s", c.Value.Source, c.Value.Serial, stamp(c.Value.NotAfter), d.Source, d.Serial, stamp(d.NotAfter))}})
+				break
+			}
+		}
+	}
+	return out
+}
+
+// findWrongName finds server and peer certificates that do not name the
+// address at which the member is reached. A certificate without any name is
+// not judged: it names the host elsewhere.
+func findWrongName(v view) []sighting {
+	var out []sighting
+	for _, m := range v.members {
+		if m.state == StateServing && v.alive && len(v.with(StateServing)) == len(v.members) {
+			continue // what all accept is no fault
+		}
+		for _, c := range m.facts.Certificates {
+			if !c.OK || strings.HasPrefix(c.Value.Source, "served:") || len(c.Value.IPs)+len(c.Value.DNSNames) == 0 {
+				continue
+			}
+			urls := m.cfg.ClientURLs
+			if c.Value.Use == "peer" {
+				urls = m.cfg.PeerURLs
+			} else if c.Value.Use != "server" {
+				continue
+			}
+			if bad := unnamed(c.Value, urls); bad != "" {
+				out = append(out, sighting{m.cfg.Name, []any{c.Value.Source, bad},
+					[]string{fmt.Sprintf("%s (%s) names %v %v, not %s", c.Value.Source, c.Value.Use, c.Value.IPs, c.Value.DNSNames, bad)}})
+				break
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,124 @@
+package diagnose
+
+import (
+	"fmt"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of member lists that do not fit.
+const (
+	PeerURLDrift    Code = "etcd-peer-url-drift"
+	MembersDisagree Code = "etcd-members-disagree"
+)
+
+// memberListRules are member lists that do not fit salvor.yaml, or one another.
+func memberListRules() []rule {
+	return []rule{
+		{
+			code: PeerURLDrift, severity: Warning, needs: []Need{NeedMembers, NeedDB},
+			causes: []Code{SingleMemberBoot, RestoredAlone, DirOfOtherMember},
+			find:   findDrift, gives: []string{"listed", "configured"},
+			title: text{"Member's peer URL differs from salvor.yaml", "成员的 peer URL 与 salvor.yaml 不一致"},
+			finding: text{
+				"{subject}: the member list says {listed}, salvor.yaml says {configured}. The list counts: once a log exists, etcd ignores the flags.",
+				"{subject}：成员列表中是 {listed}，salvor.yaml 中是 {configured}。以成员列表为准：有了 WAL 之后，etcd 会忽略启动参数。",
+			},
+			repair: text{
+				"If the member's flags agree with salvor.yaml, `salvor recover` updates the member list. Otherwise correct `peerURLs` in salvor.yaml.",
+				"如果该成员的启动参数与 salvor.yaml 一致，`salvor recover` 会更新成员列表；否则请修正 salvor.yaml 中的 `peerURLs`。",
+			},
+			wrong: text{
+				"Changing only the flags.",
+				"只改启动参数。",
+			},
+			messages: []string{"PeerURLs: no match found for existing member", "member count is unequal"},
+		},
+		{
+			code: MembersDisagree, severity: Critical, needs: []Need{NeedMembers, NeedLive},
+			causes: []Code{HistoryRewound, OtherLife, SingleMemberBoot, RestoredAlone, MemberRemoved},
+			find:   findDisagreement, gives: []string{"what"},
+			title: text{"Answering members are not one cluster", "有应答的成员不属于同一个集群"},
+			finding: text{
+				"The members that answer are not the one cluster that salvor.yaml describes: {what}.",
+				"有应答的成员与 salvor.yaml 描述的集群不一致：{what}。",
+			},
+			repair: text{
+				"Check clientURLs and dataDir in salvor.yaml first, then the member that differs.",
+				"先核对 salvor.yaml 中的 clientURLs 和 dataDir，再检查不一致的成员。",
+			},
+			wrong: text{
+				"Writing while there are two leaders.",
+				"有两个 leader 时继续写入。",
+			},
+		},
+	}
+}
+
+// findDrift finds members whose peer URLs in the list are not those of the
+// configuration.
+func findDrift(v view) []sighting {
+	var out []sighting
+	for _, m := range v.members {
+		if !v.sameLineage(m) {
+			continue
+		}
+		for _, e := range v.list {
+			if id := memberID(m); id.OK && e.ID == id.Value && len(e.PeerURLs) > 0 && !cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
+				out = append(out, sighting{m.cfg.Name, []any{strings.Join(e.PeerURLs, ","), strings.Join(m.cfg.PeerURLs, ",")},
+					[]string{fmt.Sprintf("the member list says %v, salvor.yaml says %v", e.PeerURLs, m.cfg.PeerURLs)}})
+			}
+		}
+	}
+	return out
+}
+
+// findDisagreement finds that the members that answer do not form one cluster
+// as salvor.yaml describes it: different leaders or lists, one member behind
+// two names, or a member whose API shows another identity than its disk.
+func findDisagreement(v view) []sighting {
+	s := sighting{subject: "etcd"}
+	leaders, lists, ids := map[uint64]cluster.ID{}, map[string]bool{}, map[cluster.ID]string{}
+	for _, m := range v.members {
+		if !m.facts.Live.OK || !v.sameLineage(m) {
+			continue
+		}
+		l := m.facts.Live.Value
+		// Of different terms one is only older: there was an election in between.
+		if other, told := leaders[l.Term]; told && l.Leader != 0 && other != l.Leader {
+			s.evidence = append(s.evidence, fmt.Sprintf("leaders %s and %s are named of term %d", other, l.Leader, l.Term))
+		} else if l.Leader != 0 {
+			leaders[l.Term] = l.Leader
+		}
+		if l.Members.OK {
+			lists[listKey(l.Members.Value)] = true
+		}
+		if other, twice := ids[l.MemberID]; twice {
+			s.evidence = append(s.evidence, fmt.Sprintf("%s and %s are answered by one member, %s: check clientURLs", other, m.cfg.Name, l.MemberID))
+		}
+		ids[l.MemberID] = m.cfg.Name
+		if d := m.facts.Disk; d.OK && d.Value.MemberID.OK && d.Value.MemberID.Value != l.MemberID {
+			s.evidence = append(s.evidence, fmt.Sprintf("%s answers as member %s, its data dir is that of %s: check clientURLs and dataDir", m.cfg.Name, l.MemberID, d.Value.MemberID.Value))
+		}
+	}
+	if len(lists) > 1 {
+		s.evidence = append(s.evidence, fmt.Sprintf("%d different member lists are held", len(lists)))
+	}
+	if len(s.evidence) == 0 {
+		return nil
+	}
+	sort.Strings(s.evidence)
+	s.args = []any{strings.Join(s.evidence, "; ")}
+	return []sighting{s}
+}
+
+func listKey(list []cluster.MemberEntry) string {
+	var ids []string
+	for _, e := range list {
+		ids = append(ids, e.ID.String())
+	}
+	sort.Strings(ids)
+	return strings.Join(ids, ",")
+}

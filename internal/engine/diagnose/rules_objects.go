@@ -1,0 +1,221 @@
+package diagnose
+
+import (
+	"fmt"
+	"sort"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of objects that the API lacks, or cannot get rid of.
+const (
+	EndpointsStale    Code = "kubernetes-endpoints-stale"
+	ClaimsLost        Code = "volume-claims-lost"
+	EssentialsMissing Code = "kube-system-objects-missing"
+	QuarantineLong    Code = "quarantine-not-lifted"
+	NamespaceStuck    Code = "namespace-stuck-terminating"
+)
+
+// objectRules are objects that the API lacks, or cannot get rid of.
+func objectRules() []rule {
+	return []rule{
+		{
+			code: EndpointsStale, severity: Warning, needs: []Need{NeedObjects, NeedAPIServers},
+			causes: []Code{APIDown, APIHangs, APINotReady, APIOverloaded},
+			find:   findEndpointsStale, gives: []string{"dead", "deadNames", "missing", "missingNames"},
+			passing: true,
+			title:   text{"Service \"kubernetes\" does not match the running API servers", "Service“kubernetes”的端点与实际的 API server 不符"},
+			finding: text{
+				"The endpoints of the Service \"kubernetes\" are not those of the ready API servers.{ {dead} lead to none ({deadNames}).}{ {missing} ready ones are missing ({missingNames}).} Some connections from pods fail.",
+				"Service“kubernetes”的端点与就绪的 API server 不符。{{dead} 个端点没有就绪的 API server（{deadNames}）。}{缺少 {missing} 个就绪的 API server（{missingNames}）。}Pod 的部分连接会失败。",
+			},
+			repair: text{
+				"Wait a minute. If it stays so, delete the key /registry/masterleases/ADDRESS of the API server that is gone, and check the one that is missing.",
+				"先等一分钟。如果没有变化，在 etcd 中删除已不存在的 API server 对应的键 /registry/masterleases/地址，并检查缺少的那台。",
+			},
+			wrong: text{
+				"Deleting the Service \"kubernetes\": it comes back with the same list.",
+				"删除 Service“kubernetes”：它会带着同样的端点重新出现。",
+			},
+			messages:   []string{"dial tcp 10.96.0.1:443: i/o timeout"},
+			references: []string{"kubernetes/kubernetes#86812", "kubernetes/kops#9327", "lf-edge/eve#5927"},
+		},
+		{
+			code: ClaimsLost, severity: Critical, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, "lost:"), gives: []string{"count", "names"},
+			passing: true,
+			title:   text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},
+			finding: text{
+				"{count} PersistentVolumeClaims are Lost: {names}. The PersistentVolume object is gone; the data may still be on the storage.",
+				"{count} 个 PVC 处于 Lost 状态：{names}。PV 对象没有了，但存储上的数据可能还在。",
+			},
+			repair: text{
+				"Find the volume on the storage. Create its PersistentVolume again, with reclaim policy Retain and the claim's name and uid in claimRef.",
+				"在存储上找到对应的卷，重新创建 PV：回收策略设为 Retain，并在 claimRef 中写上该 PVC 的名称和 uid。",
+			},
+			wrong: text{
+				"Deleting the claim to get a new one: it is empty.",
+				"删掉 PVC 重建一个：新的是空卷。",
+			},
+			messages:   []string{"Bound claim has lost its PersistentVolume. Data on the volume is lost!"},
+			references: []string{"openshift/openshift-docs#33930"},
+		},
+		{
+			code: EssentialsMissing, severity: Warning, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, "has no"), gives: []string{"count", "names"},
+			passing: true,
+			title:   text{"kubeadm's objects are missing in kube-system", "缺少 kubeadm 创建的对象"},
+			finding: text{
+				"{count} objects that kubeadm created are missing: {names}. Nothing creates them again by itself; joins, upgrades and name resolution fail without them.",
+				"缺少 {count} 个 kubeadm 创建的对象：{names}。它们不会自动重建；没有它们，节点加入、升级和域名解析会失败。",
+			},
+			repair: text{
+				"Bring them back from a backup (`salvor undelete cm/NAME -n kube-system --from vault:newest`, or `--from FILE`), or create them again with `kubeadm init phase upload-config all`, `addon coredns` and `bootstrap-token`.",
+				"从备份中恢复（`salvor undelete cm/名称 -n kube-system --from vault:newest`，或 `--from 文件`），或用 `kubeadm init phase upload-config all`、`addon coredns`、`bootstrap-token` 重新创建。",
+			},
+			wrong: text{
+				"Restoring the whole cluster for a few objects.",
+				"为了几个对象恢复整个集群。",
+			},
+			messages: []string{"configmaps \"kubeadm-config\" not found", "configmaps \"kubelet-config\" not found", "server misbehaving", "configmaps \"cluster-info\" not found"},
+		},
+		{
+			code: QuarantineLong, severity: Warning, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, "held:"), gives: []string{"count", "names"},
+			passing: true,
+			title:   text{"Quarantine not lifted", "隔离尚未解除"},
+			finding: text{
+				"{count} waves of Salvor's quarantine have been held for over an hour: {names}.",
+				"Salvor 的隔离中有 {count} 项已持续超过一小时：{names}。",
+			},
+			repair: text{
+				"`salvor quarantine show` says what each would do, `salvor quarantine lift WAVE` lets it go.",
+				"`salvor quarantine show` 说明各项解除后会发生什么，`salvor quarantine lift WAVE` 解除隔离。",
+			},
+			wrong: text{
+				"Deleting its policies by hand: role bindings, webhooks and pods stay as it has changed them.",
+				"手动删除其准入策略：被修改的角色绑定、webhook 和 Pod 不会恢复。",
+			},
+			messages: []string{"held by Salvor since case"},
+		},
+		{
+			code: NamespaceStuck, severity: Warning, needs: []Need{NeedObjects},
+			causes: []Code{AggregatedAPIDown, ControllersDown},
+			find:   objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, "ending:"), gives: []string{"count", "names"},
+			passing: true,
+			title:   text{"Namespace stuck in Terminating", "命名空间卡在 Terminating"},
+			finding: text{
+				"{count} namespaces have been Terminating for minutes: {names}.",
+				"{count} 个命名空间处于 Terminating 已有数分钟：{names}。",
+			},
+			repair: text{
+				"Find what they wait for: an aggregated API that does not answer, or a finalizer whose controller does not run.",
+				"找出它们在等什么：没有应答的聚合 API，或控制器没有运行的 finalizer。",
+			},
+			wrong: text{
+				"Removing the namespace's finalizers: what is in it stays behind, invisible.",
+				"去掉命名空间的 finalizer：里面的对象会残留下来，而且看不到。",
+			},
+			messages: []string{"NamespaceDeletionDiscoveryFailure", "NamespaceContentRemaining", "NamespaceFinalizersRemaining"},
+		},
+	}
+}
+
+// objectsView is what one API server says, as one machine heard it.
+type objectsView struct {
+	host string
+	cluster.APIObjects
+}
+
+func (v view) objects() []objectsView {
+	var out []objectsView
+	for _, h := range v.facts.Hosts {
+		if h.Reached.OK && h.Node.Objects.OK {
+			out = append(out, objectsView{h.Name, h.Node.Objects.Value})
+		}
+	}
+	return out
+}
+
+// findEndpointsStale holds the endpoints of the service "kubernetes" against the
+// API servers: an address at which none is ready takes its share of all
+// connections, and one that is missing takes none.
+func findEndpointsStale(v view) []sighting {
+	ready, known := map[string]bool{}, map[string]string{}
+	for _, a := range v.apis(true) {
+		address := urlHost(a.api.URL)
+		known[address] = a.host
+		ready[address] = ready[address] || a.api.Ready.OK && a.api.Ready.Value.OK
+	}
+	for _, o := range v.objects() {
+		if !o.Endpoints.OK || len(known) == 0 {
+			continue
+		}
+		var dead, evidence []string
+		listed := map[string]bool{}
+		for _, e := range o.Endpoints.Value {
+			listed[e] = true
+			host, ours := known[e]
+			switch {
+			case ours && !ready[e]:
+				dead = append(dead, e)
+				evidence = append(evidence, fmt.Sprintf("%s lists %s; the API server there (%s) is not ready", o.URL, e, host))
+			case !ours && v.allKnown():
+				dead = append(dead, e)
+				evidence = append(evidence, fmt.Sprintf("%s lists %s, at which no API server of this control plane is", o.URL, e))
+			}
+		}
+		var missing []string
+		for a := range known {
+			if ready[a] && !listed[a] && !loopback(a) {
+				missing = append(missing, a)
+			}
+		}
+		sort.Strings(missing)
+		for _, a := range missing {
+			evidence = append(evidence, fmt.Sprintf("%s does not list %s, at which an API server is ready", o.URL, a))
+		}
+		if len(evidence) > 0 {
+			return []sighting{{"kubernetes", []any{len(dead), some(dead), len(missing), some(missing)}, evidence}}
+		}
+	}
+	return nil
+}
+
+// allKnown tells that every host was reached and every API server of the
+// configuration has an address that is known: only then is another one strange.
+func (v view) allKnown() bool {
+	for _, h := range v.facts.Hosts {
+		if !h.Reached.OK {
+			return false
+		}
+		for _, a := range h.Node.APIServers {
+			if a.Layer == "" {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// objectNames finds a list that API servers tell alike; the first that tells
+// counts.
+func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what string) func(view) []sighting {
+	return func(v view) []sighting {
+		for _, o := range v.objects() {
+			n := of(o.APIObjects)
+			if !n.OK {
+				continue
+			}
+			if n.Value.Count == 0 {
+				return nil
+			}
+			s := sighting{subject: "kubernetes", args: []any{n.Value.Count, some(n.Value.First)}}
+			for _, name := range n.Value.First {
+				s.evidence = append(s.evidence, fmt.Sprintf("%s: %s %s", o.URL, what, name))
+			}
+			return []sighting{s}
+		}
+		return nil
+	}
+}

@@ -1,0 +1,173 @@
+package diagnose
+
+import (
+	"fmt"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of certificates that have to be renewed, or were and are not in use.
+const (
+	ComponentCertExpired Code = "component-serving-cert-expired"
+	KubeCertExpiring     Code = "kube-cert-expiring"
+	APIServesOldCert     Code = "apiserver-serves-old-cert"
+	RenewalPartial       Code = "cert-renewal-partial"
+)
+
+// renewalRules are certificates that have to be renewed, or were and are not in use.
+func renewalRules() []rule {
+	return []rule{
+		{
+			code: ComponentCertExpired, severity: Info, needs: []Need{NeedKubeCerts, NeedHost},
+			causes: []Code{ClockSkew},
+			find:   findComponentCerts, gives: []string{"component", "url", "to"},
+			title: text{"Component serves an expired certificate", "组件使用的服务端证书已过期"},
+			finding: text{
+				"{subject}: {component} serves a certificate at {url} that expired at {to}. Only what verifies it is affected: logs, exec, metrics.",
+				"{subject}：{component} 在 {url} 上使用的证书已于 {to} 过期。只影响会校验它的 logs、exec 和指标采集。",
+			},
+			repair: text{
+				"Restart the component: the controller manager and the scheduler make a new one. The kubelet does so after kubelet.crt and kubelet.key were moved away; with serverTLSBootstrap, approve its request instead.",
+				"重启该组件：controller-manager 和 scheduler 会生成新证书。kubelet 需先移走 kubelet.crt 和 kubelet.key；若启用了 serverTLSBootstrap，则批准它的 CSR。",
+			},
+			wrong: text{
+				"Taking it for the cause of an API outage.",
+				"把它当成 API 不可用的原因。",
+			},
+			messages: []string{"x509: certificate has expired or is not yet valid", "Error from server: Get \"https://…:10250/containerLogs/…\": tls: failed to verify certificate"},
+		},
+		{
+			code: KubeCertExpiring, severity: Warning, needs: []Need{NeedKubeCerts},
+			find: findKube(soonOf()), gives: []string{"file", "from", "to", "clock"},
+			title: text{"Kubernetes certificate expires soon", "Kubernetes 证书即将过期"},
+			finding: text{
+				"{subject}: certificate {file} expires at {to}.",
+				"{subject}：证书 {file} 将于 {to} 过期。",
+			},
+			repair: text{
+				"`salvor certs renew` renews all of them on all control-plane nodes and restarts what needs it. By hand: `kubeadm certs renew all` on every one, restart the static pods, check what the ports serve; kubelet.conf is not part of it.",
+				"`salvor certs renew` 会在所有控制面节点上全部续签，并重启需要重启的组件。手工处理：在每个控制面节点上执行 `kubeadm certs renew all`，重启静态 Pod，核对端口上实际使用的证书；它不包含 kubelet.conf。",
+			},
+			wrong: text{
+				"Renewing on one node only.",
+				"只在一个节点上续签。",
+			},
+		},
+		{
+			code: APIServesOldCert, severity: Warning, needs: []Need{NeedKubeCerts, NeedAPIServers},
+			causes: []Code{APICertExpired},
+			find:   findAPIServesOld, gives: []string{"url", "served", "disk"},
+			title: text{"API server serves an old certificate", "API server 仍在使用旧证书"},
+			finding: text{
+				"{subject}: {url} still serves a certificate that expires at {served}; the one on disk expires at {disk}.",
+				"{subject}：{url} 仍在使用 {served} 到期的证书；磁盘上的证书 {disk} 到期。",
+			},
+			repair: text{
+				"Move the manifest of kube-apiserver away for 20 s and back.",
+				"把 kube-apiserver 的清单移走 20 秒再放回。",
+			},
+			wrong: text{
+				"Relying on `kubeadm certs check-expiration`: it reads only the files.",
+				"以 `kubeadm certs check-expiration` 为准：它只看文件。",
+			},
+			references: []string{"kubernetes/kubernetes#102556", "kubesphere/kubesphere#6185"},
+		},
+		{
+			code: RenewalPartial, severity: Warning, needs: []Need{NeedKubeCerts},
+			find: findPartialRenewal, gives: []string{"roles"},
+			title: text{"Certificates renewed on some nodes only", "只有部分节点续签了证书"},
+			finding: text{
+				"Certificates ({roles}) were renewed on some control-plane nodes and not on others: whether a request fails depends on the node that answers.",
+				"证书（{roles}）只在部分控制面节点上续签过：请求是否失败，取决于落到哪个节点。",
+			},
+			repair: text{
+				"`salvor certs renew` renews on the others, too, and restarts what needs it.",
+				"`salvor certs renew` 会在其余节点上也续签，并重启需要重启的组件。",
+			},
+			wrong: text{
+				"Checking one node only.",
+				"只检查一个节点。",
+			},
+		},
+	}
+}
+
+// findComponentCerts finds components that show a certificate which has ended.
+// Few verify it: logs, exec and metrics do, if somebody told them to.
+func findComponentCerts(v view) []sighting {
+	var out []sighting
+	for _, k := range v.kubes() {
+		s := sighting{subject: k.host}
+		for _, c := range k.facts.Served {
+			if c.Certificate.OK && expired(c.Certificate.Value, k.now) {
+				s.evidence = append(s.evidence, fmt.Sprintf("%s (%s): valid until %s, clock %s", c.Path, c.Role, stamp(c.Certificate.Value.NotAfter), stamp(k.now)))
+				if len(s.args) == 0 {
+					s.args = []any{c.Role, c.Path, stamp(c.Certificate.Value.NotAfter)}
+				}
+			}
+		}
+		if len(s.evidence) > 0 {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// findAPIServesOld finds API servers that still show another certificate than
+// the one on disk: renewed, and not taken up.
+func findAPIServesOld(v view) []sighting {
+	var out []sighting
+	for _, k := range v.kubes() {
+		disk := cluster.Known[cluster.Certificate]{}
+		for _, c := range k.facts.Certs {
+			if c.Role == "apiserver" && c.Certificate.OK {
+				disk = c.Certificate
+			}
+		}
+		for _, a := range k.node.APIServers {
+			if !disk.OK || !a.Direct || !a.Certificate.OK || a.Certificate.Value.SHA256 == disk.Value.SHA256 {
+				continue
+			}
+			out = append(out, sighting{k.host, []any{a.URL, stamp(a.Certificate.Value.NotAfter), stamp(disk.Value.NotAfter)},
+				[]string{fmt.Sprintf("%s shows serial %s until %s; %s has serial %s until %s", a.URL, a.Certificate.Value.Serial, stamp(a.Certificate.Value.NotAfter),
+					disk.Value.Source, disk.Value.Serial, stamp(disk.Value.NotAfter))}})
+		}
+	}
+	return out
+}
+
+// findPartialRenewal finds that some masters' certificates were renewed and
+// others' are about to end, or have ended.
+func findPartialRenewal(v view) []sighting {
+	fresh, old := map[string][]string{}, map[string][]string{}
+	for _, k := range v.kubes() {
+		for _, c := range k.facts.Certs {
+			if !c.Certificate.OK || (c.Role != "apiserver" && c.Role != "apiserver-etcd-client" && c.Role != "etcd-peer") {
+				continue
+			}
+			line := fmt.Sprintf("%s: %s until %s", k.host, c.Path, stamp(c.Certificate.Value.NotAfter))
+			if expired(c.Certificate.Value, k.now) || expiring(c.Certificate.Value, k.now) {
+				old[c.Role] = append(old[c.Role], line)
+			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*expiryWarning {
+				fresh[c.Role] = append(fresh[c.Role], line)
+			}
+		}
+	}
+	var roles []string
+	for r := range old {
+		if len(fresh[r]) > 0 {
+			roles = append(roles, r)
+		}
+	}
+	sort.Strings(roles)
+	if len(roles) == 0 {
+		return nil
+	}
+	s := sighting{subject: "kubernetes", args: []any{strings.Join(roles, ", ")}}
+	for _, r := range roles {
+		s.evidence = append(append(s.evidence, old[r]...), fresh[r]...)
+	}
+	return []sighting{s}
+}

@@ -1,0 +1,212 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// The codes of the services that run pods.
+const (
+	RuntimeDBDamaged Code = "container-runtime-db-damaged"
+	RuntimeDown      Code = "container-runtime-down"
+	KubeletRefuses   Code = "kubelet-refuses-host"
+	KubeletDown      Code = "kubelet-down"
+	NotEnabled       Code = "service-not-enabled"
+)
+
+// serviceRules are the services that run pods: kubelet and container runtime.
+func serviceRules() []rule {
+	return []rule{
+		{
+			code: RuntimeDBDamaged, severity: Critical, needs: []Need{NeedLogs},
+			find: findRuntimeDB, gives: []string{"component", "line"},
+			rate:  rateSign,
+			title: text{"Container runtime's own db is damaged", "容器运行时自己的 db 损坏"},
+			finding: text{
+				"{subject}: the container runtime's own db is damaged: {line}. etcd would print the same words about its db, but this is another process: etcd's data is not affected.",
+				"{subject}：容器运行时自己的 db 损坏：{line}。etcd 的 db 损坏时报错相同，但这是另一个进程：etcd 数据不受影响。",
+			},
+			repair: text{
+				"Stop it, rename /var/lib/containerd, start it, and import the images again.",
+				"停止它，把 /var/lib/containerd 改名，启动后重新导入镜像。",
+			},
+			wrong: text{
+				"Repairing or restoring etcd because of this message.",
+				"因为这条报错去修复或恢复 etcd。",
+			},
+			messages:   []string{"freepages: failed to get all reachable pages", "assertion failed: Page expected to be"},
+			references: []string{"containerd/containerd#4838", "etcd-io/bbolt#705", "k3s-io/k3s#5669"},
+		},
+		{
+			code: RuntimeDown, severity: Critical, needs: []Need{NeedRuntime},
+			causes: []Code{RuntimeDBDamaged, NodeDiskFull, DiskReadOnly},
+			find:   findRuntimeDown, gives: []string{"unit", "state", "why"},
+			more:  lastRun("containerd"),
+			title: text{"Container runtime does not answer", "容器运行时无应答"},
+			finding: text{
+				"{subject}: the container runtime ({unit}) does not answer ({state}; {why}). No pod can be started; etcd's data on the host is not affected.",
+				"{subject}：容器运行时（{unit}）无应答（{state}；{why}）。无法启动任何 Pod；主机上的 etcd 数据不受影响。",
+			},
+			repair: text{
+				"Start it and read its log. If its own meta.db is damaged, rename /var/lib/containerd, start it, and import the images again.",
+				"启动它并查看日志。如果是它自己的 meta.db 损坏，把 /var/lib/containerd 改名，启动后重新导入镜像。",
+			},
+			wrong: text{
+				"Deleting /var/lib/etcd: another directory, and nothing is wrong with it.",
+				"删除 /var/lib/etcd：那是另一个目录，没有任何问题。",
+			},
+			messages: []string{"validate CRI v1 runtime API for endpoint … connect: no such file or directory", "container runtime is down"},
+		},
+		{
+			code: KubeletRefuses, severity: Critical, needs: []Need{NeedLogs},
+			find: findKubeletRefuses, gives: []string{"component", "line"},
+			rate:  rateSign,
+			title: text{"Kubelet refuses to start on this machine", "kubelet 拒绝在本机启动"},
+			finding: text{
+				"{subject}: the kubelet refuses to start: {line}.",
+				"{subject}：kubelet 拒绝启动：{line}。",
+			},
+			repair: text{
+				"Do what the line says: switch swap off, use the runtime's cgroup driver, use cgroup v2, or remove the flag that it no longer knows.",
+				"按日志提示处理：关闭 swap、使用与容器运行时一致的 cgroup driver、改用 cgroup v2，或去掉已移除的参数。",
+			},
+			wrong: text{
+				"Reinstalling the node.",
+				"重装节点。",
+			},
+			messages: []string{"running with swap on is not supported", "kubelet is configured to not run on a host using cgroup v1", "failed to parse kubelet flag", "misconfiguration: kubelet cgroup driver"},
+		},
+		{
+			code: KubeletDown, severity: Critical, needs: []Need{NeedKubelet},
+			causes: []Code{NodeReset, KubeletCertExpired, KubeletRefuses, RuntimeDown, NodeDiskFull, DiskReadOnly, KubeCertNotYetValid},
+			find:   findKubeletDown, gives: []string{"unit", "state", "why"},
+			more:  lastRun("kubelet"),
+			title: text{"Kubelet not running", "kubelet 未运行"},
+			finding: text{
+				"{subject}: the kubelet ({unit}) is not running ({state}; {why}). No static pod is started or restarted.",
+				"{subject}：kubelet（{unit}）未运行（{state}；{why}）。静态 Pod 不会被启动，退出后也没人拉起。",
+			},
+			repair: text{
+				"Read the end of `journalctl -u kubelet`, remove the cause, start it: pods and data come back by themselves.",
+				"查看 `journalctl -u kubelet` 的最后几行，排除原因后启动：Pod 和数据会自行恢复。",
+			},
+			wrong: text{
+				"Deleting /var/lib/kubelet or /var/lib/etcd; `kubeadm reset`.",
+				"删除 /var/lib/kubelet 或 /var/lib/etcd；执行 `kubeadm reset`。",
+			},
+			messages: []string{"kubelet.service: Failed with result 'exit-code'"},
+		},
+		{
+			code: NotEnabled, severity: Warning, needs: []Need{NeedRuns},
+			find: findNotEnabled, gives: []string{"units"},
+			rate: rateNotEnabled, passing: true,
+			title: text{"Service not enabled at boot", "服务未设为开机启动"},
+			finding: text{
+				"{subject}: {units} runs but is not enabled: after the next reboot or power cut systemd does not start it.",
+				"{subject}：{units} 正在运行，但未设为开机启动：下次重启或断电后，systemd 不会启动它。",
+			},
+			repair: text{
+				"`systemctl enable UNIT`, now, while all is well: it neither starts nor stops anything.",
+				"趁现在一切正常，执行 `systemctl enable UNIT`：它不会启动或停止任何东西。",
+			},
+			wrong: text{
+				"Waiting for the reboot to find out. On a machine whose data dir is still empty, enabling etcd before the restore: at the next boot it would start a new, empty cluster.",
+				"等到重启才发现。数据目录还是空的就先 enable etcd：下次开机它会启动一个全新的空集群。",
+			},
+		},
+	}
+}
+
+// up tells that a service is there: its process runs, or its socket answers.
+func up(s cluster.ServiceFacts) bool {
+	return s.Process.OK && s.Process.Value || s.Answers.OK && s.Answers.Value || s.Active == "active" && !s.Process.OK
+}
+
+// down tells that a service is certainly not there.
+func down(s cluster.ServiceFacts) bool {
+	return !up(s) && s.Process.OK && (s.Answers.OK || s.Active != "")
+}
+
+func serviceSighting(host string, s cluster.ServiceFacts) sighting {
+	state := strings.Trim(s.Active+"/"+s.Sub, "/")
+	if state == "" {
+		state = "?"
+	}
+	why := s.Answers.Why
+	if why == "" {
+		why = "no process"
+	}
+	return sighting{host, []any{s.Unit, state, why}, []string{fmt.Sprintf("unit %s: %s; %s: %s", s.Unit, state, s.Endpoint, why)}}
+}
+
+// findRuntimeDB finds runtimes that say so and do not answer: of one that
+// answers, an old line says nothing.
+func findRuntimeDB(v view) []sighting {
+	var out []said
+	for _, s := range components(v.said(cluster.SaidRuntimeDB), "containerd") {
+		if k, ok := v.kube(s.host); !ok || !k.facts.Runtime.OK || !k.facts.Runtime.Value.Answers.OK || !k.facts.Runtime.Value.Answers.Value {
+			out = append(out, s)
+		}
+	}
+	return gatherSigns(out)
+}
+
+// findRuntimeDown finds runtimes whose process is gone, and such whose process
+// is there and whose socket is not.
+func findRuntimeDown(v view) []sighting {
+	var out []sighting
+	for _, k := range v.kubes() {
+		s := k.facts.Runtime
+		if s.OK && (down(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
+			out = append(out, serviceSighting(k.host, s.Value))
+		}
+	}
+	return out
+}
+
+func findKubeletRefuses(v view) []sighting {
+	var out []said
+	for _, s := range components(v.said(cluster.SaidSwap, cluster.SaidCgroup, cluster.SaidBadFlag), "kubelet") {
+		if k, ok := v.kube(s.host); !ok || !k.facts.Kubelet.OK || !up(k.facts.Kubelet.Value) {
+			out = append(out, s)
+		}
+	}
+	return gatherSigns(out)
+}
+
+func findKubeletDown(v view) []sighting {
+	var out []sighting
+	for _, k := range v.kubes() {
+		if s := k.facts.Kubelet; s.OK && down(s.Value) {
+			out = append(out, serviceSighting(k.host, s.Value))
+		}
+	}
+	return out
+}
+
+// findNotEnabled finds services that run and that systemd will not start with the
+// machine: the next power cut makes an outage of it. "enabled-runtime" lasts
+// until then (systemctl(1), is-enabled).
+func findNotEnabled(v view) []sighting {
+	var out []sighting
+	for _, h := range v.facts.Hosts {
+		var units []string
+		for _, r := range h.Node.Units.Value {
+			if strings.HasPrefix(r.State, "active/") && (r.Boot == "disabled" || r.Boot == "enabled-runtime") {
+				units = append(units, strings.TrimPrefix(r.Source, "systemd:"))
+			}
+		}
+		if len(units) > 0 {
+			list := strings.Join(units, " ")
+			out = append(out, sighting{h.Name, []any{list}, []string{"systemd runs " + list + " and calls it not enabled (UnitFileState)"}})
+		}
+	}
+	return out
+}
+
+// rateNotEnabled: what systemd does not start by itself somebody else may.
+func rateNotEnabled(view, sighting) (Confidence, []string) {
+	return Likely, []string{"another unit that wants it (systemctl list-dependencies --reverse UNIT), or a cluster manager such as pacemaker, may start it"}
+}

@@ -1,0 +1,181 @@
+package diagnose_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+func candidate(w *stories.World, id string) diagnose.Candidate {
+	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
+		if c.ID == id {
+			return c
+		}
+	}
+	return diagnose.Candidate{}
+}
+
+func allGone() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
+
+// unopened is a file of which nothing was read, later than the others by some time.
+func unopened(later time.Duration, packed, unpack string) func(*cluster.SnapshotFacts) {
+	return func(s *cluster.SnapshotFacts) {
+		s.Modified, s.Trailer, s.DB, s.Packed, s.Unpack = s.Modified.Add(later), "", cluster.Unknown[cluster.DB]("not read"), packed, unpack
+	}
+}
+
+func TestSnapshotsAreOfferedByUseThenRevisionThenTime(t *testing.T) {
+	w, plain := allGone(), func(*cluster.SnapshotFacts) {}
+	with(w, "damaged", 99, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong })
+	with(w, "lower", 60, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
+	with(with(w, "b", 70, plain), "a", 70, plain)
+	with(w, "later", 70, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
+	var got []string
+	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
+		got = append(got, c.Path)
+	}
+	if want := []string{"later", "a", "b", "lower", "damaged"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestOfPackedSnapshotsTheNewestIsToBeUnpacked(t *testing.T) {
+	for unpack, want := range map[string]struct{ why, advice string }{
+		"tar xf": {"candidate.packed", diagnose.ActUnpack},
+		"":       {"candidate.packed-somehow", diagnose.ActUnpack + "-somehow"},
+	} {
+		w := allGone()
+		for i, path := range []string{"/b/old", "/b/new", "/b/between"} {
+			with(w, path, 0, unopened([]time.Duration{0, 2, 1}[i]*time.Minute, "tar", unpack))
+		}
+		d := diagnose.Diagnose(w.Facts)
+		if c := candidate(w, "snapshot:hm1:/b/new"); c.Why.Key != want.why || !allows(d, want.advice) || !strings.Contains(d.Summary.String(), "/b/new") || d.Next != "salvor diagnose" {
+			t.Errorf("with the command %q: %s; %s, allowed %v, next %q", unpack, c.Why.Key, d.Summary, d.Allowed, d.Next)
+		}
+	}
+	w := with(allGone(), "/b/x", 0, unopened(0, "", ""))
+	if c := candidate(w, "snapshot:hm1:/b/x"); c.Why.Key != "candidate.unread" || allows(diagnose.Diagnose(w.Facts), diagnose.ActUnpack+"-somehow") {
+		t.Errorf("one that is not packed: %s", c.Why.Key)
+	}
+}
+
+func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
+	for name, x := range map[string]struct {
+		change func(*cluster.SnapshotFacts)
+		stale  bool
+	}{
+		"unread":            {unopened(0, "", ""), false},
+		"begun":             {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }, false},
+		"unread and old":    {unopened(-1000*time.Hour, "", ""), true},
+		"as old as the RPO": {unopened(-47*time.Hour, "", ""), false},
+		"damaged":           {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong }, true},
+	} {
+		w := stories.Control().Unvaulted()
+		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2000 * time.Hour)
+		if got := has(diagnose.Diagnose(with(w, "/b/x", 80, x.change).Facts).Findings, diagnose.BackupStale); got != x.stale {
+			t.Errorf("beside one that is %s they are stale: %v", name, got)
+		}
+	}
+}
+
+func replayed() string { return "/b/" + cluster.ReplayedName(allGone().Facts.At) }
+
+// TestALogGoesOnFromASnapshotOfItsLife, where every db is lost: from entry 51 to 101 here.
+func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
+	type file = cluster.SnapshotFacts
+	for name, x := range map[string]struct {
+		change   func(*file, *cluster.BackupFacts)
+		revision int64 // 0: it does not
+	}{
+		"in its middle":            {func(*file, *cluster.BackupFacts) {}, 91},
+		"at its first entry":       {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 51 }, 120},
+		"long before it":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 40 }, 0},
+		"at its end":               {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 101 }, 0},
+		"of another term":          {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Term = 2 }, 0},
+		"without the member":       {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
+		"damaged":                  {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
+		"any snapshot":             {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
+		"one with its writes":      {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m1"} }, 91},
+		"such a one of etcd 3.4":   {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
+		"such a one of term 2":     {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
+		"with a stranger's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m9"} }, 0},
+		"of a timeline that ended": {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
+	} {
+		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)
+		disk := &w.M("m1").Disk.Value
+		disk.Log.Value.FirstIndex, disk.Log.Value.Terms = 51, []cluster.TermStart{{Term: 3, From: 1}}
+		end := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
+		with(w, replayed(), 70, func(s *file) {
+			s.DB.Value.ConsistentIndex, s.DB.Value.Term = 80, 3
+			x.change(s, &end)
+		})
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "plain"}, end})
+		if c := candidate(w, "survivor:m1"); (c.Base != nil) != (x.revision > 0) || c.Revision.Value != x.revision {
+			t.Errorf("%s: from %v to revision %d, want %d", name, c.Base, c.Revision.Value, x.revision)
+		}
+	}
+}
+
+func TestOnlyAStandbyTakesWhatWasReplayedOfAnotherCluster(t *testing.T) {
+	for _, x := range []struct {
+		of, path string
+		taken    bool
+	}{{"prod", replayed(), true}, {"prod", "/b/s.db", false}, {"", replayed(), false}} {
+		w := with(allGone(), x.path, 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger"}} })
+		w.Facts.Config.Standby.Of = x.of
+		if _, c := chosen(w); (c.Path == x.path) != x.taken {
+			t.Errorf("%+v: %q is chosen", x, c.ID)
+		}
+	}
+}
+
+func TestOfRemainsThatReachAsFarTheHigherRevisionComesFirst(t *testing.T) {
+	w := stories.Serving().Dead("m1", "m2", "m3")
+	for _, m := range []string{"m1", "m2", "m3"} {
+		w.Damaged(m, cluster.DamageWALMissing).M(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
+		w.M(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
+	}
+	w.M("m2").Disk.Value.DB.Value.Revision++
+	var got []string
+	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
+		if c.Kind == diagnose.FromPages {
+			got = append(got, c.Member)
+		}
+	}
+	if !slices.Equal(got, []string{"m2", "m1", "m3"}) {
+		t.Errorf("got %v", got)
+	}
+}
+
+// m3's files are newer than the vault's entry, but its leases show that it had stopped before.
+func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
+	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
+		w := with(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
+		created := w.Facts.At.Add(-time.Hour)
+		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
+			ClusterID: w.M("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
+		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
+			t.Errorf("with a log up to entry %d, %s is chosen", lastIndex, c.ID)
+		}
+	}
+}
+
+// The ID of a sole member proves nothing: etcd derives the same one for every default setup.
+func TestASnapshotIsRecognizedByMemberID(t *testing.T) {
+	renamed := cluster.MemberEntry{ID: '1', Name: "renamed"}
+	for want, list := range map[diagnose.Integrity][]cluster.MemberEntry{
+		diagnose.Sound:    {renamed, {ID: 9, Name: "other"}},
+		diagnose.Unusable: {renamed},
+	} {
+		w := with(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })
+		if c := candidate(w, "snapshot:hm1:s.db"); c.Integrity != want {
+			t.Errorf("with %d members the snapshot is %s, want %s", len(list), c.Integrity, want)
+		}
+	}
+}

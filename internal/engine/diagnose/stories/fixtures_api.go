@@ -1,0 +1,100 @@
+package stories
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+func apiFixtures() []Fixture {
+	says := func(c diagnose.Code, component string, cause cluster.Cause) Fixture {
+		return Fixture{Code: c, Break: func(w *World) { w.Said("m2", component, cause, 60) }}
+	}
+	unready := func(w *World, failed ...string) {
+		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: failed, Passed: 30})
+	}
+	layer := func(a *cluster.APIServer, l string) {
+		a.Layer, a.Why = l, "connection refused"
+		a.Live, a.Ready = cluster.Unknown[cluster.APIHealth]("not reached"), cluster.Unknown[cluster.APIHealth]("not reached")
+	}
+	return []Fixture{
+		{Code: diagnose.APIDown, Break: func(w *World) { layer(w.API("m2"), cluster.LayerNone) }},
+		{Code: diagnose.APIHangs, Break: func(w *World) { layer(w.API("m2"), cluster.LayerTLS) }},
+		{Code: diagnose.APINotReady, Break: func(w *World) { unready(w, "informer-sync") }},
+		{Code: diagnose.APIBadFlag, Break: func(w *World) {
+			layer(w.API("m2"), cluster.LayerNone)
+			w.Said("m2", "kube-apiserver", cluster.SaidBadFlag, 3)
+		}},
+		{Code: diagnose.APIBadFlag, Break: func(w *World) {
+			layer(w.API("m2"), cluster.LayerNone)
+			w.NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", 1, 0.4)
+		}},
+		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
+			layer(w.API("m2"), cluster.LayerNone)
+			w.NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", 1, 20.6)
+		}},
+		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
+			layer(w.API("m2"), cluster.LayerNone)
+			w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3)
+		}},
+		says(diagnose.APIOverloaded, "kube-controller-manager", cluster.SaidTooManyRequests),
+		{Code: diagnose.APIOverloaded, Break: func(w *World) {
+			a, unsaid := w.API("m2"), cluster.Unknown[cluster.APIHealth]("it answers with status 429 and does not say")
+			a.Live, a.Ready, a.Refused = unsaid, unsaid, 429
+		}},
+		{Code: diagnose.APIOverloaded, Break: func(w *World) {
+			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").For(cluster.ReasonTooMany)
+		}},
+		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.SaidNoEncryptionKey),
+		says(diagnose.TokenRejected, "kube-apiserver", cluster.SaidTokenSignature),
+		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; their lines are those of refused tokens", Break: func(w *World) {
+			for _, n := range []string{"m1", "m2", "m3"} {
+				w.Started(n, "kube-apiserver", 48*time.Hour)
+			}
+			w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 60)
+		}},
+		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.SaidWebhook),
+		{Code: diagnose.AggregatedAPIDown, Break: func(w *World) {
+			w.Said("m2", "kube-apiserver", cluster.SaidAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
+		}},
+		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.SaidFrontProxy),
+		says(diagnose.RVRegressed, "kubelet", cluster.SaidRVTooLarge).uncaptured("needs a kubelet or a controller of an older Kubernetes: those of 1.36 begin anew without a word"),
+		says(diagnose.ControllersFight, "kube-controller-manager", cluster.SaidObjectModified).uncaptured("needs a controller with a cache that stays behind for long"),
+		says(diagnose.RBACMissing, "kube-controller-manager", cluster.SaidForbiddenRBAC),
+		says(diagnose.CannotReadClient, "kube-controller-manager", cluster.SaidUnauthorized),
+		{Code: diagnose.BalancerDown, Break: func(w *World) {
+			for _, n := range []string{"m1", "m2", "m3"} {
+				layer(w.Balancer(n), cluster.LayerNone)
+			}
+		}},
+		{Code: diagnose.BalancerUnready, Break: func(w *World) {
+			w.Balancer("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
+			w.Balancer("m1").Certificate.Value.SHA256 = "sha-of-a-fourth-server"
+		}},
+		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Balancer("m1").Certificate.Value.Issuer = "CN=another" }},
+	}
+}
+
+// balancerFixtures are classes that only the coordinator's own look shows.
+func balancerFixtures() []Fixture {
+	cut := func(a *cluster.APIServer) {
+		a.Layer, a.Why = cluster.LayerNone, "i/o timeout"
+		a.Live, a.Ready = cluster.Unknown[cluster.APIHealth]("not reached"), cluster.Unknown[cluster.APIHealth]("not reached")
+		a.Certificate = cluster.Unknown[cluster.Certificate]("none was shown")
+	}
+	return []Fixture{
+		{Code: diagnose.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.Outer()) }},
+		{Code: diagnose.BalancerDown, Break: func(w *World) { // no machine knows the address; the coordinator asks it
+			for _, n := range []string{"m1", "m2", "m3"} {
+				w.Node(n).APIServers = w.Node(n).APIServers[:1]
+			}
+			cut(w.Outer())
+		}},
+		{Code: diagnose.BalancerUnready, Break: func(w *World) {
+			w.Outer().Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
+			w.Outer().Certificate.Value.SHA256 = "sha-of-a-fourth-server"
+		}},
+		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Outer().Certificate.Value.Issuer = "CN=another" }},
+	}
+}

@@ -1,0 +1,75 @@
+package stories
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+func machineFixtures() []Fixture {
+	return []Fixture{
+		{Code: diagnose.HostUnreachable, Break: func(w *World) { w.Unreached("m2") }},
+		{Code: diagnose.HostGivenUp, Break: func(w *World) { w.Unreached("m2").GivenUp("m2") }},
+		{Code: diagnose.ClockSkew, Uncaptured: needsClock, Break: func(w *World) { w.Facts.Hosts[1].Reached.Value.Clock = at().Add(-2 * time.Hour) }},
+		{Code: diagnose.HardwareClock, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.RTC = cluster.Is(at().AddDate(-6, 0, 0)) }},
+		{Code: diagnose.ClockUnsynced, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.Synchronized = cluster.Is(false) }},
+		{Code: diagnose.DiskIOError, Uncaptured: "needs a disk that fails", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidIOError, 3) }},
+		{Code: diagnose.OutOfMemory, Uncaptured: "needs the kernel's own messages of a machine that runs out of memory", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }},
+		{Code: diagnose.OutOfMemory, Break: func(w *World) { w.Ended("m2", "kube-scheduler", cluster.ReasonOOM, 137, 900) }},
+		{Code: diagnose.OutOfMemory, Break: func(w *World) {
+			w.Node("m2").Units.Value[0].Last = cluster.Is(cluster.RunEnd{Exit: 137, Signal: 9, Reason: cluster.ResultOOM, Ended: at().Add(-time.Minute), Seconds: 40})
+		}},
+		{Code: diagnose.CPUStarved, Uncaptured: "needs a machine of its own without time: the lab's", Break: func(w *World) {
+			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+			w.Node("m2").Pressure.Value.CPU.Value.Some = 91
+		}},
+		{Code: diagnose.CPUStarved, Break: func(w *World) {
+			w.Said("m2", "etcd", cluster.SaidSlowApply, 40)
+			w.Node("m2").Pressure.Value.Throttled.Value = 70
+		}},
+		{Code: diagnose.CPUStarved, Break: func(w *World) {
+			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+			w.Node("m2").Pressure.Value.Steal.Value = 45
+		}},
+		{Code: diagnose.NotEnabled, Uncaptured: "needs a systemd: the lab's", Break: func(w *World) { w.Node("m2").Units.Value[0].Boot = "disabled" }},
+		{Code: diagnose.MemoryStarved, Uncaptured: "needs a machine of its own without memory: the lab's", Break: func(w *World) { w.Node("m2").Pressure.Value.Memory.Value = cluster.Pressure{Some: 60, Full: 34} }},
+		{Code: diagnose.TooManyOpenFiles, Break: func(w *World) { w.Said("m2", "etcd", cluster.SaidTooManyFiles, 9) }},
+		{Code: diagnose.DiskReadOnly, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.ReadOnly = true }},
+		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.FreeBytes = 1000 }},
+		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.M("m2").WALSpace.Value.FreeBytes = 1000 }},
+		{Code: diagnose.DiskFull, Break: func(w *World) {
+			w.Dead("m2")
+			w.M("m2").Space.Value.TotalInodes, w.M("m2").Space.Value.FreeInodes = 1<<20, 0
+		}},
+		{Code: diagnose.DiskFilling, Break: func(w *World) {
+			w.M("m2").Space.Value.TotalBytes, w.M("m2").Space.Value.FreeBytes = 100<<30, 1<<30
+		}},
+		{Code: diagnose.NodeDiskFull, Break: func(w *World) {
+			for i, f := range w.Node("m2").FileSystems {
+				if f.Value.Role == "kubelet" {
+					w.Node("m2").FileSystems[i].Value.FreeBytes = 0
+				}
+			}
+		}},
+		{Code: diagnose.DataDirUnmounted, Break: func(w *World) {
+			w.Gone("m2")
+			w.M("m2").Mount.Value.Expected, w.M("m2").Mount.Value.ExpectedBy = "/d", "/etc/fstab"
+		}},
+		{Code: diagnose.AddressOnTwoHosts, Uncaptured: needsLab, Break: func(w *World) {
+			for _, n := range []string{"m1", "m2"} {
+				w.Node(n).Addresses.Value = append(w.Node(n).Addresses.Value, "10.0.0.100")
+			}
+		}},
+		{Code: diagnose.AddressOnTwoHosts, Break: func(w *World) { // the others reach it at the hardware of a machine that nobody knows
+			w.Node("m2").Addresses.Value = append(w.Node("m2").Addresses.Value, "10.0.0.100")
+		}},
+		Fixture{Code: diagnose.AddressOutdated, Break: func(w *World) {
+			w.Node("m2").AddressUse = cluster.Is(cluster.AddressFacts{Outdated: []string{"/var/lib/kubelet/kubeadm-flags.env"}, NodeName: "m2"})
+		}}.uncaptured(needsRuntime),
+		{Code: diagnose.AddressNotHere, Break: func(w *World) {
+			w.API("m2").Layer, w.API("m2").Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
+			w.Node("m2").Addresses.Value = []string{gone}
+		}},
+	}
+}

@@ -1,0 +1,68 @@
+package stories
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+func nodeFixtures() []Fixture {
+	down := func(s *cluster.ServiceFacts) {
+		s.Active, s.Sub = "failed", "failed"
+		s.Process, s.Answers = cluster.Is(false), cluster.Known[bool]{OK: true, Why: "connection refused"}
+	}
+	manifests := func(w *World) *[]cluster.Manifest { return &w.Kube("m2").Manifests.Value }
+	return []Fixture{
+		{Code: diagnose.KubeletDown, Break: func(w *World) { down(&w.Kube("m2").Kubelet.Value) }},
+		{Code: diagnose.KubeletRefuses, Break: func(w *World) {
+			down(&w.Kube("m2").Kubelet.Value)
+			w.Said("m2", "kubelet", cluster.SaidSwap, 4)
+		}},
+		{Code: diagnose.RuntimeDown, Break: func(w *World) { down(&w.Kube("m2").Runtime.Value) }},
+		{Code: diagnose.RuntimeDown, Break: func(w *World) { // the process is there, its socket is not
+			w.Kube("m2").Runtime.Value.Answers = cluster.Known[bool]{OK: true, Why: "no such file"}
+		}},
+		{Code: diagnose.RuntimeDBDamaged, Break: func(w *World) {
+			w.Said("m2", "containerd", cluster.SaidRuntimeDB, 2)
+			w.Kube("m2").Runtime.Value.Answers = cluster.Is(false)
+		}},
+		{Code: diagnose.SandboxReserved, Uncaptured: needsRuntime, Break: func(w *World) { w.Said("m2", "kubelet", cluster.SaidSandboxReserved, 2) }},
+		{Code: diagnose.ImageMissing, Break: func(w *World) {
+			w.Said("m2", "kubelet", cluster.SaidImage, 2)
+			delete(w.Kube("m2").Running.Value, "kube-scheduler")
+		}},
+		{Code: diagnose.ImageMissing, Break: func(w *World) {
+			w.Image("m2", "kube-scheduler").Present = false
+			delete(w.Kube("m2").Running.Value, "kube-scheduler")
+		}},
+		{Code: diagnose.ImageMissing, Break: func(w *World) {
+			w.Image("m2", cluster.SandboxImage).Present = false
+			w.Said("m2", "kubelet", cluster.SaidImage, 2)
+			delete(w.Kube("m2").Running.Value, "kube-scheduler")
+		}},
+		{Code: diagnose.ManifestBroken, Break: func(w *World) { (*manifests(w))[1].Pod = cluster.Unknown[cluster.StaticPod]("yaml: line 3") }},
+		{Code: diagnose.RunsOtherFlags, Uncaptured: needsRuntime, Break: func(w *World) {
+			w.Kube("m2").Running.Value["kube-apiserver"] = cluster.Seen{PID: 7, Command: []string{"kube-apiserver", "--v=2", "--insecure-port=0"}}
+		}},
+		{Code: diagnose.ManifestDuplicate, Break: func(w *World) {
+			bak := (*manifests(w))[1]
+			bak.Path += ".bak"
+			*manifests(w) = append(*manifests(w), bak)
+		}},
+		{Code: diagnose.ManifestMissing, Break: func(w *World) { *manifests(w) = (*manifests(w))[:3] }},
+		{Code: diagnose.LeftDisabled, Break: func(w *World) {
+			k := w.Kube("m2")
+			kept := k.Manifests.Value[3]
+			kept.Path = "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml"
+			k.Manifests.Value, k.DisabledManifests, k.ManifestsDisabledBy = k.Manifests.Value[:3], cluster.Is([]cluster.Manifest{kept}), "20261121-031502-prod-k3f9"
+		}},
+		{Code: diagnose.ForceLeft, Uncaptured: "shown with real files and a real etcd by operate's tests and the demo's scene", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}}) }},
+		{Code: diagnose.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
+			w.M("m2").Start = cluster.Is(cluster.NextStart{DataDir: "/var/lib/other", Unmounted: true})
+		}},
+		{Code: diagnose.StartDeletes, Uncaptured: "shown with real files by startup's tests", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}}) }},
+		{Code: diagnose.NodeReset, Uncaptured: "shown with real files by startup's tests; the whole machine is the lab's", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
+		{Code: diagnose.StartsElsewhere, Uncaptured: "shown with real files by startup's tests", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
+		{Code: diagnose.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
+		{Code: diagnose.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
+	}
+}

@@ -1,0 +1,32 @@
+package diagnose_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestUncaptured wants every class captured from a real fault, or a reason why
+// not; and no reason for one that was.
+func TestUncaptured(t *testing.T) {
+	captured, reasons := map[diagnose.Code]bool{}, map[diagnose.Code]string{}
+	for _, x := range fixtures(t) {
+		for _, c := range append(x.Also, x.Code) {
+			captured[c] = true
+		}
+	}
+	for _, x := range stories.Fixtures() {
+		if x.Uncaptured != "" {
+			reasons[x.Code] = x.Uncaptured
+		}
+	}
+	for _, c := range diagnose.Codes() {
+		switch why := reasons[c]; {
+		case captured[c] && why != "":
+			t.Errorf("%s was captured: its fixture needs no reason", c)
+		case !captured[c] && why == "":
+			t.Errorf("no fixture of a real fault shows %s: see testdata/captured/README.md", c)
+		}
+	}
+}

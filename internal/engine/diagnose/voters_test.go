@@ -1,0 +1,48 @@
+package diagnose_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestWhoVotes: who counts for a quorum, and who is only listed, decides whether
+// anything is rebuilt.
+func TestWhoVotes(t *testing.T) {
+	without := func(w *stories.World, gone string, ns ...string) *stories.World {
+		list := slices.DeleteFunc(slices.Clone(w.M("m1").Disk.Value.DB.Value.Members), func(e cluster.MemberEntry) bool { return e.Name == gone })
+		for _, n := range ns {
+			w.M(n).Disk.Value.DB.Value.Members = list
+		}
+		return w
+	}
+	anew := func(w *stories.World) *stories.World {
+		stories.Alone(w, "m3")
+		w.M("m3").Live.Value.Revision, w.M("m3").Disk.Value.DB.Value.Revision, w.M("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
+		return w
+	}
+	for name, x := range map[string]struct {
+		world    *stories.World
+		scenario diagnose.Scenario
+		m3       diagnose.State
+	}{
+		"a vote for nobody, and all others in sight":     {stories.Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, diagnose.StateLost},
+		"a vote for nobody, and one out of sight":        {stories.Serving().Unreached("m3").Alone("m1", "m2").Promised(), diagnose.Unreachable, diagnose.StateUnknown},
+		"a vote for nobody, and the disks are there":     {stories.Serving().Dead("m1", "m2", "m3").Promised(), diagnose.Stopped, diagnose.StateStopped},
+		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, diagnose.StateRemoved},
+		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, diagnose.StateStopped},
+		"one began anew alone, and the others stand":     {anew(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, diagnose.StateOtherCluster},
+		"one began anew alone, and the others serve":     {anew(stories.Serving()), diagnose.OtherCluster, diagnose.StateOtherCluster},
+	} {
+		d := diagnose.Diagnose(x.world.Facts)
+		state := d.Members[len(d.Members)-1].State
+		if d.Scenario != x.scenario || state != x.m3 {
+			t.Errorf("%s: %s, m3 is %s; want %s and %s (%v)", name, d.Scenario, state, x.scenario, x.m3, codesOf(d))
+		}
+	}
+}
+
+func removedLive() *stories.World { return stories.Named("removed").World }

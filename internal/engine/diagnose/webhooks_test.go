@@ -1,0 +1,28 @@
+package diagnose_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// TestWebhookConditions: a webhook that may let everything pass is less sure.
+func TestWebhookConditions(t *testing.T) {
+	for conditions, want := range map[bool]diagnose.Confidence{false: diagnose.Certain, true: diagnose.Likely} {
+		w := stories.Control()
+		w.EachObjects(func(o *cluster.APIObjects) {
+			o.Closed.Value[0].Backend, o.Closed.Value[0].Conditions = false, conditions
+		})
+		f, _ := find(diagnose.Diagnose(w.Facts), diagnose.HookBackendDown)
+		if f.Confidence != want || (len(f.Against) > 0) != conditions {
+			t.Errorf("conditions %v: %+v", conditions, f)
+		}
+		w = stories.Control()
+		w.Restore().Webhooks = []cluster.Webhook{{Object: "x", Name: "y", Service: "a/b", Hits: []string{"pods"}, Conditions: conditions}}
+		if f, _ = find(diagnose.Diagnose(w.Facts), diagnose.HazardWebhook); f.Confidence != want {
+			t.Errorf("in data, conditions %v: %+v", conditions, f)
+		}
+	}
+}

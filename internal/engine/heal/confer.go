@@ -1,0 +1,58 @@
+package heal
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// Confer adds what the healers of all machines say of themselves, this one's too.
+func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
+	ordered := false
+	for _, host := range slices.Sorted(maps.Keys(all)) {
+		other := all[host].Value
+		ordered = ordered || slices.Contains(other.Ordered, s.Host)
+		switch {
+		case other.Abandoned():
+			s.Doubt = i18n.New("heal.is-off", host, other.Off)
+		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
+		case !all[host].OK:
+			s.Doubt = i18n.New("heal.unasked", host)
+		case other.Off != "":
+			s.Doubt = i18n.New("heal.is-off", host, other.Off)
+		case other.Terminals > 0 && !c.DespiteLogins:
+			s.Doubt = i18n.New("heal.login", host)
+		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
+			s.Agreed = true
+		}
+	}
+	switch {
+	case s.Repair == cluster.JoinMachine && !ordered: // somebody may have reset it for good
+		s.Doubt = i18n.New("heal.unordered", s.Host)
+	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.Key == "":
+		s.Doubt = i18n.New(notThereYet, s.Host)
+	}
+	// A healer may finish its own work on the machine. Any other removal was a person's decision.
+	ownWork := ordered || all[s.Host].Value.repairUnfinished()
+	if s.Removed != "" && s.Doubt.Key == "" && !ownWork {
+		s.Doubt = i18n.New(notRepairable, s.Removed, diagnose.StateRemoved)
+	}
+}
+
+// Awaits tells that what a look shows may be the work of a healer that is making a repair this
+// moment. That one calls a person, if need be.
+func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
+	for _, other := range all {
+		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
+			return s.Doubt.Key != tooFew
+		}
+	}
+	return false
+}
+
+// longestRepair is the time after which one is taken to hang.
+const longestRepair = 15 * time.Minute

@@ -1,0 +1,66 @@
+package heal
+
+import (
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// withoutM2 returns the facts of a failure of m2, with its member list entry replaced by others.
+func withoutM2(code string, others ...cluster.MemberEntry) cluster.Facts {
+	w := broken(code)
+	for _, name := range []string{"m1", "m3"} {
+		list := &w.M(name).Live.Value.Members.Value
+		*list = append([]cluster.MemberEntry{(*list)[0], (*list)[2]}, others...)
+	}
+	return w.Facts
+}
+
+func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
+	healthy := broken("").Facts
+	began := func(repair cluster.Repair) State {
+		return State{Repairs: []Decision{{At: healthy.At.Add(-time.Hour), Need: Need{repair, "hm2", "hm2"}}}}
+	}
+	finished := began(cluster.ReplaceMember)
+	finished.Remember(healthy, diagnose.Diagnose(healthy), "hm2", &Sight{})
+	for _, c := range []struct {
+		name, code string
+		// own is the state of the healer on the member's machine, other that of another healer.
+		own, other State
+		repair     bool
+	}{
+		{name: "data dir deleted", code: "etcd-data-dir-lost"},
+		{name: "machine shut down", code: "host-unreachable"},
+		{name: "after a finished repair", code: "etcd-data-dir-lost", own: finished},
+		{name: "after another kind of repair", code: "etcd-data-dir-lost", own: began(cluster.ClearSpace)},
+		{name: "interrupted replacement", code: "etcd-data-dir-lost", own: began(cluster.ReplaceMember), repair: true},
+		{name: "interrupted join", code: "etcd-data-dir-lost", own: began(cluster.JoinMachine), repair: true},
+		{name: "ordered machine", code: "node-reset", other: State{Ordered: []string{"hm2"}}, repair: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := withoutM2(c.code)
+			s := See(f, diagnose.Diagnose(f), "")
+			s.Confer(cluster.Heal{}, "hm1", map[string]cluster.Known[Status]{
+				"hm1": cluster.Is(Status{State: c.other}), "hm2": cluster.Is(Status{State: c.own}),
+			})
+			s.Agreed = true
+			var streak Streak
+			var d Decision
+			for range looks {
+				d = streak.Decide(cluster.Heal{May: cluster.Repairs()}, s, nil)
+			}
+			if calls := d.Call.Key == notRepairable; d.Act != c.repair || calls == c.repair {
+				t.Errorf("got %+v, want a repair: %v, and otherwise a call", d, c.repair)
+			}
+		})
+	}
+}
+
+func TestUnstartedMemberIsNotRemoved(t *testing.T) {
+	f := withoutM2("etcd-data-dir-lost", cluster.MemberEntry{ID: 99, PeerURLs: []string{"https://m2:2380"}})
+	if s := See(f, diagnose.Diagnose(f), ""); s.Down != "hm2" || s.Removed != "" {
+		t.Errorf("got %+v", s)
+	}
+}

@@ -1,0 +1,59 @@
+package heal
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// Remember keeps a look of the healer of a machine. It doubts where a volume is not mounted where
+// it was, which fstab need not know. It gives the ordered machines that serve again.
+func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Sight) (back []string) {
+	if st.Mounts == nil {
+		st.Mounts = map[string]string{}
+	}
+	for _, m := range d.Members {
+		facts, _ := f.Member(m.Name)
+		was, now := st.Mounts[m.Host], facts.Mount.Value.MountPoint
+		if m.Host == me {
+			was = st.Mount
+		}
+		switch serves := m.State == diagnose.StateServing; {
+		case serves && m.Host == me:
+			st.Mount, st.Served = cmp.Or(now, was), f.At
+		case serves:
+			st.Mounts[m.Host] = cmp.Or(now, was)
+			if i := slices.Index(st.Ordered, m.Host); i >= 0 {
+				st.Ordered, back = slices.Delete(st.Ordered, i, i+1), append(back, m.Host)
+			}
+		case was != "" && was != now && (m.Host == me || facts.Mount.OK):
+			s.Doubt = i18n.New("heal.mount", m.Host, was)
+		}
+	}
+	st.Last = *s
+	return back
+}
+
+// repairUnfinished reports whether the healer began to replace or join its own member and
+// has not seen it serve since. Such a repair may have removed the member from the member list.
+func (s Status) repairUnfinished() bool {
+	return slices.ContainsFunc(s.Repairs, func(r Decision) bool {
+		replacesMember := r.Repair == cluster.ReplaceMember || r.Repair == cluster.JoinMachine
+		return replacesMember && r.At.After(s.Served)
+	})
+}
+
+// Joined tells whether a healer has worked on a machine since it was last ordered. If none has,
+// the one that serves may be the old one.
+func Joined(host string, repairs []Decision) bool {
+	var last Decision
+	for _, r := range repairs {
+		if r.Host == host && r.At.After(last.At) {
+			last = r
+		}
+	}
+	return last.Repair != cluster.OrderMachine
+}

@@ -1,0 +1,48 @@
+package observe
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// TestCertificatesElsewhere: kubeadm's certificatesDir is free. An expired
+// certificate is found wherever the control plane's own files say that its CA
+// lies, on the host's path of it.
+func TestCertificatesElsewhere(t *testing.T) {
+	for name, tell := range map[string]func(m master){
+		"named by the kubelet's configuration": func(m master) {
+			m.write("/var/lib/kubelet/config.yaml", []byte("authentication:\n  x509:\n    clientCAFile: /srv/pki/ca.crt\n"))
+		},
+		"named by the API server's manifest, mounted elsewhere": func(m master) {
+			m.write("/etc/kubernetes/manifests/kube-apiserver.yaml", []byte(`apiVersion: v1
+kind: Pod
+metadata: {name: kube-apiserver, namespace: kube-system}
+spec:
+  containers:
+  - image: kube-apiserver:v1.34.2
+    command: [kube-apiserver, --client-ca-file=/certs/ca.crt]
+    volumeMounts: [{name: certs, mountPath: /certs}]
+  volumes: [{name: certs, hostPath: {path: /srv/pki}}]
+`))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMaster(t, authority(t))
+			m.write("/srv/beside", nil)
+			m.rename("/etc/kubernetes/pki", "/srv/pki")
+			old := m.issue("x", time.Now().Add(-2*time.Hour), time.Now().Add(-time.Hour))
+			m.write("/srv/pki/apiserver-etcd-client.crt", old.Cert)
+			m.write("/srv/pki/apiserver-etcd-client.key", old.Key)
+			tell(m)
+			if k := m.node(context.Background()).Kubernetes.Value; len(k.Certs) != 14 || len(k.Identity) < 5 {
+				t.Errorf("read %d certificates and %d fingerprints, want 14 and at least 5", len(k.Certs), len(k.Identity))
+			}
+			if found := diagnosed(m); found[diagnose.APIEtcdClientExpired].Code == "" {
+				t.Errorf("the expired certificate is not found: %v", found)
+			}
+		})
+	}
+}

@@ -1,0 +1,54 @@
+package observe_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/observe"
+)
+
+// TestDiagnosesStayReadable: what real machines showed in all the failures that
+// were captured has no secrets any more, so nothing else may be cut out of it.
+func TestDiagnosesStayReadable(t *testing.T) {
+	files, err := filepath.Glob("../diagnose/testdata/captured/*.json")
+	if err != nil || len(files) < 50 {
+		t.Fatalf("%d captured failures: %v", len(files), err)
+	}
+	for _, f := range files {
+		b, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := observe.Redact(b)
+		if !json.Valid(got) {
+			t.Errorf("%s is no JSON any more", f)
+		}
+		if bytes.Equal(got, b) {
+			continue
+		}
+		was, is := bytes.Split(b, []byte("\n")), bytes.Split(got, []byte("\n"))
+		for i := range was {
+			if i < len(is) && !bytes.Equal(was[i], is[i]) {
+				t.Errorf("%s: %s\nbecomes %s", filepath.Base(f), was[i], is[i])
+			}
+		}
+	}
+}
+
+// TestPagesStayReadable: words about passwords and tokens are no secrets.
+func TestPagesStayReadable(t *testing.T) {
+	for _, f := range []string{"../../../docs/FAILURES.md", "../../../docs/PITFALLS.md", "../../../README.md", "../../../ARCHITECTURE.md"} {
+		b, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := observe.Redact(b)
+		for _, at := range regexp.MustCompile(`«cut out»`).FindAllIndex(got, -1) {
+			t.Errorf("%s: …%s…", f, got[max(0, at[0]-80):min(len(got), at[1]+30)])
+		}
+	}
+}

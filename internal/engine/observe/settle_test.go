@@ -1,0 +1,132 @@
+package observe
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// here asks a host that is this machine, as package remote's does, and may do
+// something between the first question and the next.
+type here struct {
+	host  string
+	after func()
+	asked *atomic.Int32
+}
+
+func (h here) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
+	f := Host(ctx, cfg, h.host, "test")
+	f.Node = cluster.NodeFacts{}
+	if h.after != nil {
+		h.after()
+	}
+	return f, nil
+}
+
+func (h here) Changes(context.Context, cluster.Config, []int64) (map[string][]cluster.Changes, error) {
+	return nil, nil
+}
+
+func (h here) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
+	m, _ := cfg.Member(member)
+	c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
+	if err != nil {
+		return cluster.HashKV{}, err
+	}
+	defer c.Close()
+	return c.HashKV(ctx, revision)
+}
+
+func (h here) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
+	h.asked.Add(1)
+	m, _ := cfg.Member(member)
+	return etcd.Live(ctx, m, cfg.Client), nil
+}
+
+func (h here) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
+	m, _ := cfg.Member(member)
+	return cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir)), nil
+}
+
+// TestOneMomentAccusesNobody: members that did not answer for a moment, or had no
+// leader, and logs that grew between two readings are no faults; what lasts is found.
+func TestOneMomentAccusesNobody(t *testing.T) {
+	t.Parallel()
+	for name, x := range map[string]struct {
+		before, between func(*trio)
+		want            diagnose.Scenario
+	}{
+		"an etcd stood still for a moment": {func(c *trio) { c.freeze(2) }, func(c *trio) { c.thaw(2) }, diagnose.Healthy},
+		"there was no leader for a moment": {func(c *trio) { c.freeze(0); c.freeze(1) }, func(c *trio) { c.thaw(0); c.thaw(1) }, diagnose.Healthy},
+		"it lasts":                         {func(c *trio) { c.freeze(2) }, func(*trio) {}, diagnose.Stopped},
+		"nothing":                          {func(*trio) {}, func(*trio) {}, diagnose.Healthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newTrio(t)
+			c.ready()
+			x.before(c)
+			d, asked := c.diagnosed(func() { x.between(c) })
+			if d.Scenario != x.want {
+				t.Errorf("%s %s: %v", d.Scenario, d.Level, codesOf(d))
+			}
+			if name == "nothing" && asked > 0 {
+				t.Errorf("a healthy cluster was asked %d times more", asked)
+			}
+		})
+	}
+}
+
+// diagnosed looks at all hosts, with something done once all were asked.
+func (c *trio) diagnosed(between func()) (diagnose.Diagnosis, int32) {
+	c.t.Helper()
+	var asked, seen atomic.Int32
+	var hosts []Reached
+	for _, h := range c.cfg.Hosts {
+		hosts = append(hosts, Reached{Host: h, Asker: here{h.Name, func() {
+			if seen.Add(1) == int32(len(c.cfg.Hosts)) {
+				between()
+			}
+		}, &asked}})
+	}
+	f := Gather(context.Background(), c.cfg, hosts, time.Now(), 40*time.Second, HashSmall)
+	return diagnose.Diagnose(f), asked.Load()
+}
+
+// TestWhoIsAskedAgainAndAgain on a busy machine: m1 has no leader, and m3's machine is away.
+func TestWhoIsAskedAgainAndAgain(t *testing.T) {
+	for name, x := range map[string]struct {
+		w    *stories.World
+		more bool
+	}{
+		"m2 runs too":      {stories.Serving().Alone("m1", "m2").Unreached("m3"), true},
+		"m2 is stopped":    {stories.Serving().Dead("m2").Alone("m1").Unreached("m3"), false},
+		"m3 is given up":   {stories.Serving().Dead("m2").Alone("m1").Unreached("m3").GivenUp("m3"), true},
+		"m1 serves at all": {stories.Serving().Unreached("m2", "m3"), true},
+	} {
+		if undecidable(x.w.Facts.Config, x.w.Facts) == x.more {
+			t.Errorf("%s: asked more than twice: %v", name, !x.more)
+		}
+	}
+}
+
+func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
+	for _, c := range []struct {
+		restored, otherIndex uint64
+		want                 bool
+	}{{3, 50_000, true}, {3, 130, false}, {0, 50_000, false}} {
+		w := stories.Serving()
+		w.M("m1").Disk.Value.Log.Value.Restored = c.restored
+		w.M("m2").Disk.Value.Log.Value.Commit, w.M("m2").Live.Value.Index = c.otherIndex, c.otherIndex
+		if _, got := doubts(w.Facts.Config, w.Facts); got != c.want {
+			t.Errorf("%+v: asked again: %t", c, got)
+		}
+	}
+}

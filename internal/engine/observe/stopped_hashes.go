@@ -1,0 +1,110 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// DBHasher is an Asker that can hash the db of a stopped member at its newest revision.
+type DBHasher interface {
+	HashDB(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.HashKV], error)
+}
+
+// compareStoppedHashes compares each member that failed etcd's corruption check with the serving
+// members, if those differ from each other. The result shows which of them is damaged.
+func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+	differ, failure := servingHashesDiffer(f)
+	each(f, func(host int, stopped *cluster.MemberFacts) {
+		hasher, ok := hosts[host].Asker.(DBHasher)
+		switch {
+		case !ok || !stoppedByCorruptionCheck(f, stopped):
+		case failure != "":
+			stopped.HashComparison = &cluster.HashComparison{Error: failure}
+		case differ:
+			db, err := hasher.HashDB(ctx, cfg, stopped.Name)
+			if err != nil {
+				db = cluster.From(db.Value, err)
+			}
+			stopped.HashComparison = compareWithServing(ctx, hosts, f, db)
+		}
+	})
+}
+
+func compareWithServing(ctx context.Context, hosts []Reached, f *cluster.Facts, db cluster.Known[cluster.HashKV]) *cluster.HashComparison {
+	if db.Reason == cluster.ReasonInUse {
+		return &cluster.HashComparison{} // the member is starting again, and may pass this time
+	}
+	if !db.OK {
+		return &cluster.HashComparison{Error: "hash the stopped member's db: " + db.Why}
+	}
+	var c cluster.HashComparison
+	each(f, func(host int, m *cluster.MemberFacts) {
+		if !m.Live.Value.CommonHash.OK {
+			return
+		}
+		switch h, err := hosts[host].Asker.HashAt(ctx, f.Config, m.Name, db.Value.Revision); {
+		case err != nil && !isRevisionUnavailable(err):
+			c.Error = cmp.Or(c.Error, fmt.Sprintf("hash %s: %v", m.Name, err))
+		case err != nil || h.CompactRevision != db.Value.CompactRevision: // etcd's check skips this peer too
+		case h.Hash == db.Value.Hash:
+			c.Same = append(c.Same, m.Name)
+		default:
+			c.Different = append(c.Different, m.Name)
+		}
+	})
+	return &c
+}
+
+// isRevisionUnavailable matches by text, because an error from another host has lost its type.
+func isRevisionUnavailable(err error) bool {
+	return strings.Contains(err.Error(), rpctypes.ErrCompacted.Error()) || strings.Contains(err.Error(), rpctypes.ErrFutureRev.Error())
+}
+
+// servingHashesDiffer reports whether the serving members differ, or why their comparison failed.
+func servingHashesDiffer(f *cluster.Facts) (differ bool, failure string) {
+	var first cluster.Known[cluster.HashKV]
+	each(f, func(_ int, m *cluster.MemberFacts) {
+		switch h := m.Live.Value.CommonHash; {
+		case h.Why != "":
+			failure = cmp.Or(failure, fmt.Sprintf("hash %s: %s", m.Name, h.Why))
+		case !h.OK: // not requested
+		case !first.OK:
+			first = h
+		case h.Value.CompactRevision != first.Value.CompactRevision:
+			failure = cmp.Or(failure, "the serving members were hashed after different compactions")
+		case h.Value.Hash != first.Value.Hash:
+			differ = true
+		}
+	})
+	if majorityHasOneHash(f) {
+		return differ, ""
+	}
+	return differ, failure
+}
+
+func majorityHasOneHash(f *cluster.Facts) (found bool) {
+	count := map[cluster.HashKV]int{}
+	each(f, func(_ int, m *cluster.MemberFacts) {
+		if h := m.Live.Value.CommonHash; h.OK {
+			count[h.Value]++
+			found = found || count[h.Value] > len(f.Config.Members)/2
+		}
+	})
+	return found
+}
+
+func stoppedByCorruptionCheck(f *cluster.Facts, facts *cluster.MemberFacts) bool {
+	m, _ := f.Config.Member(facts.Name)
+	return !facts.Live.OK && f.FailedCorruptionCheck(m)
+}
+
+func anyStoppedByCorruptionCheck(f *cluster.Facts) (found bool) {
+	each(f, func(_ int, m *cluster.MemberFacts) { found = found || stoppedByCorruptionCheck(f, m) })
+	return found
+}

@@ -1,0 +1,131 @@
+package plan_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/rotate"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+func TestAftercareOfOldData(t *testing.T) {
+	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+	if p := kubePlan(t, w); p.Stale() || slices.Contains(p.Checks(), plan.CheckDataPlane) {
+		t.Error("a survivor that knows of no loss is taken for old")
+	} else if _, waits := p.Step("await-quarantine@hm1"); waits {
+		t.Error("it waits for a quarantine, and there is none")
+	}
+	if p, _ := build(t, "all-lost"); p.Stale() {
+		t.Error("an etcd alone has no Kubernetes that knew more")
+	}
+	d, c := diagnose.Diagnose(w.Facts), choices()
+	for i := range d.Candidates {
+		d.Candidates[i].Loss = diagnose.Loss{Revisions: cluster.Is(int64(5)), Running: []diagnose.Witness{{Host: "worker"}}}
+	}
+	c.Quarantine = quarantine.Proposal{Holds: true, Edits: quarantine.HoldEvictions("case", time.Time{}), Policies: quarantine.Waves(), Restart: map[string][]string{"worker": {"a/b"}}}
+	p, err := plan.Build(w.Facts, d, c)
+	if err != nil || !p.Stale() || len(p.Edits()) != 2 || !slices.Contains(p.Checks(), plan.CheckDataPlane) {
+		t.Fatalf("%v: %+v", err, p.Expect)
+	}
+	inOrder(t, p, "record-pods@worker", "release-component@kube-apiserver.hm1", "await-quarantine@hm1", "release-component@kube-controller-manager.hm2",
+		"await-nodes@hm1", "restart-pods@worker", "start-canary@hm1", "walk-canary@worker", "end-canary@hm1")
+	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.BuildMember); ok && len(a.Edits) != 2 {
+			t.Errorf("%s would differ from the others", s.ID)
+		}
+	}
+	c.Quarantine.Incomplete = true
+	incomplete, err := plan.Build(w.Facts, d, c)
+	if text := fmt.Sprint(incomplete.Warnings); err != nil || !strings.Contains(text, "INCOMPLETE") || strings.Contains(text, "all that deletes are held") {
+		t.Errorf("an incomplete quarantine: %v: %s", err, text)
+	}
+	for _, id := range []plan.StepID{"record-pods@hm1", "restart-pods@hm1"} {
+		if _, ok := p.Step(id); ok {
+			t.Errorf("%s has no pods to work on", id)
+		}
+	}
+	var read plan.Plan
+	text, err := json.Marshal(p)
+	if err = errors.Join(err, json.Unmarshal(text, &read)); err != nil || read.Intact() != nil {
+		t.Errorf("read again it is another plan: %v", err)
+	}
+	c.NoCanary = true
+	if p, _ := plan.Build(w.Facts, d, c); slices.Contains(p.Checks(), plan.CheckDataPlane) {
+		t.Error("a canary that nobody wants")
+	}
+}
+
+func inOrder(t *testing.T, p plan.Plan, ids ...plan.StepID) {
+	t.Helper()
+	for i := 1; i < len(ids); i++ {
+		if !comesAfter(p, ids[i], ids[i-1]) {
+			t.Errorf("%s does not wait for %s", ids[i], ids[i-1])
+		}
+	}
+}
+
+func TestOrderOfNewKeys(t *testing.T) {
+	file := []bundle.File{{Path: "/key"}}
+	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}
+	r.Stages = []rotate.Stage{{"hm1": file, "hm2": file}, {"hm1": file, "worker": file}}
+	made := func(p plan.Plan, err error) plan.Plan {
+		t.Helper()
+		if err != nil || slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Spare }) {
+			t.Fatalf("%v, or it would go on past a failure", err)
+		}
+		return p
+	}
+	p, had := made(plan.RotateSAKey(r)), map[plan.StepID]plan.Effect{}
+	inOrder(t, p, "replace-files@hm2-1", "restart-component@hm1-1", "await-api@hm1-1", "restart-component@hm2-1", "await-api@hm3-1", "replace-files@hm1-2", "await-api@hm3-2", "restart-kubelet@worker")
+	for _, s := range p.Steps {
+		if had[s.ID] = plan.EffectHad; s.Action.Kind() == action.KindReplaceFiles && s.Action.Traits().Lasts == (s.ID == "replace-files@hm1-1") {
+			t.Errorf("%s lasts: %v", s.ID, s.Action.Traits().Lasts)
+		}
+	}
+	inOrder(t, made(plan.Rollback(p, cluster.Facts{}, had, choices())), "take-files-back@worker-2", "await-api@hm1-2", "restart-component@hm2-2", "take-files-back@hm2-1", "await-api@hm3-1")
+	inOrder(t, made(plan.NewCA(r)), "replace-files@hm2-1", "stop-member@m3", "start-member@m1", "restart-component@hm2.kube-apiserver", "restart-kubelet@worker", "await-nodes@hm1")
+	r.ChecksKubelets = true
+	inOrder(t, made(plan.RotateCA(r)), "replace-files@hm2-1", "await-api@hm3-1", "replace-files@worker-2", "restart-kubelet@worker", "restart-component@hm1.kube-scheduler")
+	r.Completes = true
+	inOrder(t, made(plan.RotateCA(r)), "replace-files@hm2-1", "await-certificates@hm3", "replace-files@worker-2")
+}
+
+func TestNoReleaseWithoutAProof(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	for _, x := range []struct {
+		state       nodehealth.State
+		gone, fence bool
+		want        string
+	}{
+		{nodehealth.Ready, true, true, "[]"}, {nodehealth.Silent, false, false, "[]"}, {nodehealth.CutOff, true, false, "[]"}, {nodehealth.Unseen, true, false, "[]"},
+		{nodehealth.Silent, true, false, "[release-node]"}, {nodehealth.Stopped, true, false, "[prove-idle release-node]"}, {nodehealth.CutOff, true, true, "[await-not-ready run-hook release-node]"},
+	} {
+		cfg.Hooks.Fence = map[bool][]string{true: {"off"}}[x.fence]
+		p, err := plan.Release(cfg, plan.Down{Machine: nodehealth.Machine{Name: "w", State: x.state}, Host: "worker", Through: "hm1", Gone: x.gone}, nil, "case", nil)
+		var kinds []action.Kind
+		for i, s := range p.Steps {
+			if kinds = append(kinds, s.Action.Kind()); s.Spare || s.Action.Traits().Whole == "" || len(s.Needs) != min(i, 1) {
+				t.Errorf("%s can be done without", s.ID)
+			}
+		}
+		if fmt.Sprint(kinds) != x.want || errors.Is(err, plan.ErrRefused) != (kinds == nil) {
+			t.Errorf("%+v: %v, %v", x, kinds, err)
+		}
+	}
+	back := plan.Down{Machine: nodehealth.Machine{State: nodehealth.Ready, Released: true, Strays: []string{"shop/db"}}, Through: "hm1"}
+	if _, err := plan.Return(cfg, back, "case"); !errors.Is(err, plan.ErrRefused) {
+		t.Errorf("a node with a pod from before returns: %v", err)
+	}
+}

@@ -1,0 +1,93 @@
+package plan_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// silent makes members that run say nothing to Salvor, for a reason.
+func silent(w *stories.World, why cluster.Reason, ns ...string) {
+	for _, n := range ns {
+		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("some words").For(why)
+	}
+}
+
+func outcome(f cluster.Facts) (diagnose.Diagnosis, error) {
+	d := diagnose.Diagnose(f)
+	_, err := plan.Build(f, d, choices())
+	return d, err
+}
+
+// TestOnlySilenceIsHanging: members that run are restarted only when nobody listens
+// at their port or nothing answers. Whatever else kept them from being asked, they
+// may be serving.
+func TestOnlySilenceIsHanging(t *testing.T) {
+	for why, hangs := range map[cluster.Reason]bool{
+		cluster.ReasonRefused: true, cluster.ReasonSilent: true,
+		"": false, cluster.ReasonRejected: false, cluster.ReasonLogin: false, cluster.ReasonCutOff: false, cluster.ReasonDenied: false, cluster.ReasonTooMany: false,
+	} {
+		w := stories.Control()
+		silent(w, why, "m1", "m2", "m3")
+		w.NoEtcd()
+		if d, err := outcome(w.Facts); hangs != (err == nil) || !hangs && !errors.Is(err, plan.ErrUnseen) && !errors.Is(err, plan.ErrRefused) {
+			t.Errorf("reason %q: %s, %v", why, d.Scenario, err)
+		}
+	}
+}
+
+// TestAReadyAPIServerVouches: an API server is ready only while etcd serves it.
+// Members behind one are neither started nor stopped, whatever they seem to be, and
+// one of another cluster is replaced all the same.
+func TestAReadyAPIServerVouches(t *testing.T) {
+	servers := func(w *stories.World, n, list string) {
+		seen := w.Kube(n).Running.Value["kube-apiserver"]
+		seen.Command = append(seen.Command, "--etcd-servers="+list)
+		w.Kube(n).Running.Value["kube-apiserver"] = seen
+	}
+	stopped := func(w *stories.World, ns ...string) {
+		for _, n := range ns {
+			w.M(n).Process = cluster.Is(cluster.ProcessFacts{})
+			silent(w, cluster.ReasonRefused, n)
+		}
+	}
+	for name, x := range map[string]struct {
+		change func(*stories.World)
+		plans  bool
+	}{
+		"all hang":         {func(w *stories.World) { silent(w, cluster.ReasonSilent, "m1", "m2", "m3") }, false},
+		"all seem stopped": {func(w *stories.World) { stopped(w, "m1", "m2", "m3") }, false},
+		"all seem lost":    {func(w *stories.World) { w.Gone("m1", "m2", "m3"); w.API("m1").Ready = w.API("m2").Live }, false},
+		"one is ready": {func(w *stories.World) {
+			silent(w, cluster.ReasonSilent, "m1", "m2", "m3")
+			w.NoEtcd()
+			w.API("m2").Ready = w.API("m2").Live
+		}, false},
+		"none is ready":      {func(w *stories.World) { silent(w, cluster.ReasonSilent, "m1", "m2", "m3"); w.NoEtcd() }, true},
+		"one of three hangs": {func(w *stories.World) { silent(w, cluster.ReasonSilent, "m3") }, true},
+		"it serves its master": {func(w *stories.World) {
+			silent(w, cluster.ReasonSilent, "m3")
+			servers(w, "m3", "https://127.0.0.1:2379")
+		}, false},
+		"it stands, and serves its master": {func(w *stories.World) { stopped(w, "m3"); servers(w, "m3", "https://m3:2379") }, false},
+		"its master uses the others": {func(w *stories.World) {
+			stopped(w, "m3")
+			servers(w, "m3", "https://m1:2379,https://m2:2379,https://m3:2379")
+		}, true},
+		"of another cluster": {func(w *stories.World) {
+			w.M("m3").Live.Value.ClusterID, w.M("m3").Disk.Value.ClusterID = 0xc2, cluster.Is(cluster.ID(0xc2))
+			w.M("m3").Live.Value.Members.Value = w.M("m3").Live.Value.Members.Value[2:]
+			servers(w, "m3", "https://127.0.0.1:2379")
+		}, true},
+	} {
+		w := stories.Control()
+		x.change(w)
+		if d, err := outcome(w.Facts); x.plans != (err == nil) {
+			t.Errorf("%s: %s %s: %v", name, d.Scenario, d.Level, err)
+		}
+	}
+}

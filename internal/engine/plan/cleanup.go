@@ -1,0 +1,107 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// brought tells a file that was fetched for the case from one that was there.
+func brought(path, caseName string) bool {
+	dir := filepath.Dir(path)
+	return caseName != "" && filepath.Base(dir) == caseName && filepath.Base(filepath.Dir(dir)) == cluster.FetchedDir
+}
+
+// Cleanup makes the plan that removes what p has left behind: the folders that
+// were set aside, and the images in the case folders. DANGER: afterwards there
+// is no way back; only a case with a passed verdict may come here.
+func Cleanup(p Plan, c Choices) (Plan, error) {
+	b := &builder{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case},
+		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: lossless()}}
+	for _, s := range p.Steps {
+		b.discardLeftovers(s)
+	}
+	if base := p.Source.Base; base != nil && brought(base.Path, p.Case) { // a WAL was replayed onto it
+		b.add(base.Host, "base", action.Discard{Path: filepath.Dir(base.Path), Case: p.Case})
+	}
+	sealed, err := b.plan.seal()
+	if err != nil {
+		return Plan{}, err
+	}
+	return sealed, sealed.Check()
+}
+
+// discardLeftovers adds the steps that delete what one step of the case has left behind.
+func (b *builder) discardLeftovers(s Step) {
+	discard := func(idSuffix, path string) {
+		b.add(s.Host, string(s.ID)+idSuffix, action.Discard{Path: path, Case: b.plan.Undoes})
+	}
+	switch a := s.Action.(type) {
+	case action.SetAside:
+		discard("", a.To)
+	case action.Salvage:
+		discard("", a.Out)
+		discard("-report", a.Out+".json") // written by datadir.Salvage
+	case action.CheckImage:
+		if brought(a.Path, b.plan.Undoes) {
+			discard("", filepath.Dir(a.Path))
+		}
+	case action.CopyFiles:
+		discard("", a.To)
+	case action.PutFiles:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+		discard("-brought", a.From)
+	case action.ReplaceFiles:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+	case action.ReaddressFiles:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+	case action.RecordPods:
+		discard("", a.Out)
+	case action.MakeObjects:
+		discard("", a.Aside)
+		discard("-brought", a.From)
+	case action.RenewCertificates:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+		discard("-made", a.Made)
+	case action.IssueCertificates:
+		discard("", a.To)
+	case action.SaveSnapshot:
+		discard("", a.Out)
+	case action.BuildMember:
+		discard("", a.Dir)
+		discard("-note", a.Dir+".salvor.json") // written by datadir.BuildMember
+		if a.WALDir != "" {
+			discard("-wal", a.WALDir)
+		}
+	default: // leaves nothing behind
+	}
+}
+
+// Forget makes the plan that removes what was fetched for a case that has done
+// nothing: at names the folder on each host. The backup itself lies in the vault.
+// Unlike all others such a plan has no basis.
+func Forget(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
+	b := &builder{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName},
+		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
+			Loss: lossless()}}
+	for _, host := range slices.Sorted(maps.Keys(at)) {
+		if !brought(filepath.Join(at[host], "file"), caseName) {
+			return Plan{}, fmt.Errorf("forget what was fetched: %s on %s was not fetched for case %s", at[host], host, caseName)
+		}
+		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
+	}
+	sealed, err := b.plan.seal()
+	if err != nil {
+		return Plan{}, err
+	}
+	return sealed, sealed.Check()
+}

@@ -1,0 +1,44 @@
+package plan_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+func TestFailedJoinIsRemoved(t *testing.T) {
+	for _, learner := range []bool{true, false} {
+		w, entry := stories.Serving(), cluster.MemberEntry{ID: 0x44, PeerURLs: []string{"https://m4:2380"}, Learner: learner}
+		for _, name := range []string{"m1", "m2", "m3"} {
+			list := &w.M(name).Live.Value.Members.Value
+			*list = append(*list, entry)
+		}
+		d := diagnose.Diagnose(w.Facts)
+		p, err := plan.Build(w.Facts, d, choices())
+		if err != nil || d.Next != "salvor recover" {
+			t.Fatalf("learner %v: next is %q, and the plan: %v", learner, d.Next, err)
+		}
+		var removed []cluster.ID
+		for _, s := range p.Steps {
+			switch a := s.Action.(type) {
+			case action.RemoveMember:
+				if removed = append(removed, a.ID); !a.OnlyUnstarted {
+					t.Errorf("learner %v: it would be removed even if it has started", learner)
+				}
+			case action.StopMember:
+				t.Errorf("learner %v: the plan stops %s", learner, a.Member)
+			case action.AwaitQuorum:
+				if a.Voters != 3 {
+					t.Errorf("learner %v: the plan waits for %d voters, want 3", learner, a.Voters)
+				}
+			}
+		}
+		if len(removed) != 1 || removed[0] != entry.ID {
+			t.Errorf("learner %v: removed %v, want only %s", learner, removed, entry.ID)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package plan
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// fixedWAL gives all members the same WAL dir, which is a mount point on one machine.
+func fixedWAL(w *stories.World, member string) *stories.World {
+	for i := range w.Facts.Config.Members {
+		w.Facts.Config.Members[i].WALDir = "/wal"
+	}
+	w.M(member).Disk.Value.WALFixed = true
+	return w
+}
+
+func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
+	w := fixedWAL(stories.Serving().Alone("m1").Gone("m2", "m3"), "m1")
+	w.M("m1").Disk.Value.MountPoint, w.M("m2").Disk.Value.Link = true, "/disk"
+	p, err := planOf(w)
+	for id, want := range map[StepID]action.Action{
+		"set-aside@m1":        action.SetAside{From: "/d/m1/member", To: "/d/m1/member.salvor-c"},
+		"set-aside@m2":        action.SetAside{From: "/d/m2/member", To: "/d/m2/member.salvor-c"},
+		"set-aside@m3":        action.SetAside{From: "/d/m3", To: "/d/m3.salvor-c"},
+		"set-aside@m1-wal":    action.SetAside{From: "/wal", To: "/wal/wal.salvor-c", LogFiles: true},
+		"put-in-place@m1-wal": action.PutInPlace{From: "/wal/wal.salvor-c.new", To: "/wal", LogFiles: true},
+		"set-aside@m2-wal":    action.SetAside{From: "/wal", To: "/wal.salvor-c"},
+	} {
+		if s, _ := p.Step(id); s.Action != want {
+			t.Errorf("%s is %+v (%v), want %+v", id, s.Action, err, want)
+		}
+	}
+	if got := p.Hosts(); !slices.Equal(got, []string{"hm1", "hm2", "hm3"}) {
+		t.Errorf("it works on %q", got)
+	}
+	for _, x := range []struct {
+		step                    StepID
+		effect                  Effect
+		started, back, lossless bool
+	}{
+		{"set-aside@m1-wal", EffectHad, true, true, true},
+		{"set-aside@m1-wal", EffectEmpty, false, false, true},
+		{"set-aside@m1", EffectEmpty, false, true, true},
+		{"set-aside@m1", EffectNothingThere, false, false, true},
+		{"put-in-place@m1", EffectHad, true, false, false},
+	} {
+		r, err := Rollback(p, w.Facts, map[StepID]Effect{x.step: x.effect}, Choices{Case: "undo"})
+		if got := stepsOf(r); err != nil || strings.Contains(got, "start-member@m1") != x.started || strings.Contains(got, "put-in-place") != x.back || r.Loss.None() != x.lossless {
+			t.Errorf("%+v: %s, loss %+v, %v", x, got, r.Loss, err)
+		}
+	}
+}
+
+// TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay, not those of the same name elsewhere.
+func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
+	for member, refused := range map[string]bool{"m1": false, "m3": true} {
+		if _, err := planOf(fixedWAL(stories.Serving().Gone("m3"), member)); errors.Is(err, ErrRefused) != refused {
+			t.Errorf("the WAL dir of %s is a mount point: %v", member, err)
+		}
+		w := stories.Serving().Gone("m3")
+		p, err := planOf(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.M(member).Disk.Value.State = cluster.DirForeign
+		if err := p.foreign(w.Facts); (err != nil) != refused {
+			t.Errorf("the data dir of %s holds other files: %v", member, err)
+		}
+		if err := p.unwritable(diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.DiskFull, Subject: member}}}); (err != nil) != refused {
+			t.Errorf("the disk of %s is full: %v", member, err)
+		}
+	}
+}
+
+func TestWhatKeepsAMemberFromJoiningLetsItStart(t *testing.T) {
+	for _, start := range []cluster.NextStart{{Gone: []string{"/unit"}}, {Refuses: "a script starts it"}} {
+		w := stories.Serving()
+		w.M("m1").Start = cluster.Is(start)
+		for _, clients := range [][]string{nil, {"https://m2:2379"}} {
+			p := Plan{Steps: []Step{{Action: action.StartMember{Member: "m1", Clients: clients}}}}
+			if err := p.unstartable(w.Facts); (err != nil) != (clients != nil) {
+				t.Errorf("%+v, joining %v: %v", start, clients, err)
+			}
+		}
+	}
+}
+
+func TestOnlyTheSourcesPathHasToBeUTF8(t *testing.T) {
+	for i, refused := range []bool{false, true} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(60).Snapshot(70)
+		s := &w.Facts.Hosts[0].Snapshots[i]
+		s.Path, s.PathBytes = "/b/\ufffd.db", []byte("/b/\xe9.db")
+		if _, err := planOf(w); errors.Is(err, ErrRefused) != refused {
+			t.Errorf("that of revision %d is not: %v", s.DB.Value.Revision, err)
+		}
+	}
+}
+
+func TestACopiedDataDirIsReadInsteadOfTheMembers(t *testing.T) {
+	w := stories.Serving()
+	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Size: 7})})}}
+	b := builderOf(w)
+	b.plan.Source = diagnose.Candidate{Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}
+	s, _ := b.plan.Step(b.salvage(nil))
+	if a, _ := s.Action.(action.Salvage); a.DB != "/old/member/snap/db" || b.sourceBytes() != 7 {
+		t.Errorf("%+v reads %d bytes", a, b.sourceBytes())
+	}
+}

@@ -1,0 +1,49 @@
+package plan
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// stepJSON is a Step on paper: the action's kind stands beside its data.
+type stepJSON struct {
+	ID    StepID          `json:"id"`
+	Host  string          `json:"host"`
+	Kind  action.Kind     `json:"kind"`
+	Do    json.RawMessage `json:"do"`
+	Text  json.RawMessage `json:"text"`
+	Risk  action.Risk     `json:"risk"`
+	Needs []StepID        `json:"needs,omitempty"`
+	Spare bool            `json:"spare,omitempty"`
+	Why   []diagnose.Code `json:"why,omitempty"`
+}
+
+// MarshalJSON writes the step with its action's kind, data, risk and text.
+func (s Step) MarshalJSON() ([]byte, error) {
+	do, err := json.Marshal(s.Action)
+	if err != nil {
+		return nil, fmt.Errorf("write step %s: %w", s.ID, err)
+	}
+	text, err := json.Marshal(s.Action.Text())
+	if err != nil {
+		return nil, fmt.Errorf("write step %s: %w", s.ID, err)
+	}
+	return json.Marshal(stepJSON{s.ID, s.Host, s.Action.Kind(), do, text, s.Action.Risk(), s.Needs, s.Spare, s.Why})
+}
+
+// UnmarshalJSON reads what MarshalJSON wrote; an unknown kind is an error.
+func (s *Step) UnmarshalJSON(b []byte) error {
+	var w stepJSON
+	if err := json.Unmarshal(b, &w); err != nil {
+		return fmt.Errorf("read step: %w", err)
+	}
+	a, err := action.Decode(w.Kind, w.Do)
+	if err != nil {
+		return fmt.Errorf("read step %s: %w", w.ID, err)
+	}
+	*s = Step{ID: w.ID, Host: w.Host, Action: a, Needs: w.Needs, Spare: w.Spare, Why: w.Why}
+	return nil
+}

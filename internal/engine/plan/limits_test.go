@@ -1,0 +1,106 @@
+package plan
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+func TestAQuotaIsKnownOnlyWhereAllSettingsAreSeen(t *testing.T) {
+	process := func(flag string, env ...string) cluster.Supervisor {
+		return cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", flag}, Env: env}}
+	}
+	b := builderOf(stories.Serving())
+	b.facts.Hosts[0].Members[0].Process.Value.Command = []string{"etcd"}
+	b.facts.Hosts[0].Node.Kubernetes.Value.Manifests.Value = []cluster.Manifest{
+		{Path: "/etcd.yaml", Pod: cluster.Is(cluster.StaticPod{Command: []string{"etcd", "--quota-backend-bytes=5"}})},
+		{Path: "/events.yaml", Pod: cluster.Is(cluster.StaticPod{Command: []string{"etcd", "--quota-backend-bytes=6"}})}}
+	for i, x := range []struct {
+		run  cluster.Supervisor
+		want int64
+	}{
+		{cluster.Supervisor{StaticPod: "/etcd.yaml"}, 5},
+		{cluster.Supervisor{Systemd: "etcd"}, 0},
+		{process("--config-file=/etcd.conf"), 0},
+		{process("--quota-backend-bytes=0"), etcdQuota},
+		{process("--name=m1", "OTHER=1", "ETCD_QUOTA_BACKEND_BYTES=7"), 7},
+	} {
+		if got := b.quota(cluster.Member{Name: "m1", Host: "hm1", Run: x.run}); got != x.want {
+			t.Errorf("case %d: %d, want %d", i, got, x.want)
+		}
+	}
+}
+
+func TestAGapOfMoreThanHalfTheBumpIsAdded(t *testing.T) {
+	for gap, want := range map[int64]int64{50: 100, 51: 151} {
+		b := builder{choices: Choices{Bump: 100}, diag: diagnose.Diagnosis{HighestRevision: cluster.Is(gap)}}
+		if got := b.bump(); got != want {
+			t.Errorf("a gap of %d: %d, want %d", gap, got, want)
+		}
+	}
+}
+
+func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
+	h := stories.Serving().Facts.Hosts[0]
+	past, future := h.Reached.Value.Clock.Add(-time.Hour), h.Reached.Value.Clock.Add(time.Hour)
+	for _, x := range []struct {
+		use      string
+		from, to time.Time
+		want     bool
+	}{{"server", past, past, true}, {"server", future, future, true}, {"server", past, future, false}, {"client", past, past, false}} {
+		m := cluster.MemberFacts{Certificates: []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Use: x.use, NotBefore: x.from, NotAfter: x.to})}}
+		if got := outdated(m, h); got != x.want {
+			t.Errorf("%+v: got %v", x, got)
+		}
+	}
+}
+
+func TestASnapshotIsRelatedByAnIDOnADisk(t *testing.T) {
+	f := stories.Serving().Facts
+	if !related(f, []cluster.MemberEntry{{ID: '1'}}) || related(f, []cluster.MemberEntry{{ID: 9}}) {
+		t.Error("m1's ID has to count, and a stranger's must not")
+	}
+}
+
+func TestChoicesThatMakeNoPlan(t *testing.T) {
+	f := stories.Serving().Gone("m3").Facts
+	for _, c := range []Choices{{Case: "c"}, {Token: "t"}} {
+		if _, err := Build(f, diagnose.Diagnose(f), c); err == nil {
+			t.Errorf("%+v are enough", c)
+		}
+	}
+	if err := refusal(cluster.Facts{}, diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
+		t.Errorf("the quorum is named where no member has strayed: %v", err)
+	}
+	for path, fetched := range map[string]bool{"/state/" + cluster.FetchedDir + "/c": true, "/backups/c": false} {
+		p, err := Forget(f.Config, "c", diagnose.AllLost, map[string]string{"hm1": path}, Choices{Case: "forget"})
+		if strings.HasPrefix(stepsOf(p), "discard@") != fetched || (err == nil) != fetched {
+			t.Errorf("forget %s: %s, %v", path, stepsOf(p), err)
+		}
+	}
+}
+
+func TestTheVersionIsTheSourcesOwn(t *testing.T) {
+	w := stories.Serving().Snapshot(70)
+	h := &w.Facts.Hosts[0]
+	h.Snapshots[0].DB.Value.ClusterVersion, w.M("m2").Disk.Value.DB.Value.ClusterVersion, w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.4.0", "3.5.0", "3.6.0"
+	h.Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ClusterVersion: "3.7.0"})})}}
+	b := builderOf(w)
+	for want, source := range map[string]diagnose.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}} {
+		if b.plan.Source = source; b.recordedBy() != want {
+			t.Errorf("%s was written by %s, want %s", source.Path, b.recordedBy(), want)
+		}
+	}
+}
+
+func TestAPlanThatNamesNoChecksHasThoseOfItsKind(t *testing.T) {
+	if task, recovery := (Plan{Task: TaskPutBack}).Checks(), (Plan{}).Checks(); !slices.Equal(task, taskChecks()) || !slices.Equal(recovery, recoveryChecks()) {
+		t.Errorf("a task has %v, a recovery %v", task, recovery)
+	}
+}

@@ -1,0 +1,58 @@
+package plan_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+)
+
+// TestManifestsArePutBackLast: a kubelet that finds one starts it at once, and what it
+// needs has to lie there. One machine waits for the other.
+func TestManifestsArePutBackLast(t *testing.T) {
+	files := []hostfiles.Entry{
+		{Path: "/etc/kubernetes/manifests/etcd.yaml"}, {Path: "/etc/kubernetes/pki/etcd/ca.crt"},
+		{Path: "/etc/kubernetes/manifests/kube-apiserver.yaml"}, {Path: "/etc/kubernetes/admin.conf"},
+	}
+	given := slices.Clone(files)
+	p, err := plan.PutBack(stories.Serving().Facts.Config, []plan.Refill{{Host: "hm1", Files: files, Kubelet: true}, {Host: "hm2", Files: files}}, "c")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var puts int
+	for i, s := range p.Steps {
+		if i > 0 && !slices.Contains(s.Needs, p.Steps[i-1].ID) {
+			t.Errorf("%s does not wait for %s", s.ID, p.Steps[i-1].ID)
+		}
+		put, ok := s.Action.(action.PutFiles)
+		if !ok {
+			continue
+		}
+		puts++
+		if want := []hostfiles.Entry{files[1], files[3], files[0], files[2]}; !slices.Equal(put.Files, want) {
+			t.Errorf("%s: %v", s.ID, put.Files)
+		}
+	}
+	if puts != 2 || len(p.Steps) != 3 || !slices.Equal(files, given) {
+		t.Errorf("%d steps, %d of them write files; given %v", len(p.Steps), puts, files)
+	}
+}
+
+// TestAMachineIsHeldBackWhole, and nothing else is touched.
+func TestAMachineIsHeldBackWhole(t *testing.T) {
+	cfg := stories.Serving().Facts.Config
+	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/pod.yaml"}
+	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", APIServer: pod}, {Host: "hm3", APIServer: pod}}
+	p, err := plan.HoldBack(cfg, "hm3", "c")
+	var steps []plan.StepID
+	for _, s := range p.Steps {
+		steps = append(steps, s.ID)
+	}
+	if want := []plan.StepID{"fence-component@kube-apiserver.hm3", "stop-member@m3"}; err != nil || !slices.Equal(steps, want) {
+		t.Errorf("%v, %v; want %v", steps, err, want)
+	}
+}

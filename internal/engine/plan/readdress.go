@@ -1,0 +1,162 @@
+package plan
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// outdated returns the files of a host that lack its new address or name.
+func (b *builder) outdated(host string) []string {
+	if h, ok := b.facts.Host(host); ok && h.Reached.OK {
+		return h.Node.AddressUse.Value.Outdated
+	}
+	return nil
+}
+
+// oldPeerURLs returns what the member list has for a member that has moved.
+func (b *builder) oldPeerURLs(m cluster.Member) []string {
+	for _, s := range b.diag.Members {
+		if s.Name == m.Name {
+			return s.OldPeerURLs
+		}
+	}
+	return nil
+}
+
+// startsElsewhere reports whether the files that start a member change. It must not run then.
+func (b *builder) startsElsewhere(m cluster.Member) bool {
+	start := b.memberFacts(m.Name).Start.Value
+	urls := strings.Join(slices.Concat(start.PeerURLs, start.ListenURLs), " ")
+	return b.facts.Config.Moves.Mentioned(urls) || slices.Contains(b.outdated(m.Host), m.Run.StaticPod)
+}
+
+// startsLater reports whether a member must be replaced or moved before it is started.
+func (b *builder) startsLater(m cluster.Member) bool { return b.isCondemned(m) || b.startsElsewhere(m) }
+
+// readdressHost updates the files of a host, if any are outdated. It returns what the next
+// step needs.
+func (b *builder) readdressHost(host string, needs []StepID) []StepID {
+	files := b.outdated(host)
+	if len(files) == 0 {
+		return needs
+	}
+	h, _ := b.facts.Config.Host(host)
+	a := action.ReaddressFiles{Files: files, Aside: filepath.Join(h.State(), "replaced", b.choices.Case)}
+	return []StepID{b.add(host, host, a, needs...)}
+}
+
+// readdressAll updates the files of all hosts while the control plane is stopped.
+func (b *builder) readdressAll(stops []StepID) (out []StepID) {
+	for _, h := range b.facts.Config.Hosts {
+		if len(b.outdated(h.Name)) > 0 {
+			out = append(out, b.readdressHost(h.Name, slices.Concat(stops, b.disabledRest))...)
+		}
+	}
+	return out
+}
+
+// readdressLiving moves the hosts of a cluster that keeps its identity, one at a time.
+func (b *builder) readdressLiving(needs []StepID) []StepID {
+	for _, h := range b.facts.Config.Hosts {
+		members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool { return m.Host != h.Name })
+		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startsElsewhere(m) })
+		for _, m := range stopped {
+			needs = []StepID{b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.quiet(m, needs)...)}
+		}
+		needs = b.readdressHost(h.Name, b.disableOutdated(h.Name, needs))
+		if _, isNode := b.facts.Config.Node(h.Name); isNode && anyContains(b.outdated(h.Name), "kubelet") {
+			needs = []StepID{b.addSpare(h.Name, h.Name, action.RestartKubelet{}, needs...)}
+		}
+		for _, m := range slices.DeleteFunc(stopped, b.isReplaced) {
+			needs = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, needs...)}
+			if !b.answers(b.memberFacts(m.Name)) && b.state(m.Name) != diagnose.StateNoQuorum {
+				b.answering++
+			}
+		}
+		for _, m := range slices.DeleteFunc(members, b.isReplaced) {
+			needs = b.updateMember(m, needs)
+		}
+	}
+	return needs
+}
+
+// isReplaced reports whether a member joins again with an empty data dir.
+func (b *builder) isReplaced(m cluster.Member) bool {
+	return slices.ContainsFunc(append(b.within(bad()...), b.condemned()...), func(r cluster.Member) bool { return r.Name == m.Name })
+}
+
+// updateMember gives a member that has moved its new peer URLs in the member list.
+func (b *builder) updateMember(m cluster.Member, needs []StepID) []StepID {
+	old := b.oldPeerURLs(m)
+	i := slices.IndexFunc(b.memberList(), func(e cluster.MemberEntry) bool { return cluster.SharesURL(e.PeerURLs, old) })
+	if i < 0 {
+		return needs
+	}
+	return []StepID{b.add(m.Host, m.Name, action.UpdateMember{ID: b.memberList()[i].ID, Name: m.Name, PeerURLs: m.PeerURLs, Before: old}, needs...)}
+}
+
+// disableOutdated stops the controller manager and scheduler of a host if their kubeconfigs
+// change, because they read them only at startup. release starts them again.
+func (b *builder) disableOutdated(host string, needs []StepID) []StepID {
+	n, _ := b.facts.Config.Node(host)
+	out := slices.Clone(needs)
+	for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
+		if n.Component(r) != (cluster.Component{}) && anyContains(b.outdated(host), strings.TrimPrefix(string(r), "kube-")) {
+			out = append(out, b.add(host, string(r)+"."+host, action.DisableComponent{Role: r}, needs...))
+		}
+	}
+	return out
+}
+
+func anyContains(files []string, word string) bool {
+	return slices.ContainsFunc(files, func(f string) bool { return strings.Contains(f, word) })
+}
+
+// readdressObjects updates the ConfigMaps that hold the API endpoint, once an API server is ready.
+func (b *builder) readdressObjects(host string, ready StepID) StepID {
+	if moves := b.facts.Config.Moves; len(moves) > 0 {
+		return b.addSpare(host, host, action.ReaddressObjects{Moves: moves}, ready)
+	}
+	return ready
+}
+
+// checkAddresses refuses a plan whose members could not start at their addresses, and warns
+// of what the plan leaves to the operator.
+func (b *builder) checkAddresses() error {
+	moves := b.facts.Config.Moves
+	starts := slices.ContainsFunc(b.plan.Steps, func(s Step) bool {
+		_, start := s.Action.(action.StartMember)
+		return start && slices.ContainsFunc(b.diag.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.AddressNotHere && f.Subject == s.Host })
+	})
+	if len(b.diag.Moves) > 0 && (starts || len(moves) > 0) {
+		return fmt.Errorf("%w: a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", ErrRefused, b.diag.Moves)
+	}
+	for _, h := range b.facts.Hosts {
+		use := h.Node.AddressUse
+		switch {
+		case len(moves) > 0 && !h.Reached.OK:
+			b.warn("readdress-unreached", h.Name, moves)
+		case len(moves) > 0 && use.Why != "":
+			return fmt.Errorf("%w: %s: %s", ErrUnseen, h.Name, use.Why)
+		case len(use.Value.Unsignable) > 0:
+			return fmt.Errorf("%w: %s on %s lacks the new address, and its CA's key is not there: copy the key next to the CA, or have the certificate issued again, and repeat this command",
+				ErrRefused, use.Value.Unsignable[0], h.Name)
+		}
+		if len(use.Value.Unmanaged) > 0 {
+			b.warn("readdress-unmanaged", h.Name, strings.Join(use.Value.Unmanaged, ", "))
+		}
+		if use.Value.NodeName != "" {
+			b.warn("readdress-name", h.Reached.Value.Hostname, use.Value.NodeName)
+		}
+	}
+	if len(moves) > 0 && len(b.serving()) > 0 {
+		b.warn("readdress-outside", moves)
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// undoInCluster restores the old addresses in the member list and in the ConfigMaps, while
+// the cluster still runs. After a rebuild, the old data dirs have them.
+func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
+	for _, s := range slices.Backward(p.Steps) {
+		if effects[s.ID] == EffectNone || p.replacesAll() || !b.reached(s.Host) {
+			continue
+		}
+		switch a := s.Action.(type) {
+		case action.ReaddressObjects:
+			needs = []StepID{b.addSpare(s.Host, s.Host, action.ReaddressObjects{Moves: a.Moves.Reverse()}, needs...)}
+		case action.UpdateMember:
+			needs = []StepID{b.add(s.Host, a.Name, action.Undo(a)[0], needs...)}
+		default:
+		}
+	}
+	return needs
+}
+
+// undoFiles restores the files whose addresses were changed, and restarts the kubelets that read them.
+func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (out []StepID) {
+	for _, s := range p.Steps {
+		a, ok := s.Action.(action.ReaddressFiles)
+		if !ok || effects[s.ID] == EffectNone || !b.reached(s.Host) {
+			continue
+		}
+		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.disabledRest)...)
+		if anyContains(a.Files, "kubelet") {
+			last = b.addSpare(s.Host, s.Host, action.RestartKubelet{}, last)
+		}
+		out = append(out, last)
+	}
+	return out
+}
+
+// enableRestoredManifests enables the restored manifests on hosts where the rollback stops
+// nothing. This is needed because RestoreAddresses restores a deleted manifest as disabled.
+func (b *builder) enableRestoredManifests(needs []StepID) {
+	for _, s := range b.plan.Steps {
+		a, ok := s.Action.(action.RestoreAddresses)
+		if !ok || b.only[s.Host] {
+			continue
+		}
+		n, _ := b.facts.Config.Node(s.Host)
+		for _, r := range cluster.Roles() {
+			if slices.Contains(a.Files, n.Component(r).StaticPod) {
+				b.addSpare(s.Host, string(r)+"."+s.Host, action.EnableComponent{Role: r}, needs...)
+			}
+		}
+	}
+}
+
+// startAtOldAddresses makes a rollback expect its members at their old addresses. Its
+// configuration has the new ones, at which the hosts are reached.
+func (b *builder) startAtOldAddresses(p Plan) {
+	for i, s := range b.plan.Steps {
+		if a, ok := s.Action.(action.StartMember); ok {
+			a.Back = p.Config.Moves.Reverse()
+			b.plan.Steps[i].Action = a
+		}
+	}
+}
+
+// readdresses reports whether a plan changes addresses in files or in the member list.
+func (p Plan) readdresses() bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return s.Action.Kind() == action.KindReaddressFiles || s.Action.Kind() == action.KindUpdateMember
+	})
+}
+
+// readdressesFile reports whether a plan changes the addresses in one file.
+func (p Plan) readdressesFile(host, path string) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		a, ok := s.Action.(action.ReaddressFiles)
+		return ok && s.Host == host && slices.Contains(a.Files, path)
+	})
+}

@@ -1,0 +1,66 @@
+package plan_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/rotate"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// rekeying changes a file on hm1, twice, in a control plane of some machines.
+func rekeying(servers int) plan.Rekeying {
+	file := []bundle.File{{Path: "/key"}}
+	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}
+	r.Config.Kubernetes.Nodes, r.Stages = r.Config.Kubernetes.Nodes[:servers], []rotate.Stage{{"hm1": file}, {"hm1": file}}
+	return r
+}
+
+func TestARotationAwaitsEveryAPIServerAndWarnsOfTheOnlyOne(t *testing.T) {
+	for servers, want := range map[int]int{1: 1, 2: 0, 3: 0} {
+		p, err := plan.RotateSAKey(rekeying(servers))
+		if err != nil {
+			t.Fatal(err)
+		}
+		said := slices.DeleteFunc(p.Warnings, func(w i18n.Text) bool { return w.Key != "warning.one-api-server" })
+		if last := p.Steps[len(p.Steps)-1].Action.(action.AwaitNodes); len(said) != want || last.APIServers != servers || strings.Count(order(p, nil), "replace-files") != 2 {
+			t.Errorf("%d API servers: %v, %s", servers, said, order(p, nil))
+		}
+	}
+}
+
+func TestAPIServersAreRestartedOnlyForTheCAOfKubelets(t *testing.T) {
+	for _, c := range []struct{ checks, completes, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
+		r := rekeying(3)
+		r.ChecksKubelets, r.Completes = c.checks, c.completes
+		if got := order(plan.RotateCA(r)); strings.Contains(got, "restart-component@hm1-1") != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestTheWayBackFromNewKeys(t *testing.T) {
+	r := rekeying(3)
+	p, _ := plan.NewCA(r)
+	inOrder(t, p, "start-member@m3", "await-quorum@m1", "restart-component@hm1.kube-apiserver")
+	if back := takenBack(t, p); strings.Contains(order(back, nil), "restart-") || !warns(back, "warning.undo-certificates") {
+		t.Errorf("programs are started with certificates that may have ended: %s", order(back, nil))
+	}
+	r.Edits = quarantine.HoldEvictions("case", stories.Serving().Facts.At)
+	p, _ = plan.RotateCA(r)
+	back := takenBack(t, p)
+	inOrder(t, back, "take-files-back@hm1-1", "restart-component@hm2.kube-scheduler", back.Steps[len(back.Steps)-1].ID)
+	if last := back.Steps[len(back.Steps)-1].ID; !strings.HasSuffix(string(last), "@trust") || warns(back, "warning.undo-certificates") {
+		t.Errorf("%s: %v", order(back, nil), back.Warnings)
+	}
+	only, err := plan.Rollback(p, stories.Serving().Facts, map[plan.StepID]plan.Effect{"edit-objects@trust": plan.EffectHad}, choices())
+	if len(only.Steps) != 1 {
+		t.Errorf("no file was changed: %s", order(only, err))
+	}
+}

@@ -1,0 +1,114 @@
+package plan
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// TaskRepairNode restores the files that a control plane node has lost.
+const TaskRepairNode Task = "repair-node"
+
+// RepairNode makes the plan that writes one stage of files, derived from those of source, to
+// a host. It restarts the static pods there, because a container keeps seeing the deleted
+// file or directory that was mounted into it.
+func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source string) (Plan, error) {
+	if r.files(0); len(r.steps) == 0 {
+		return Compose(TaskRepairNode, r.Config, r.Case, nil)
+	}
+	// A kubelet starts nothing while its API server hangs, so that stops first and starts last.
+	n, _ := r.Config.Node(host)
+	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
+	r.then(host, host, action.RestartKubelet{})
+	serves, warnings := false, []i18n.Text{i18n.New("warning.repair-node", host, source)}
+	for _, m := range r.Config.Members {
+		if m.Host == host && !hasWAL(f, m.Name) {
+			warnings = append(warnings, emptyMemberWarning(m, r.Stages[0][host]))
+		}
+		if m.Host == host && keepsData(f, d, m) {
+			if stopped := r.startRepaired(f, m); stopped && diagnose.QuorumNeeds(f, m.Name) {
+				warnings = append(warnings, i18n.New("warning.repair-node-quorum", m.Name))
+			}
+			if serves = alive(d); serves {
+				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
+			}
+		}
+	}
+	for _, role := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
+		if n.Component(role) != (cluster.Component{}) {
+			r.then(host, string(role)+"."+host, action.RestartComponent{Role: role})
+		}
+	}
+	r.then(host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer})
+	if serves {
+		r.then(host, host, action.AwaitAPI{})
+	}
+	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, warnings...)
+}
+
+// undo returns the actions that take one back. An interrupted repair may have left static
+// pods stopped, so its rollback starts them.
+func (t Task) undo(a action.Action) []action.Action {
+	if t == TaskRepairNode {
+		switch a := a.(type) {
+		case action.DisableComponent:
+			return []action.Action{action.EnableComponent(a)}
+		case action.StopMember:
+			return []action.Action{action.StartMember{Member: a.Member}}
+		}
+	}
+	return action.Undo(a)
+}
+
+// KeepsDown reports whether a node repair should change a member's manifest so that it cannot
+// start empty. The change stops a running member, whose deleted files may be the only copy of
+// the data, so that requires a quorum of the others.
+func KeepsDown(f cluster.Facts, d diagnose.Diagnosis, member string) bool {
+	facts, _ := f.Member(member)
+	stopped := facts.Process.OK && !facts.Process.Value.Running
+	dispensable := alive(d) && !diagnose.QuorumNeeds(f, member)
+	return !hasWAL(f, member) && (stopped || dispensable)
+}
+
+func hasWAL(f cluster.Facts, member string) bool {
+	facts, _ := f.Member(member)
+	return facts.Disk.Value.Log.OK
+}
+
+// emptyMemberWarning says whether a member without a WAL can start once files are written.
+func emptyMemberWarning(m cluster.Member, files []bundle.File) i18n.Text {
+	if slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == m.Run.StaticPod && f.Link == "" }) {
+		return i18n.New("warning.repair-node-down", m.Name)
+	}
+	return i18n.New("warning.repair-node-empty", m.Name)
+}
+
+// keepsData reports whether a member can start from its disk. One that runs on deleted files
+// must not be stopped here: it may have the only copy of the data.
+func keepsData(f cluster.Facts, d diagnose.Diagnosis, m cluster.Member) bool {
+	facts, _ := f.Member(m.Name)
+	isBad := slices.ContainsFunc(d.Members, func(s diagnose.MemberState) bool { return s.Name == m.Name && slices.Contains(bad(), s.State) })
+	return !isBad && facts.Disk.Value.Log.OK && facts.Disk.Value.DB.OK
+}
+
+// startRepaired starts a member. If it runs, it is restarted only for new certificates.
+// It reports whether the member is stopped first.
+func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) (stopped bool) {
+	facts, _ := f.Member(m.Name)
+	newCertificates := slices.ContainsFunc(r.Stages[0][m.Host], func(file bundle.File) bool {
+		return filepath.Dir(file.Path) == filepath.Dir(m.Certificates.Peer)
+	})
+	if facts.Process.Value.Running {
+		if !newCertificates {
+			return false
+		}
+		r.then(m.Host, m.Name, action.StopMember{Member: m.Name})
+	}
+	r.then(m.Host, m.Name, action.StartMember{Member: m.Name})
+	return facts.Process.Value.Running
+}

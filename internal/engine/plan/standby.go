@@ -1,0 +1,133 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// The tasks around a standby.
+const (
+	// TaskFence disables a control plane whose standby takes over.
+	TaskFence Task = "fence-control-plane"
+	// TaskUnfence lets it run again.
+	TaskUnfence Task = "unfence-control-plane"
+	// TaskPool changes the servers of the load balancer.
+	TaskPool Task = "set-pool"
+)
+
+// Fence makes the plan that disables the control plane on the machines that are up, for all
+// their later starts too. The hooks switch the others off.
+func Fence(cfg cluster.Config, up []string, hooks map[string]action.RunHook, hookHost, caseName string, notes ...i18n.Text) (Plan, error) {
+	var s sequence
+	var off []Step
+	for _, h := range slices.Sorted(maps.Keys(hooks)) {
+		off = append(off, step(hookHost, h, hooks[h]))
+	}
+	s.together(off)
+	s.together(disableAll(cfg, up))
+	return Compose(TaskFence, cfg, caseName, s.steps, notes...)
+}
+
+// disableAll are the steps after which nothing of the control plane starts on some machines.
+func disableAll(cfg cluster.Config, hosts []string) []Step {
+	return slices.Concat(
+		eachComponent(cfg, hosts, func(r cluster.Role) action.Action { return action.DisableComponent{Role: r} }),
+		eachMember(cfg, hosts, func(m string) action.Action { return action.StopMember{Member: m} }))
+}
+
+// Unfence makes the plan that takes Fence back.
+func Unfence(cfg cluster.Config, caseName string) (Plan, error) {
+	var s sequence
+	s.together(eachMember(cfg, cfg.Machines(), func(m string) action.Action { return action.StartMember{Member: m} }))
+	s.together(eachComponent(cfg, cfg.Machines(), func(r cluster.Role) action.Action { return action.EnableComponent{Role: r} }))
+	for _, n := range cfg.APIServers() {
+		if slices.Contains(cfg.Machines(), n.Host) {
+			s.then(n.Host, n.Host, action.AwaitAPI{})
+		}
+	}
+	return Compose(TaskUnfence, cfg, caseName, s.steps)
+}
+
+func eachComponent(cfg cluster.Config, hosts []string, do func(cluster.Role) action.Action) (out []Step) {
+	for _, n := range cfg.Kubernetes.Nodes {
+		for _, r := range cluster.Roles() {
+			if slices.Contains(hosts, n.Host) && n.Component(r) != (cluster.Component{}) {
+				out = append(out, step(n.Host, string(r)+"."+n.Host, do(r)))
+			}
+		}
+	}
+	return out
+}
+
+func eachMember(cfg cluster.Config, hosts []string, do func(string) action.Action) (out []Step) {
+	for _, m := range cfg.Members {
+		if slices.Contains(hosts, m.Host) {
+			out = append(out, step(m.Host, m.Name, do(m.Name)))
+		}
+	}
+	return out
+}
+
+// Pools are the changes of the load balancer, by host.
+type Pools map[string]action.SetPool
+
+// Plan makes them one after another.
+func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
+	var s sequence
+	for _, h := range slices.Sorted(maps.Keys(p)) {
+		s.then(h, h, p[h])
+	}
+	return Compose(TaskPool, cfg, caseName, s.steps)
+}
+
+// SwitchServer makes the plan that enables or disables one server of a load balancer.
+func SwitchServer(cfg cluster.Config, host string, a action.SwitchServer, caseName string) (Plan, error) {
+	return Compose(TaskPool, cfg, caseName, []Step{step(host, host, a)})
+}
+
+// Takeover has a control plane rebuilt from the data of another.
+type Takeover struct {
+	// At is the moment that the data shows.
+	At    time.Time
+	Pools Pools
+	// Nodes are those of the first control plane.
+	Nodes []string
+}
+
+// standbyCopy is why a takeover has chosen its source. Stored plans are known by it.
+const standbyCopy = "standby.copy"
+
+// TakesOver tells the plan of one.
+func (p Plan) TakesOver() bool {
+	return p.Source.Why.Key == standbyCopy && p.Expect.BuiltBy != "" && p.Undoes == ""
+}
+
+// adopt gives the copy its loss: what the first one wrote afterwards, nobody here can count.
+func (t Takeover) adopt(c diagnose.Candidate) diagnose.Candidate {
+	if c.Integrity != diagnose.Unusable {
+		c.Why = i18n.New(standbyCopy)
+	}
+	unknown := cluster.Unknown[int64]("the first control plane may have written more")
+	c.At, c.Loss = t.At, diagnose.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
+	return c
+}
+
+// redirect sends the nodes here, but only once the standby's own data is gone: a kubelet ends
+// every pod that its API server does not know.
+func (b *builder) redirect(after StepID) StepID {
+	if t := b.choices.Takeover; t != nil {
+		for _, h := range slices.Sorted(maps.Keys(t.Pools)) {
+			after = b.add(h, h, t.Pools[h], after)
+		}
+		if b.plan.Loss = b.plan.Source.Loss; len(t.Pools) == 0 {
+			b.warn("redirect")
+		}
+	}
+	return after
+}

@@ -1,0 +1,129 @@
+package plan_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// takenBack is the rollback of a plan all of whose steps have happened.
+func takenBack(t *testing.T, p plan.Plan) plan.Plan {
+	t.Helper()
+	had := map[plan.StepID]plan.Effect{}
+	for _, s := range p.Steps {
+		had[s.ID] = plan.EffectHad
+	}
+	back, err := plan.Rollback(p, cluster.Facts{}, had, plan.Choices{Case: "case-2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return back
+}
+
+func TestOnlyAReleasedNodeReturnsOrIsReplaced(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	node := func(s nodehealth.State, released bool) plan.Down {
+		return plan.Down{Machine: nodehealth.Machine{Name: "w", State: s, Released: released}, Through: "hm1"}
+	}
+	_, err := plan.Replace(cfg, node(nodehealth.Dead, true), "c")
+	refused(t, "without a hook", err, "hooks.replace")
+	cfg.Hooks.Replace = []string{"order", "{node}"}
+	for _, c := range []struct {
+		node              plan.Down
+		returns, replaces string
+	}{
+		{node(nodehealth.Ready, true), "", "comes first"},
+		{node(nodehealth.Dead, true), "not ready", ""},
+		{node(nodehealth.Dead, false), "in service", "comes first"},
+	} {
+		_, err := plan.Return(cfg, c.node, "c")
+		refused(t, "return", err, c.returns)
+		p, err := plan.Replace(cfg, c.node, "c")
+		refused(t, "replace", err, c.replaces)
+		if err == nil && (len(p.Steps) != 1 || fmt.Sprint(p.Steps[0].Action.(action.RunHook).Command) != "[order w]") {
+			t.Errorf("%+v", p.Steps)
+		}
+	}
+}
+
+// TestControllersAreRestartedOnlyWhereTheyWait after they were refused for long.
+func TestControllersAreRestartedOnlyWhereTheyWait(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	for _, wave := range quarantine.Waves() {
+		for _, whole := range []bool{true, false} {
+			p, err := plan.Lift(cfg, "hm1", []quarantine.Lifting{{Wave: wave, Whole: whole}}, []string{"hm1", "hm2"}, "c", nil)
+			want := " edit-objects@" + string(wave)
+			if whole && slices.Contains([]quarantine.Wave{quarantine.Jobs, quarantine.Cleanup, quarantine.Evictions}, wave) {
+				want += " | restart-component@hm1 | restart-component@hm2"
+			}
+			if got := order(p, err); got != want || p.Steps[0].Spare {
+				t.Errorf("whole %t: got %s, want %s", whole, got, want)
+			}
+		}
+	}
+}
+
+func TestOperatorsAreNamedWhoseObjectsAreRemovedAgain(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	if _, err := plan.Undelete(cfg, "hm1", nil, "c"); !errors.Is(err, plan.ErrNothingToDo) {
+		t.Errorf("without objects: %v", err)
+	}
+	database := recreate.Ref{Group: "example.com", Kind: "Database", Resource: "databases"}
+	for _, c := range []struct {
+		object recreate.Item
+		named  bool
+	}{
+		{recreate.Item{Ref: database, Change: recreate.Created}, true},
+		{recreate.Item{Ref: database, Change: recreate.Replaced}, false},
+		{recreate.Item{Ref: recreate.Ref{Kind: "Secret", Resource: "secrets"}, Change: recreate.Created}, false},
+	} {
+		p, err := plan.Undelete(cfg, "hm1", []recreate.Item{c.object}, "c")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if said := takenBack(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
+			t.Errorf("%+v: %v", c.object, said)
+		}
+	}
+}
+
+func TestWhatIsCheckedFollowsFromThePlan(t *testing.T) {
+	cfg := kubeadm(stories.Serving()).Facts.Config
+	pool, _ := plan.Pools{"worker": {}}.Plan(cfg, "c")
+	on, _ := plan.PowerOn(cfg, nil, "", "c")
+	canary, _ := plan.Canary(cfg, "hm1", "c")
+	without := plan.Living(cfg)
+	cfg.Applications = []cluster.Application{{Name: "shop"}}
+	task, _ := plan.Canary(cfg, "hm1", "c")
+	for name, c := range map[string]struct {
+		p     plan.Plan
+		check plan.Check
+		want  bool
+	}{
+		"a pool": {pool, plan.CheckFinished, true}, "power": {on, plan.CheckFinished, true}, "a canary": {canary, plan.CheckFinished, false},
+		"applications": {plan.Living(cfg), plan.CheckApplications, true}, "none": {without, plan.CheckApplications, false}, "a task": {task, plan.CheckApplications, false},
+	} {
+		if slices.Contains(c.p.Checks(), c.check) != c.want {
+			t.Errorf("%s: %v", name, c.p.Checks())
+		}
+	}
+}
+
+func TestAUnitIsStoppedBeforeItGetsItsFiles(t *testing.T) {
+	cfg := stories.Serving().Facts.Config
+	cfg.Members[0].Run.Systemd, cfg.Members[1].Run.Systemd = "etcd", "etcd"
+	got := order(plan.PutBack(cfg, []plan.Refill{{Host: "hm1", Units: true}, {Host: "hm2"}, {Host: "hm3", Units: true}}, "c"))
+	if want := " stop-member@hm1 | put-files@hm1 | put-files@hm2 | put-files@hm3"; got != want {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}

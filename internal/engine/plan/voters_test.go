@@ -1,0 +1,228 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// builderOf is a builder that has diagnosed a world and counted its voters.
+func builderOf(w *stories.World) *builder {
+	b := &builder{facts: w.Facts, diag: diagnose.Diagnose(w.Facts), choices: Choices{Case: "c", Token: "t"}}
+	b.count()
+	return b
+}
+
+func planOf(w *stories.World) (Plan, error) {
+	return Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t"})
+}
+
+func stepsOf(p Plan) string {
+	var ids []string
+	for _, s := range p.Steps {
+		ids = append(ids, string(s.ID))
+	}
+	return strings.Join(ids, " ")
+}
+
+func TestOnlyAVoterOfThisClusterWithALeaderAnswers(t *testing.T) {
+	b := builderOf(stories.Serving())
+	home := b.diag.ClusterID.Value
+	for i, live := range []cluster.LiveMember{{ClusterID: home, Leader: 1}, {ClusterID: home}, {ClusterID: home, Leader: 1, Learner: true}, {ClusterID: 9, Leader: 1}} {
+		if got := b.answers(cluster.MemberFacts{Live: cluster.Is(live)}); got != (i == 0) {
+			t.Errorf("%+v answers: %v", live, got)
+		}
+	}
+}
+
+// TestAStrangersListAndIDDoNotCount: by them a sound member would be removed.
+func TestAStrangersListAndIDDoNotCount(t *testing.T) {
+	w := stories.Serving().Dead("m2", "m3")
+	b := builderOf(w)
+	m1, f := w.Facts.Config.Members[0], w.M("m1")
+	f.Live.Value.ClusterID, f.Live.Value.Members.Value = 9, []cluster.MemberEntry{{ID: 9}}
+	f.Disk.Value.ClusterID.Value, f.Disk.Value.DB.Value.Members = 9, []cluster.MemberEntry{{ID: 9}}
+	w.Damaged("m3", cluster.DamageDB)
+	if list := b.memberList(); len(list) != 3 {
+		t.Errorf("the list is %+v, want that of m2's disk", list)
+	}
+	m1.Name, m1.PeerURLs, b.facts.Config.Members = "renamed", nil, nil
+	if e, ok := b.entryOf(m1, *f); ok {
+		t.Errorf("a stranger's disk names %+v", e)
+	}
+	f.Disk = stories.Serving().M("m1").Disk
+	if e, _ := b.entryOf(m1, *f); e.Name != "m1" {
+		t.Errorf("its own disk names %+v", e)
+	}
+}
+
+func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
+	const restart = "stop-member@m1 mend-start@m1 start-member@m1"
+	for _, x := range []struct {
+		w                 *stories.World
+		voters, answering int
+		want              string
+	}{
+		{stories.Serving(), 3, 3, restart},
+		{stories.Serving(), 1, 1, restart},
+		{stories.Serving(), 3, 2, "leave 1 of 3"},
+		{stories.Serving().Dead("m1"), 3, 2, "mend-start@m1"},
+		{stories.Serving().Gone("m1"), 3, 2, ""},
+	} {
+		b := builderOf(forcedPod(x.w))
+		b.voters, b.answering = x.voters, x.answering
+		b.correctStartups()
+		if got := stepsOf(b.plan); b.err == nil && got != x.want || b.err != nil && !strings.Contains(b.err.Error(), "would "+x.want+" voters") {
+			t.Errorf("%d of %d answer: %q, %v; want %q", x.answering, x.voters, got, b.err, x.want)
+		}
+	}
+	b := builderOf(forcedPod(stories.Named("no-space").World.Dead("m3")))
+	b.voters, b.answering = 0, 0
+	if b.makeRoom(); b.err == nil {
+		t.Errorf("a plan against the quota stops one of the last two voters: %s", stepsOf(b.plan))
+	}
+}
+
+func forcedPod(w *stories.World) *stories.World {
+	w.Facts.Config.Members[0].Run.StaticPod = "/etcd.yaml"
+	w.M("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etcd.yaml"}})
+	return w
+}
+
+func TestAHangingMemberIsBackInAQuorumBeforeAnotherIsReplaced(t *testing.T) {
+	b := builderOf(stories.Serving().Dead("m2").Gone("m3").Alone("m1"))
+	b.diag.Members[1].State = diagnose.StateStuck
+	b.diag.Findings = []diagnose.Finding{{Code: diagnose.MemberStuck, Subject: "m2", Confidence: diagnose.Certain}}
+	b.secure(b.startAll(nil))
+	s, _ := b.plan.Step("await-quorum@m2-quorum")
+	if s.Action != (action.AwaitQuorum{Member: "m2", Voters: 2}) || b.answering != 2 {
+		t.Errorf("it awaits %+v, and %d answer then (%v)", s.Action, b.answering, b.err)
+	}
+	if b.unlist(b.facts.Config.Members[2:], nil); b.voters != 2 {
+		t.Errorf("%d voters are left after one of three was removed", b.voters)
+	}
+	if got := builderOf(stories.Serving()).startAll([]StepID{"before"}); !slices.Equal(got, []StepID{"before"}) {
+		t.Errorf("with nobody to start, later steps wait for %v", got)
+	}
+}
+
+func TestOnlyItsOwnLogCondemnsAMember(t *testing.T) {
+	for who, want := range map[[2]string]bool{{"etcd", "m1"}: true, {"etcd", ""}: true, {"etcd", "events"}: false, {"kubelet", ""}: false} {
+		b := builderOf(stories.Serving().Dead("m1"))
+		b.facts.Hosts[0].Node.Logs = []cluster.LogFacts{{Component: who[0], Member: who[1], Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
+		if got := b.isCondemned(b.facts.Config.Members[0]); got != want {
+			t.Errorf("the log of %v: %v", who, got)
+		}
+	}
+}
+
+func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
+	b := builderOf(stories.Serving())
+	b.diag.Findings = []diagnose.Finding{
+		{Code: diagnose.ForceLeft, Subject: "m1", Severity: diagnose.Critical},
+		{Code: "warning", Subject: "m1", Severity: diagnose.Warning},
+		{Code: "effect", Subject: "m1", Severity: diagnose.Critical, CausedBy: []diagnose.Code{diagnose.ForceLeft}},
+	}
+	if !forceLeft(b.diag) {
+		t.Error("a warning or an effect keeps the flag from being removed")
+	}
+	if b.diag.Candidates[0].Kind = diagnose.FromDisks; forceLeft(b.diag) {
+		t.Error("the flag is all that is wrong with a cluster that does not serve")
+	}
+	b.diag.Findings = append(b.diag.Findings, diagnose.Finding{Code: diagnose.SameIDOtherHistory, Subject: "m2", Severity: diagnose.Critical})
+	for subject, want := range map[string][]diagnose.Code{"m1": {diagnose.ForceLeft}, "m3": {diagnose.ForceLeft, diagnose.SameIDOtherHistory}} {
+		if got := b.why(subject); !slices.Equal(got, want) {
+			t.Errorf("a step on %s answers %v, want %v", subject, got, want)
+		}
+	}
+	if got := fmt.Sprint(strays(b.diag)); got != "[m2]" {
+		t.Errorf("%s have another history", got)
+	}
+}
+
+// TestTheListOfMembersComesFromTheDiskThatHasAppliedMost of this cluster's: m1's still has m3.
+func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*cluster.DataDir)
+		want   int
+	}{
+		"further":            {func(*cluster.DataDir) {}, 2},
+		"behind":             {func(d *cluster.DataDir) { d.DB.Value.ConsistentIndex = 89 }, 3},
+		"without a list":     {func(d *cluster.DataDir) { d.DB.Value.Members = nil }, 3},
+		"of another cluster": {func(d *cluster.DataDir) { d.ClusterID.Value++ }, 3},
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		d := &w.M("m2").Disk.Value
+		d.DB.Value.ConsistentIndex, d.DB.Value.Members = 95, d.DB.Value.Members[:2]
+		c.change(d)
+		if got := builderOf(w).memberList(); len(got) != c.want {
+			t.Errorf("m2's is %s: %v", name, got)
+		}
+	}
+}
+
+// TestWhatIsKeptInADataDirStaysWhereItIs: only the folder member moves.
+func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
+	db := cluster.Is(cluster.DB{})
+	for name, c := range map[string]struct {
+		there cluster.HostFacts
+		moves string
+	}{
+		"a snapshot":     {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/s.db", DB: db}}}, "/d/m1/member"},
+		"a moved member": {cluster.HostFacts{Copies: []cluster.CopyFacts{{Path: "/d/m1/member.bak"}}}, "/d/m1/member"},
+		"one beside it":  {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1.db", DB: db}}}, "/d/m1"},
+		"one in member":  {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/member/s.db", DB: db}}}, "/d/m1"},
+		"no snapshot":    {cluster.HostFacts{Snapshots: []cluster.SnapshotFacts{{Path: "/d/m1/s.db"}}}, "/d/m1"},
+	} {
+		w := stories.Serving()
+		w.Facts.Hosts[0].Snapshots, w.Facts.Hosts[0].Copies = c.there.Snapshots, c.there.Copies
+		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != c.moves {
+			t.Errorf("%s: %s moves", name, got.live)
+		}
+	}
+}
+
+func TestQuotaFromTheEnvironment(t *testing.T) {
+	for _, c := range []struct {
+		flag, env string
+		want      int64
+	}{{"--name=x", "ETCD_QUOTA_BACKEND_BYTES=5", 5}, {"--quota-backend-bytes=7", "ETCD_QUOTA_BACKEND_BYTES=5", 7}, {"--name=x", "5", etcdQuota}} {
+		m := cluster.Member{Name: "m1", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", c.flag}, Env: []string{c.env}}}}
+		if got := builderOf(stories.Serving()).quota(m); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
+
+func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
+	for want, w := range map[string]*stories.World{"/d/m1/member": stories.Serving(), "/d/m1": stories.Serving().Gone("m1")} {
+		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
+		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != want {
+			t.Errorf("%s moves, want %s", got.live, want)
+		}
+	}
+}
+
+func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
+	type diag = diagnose.Diagnosis
+	unseen, unknown := []diagnose.MemberState{{State: diagnose.StateUnknown}}, diagnose.Level{Availability: diagnose.TUnknown}
+	for name, c := range map[string]struct {
+		d    diag
+		want error
+	}{
+		"rewound, no quorum":        {diag{Scenario: diagnose.Rewound, Members: unseen}, nil},
+		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrUnseen},
+		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrUnseen},
+	} {
+		if err := restoreRefusal(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package report
+
+import (
+	"io"
+
+	"github.com/salvor-project/salvor/internal/engine/audit"
+)
+
+func gradeMark(g audit.Grade) Mark {
+	return map[audit.Grade]Mark{audit.Pass: MarkGood, audit.Unknown: MarkOpen, audit.Warn: MarkWarn, audit.Fail: MarkBad}[g]
+}
+
+func (o Options) auditSum(a audit.Audit) string {
+	n := map[audit.Grade]int{}
+	for _, i := range a.Items {
+		n[i.Grade]++
+	}
+	return o.say("audit.sum", n[audit.Fail], n[audit.Warn], n[audit.Unknown], n[audit.Pass])
+}
+
+// Audit writes the checklist for a terminal.
+func Audit(w io.Writer, a audit.Audit, o Options) error {
+	s := &screen{w: w, o: o}
+	for _, i := range a.Items {
+		s.item(gradeMark(i.Grade), o.word("audited", i.Check))
+		for _, t := range i.Notes {
+			s.under(o.text(t))
+		}
+	}
+	s.line("")
+	s.item(gradeMark(a.Grade), o.auditSum(a))
+	return s.err
+}
+
+// AuditPage is the same to keep.
+func AuditPage(a audit.Audit, o Options) Page {
+	t, s := Table{Head: o.heads("check", "found")}, Section{ID: "checks", Title: o.say("audit.checks")}
+	for _, i := range a.Items {
+		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.sentences(o.all(i.Notes)...)}})
+	}
+	s.table(t)
+	return Page{o.Lang, o.say("audit.title", a.Cluster), stamp(a.At), o.auditSum(a), o.say("runbook.foot", "salvor audit", stamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
+}

@@ -1,0 +1,74 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// editsOnScreen is how many objects are named for one reason.
+const editsOnScreen = 12
+
+// edits writes what a plan does to objects, by reason, with the diff.
+func (s *screen) edits(p plan.Plan) {
+	var reasons []string
+	of := map[string][]edit.Edit{}
+	for _, e := range p.Edits() {
+		why := s.o.text(e.Why)
+		if of[why] = append(of[why], e); len(of[why]) == 1 {
+			reasons = append(reasons, why)
+		}
+	}
+	if len(reasons) > 0 {
+		s.head("screen.edits")
+	}
+	for _, why := range reasons {
+		s.item(MarkNone, why)
+		for _, e := range of[why][:min(len(of[why]), editsOnScreen)] {
+			s.under(diffOf(e))
+		}
+		if more := len(of[why]) - editsOnScreen; more > 0 {
+			s.under(s.o.say("screen.edits-more", more))
+		}
+	}
+}
+
+// diffOf leaves out status and a quarantine's own marks.
+func diffOf(e edit.Edit) string {
+	parts := []string{map[edit.Op]string{edit.Add: "+ ", edit.Park: "- ", edit.Change: "~ "}[e.Op] + e.Object.String()}
+	if e.Op != edit.Change {
+		e.Fields = e.If
+	}
+	for _, f := range e.Fields {
+		if f.Path[0] != "status" && !strings.HasPrefix(f.Path[len(f.Path)-1], "salvor-quarantine") {
+			parts = append(parts, f.String())
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// edited lists all edits of objects.
+func (t teller) edited() Section {
+	s := Section{ID: "edited"}
+	if t.c.Plan == nil {
+		return s
+	}
+	tab := Table{Head: t.o.heads("edit", "why")}
+	for _, e := range t.c.Plan.Edits() {
+		tab.Rows = append(tab.Rows, Row{Cells: []string{diffOf(e), t.o.text(e.Why)}})
+	}
+	s.table(tab)
+	return s
+}
+
+// Quarantines tells a recovery that leaves one.
+func Quarantines(p plan.Plan) bool {
+	return warns(p, "warning.quarantine", "warning.quarantine-incomplete")
+}
+
+func warns(p plan.Plan, keys ...string) bool {
+	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return slices.Contains(keys, t.Key) })
+}

@@ -1,0 +1,123 @@
+package report
+
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// lossMark grades a loss.
+func lossMark(l diagnose.Loss) Mark {
+	switch {
+	case !l.Revisions.OK:
+		return MarkOpen
+	case l.Revisions.Value > 0:
+		return MarkBad
+	case !l.Proven:
+		return MarkWarn
+	}
+	return MarkGood
+}
+
+// lossText tells a loss in whole sentences, with what is in doubt about it.
+func (o Options) lossText(l diagnose.Loss) string {
+	var parts []string
+	switch {
+	case !l.Revisions.OK:
+		parts = append(parts, o.say("loss.unknown", l.Revisions.Why))
+	case l.None() && l.Separate > 0:
+		parts = append(parts, o.say("loss.none-of-cluster"))
+	case l.None():
+		return o.say("loss.none")
+	case l.NoneKnown():
+		parts = append(parts, o.say("loss.none-known"))
+	case l.Objects.OK:
+		parts = append(parts, o.say("loss.objects", l.Revisions.Value, l.Objects.Value))
+	default:
+		parts = append(parts, o.say("loss.revisions", l.Revisions.Value))
+	}
+	if !l.NoneKnown() && !l.Since.IsZero() {
+		key := "loss.since"
+		if l.SinceIsFileTime {
+			key = "loss.since-file-time"
+		}
+		parts = append(parts, o.say(key, stamp(l.Since)))
+		if l.Forked {
+			parts = append(parts, o.say("loss.forked"))
+		}
+	}
+	if l.Separate > 0 {
+		parts = append(parts, o.say("loss.separate", l.Separate))
+	}
+	if l.Doubt != nil && !l.Proven {
+		parts = append(parts, o.text(*l.Doubt))
+	}
+	return o.sentences(parts...)
+}
+
+// lossShort tells a loss in a few words, for a table.
+func (o Options) lossShort(l diagnose.Loss) string {
+	switch {
+	case !l.Revisions.OK:
+		return o.say("loss.short.what")
+	case l.NoneKnown() && l.Proven:
+		return o.say("loss.short.none")
+	case l.NoneKnown():
+		return o.say("loss.short.known")
+	case l.Objects.OK:
+		return o.list([]string{o.say("loss.short.revs", l.Revisions.Value), o.say("loss.short.objs", l.Objects.Value)})
+	}
+	return o.say("loss.short.revs", l.Revisions.Value)
+}
+
+// lossSample names lost objects, under a heading; empty when none are known.
+func (o Options) lossSample(l diagnose.Loss) (heading string, lines []string) {
+	for _, x := range l.Sample {
+		line := x.Key
+		if key := "loss." + x.Change; i18n.Has(key) {
+			line = o.say(key, x.Key)
+		}
+		lines = append(lines, line+o.lossDetail(x))
+	}
+	if len(lines) == 0 {
+		return "", nil
+	}
+	return o.say("loss.sample", len(lines), l.Objects.Value), lines
+}
+
+// lossDetail says what helps to make an object good: when it was written and which images
+// ran.
+func (o Options) lossDetail(x cluster.ChangedObject) string {
+	var parts []string
+	if !x.Written.IsZero() {
+		parts = append(parts, o.say("loss.written", stamp(x.Written)))
+	}
+	if len(x.Images) > 0 {
+		parts = append(parts, o.say("loss.images", strings.Join(x.Images, " ")))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return o.bracketed(o.list(parts))
+}
+
+// podsOnScreen is how many running pods a plan names; the report has all.
+const podsOnScreen = 10
+
+// lossRunning names, under a heading, at most so many pods that run and would be missing;
+// empty when there are none.
+func (o Options) lossRunning(l diagnose.Loss, most int) (heading string, lines []string) {
+	for _, p := range l.Running[:min(most, len(l.Running))] {
+		parts := []string{o.say("loss.started", stamp(p.Created))}
+		if len(p.Images) > 0 {
+			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
+		}
+		lines = append(lines, o.say("loss.pod", p.Namespace+"/"+p.Name, p.Host)+o.bracketed(o.list(parts)))
+	}
+	if len(lines) == 0 {
+		return "", nil
+	}
+	return o.say("loss.running", len(lines), len(l.Running)), lines
+}

@@ -1,0 +1,87 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+// Whoever has to agree to a loss, or to make it good, sees of each object which version
+// ran and when it was written.
+func TestLostObjects(t *testing.T) {
+	l := diagnose.Loss{Objects: cluster.Is(int64(312)), Sample: []cluster.ChangedObject{
+		{Key: "/registry/configmaps/shop/a", Change: "deleted"},
+		{Key: "/registry/deployments/shop/web", Change: "changed", Written: time.Date(2026, 11, 21, 3, 10, 0, 0, time.UTC), Images: []string{"web:2", "proxy:1"}},
+		{Key: "/registry/secrets/shop/b", Change: "created", Written: time.Date(2026, 11, 21, 3, 11, 0, 0, time.UTC)},
+	}}
+	heading, lines := Options{}.lossSample(l)
+	want := []string{
+		"deleted: /registry/configmaps/shop/a",
+		"changed: /registry/deployments/shop/web (written 2026-11-21 03:10:00 UTC, images web:2 proxy:1)",
+		"created: /registry/secrets/shop/b (written 2026-11-21 03:11:00 UTC)",
+	}
+	if diff := cmp.Diff(want, lines); diff != "" || !strings.Contains(heading, "3 of 312") {
+		t.Errorf("%s (-want +got):\n%s", heading, diff)
+	}
+	if _, lines := (Options{Lang: i18n.Chinese}).lossSample(l); lines[1] != "修改：/registry/deployments/shop/web（写入于 2026-11-21 03:10:00 UTC、镜像 web:2 proxy:1）" {
+		t.Errorf("in Chinese: %s", lines[1])
+	}
+}
+
+// After a snapshot was restored although a disk had more, the report names the command
+// that lists the rest, with the files of the machine where that disk is.
+func TestCommandForTheWholeList(t *testing.T) {
+	c := allLost()
+	if _, command := lostList(c); command != "" {
+		t.Errorf("no disk is left, and yet: %s", command)
+	}
+	for i, revision := range []int64{18000, 20100, 20000} {
+		c.Facts.Hosts[i].Members[0].Disk = cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirData, DB: cluster.Is(cluster.DB{Revision: revision}),
+			Log: cluster.Is(cluster.Log{RevisionsBeyondDB: 10})})
+	}
+	want := "On cp-2, this lists every object that was created, changed or deleted since, as a table: " +
+		"`salvor snapshot diff -o csv /var/lib/salvor/cases/20261121-031502-prod-w7qd/image.db /var/lib/etcd.salvor-20261121-031502-prod-w7qd`"
+	if text := string(written(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
+		t.Errorf("no %s in\n%s", want, text)
+	}
+	c.Journal = nil // planned, not carried out: the files are not there yet
+	if text := string(written(t, Report(c, Options{}).Markdown)); strings.Contains(text, "snapshot diff") {
+		t.Errorf("before anything was set aside:\n%s", text)
+	}
+	c.Plan.Source.Host = "cp-2"
+	want = "`salvor snapshot diff -o csv " + c.Plan.Source.Path + " /var/lib/etcd`"
+	if text := string(written(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
+		t.Errorf("snapshot and disk are on one machine, and no %s in\n%s", want, text)
+	}
+}
+
+// Where no disk is left, plan and report name the pods that run and that the snapshot
+// lacks, and the report a backup that knows more.
+func TestOtherWitnesses(t *testing.T) {
+	w := stories.Control()
+	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}, {Host: "hm3"}}
+	w.Restore().Pods = map[string][]string{"hm1": {"11111111"}}
+	w.Node("m2").Pods.Value[0] = cluster.RunningPod{Namespace: "shop", Name: "new", UID: "made-since", Created: time.Date(2026, 11, 21, 3, 10, 0, 0, time.UTC), Images: []string{"web:2"}}
+	chosen, _ := diagnose.Diagnose(w.Facts).Chosen()
+	c := allLost()
+	c.Plan.Loss = chosen.Loss
+	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, diagnose.Candidate{ID: "vault:later", Kind: diagnose.FromVault, Integrity: diagnose.Sound, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
+	const pod = "shop/new on hm2 (started 2026-11-21 03:10:00 UTC, images web:2)"
+	var screen strings.Builder
+	if err := Plan(&screen, *c.Plan, Options{}); err != nil || !strings.Contains(screen.String(), pod) {
+		t.Errorf("no %s in the plan: %v\n%s", pod, err, &screen)
+	}
+	text := string(written(t, Report(c, Options{}).Markdown))
+	for _, want := range []string{pod, "(1 of 1)", c.Plan.Source.Path + " containers:" + c.Name, c.Plan.Source.Path + " vault:later"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %s in\n%s", want, text)
+		}
+	}
+}

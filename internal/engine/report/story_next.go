@@ -1,0 +1,110 @@
+package report
+
+import (
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+func checkMark(r casefile.Outcome) Mark {
+	switch r {
+	case casefile.Passed:
+		return MarkGood
+	case casefile.Failed:
+		return MarkBad
+	case casefile.NotApplicable:
+		return MarkNone
+	}
+	return MarkOpen
+}
+
+// deletes tells a plan that cleans up after another.
+func deletes(p plan.Plan) bool {
+	for _, s := range p.Steps {
+		if s.Action.Kind() == action.KindDiscard {
+			return true
+		}
+	}
+	return false
+}
+
+func setsAside(p plan.Plan) bool {
+	for _, s := range p.Steps {
+		switch s.Action.Kind() {
+		case action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates:
+			return true
+		default:
+		}
+	}
+	return false
+}
+
+// next tells what to do now, the most urgent first.
+func (t teller) next() Section {
+	s := Section{ID: "next"}
+	o := t.o
+	switch t.outcome {
+	case OutcomeEmpty:
+		s.items([]string{o.say("next.command", "salvor diagnose")})
+	case OutcomeHealthy, OutcomeDiagnosed:
+		s.items([]string{o.say("next.command", t.c.Diagnosis.Next)})
+	case OutcomeRefused, OutcomeUndecided:
+		s.items(append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", "salvor diagnose")))
+	case OutcomePlanned:
+		s.items([]string{o.say("next.apply", t.c.Name)})
+	case OutcomeStopped, OutcomeUnfinished:
+		s.items([]string{o.say("next.resume", t.c.Name)})
+	case OutcomeUnverified:
+		s.items([]string{o.say("next.verify", t.c.Name)})
+	case OutcomeNotProven:
+		s.items(t.afterFailure())
+	case OutcomeIncomplete:
+		s.items([]string{o.say("next.omitted")})
+	case OutcomeRecovered:
+		s.items(t.afterRecovery())
+	case OutcomeRolledBack, OutcomeCleanedUp:
+		s.items([]string{o.say("next.command", "salvor diagnose")})
+	}
+	return s
+}
+
+func (t teller) afterFailure() []string {
+	out := []string{t.o.say("next.verify-again", t.c.Name)}
+	if t.c.Verdict.DataDiffers() {
+		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
+	}
+	if setsAside(*t.c.Plan) {
+		out = append(out, t.o.say("next.failed", t.c.Name))
+	}
+	return out
+}
+
+func (t teller) afterRecovery() []string {
+	o, p := t.o, *t.c.Plan
+	out := []string{o.say("next.backup")}
+	if Quarantines(p) {
+		out = append(out, o.say("next.quarantine"))
+	}
+	if !p.Loss.NoneKnown() {
+		out = append(out, o.say("next.external"))
+	}
+	switch p.Scenario {
+	case diagnose.NoSpace:
+		out = append(out, o.say("next.quota"))
+	case diagnose.Stopped:
+		out = append(out, o.say("next.restarts"))
+	}
+	for _, w := range p.Warnings {
+		if w.Key == "warning.left-out" && len(w.Args) > 0 {
+			out = append(out, o.say("next.left-out", w.Args[0]))
+		}
+		if w.Key == "warning.reset" && len(w.Args) > 1 {
+			out = append(out, o.say("next.reset", w.Args[1]))
+		}
+	}
+	if setsAside(p) {
+		out = append(out, o.say("next.cleanup", t.c.Name))
+	}
+	return out
+}

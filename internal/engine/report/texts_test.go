@@ -1,0 +1,145 @@
+package report
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/test/captured"
+)
+
+// TestNoTextHasAHole: whatever is wrong, and whatever could not be seen of it, no
+// sentence has an empty name, an unfilled place or a double blank, in no language.
+func TestNoTextHasAHole(t *testing.T) {
+	told := map[string]bool{}
+	texts := 0
+	look := func(name string, w *stories.World) {
+		d := diagnose.Diagnose(w.Facts)
+		all := textsOf(reflect.ValueOf(d))
+		p, err := plan.Build(w.Facts, d, plan.Choices{Case: "c", Token: "t"})
+		if err == nil {
+			all = append(append(all, textsOf(reflect.ValueOf(p))...), Asks(p)...)
+			for _, s := range p.Steps {
+				all = append(all, s.Action.Text())
+			}
+		}
+		texts += len(all)
+		for _, x := range all {
+			why := holeIn(x)
+			if why == "" || told[x.Key+why] {
+				continue
+			}
+			told[x.Key+why] = true
+			t.Errorf("%s: %s %q: %s\n%s\n%s", name, x.Key, x.Args, why, x.In(i18n.English), x.In(i18n.Chinese))
+		}
+		for _, f := range d.Findings {
+			if f.Subject == "" {
+				t.Errorf("%s: %s was found of nobody", name, f.Code)
+			}
+		}
+	}
+	ghost := stories.Serving().Unreached("m2", "m3") // a voter that was added and never started
+	ghost.Facts.Config.Members, ghost.Facts.Config.Hosts, ghost.Facts.Hosts = ghost.Facts.Config.Members[:2], ghost.Facts.Config.Hosts[:2], ghost.Facts.Hosts[:2]
+	for _, list := range [][]cluster.MemberEntry{ghost.M("m1").Live.Value.Members.Value, ghost.M("m1").Disk.Value.DB.Value.Members} {
+		list[2].Name = ""
+	}
+	look("ghost", ghost)
+	for name := range stories.All() {
+		look(name, stories.Named(name).World)
+		for _, n := range stories.Needs() {
+			for host := range 3 {
+				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.Take(n, host) {
+					look(fmt.Sprintf("%s without %s of %d", name, n, host), w)
+				}
+			}
+		}
+	}
+	for i, f := range stories.Fixtures() {
+		w := stories.Control()
+		f.Break(w)
+		look(fmt.Sprintf("%s (%d)", f.Code, i), w)
+	}
+	real, err := captured.Read("../diagnose/testdata/captured")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, f := range real {
+		look(name, &stories.World{Facts: f.Facts})
+	}
+	if texts < 10_000 {
+		t.Errorf("only %d texts were looked at", texts)
+	}
+}
+
+// textsOf finds all sentences in a value.
+func textsOf(v reflect.Value) []i18n.Text {
+	var out []i18n.Text
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if !v.IsNil() {
+			return textsOf(v.Elem())
+		}
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			out = append(out, textsOf(v.Index(i))...)
+		}
+	case reflect.Map:
+		for _, k := range v.MapKeys() {
+			out = append(out, textsOf(v.MapIndex(k))...)
+		}
+	case reflect.Struct:
+		if x, ok := v.Interface().(i18n.Text); ok {
+			if x.Key == "" {
+				return nil
+			}
+			return []i18n.Text{x}
+		}
+		for i := range v.NumField() {
+			if v.Type().Field(i).IsExported() {
+				out = append(out, textsOf(v.Field(i))...)
+			}
+		}
+	}
+	return out
+}
+
+// holeIn says what is missing in a sentence. What a component or a file is quoted
+// with may look like anything, so every argument but the empty ones is one letter.
+func holeIn(x i18n.Text) string {
+	if !i18n.Has(x.Key) {
+		return "no such sentence"
+	}
+	plain := i18n.Text{Key: x.Key}
+	for _, a := range x.Args {
+		if list := ", " + a + ", "; a != "" && strings.Contains(list, ", , ") {
+			return "an empty name in a list"
+		}
+		if strings.TrimSpace(a) != "" {
+			a = "x"
+		}
+		plain.Args = append(plain.Args, a)
+	}
+	more := i18n.Text{Key: x.Key, Args: append(slices.Clone(plain.Args), slices.Repeat([]string{"\x01"}, 12)...)}
+	for _, l := range []i18n.Language{i18n.English, i18n.Chinese} {
+		if strings.Contains(more.In(l), "\x01") {
+			return "an unfilled place"
+		}
+		text := plain.In(l)
+		for _, s := range []string{"  ", "%[", "%s", "{", "}", " :", " ,", " ;", " .", "()", "（）", " ：", "：；", "：。", "： "} {
+			if strings.Contains(text, s) {
+				return fmt.Sprintf("%q in it", s)
+			}
+		}
+		if text != strings.TrimSpace(text) || text == "" {
+			return "blanks around it"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,60 @@
+package rpc
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/collect"
+)
+
+const (
+	methodFetched = "fetched.list"
+	methodLand    = "fetched.land"
+)
+
+// Fetched lists the backups that were fetched to the host, in order of their
+// cases' names.
+func (h *Host) Fetched(ctx context.Context, cfg cluster.Config) ([]collect.Fetched, error) {
+	var out []collect.Fetched
+	err := h.call(ctx, methodFetched, h.question(cfg), &out, nil)
+	return out, err
+}
+
+func fetched(_ context.Context, q question, _ func(transport.Progress)) (any, error) {
+	h, err := q.host()
+	if err != nil {
+		return nil, err
+	}
+	all, err := collect.AllFetched(h)
+	return slices.DeleteFunc(all, func(f collect.Fetched) bool { return transport.ValidName(f.Case) != nil }), err
+}
+
+type landParams struct {
+	question
+	Path    string          `json:"path"`
+	Arrived datadir.Arrived `json:"arrived"`
+}
+
+// Land has the host check a snapshot that was just put there, and keep what it
+// found beside it. The error is for what is wrong with it, too: whoever looks at
+// it later says that again.
+func (h *Host) Land(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
+	return h.call(ctx, methodLand, landParams{h.question(cfg), path, datadir.Arrived(s)}, nil, nil)
+}
+
+func land(ctx context.Context, p landParams, _ func(transport.Progress)) (any, error) {
+	h, err := p.host()
+	if err != nil {
+		return nil, err
+	}
+	if in, err := filepath.Rel(h.Fetched(), p.Path); err != nil || !filepath.IsLocal(in) {
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("%s is not where backups are fetched to on host %q", p.Path, p.Host)}
+	}
+	return nil, observe.Land(ctx, p.Config, p.Host, p.Path, p.Arrived)
+}

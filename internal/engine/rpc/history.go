@@ -1,0 +1,46 @@
+package rpc
+
+import (
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/deletions"
+)
+
+const (
+	methodDeleted = "history.deleted"
+	methodAudited = "history.audited"
+)
+
+type historyParams struct {
+	question
+	Member string `json:"member,omitempty"`
+	Since  int64  `json:"since,omitempty"`
+	// From is a time by the machine's clock.
+	From time.Time `json:"from,omitzero"`
+}
+
+// Deleted asks a member of the host what was deleted since a revision, a page at a time.
+// It may hold secrets.
+func (h *Host) Deleted(ctx context.Context, cfg cluster.Config, member string, since int64) (deletions.Page, error) {
+	var p deletions.Page
+	err := h.call(ctx, methodDeleted, historyParams{question: h.question(cfg), Member: member, Since: since}, &p, nil)
+	return p, err
+}
+
+// Audited asks for the deletions that the host's API server has written down since a time.
+func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) (deletions.Requests, error) {
+	var r deletions.Requests
+	err := h.call(ctx, methodAudited, historyParams{question: h.question(cfg), From: from}, &r, nil)
+	return r, err
+}
+
+func deleted(ctx context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
+	return deletions.Read(ctx, p.Config, p.Member, p.Since)
+}
+
+func audited(_ context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
+	return deletions.Audited("", p.From)
+}

@@ -1,0 +1,230 @@
+package rpc
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+// Host is one machine of the configuration. Its connection is made on first
+// use and made anew after it broke.
+type Host struct {
+	cluster.Host
+	transport transport.Transport
+	options   transport.DialOptions
+
+	mu     sync.Mutex
+	client *transport.Client
+	owner  *transport.Owner
+}
+
+// New prepares a host; nothing is dialled yet.
+func New(h cluster.Host, t transport.Transport, version string) *Host {
+	return &Host{Host: h, transport: t, options: transport.DialOptions{Host: h.Name, Version: version, StateDir: h.State()}}
+}
+
+// Distant tells whether the host is reached over a network, which can vanish
+// without a word.
+func (h *Host) Distant() bool { return h.Via == cluster.ViaSSH }
+
+// Client gives the connection, dialling if there is none or it broke. A lock
+// that was held is taken again on a new connection.
+func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.client != nil {
+		select {
+		case <-h.client.Broken():
+			_ = h.client.Close()
+			h.client = nil
+		default:
+			return h.client, nil
+		}
+	}
+	c, err := transport.Dial(ctx, h.transport, h.options)
+	if err != nil {
+		return nil, err
+	}
+	if h.owner != nil {
+		if err := relock(ctx, c, *h.owner); err != nil {
+			_ = c.Close()
+			return nil, err
+		}
+	}
+	h.client = c
+	return c, nil
+}
+
+// relock takes a lock again on a new connection. The host's side of the broken
+// one may hold it until it notices that nobody is there any more.
+func relock(ctx context.Context, c *transport.Client, owner transport.Owner) error {
+	for end := time.Now().Add(transport.Vanished); ; {
+		err := c.Lock(ctx, owner)
+		var held *transport.LockedError
+		if !errors.As(err, &held) || held.Owner.PID != owner.PID || held.Owner.Hostname != owner.Hostname || held.Owner.Case != owner.Case || time.Now().After(end) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(err, ctx.Err())
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
+}
+
+// Lock takes the host's lock for as long as this Host is open.
+func (h *Host) Lock(ctx context.Context, owner transport.Owner) error {
+	c, err := h.Client(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.Lock(ctx, owner); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.owner = &owner
+	return nil
+}
+
+// Close ends the connection and frees the lock.
+func (h *Host) Close() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.owner = nil
+	if h.client == nil {
+		return nil
+	}
+	err := h.client.Close()
+	h.client = nil
+	return err
+}
+
+func (h *Host) call(ctx context.Context, method string, params, result any, progress func(transport.Progress)) error {
+	c, err := h.Client(ctx)
+	if err != nil {
+		return err
+	}
+	return c.Call(ctx, method, params, result, progress)
+}
+
+func (h *Host) question(cfg cluster.Config) question { return question{Config: cfg, Host: h.Name} }
+
+// Reach connects to the host.
+func (h *Host) Reach(ctx context.Context) error {
+	_, err := h.Client(ctx)
+	return err
+}
+
+// Spoke tells whether the host's machine has ever sent anything: one that hangs
+// after it has accepted a connection has not. Of a host that is this machine it
+// is always true.
+func (h *Host) Spoke() bool {
+	t, ok := h.transport.(interface{ Spoke() bool })
+	return !ok || t.Spoke()
+}
+
+// Travels tells whether salvor itself is on its way to the host's machine, and how far
+// it has come.
+func (h *Host) Travels() (moved int64, travels bool) {
+	t, ok := h.transport.(interface{ Travels() (int64, bool) })
+	if !ok {
+		return 0, false
+	}
+	return t.Travels()
+}
+
+// Observe gathers the host's facts.
+func (h *Host) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
+	var f cluster.HostFacts
+	if _, err := h.Client(ctx); err != nil { // the way there takes of the time, too
+		return f, err
+	}
+	q := h.question(cfg)
+	if end, ok := ctx.Deadline(); ok {
+		q.Within = max(time.Until(end), time.Millisecond)
+	}
+	err := h.call(ctx, methodObserve, q, &f, nil)
+	return f, err
+}
+
+// Changes counts what each member of the host holds above each revision.
+func (h *Host) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
+	var out map[string][]cluster.Changes
+	err := h.call(ctx, methodChanges, changesParams{h.question(cfg), since}, &out, nil)
+	return out, err
+}
+
+// HashDB returns the hash of a stopped member's db at its newest revision.
+func (h *Host) HashDB(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.HashKV], error) {
+	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, HashDB: true})
+	return a.Hash, err
+}
+
+// HashAt asks a live member of the host for its hash at a revision.
+func (h *Host) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
+	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, HashAt: revision})
+	if err != nil {
+		return cluster.HashKV{}, err
+	}
+	if !a.Hash.OK {
+		return cluster.HashKV{}, errors.New(a.Hash.Why)
+	}
+	return a.Hash.Value, nil
+}
+
+// Live asks a member of the host what it says of itself now.
+func (h *Host) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
+	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, Live: true})
+	return a.Live, err
+}
+
+// Glance looks at the files of a member of the host.
+func (h *Host) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
+	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, Files: true})
+	return a.Files, err
+}
+
+// Evidence collects what is to be preserved of the host.
+func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]observe.EvidenceFile, error) {
+	var out []observe.EvidenceFile
+	err := h.call(ctx, methodEvidence, h.question(cfg), &out, nil)
+	return out, err
+}
+
+// Probe asks a live member of the host for fingerprints.
+func (h *Host) Probe(ctx context.Context, cfg cluster.Config, r ProbeRequest) (ProbeAnswer, error) {
+	var a ProbeAnswer
+	err := h.call(ctx, methodProbe, probeParams{h.question(cfg), r}, &a, nil)
+	return a, err
+}
+
+// Done asks whether an action's effect is there already; it changes nothing.
+func (h *Host) Done(ctx context.Context, cfg cluster.Config, caseName string, a action.Action) (action.State, json.RawMessage, error) {
+	p, err := NewActionParams(cfg, h.Name, caseName, a)
+	if err != nil {
+		return action.Unsure, nil, err
+	}
+	var r doneResult
+	if err := h.call(ctx, methodDone, p, &r, nil); err != nil {
+		return action.Unsure, nil, err
+	}
+	return r.State, r.Result, nil
+}
+
+// NewActionParams asks a host about an action.
+func NewActionParams(cfg cluster.Config, hostName, caseName string, a action.Action) (ActionParams, error) {
+	b, err := json.Marshal(a)
+	if err != nil {
+		return ActionParams{}, fmt.Errorf("encode action %s: %w", a.Kind(), err)
+	}
+	return ActionParams{question{Config: cfg, Host: hostName}, caseName, a.Kind(), b}, nil
+}

@@ -1,0 +1,40 @@
+package rpc
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+func TestPeersGoByTheirOwnConfiguration(t *testing.T) {
+	own := cluster.Config{Hosts: []cluster.Host{{Name: "a", StateDir: t.TempDir()}}, Heal: cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}}}
+	theirs := cluster.Config{Hosts: []cluster.Host{{Name: "a", StateDir: "/other"}}, Heal: cluster.Heal{May: cluster.Repairs()}}
+	all := Methods("")
+	all["do"] = func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) { return true, nil }
+	some := ForPeers(all, "do", own, "a")
+	lets := func(caseName string, a action.Action) bool {
+		p, _ := NewActionParams(theirs, "a", caseName, a)
+		raw, _ := json.Marshal(p)
+		_, err := some["do"](t.Context(), bytes.Replace(raw, []byte(`"config"`), []byte(`"Config"`), 1), nil)
+		return err == nil
+	}
+	var got []action.Kind
+	for _, a := range action.Each() {
+		if lets("c", a) {
+			got = append(got, a.Kind())
+		}
+	}
+	if fmt.Sprint(got) != "[remove-member add-learner promote-learner await-quorum canary await-api await-nodes await-balancer]" || some[methodBundle] != nil || some[methodKeys] != nil {
+		t.Errorf("a peer may %v, and ask %v", got, some)
+	}
+	dir := own.Hosts[0].StateDir
+	if !lets("c", action.SaveSnapshot{Out: dir + "/cases/c/before.db"}) || lets("..", action.SaveSnapshot{Out: dir + "/before.db"}) || lets("c", action.SaveSnapshot{Out: "/other/cases/c/before.db"}) {
+		t.Error("a snapshot belongs into the case's folder, and only there")
+	}
+}

@@ -1,0 +1,37 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/repair/rotate"
+)
+
+const (
+	methodKeys    = "rekey.collect"
+	methodTrusted = "rekey.trusted"
+)
+
+// Keys gives a host's certificates with their private keys. With a configuration for
+// kubeadm they are made anew, and written nowhere.
+func (h *Host) Keys(ctx context.Context, cfg cluster.Config, kubeadm string) (*rotate.Machine, error) {
+	return ask[*rotate.Machine](ctx, h, cfg, methodKeys, kubeadm)
+}
+
+func keys(ctx context.Context, p about[string], _ func(transport.Progress)) (any, error) {
+	if p.Subject != "" {
+		return rotate.Generate(ctx, p.Config, p.Host, p.Subject)
+	}
+	return rotate.Collect(ctx, p.Config, p.Host)
+}
+
+// Trusted gives the CAs by which a node knows its API server.
+func (h *Host) Trusted(ctx context.Context, cfg cluster.Config, n cluster.Node) ([]byte, error) {
+	return ask[[]byte](ctx, h, cfg, methodTrusted, n)
+}
+
+func trusted(_ context.Context, p about[cluster.Node], _ func(transport.Progress)) (any, error) {
+	return kube.Trusted(p.Subject.Kubeconfig)
+}

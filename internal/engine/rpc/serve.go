@@ -1,0 +1,136 @@
+package rpc
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+// Methods are those that a host answers without being changed, for host.Serve.
+func Methods(version string) transport.Methods {
+	return transport.Methods{
+		methodObserve: method(func(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+			if q.Within > 0 {
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithTimeout(ctx, q.Within)
+				defer cancel()
+			}
+			return observe.Host(ctx, q.Config, q.Host, version), nil
+		}),
+		methodChanges: method(func(ctx context.Context, p changesParams, _ func(transport.Progress)) (any, error) {
+			return observe.Changes(ctx, p.Config, p.Host, p.Since), nil
+		}),
+		methodEvidence: method(func(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+			return observe.Evidence(ctx, q.Config, q.Host), nil
+		}),
+		methodProbe: method(probe),
+		methodDone:  method(done),
+
+		methodSurvey:       method(survey),
+		methodCertificates: method(certificates),
+		methodValidity:     method(validity),
+		methodProof:        method(proofs),
+		methodService:      method(service),
+		methodMembers:      method(members),
+		methodDisks:        method(disks),
+		methodBundle:       method(files),
+		methodData:         method(data),
+		methodAPI:          method(describe),
+		methodFetched:      method(fetched),
+		methodBare:         method(lookBare),
+		methodLand:         method(land),
+		methodDeleted:      method(deleted),
+		methodAudited:      method(audited),
+		methodTry:          method(try),
+		methodToken:        method(token),
+		methodHealer:       method(healer),
+		methodGet:          method(get),
+		methodApplication:  method(application),
+		methodQuarantine:   method(propose),
+		methodOwn:          method(own),
+		methodListen:       method(listen),
+		methodAudit:        method(auditHere),
+		methodKeys:         method(keys),
+		methodTrusted:      method(trusted),
+	}
+}
+
+// method decodes the parameters of a typed function.
+func method[P any](f func(context.Context, P, func(transport.Progress)) (any, error)) transport.Method {
+	return func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
+		var p P
+		if err := json.Unmarshal(raw, &p); err != nil {
+			return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("decode parameters: %w", err)}
+		}
+		return f(ctx, p, progress)
+	}
+}
+
+// Env reads the action, and says where it is on.
+func (p ActionParams) Env() (action.Env, action.Action, error) {
+	a, err := action.Decode(p.Kind, p.Do)
+	if err != nil {
+		return action.Env{}, nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
+	}
+	h, err := p.host()
+	if err != nil {
+		return action.Env{}, nil, err
+	}
+	return action.Env{Config: p.Config.On(p.Host), Host: p.Host, CaseDir: filepath.Join(h.State(), "cases", p.Case)}, a, nil
+}
+
+func done(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
+	env, a, err := p.Env()
+	if err != nil {
+		return nil, err
+	}
+	state, result, err := action.Done(ctx, env, a)
+	if err != nil {
+		return nil, err
+	}
+	return doneResult{state, result}, nil
+}
+
+func probe(ctx context.Context, p probeParams, _ func(transport.Progress)) (any, error) {
+	m, ok := p.Config.Member(p.Member)
+	if !ok || len(m.ClientURLs) == 0 {
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("member %q has no client URL in the configuration", p.Member)}
+	}
+	if p.Files {
+		return ProbeAnswer{Files: cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir))}, nil
+	}
+	if p.HashDB {
+		h, err := datadir.HashKVOf(ctx, m.DB(), 0)
+		return ProbeAnswer{Hash: cluster.From(cluster.HashKV{Revision: h.Revision, CompactRevision: h.CompactRevision, Hash: h.Hash}, err)}, nil
+	}
+	if p.Live {
+		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.On(m.Host).Client, p.Config.Members...)}, nil
+	}
+	c, err := etcd.Dial(ctx, m.ClientURLs, p.Config.On(m.Host).Client)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	var a ProbeAnswer
+	if p.HashAt > 0 {
+		a.Hash = cluster.From(c.HashKV(ctx, p.HashAt))
+	}
+	if p.ContentAt > 0 {
+		content, err := c.Content(ctx, p.ContentAt)
+		a.Content, a.ContentCompacted = cluster.From(content, err), errors.Is(err, etcd.ErrCompacted)
+	}
+	if p.WatchFrom > 0 {
+		state, _, err := c.WatchFrom(ctx, p.WatchFrom)
+		a.Compacted = cluster.From(state == etcd.WatchCompacted, err)
+	}
+	return a, nil
+}

@@ -1,0 +1,88 @@
+package action
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+)
+
+func TestNothingIsDoneWithoutAPermit(t *testing.T) {
+	path := nodetest.Write(t, filepath.Join(t.TempDir(), "left-by-c1"), "data")
+	if _, err := Do(t.Context(), permit.Permit{}, Env{}, Discard{Path: path, Case: "c1"}, nil); err == nil || !strings.Contains(err.Error(), "only a run") {
+		t.Errorf("got %v", err)
+	}
+	holds(t, path, "data")
+}
+
+func TestAnActionThatCannotBeReadIsRefused(t *testing.T) {
+	for kind, want := range map[Kind]string{"of-tomorrow": "not known to this version", KindDiscard: "read action discard"} {
+		if a, err := Decode(kind, []byte(`{"path":1}`)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %+v, %v; want %q", kind, a, err, want)
+		}
+	}
+}
+
+// TestEveryActionHasASentence, and another one where its fields make it do something else.
+func TestEveryActionHasASentence(t *testing.T) {
+	seen := map[string]Action{}
+	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
+		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{HeldUp: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
+		SetAside{LogFiles: true}, StopMember{Enabled: true}, SwitchOff{Reboot: true}, SwitchServer{On: true}) {
+		text := a.Text()
+		if other, ok := seen[text.Key]; ok {
+			t.Errorf("%T%+[1]v and %T%+[2]v both say %s", a, other, text.Key)
+		}
+		if seen[text.Key] = a; strings.HasPrefix(text.In(i18n.English), text.Key) {
+			t.Errorf("the catalogue lacks %s", text.Key)
+		}
+	}
+}
+
+// TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone: a resume must not pass over a proof.
+func TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone(t *testing.T) {
+	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Canary{}, CheckImage{}, Cordon{},
+		EndCanary{}, ProveIdle{}, RestartComponent{}, RestartKubelet{}, RestartPods{}, RunHook{}, StartCanary{}, SwitchServer{}, Wake{}, WalkCanary{}} {
+		machine{T: t}.is(a, No)
+	}
+}
+
+// TestAHostThatIsNoNodeRefuses what only a node can do, and does not call it done.
+func TestAHostThatIsNoNodeRefuses(t *testing.T) {
+	m := machine{t, Env{Host: "stranger", Config: cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "stranger", Run: cluster.Supervisor{StaticPod: "etcd.yaml"}}}}}}
+	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitField{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Cordon{},
+		DisableComponent{}, EditObjects{}, EnableComponent{}, EndCanary{}, MakeObjects{}, ProveIdle{}, RecordPods{}, ReleaseNode{}, RestartComponent{},
+		RestartKubelet{}, RestartKubelet{HeldUp: true}, RestartPods{}, StartCanary{}, StartKubelet{}, StopKubelet{}, StopMember{Member: "m1"}, TakeObjectsBack{}, WalkCanary{}} {
+		m.refuses(a, "host stranger is no node in salvor.yaml")
+		if state, _, err := Done(t.Context(), m.env, a); state == Yes || (state == Unsure) != (err != nil) {
+			t.Errorf("%s is done: %s, %v", a.Kind(), state, err)
+		}
+	}
+}
+
+func TestWhatAMachineDoesForAnothersHealer(t *testing.T) {
+	waits := []Kind{KindAwaitQuorum, KindCanary, KindAwaitAPI, KindAwaitNodes, KindAwaitBalancer, KindSaveSnapshot}
+	joins := []Kind{KindRemoveMember, KindAddLearner, KindPromoteLearner}
+	for repair, own := range map[cluster.Repair][]Kind{cluster.ReplaceMember: joins, cluster.JoinMachine: joins,
+		cluster.FollowPool: {KindSwitchServer}, cluster.ClearSpace: {KindCompact, KindDefragment, KindDisarmAlarm}} {
+		for _, a := range Each() {
+			if got, want := ForPeers(a, []cluster.Repair{repair}), slices.Contains(slices.Concat(waits, own), a.Kind()); got != want {
+				t.Errorf("%s where %s is approved: got %v, want %v", a.Kind(), repair, got, want)
+			}
+			if ForPeers(a, nil) {
+				t.Errorf("%s is done where nothing is approved", a.Kind())
+			}
+		}
+	}
+}
+
+func TestAMemberThatIsLeftEnabledIsNotHeldBack(t *testing.T) {
+	m, m1 := machine{T: t}, Process{Role: RoleEtcd, Member: "m1"}
+	m.same("held back", StopMember{Member: "m1"}.Traits(), Traits{Stops: m1, Spare: NeededForQuorum})
+	m.same("left enabled", StopMember{Member: "m1", Enabled: true}.Traits(), Traits{Frees: m1, Spare: NeededForQuorum})
+}

@@ -1,0 +1,77 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// aWriteIsProven: a cluster that does not want the write has an API server that works.
+func (r realAPI) aWriteIsProven() {
+	r.same("without a write", r.do(AwaitAPI{}), APIServed{URL: r.server.URL})
+	if got := r.do(AwaitAPI{Canary: "Case"}).(APIServed); got.Written.IsZero() || got.Note != "" {
+		r.Errorf("got %+v, want a write", got)
+	}
+	r.gone(configMap("kube-system", "salvor-canary-case"))
+	r.forbid(configMap("kube-system", "salvor-canary-forbidden"), "{}")
+	r.deadWebhook(configMap("kube-system", "salvor-canary-hooked"), "{}")
+	for name, why := range map[string]string{"forbidden": "not here", "hooked": "webhook"} {
+		if got := r.do(AwaitAPI{Canary: name}).(APIServed); !got.Written.IsZero() || !strings.Contains(got.Note, why) {
+			r.Errorf("got %+v, want no write and a note with %q", got, why)
+		}
+	}
+	r.own().API = "https://" + r.closedPort()
+	r.waitsFor(AwaitAPI{}, "connection refused")
+}
+
+func TestWhichRefusalsAreTheClustersOwnBusiness(t *testing.T) {
+	for code, want := range map[int]bool{http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadRequest: true,
+		http.StatusUnprocessableEntity: true, http.StatusInternalServerError: false, http.StatusServiceUnavailable: false} {
+		if got := refusedByPolicy(fmt.Errorf("write: %w", &kube.StatusError{Code: code, Message: "etcdserver: no space"})); got != want {
+			t.Errorf("status %d: got %v, want %v", code, got, want)
+		}
+	}
+}
+
+func TestAnAPIServerNeedsItsAddressAndAKubeconfig(t *testing.T) {
+	for _, n := range []cluster.Node{{API: "https://127.0.0.1:1"}, {Kubeconfig: filepath.Join(t.TempDir(), "admin.conf")}} {
+		machineOf(t, n).refuses(AwaitAPI{}, "names no API server")
+	}
+}
+
+func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
+	for limit, want := range map[time.Duration]int{time.Hour: 2, -time.Second: 1} {
+		tries := 0
+		err := until(t.Context(), limit, func(context.Context) error {
+			if tries++; tries > 2 {
+				t.Fatal("it goes on after a success")
+			} else if tries == 1 {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		if tries != want || (err == nil) != (want == 2) {
+			t.Errorf("within %s: %d tries, %v", limit, tries, err)
+		}
+	}
+}
+
+func TestWhatIsWrongWithEndpointsAndPods(t *testing.T) {
+	one := []string{"a"}
+	for _, e := range []JudgedEndpoints{{Addresses: one}, {Missing: one}, {Stale: one}} {
+		if err := e.wrong(); (err == nil) != (e.Addresses != nil) {
+			t.Errorf("%+v: %v", e, err)
+		}
+	}
+	if held := HeldUp([]kube.Pod{{Well: true, Ready: true}, {Well: true}, {}}); len(held) != 1 {
+		t.Errorf("%d are held up, want only the one whose containers are ready", len(held))
+	}
+}

@@ -1,0 +1,115 @@
+package action
+
+import (
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// relay is a load balancer that passes TLS through, to each of some servers in turn.
+func (m machine) relay(urls ...string) string {
+	l := m.listens()
+	go func() {
+		for turn := 0; ; turn++ {
+			in, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go func() {
+				defer in.Close()
+				out, err := net.Dial("tcp", strings.TrimPrefix(urls[turn%len(urls)], "https://"))
+				if err != nil {
+					return
+				}
+				go func() { _, _ = io.Copy(out, in); _ = out.Close() }()
+				_, _ = io.Copy(in, out)
+			}()
+		}
+	}()
+	return "https://" + l.Addr().String()
+}
+
+// serve runs a server until the test ends; with TLS it shows a certificate of another authority.
+func (m machine) serve(h http.Handler, start func(*httptest.Server)) *httptest.Server {
+	s := httptest.NewUnstartedServer(h)
+	s.Config.ErrorLog = log.New(io.Discard, "", 0) // handshakes that are broken off
+	start(s)
+	m.Cleanup(s.Close)
+	return s
+}
+
+func answering(status int) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+}
+
+func (r realAPI) aBalancerLeadsToAll() {
+	api := r.server.URL
+	target, err := url.Parse(api)
+	r.must(err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	// The same API behind another certificate is a second server, or a balancer that ends TLS.
+	second, plain := r.serve(proxy, (*httptest.Server).StartTLS).URL, r.serve(proxy, (*httptest.Server).Start).URL
+	empty, dead := r.serve(answering(http.StatusServiceUnavailable), (*httptest.Server).StartTLS).URL, "https://"+r.closedPort()
+	const untold = "it answers with a certificate that is none of the API servers': which of them it leads to cannot be told"
+	for name, x := range map[string]struct {
+		a    AwaitBalancer
+		want Balanced
+	}{
+		"both in turn":       {AwaitBalancer{r.relay(api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
+		"one of them seldom": {AwaitBalancer{r.relay(api, api, api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
+		"one is down":        {AwaitBalancer{r.relay(api), []string{api, dead}}, Balanced{Seen: 1, Of: 1}},
+		"always the same":    {AwaitBalancer{r.relay(api), []string{api, second}}, Balanced{Seen: 1, Of: 2, Note: "it answers, and leads this machine always to the same API servers"}},
+		"it ends TLS":        {AwaitBalancer{second, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
+		"it has no TLS":      {AwaitBalancer{plain, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
+	} {
+		got, err := r.env.balance(r.Context(), x.a, -time.Second)
+		r.must(err)
+		r.same(name, got, x.want)
+	}
+	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), Balanced{Seen: 1, Of: 1})
+	r.waitsFor(AwaitBalancer{dead, []string{api}}, "connection refused")
+	if got, err := r.env.balance(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
+		r.Errorf("one that has led to no API server, and answers afterwards: %+v", got)
+	}
+	for _, a := range []AwaitBalancer{{empty, []string{api}}, {r.relay(empty), []string{empty}}} {
+		if got, err := r.env.balance(r.Context(), a, -time.Second); err == nil || !strings.Contains(err.Error(), "503") {
+			r.Errorf("with nothing that is ready behind it: %+v, %v", got, err)
+		}
+	}
+}
+
+// TestWhichAnswersThroughABalancerAreEnough: a refusal is one, since a client's certificate
+// ends where TLS does.
+func TestWhichAnswersThroughABalancerAreEnough(t *testing.T) {
+	m := machine{T: t}
+	for status, want := range map[int]bool{http.StatusOK: true, http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadGateway: false} {
+		s := m.serve(answering(status), (*httptest.Server).StartTLS)
+		authority := base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
+		c, err := kube.Open(nodetest.Write(t, filepath.Join(t.TempDir(), "conf"), fmt.Sprintf(`current-context: x
+contexts: [{name: x, context: {cluster: c, user: u}}]
+clusters: [{name: c, cluster: {server: %q, certificate-authority-data: %s}}]
+users: [{name: u, user: {token: none}}]
+`, s.URL, authority)), "")
+		m.must(err)
+		trusted, untrusted := through(t.Context(), c, s.URL), anonymous(t.Context(), s.URL)
+		if c.Close(); (trusted == nil) != want || (untrusted == nil) != want {
+			t.Errorf("status %d: %v, and without credentials %v; want it to be enough: %v", status, trusted, untrusted, want)
+		}
+	}
+}

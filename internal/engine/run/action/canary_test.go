@@ -1,0 +1,244 @@
+package action
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/canary"
+)
+
+func canaryService(name string) edit.Ref { return canary.Way{Name: name}.AddService().Object }
+
+// canaryObjects gives all that carry a canary's label.
+func (r realAPI) canaryObjects(name string) (out []string) {
+	for _, of := range canary.Resources() {
+		for _, o := range r.names(of.Collection() + "?labelSelector=" + canary.Label + "%3D" + name) {
+			out = append(out, of.Resource+"/"+o)
+		}
+	}
+	return out
+}
+
+func (r realAPI) aCanaryComesAndGoes() {
+	a := StartCanary{Name: "bird", Programs: map[string]string{"w-2": "/two/salvor", "w-1": "/one/salvor"}}
+	r.refuses(a, "ask container runtime")
+	r.same("objects after a refusal", r.canaryObjects(a.Name), []string(nil))
+	r.runtime()
+	r.passes(StartCanary{Name: "another-bird"})
+	for range 2 {
+		r.passes(a)
+		r.same("objects", r.canaryObjects(a.Name), []string{"services/bird", "deployments/bird-0", "deployments/bird-1", "networkpolicies/bird"})
+	}
+	pod := r.get(edit.Ref{Group: "apps", Resource: "deployments", Namespace: canary.Namespace, Name: "bird-1"}, "spec", "template", "spec")
+	r.same("program and image", []string{edit.Text(pod, "volumes", "name=salvor", "hostPath", "path"), edit.Text(pod, "containers", "name=canary", "image")},
+		[]string{"/two/salvor", "salvor.test/pause:1"})
+	if told, ip := fmt.Sprint(edit.Get(pod, "containers", "name=canary", "command")), r.get(canaryService(a.Name), "spec", "clusterIP"); !strings.Contains(told, fmt.Sprint(ip, ":80")) {
+		r.Errorf("the pod is told %s, and its service is at %s", told, ip)
+	}
+	r.canaryPod(a.Name, "") // no kubelet ends it, and nobody collects garbage
+	for range 2 {
+		r.passes(Undo(a)[0])
+		r.same("objects at the end", r.canaryObjects(a.Name), []string(nil))
+	}
+	r.same("objects of another canary", r.canaryObjects("another-bird"), []string{"services/another-bird", "networkpolicies/another-bird"})
+}
+
+// aCanaryThatIsNotAdmitted by a policy is not tried; a webhook that is dead is a fault.
+func (r realAPI) aCanaryThatIsNotAdmitted() {
+	const spec = `{"containers":[{"name":"c","image":"i"}]}`
+	r.runtime()
+	r.node(r.name, "True", time.Now(), time.Now())
+	r.forbid(edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: "forbidden"}, spec)
+	r.passes(StartCanary{Name: "forbidden", Programs: map[string]string{r.name: "/salvor"}})
+	r.same("objects", r.canaryObjects("forbidden"), []string{"services/forbidden"})
+	if got := r.do(WalkCanary{Name: "forbidden"}).(CanaryWalked); !strings.Contains(got.Untried, "not here") {
+		r.Errorf("got %+v, want the policy's words", got)
+	}
+	r.deadWebhook(edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: "hooked"}, spec)
+	r.waitsFor(StartCanary{Name: "hooked"}, "failed calling webhook")
+	r.same("objects", r.canaryObjects("hooked"), []string(nil))
+}
+
+// canaryPod is a canary's on this node, with what its kubelet says.
+func (r realAPI) canaryPod(name, status string) edit.Ref {
+	at := edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: name}
+	r.send(http.MethodPost, at.Collection(), `{"metadata":{"name":%q,"labels":{%q:%[1]q}},"spec":{"nodeName":%[3]q,"containers":[{"name":"canary","image":"i"}]}}`, name, canary.Label, r.name)
+	r.send(http.MethodPatch, at.Path()+"/status", `{"status":{%s}}`, status)
+	return at
+}
+
+// startedCanary has its service, and a node that is Ready.
+func (r realAPI) startedCanary() WalkCanary {
+	r.node(r.name, "True", time.Now(), time.Now())
+	r.do(editing(canary.Way{Name: r.name}.AddService()))
+	return WalkCanary{Name: r.name, Program: filepath.Join(r.TempDir(), "bin", "salvor")}
+}
+
+// runningCanary has a pod too, which does what the real one does, at an address of its own.
+func (r realAPI) runningCanary(ip string, w canary.Way) WalkCanary {
+	a := r.startedCanary()
+	l, err := net.Listen("tcp", fmt.Sprint(ip, ":", canary.Port))
+	r.must(err)
+	s := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
+		if _, err := os.Stat(a.Program); err != nil {
+			http.Error(out, "a pod does not run without its program", http.StatusInternalServerError)
+			return
+		}
+		canary.Handler(w).ServeHTTP(out, q)
+	})}
+	go func() { _ = s.Serve(l) }()
+	r.Cleanup(func() { _ = s.Close() })
+	r.canaryPod(r.name, `"podIP":"`+ip+`","containerStatuses":[{"name":"canary","state":{"running":{}}}]`)
+	return a
+}
+
+// leg gives an address that leads to the canary whenever it works.
+func (r realAPI) leg(works func() bool) string {
+	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+		if works() {
+			fmt.Fprint(out, r.name)
+		}
+	}))
+	r.Cleanup(s.Close)
+	return s.Listener.Addr().String()
+}
+
+func (r realAPI) aCanaryThatCannotBeTried() {
+	a := WalkCanary{Name: r.name, Program: filepath.Join(r.TempDir(), "salvor")}
+	r.waitsFor(a, "the canary was not started")
+	r.do(editing(canary.Way{Name: r.name}.AddService()))
+	r.deadNode(r.name)
+	r.same("result", r.do(a), CanaryWalked{Untried: "the node is not Ready"})
+}
+
+func (r realAPI) aCanaryWithoutAPod() {
+	a := r.startedCanary()
+	r.waitsFor(a, "do the controller manager and the scheduler work?")
+	status := r.canaryPod(r.name, "").Path() + "/status"
+	r.waitsFor(a, "the canary's pod does not run")
+	r.send(http.MethodPatch, status, `{"status":{"containerStatuses":[{"name":"canary","state":{"waiting":{"reason":"ContainerCreating"}}}]}}`)
+	r.waitsFor(a, "stuck at network: its pod gets no address")
+	r.send(http.MethodPatch, status, `{"status":{"podIP":%q}}`, lostAddress)
+	r.waitsFor(a, "does not run: map[waiting:map[reason:ContainerCreating]]")
+}
+
+func (r realAPI) aCanaryWalks() {
+	var works atomic.Bool
+	way, runtime := canary.Way{Name: r.name, Service: r.leg(works.Load)}, r.runtime(sandbox{name: "kube-system/kube-proxy-x"})
+	a := r.runningCanary("127.0.0.2", way)
+	r.waitsFor(a, "the canary is stuck at proxy")
+	works.Store(true)
+	r.same("result", r.do(a), CanaryWalked{Way: way})
+	r.same("restarted before its time", runtime.stopped(), []string(nil))
+	if left, err := exists(a.Program); left || err != nil {
+		r.Errorf("the program is left: %v", err)
+	}
+}
+
+// aStuckLayerIsRestartedOnce. A turn before the first one spares the test the wait.
+func (r realAPI) aStuckLayerIsRestartedOnce() {
+	var asked atomic.Int32
+	way := canary.Way{Name: r.name, Ingress: r.leg(func() bool { return asked.Add(1) > 18 }), IngressNamespace: "edge"} // in the fourth walk
+	runtime := r.runtime(sandbox{name: "edge/ingress-nginx"}, sandbox{name: "shop/ingress-nginx"}, sandbox{name: "edge/web"})
+	a := r.runningCanary("127.0.0.3", way)
+	a.Turn = -int(stuckLimit / turnGap)
+	want := []string{"edge/ingress-nginx"}
+	r.same("result", r.do(a), CanaryWalked{Way: way, Restarted: want})
+	r.same("restarted", runtime.stopped(), want)
+}
+
+// aLayerThatFailsNowAndThenIsRestarted: only of a proxy does that show that the fault lies
+// with another node.
+func (r realAPI) aLayerThatFailsNowAndThenIsRestarted() {
+	var asked atomic.Int32
+	var mended atomic.Bool
+	way := canary.Way{Name: r.name, DNS: r.leg(func() bool { return asked.Add(1)%2 == 0 || mended.Load() })}
+	runtime := r.runtime(sandbox{name: "kube-system/coredns-x"})
+	runtime.mu.Lock()
+	runtime.onStop = func() { mended.Store(true) }
+	runtime.mu.Unlock()
+	a, begin := r.runningCanary("127.0.0.4", way), time.Now()
+	a.Turn = 1 - int(stuckLimit/turnGap)
+	r.same("result", r.do(a), CanaryWalked{Way: way, Restarted: []string{"kube-system/coredns-x"}})
+	if took := time.Since(begin); took < turnGap {
+		r.Errorf("it was restarted after %s, before its turn", took)
+	}
+}
+
+func (r realAPI) podsWithoutANetworkAreRestarted() {
+	pod := func(name, spec, ip string) sandbox {
+		return sandbox{name: r.name + "/" + name, uid: r.uid(r.pod(name, r.name, spec, "")), ip: ip}
+	}
+	l, err := net.Listen("tcp", "127.0.0.6:9")
+	r.must(err)
+	defer l.Close()
+	runtime := r.runtime(pod("lost", "", lostAddress), pod("refuses", "", "127.0.0.5"), pod("accepts", "", "127.0.0.6"), pod("of-the-host", "", ""),
+		pod("job", `"restartPolicy":"Never",`, lostAddress), sandbox{name: "unknown/to-the-api", ip: lostAddress})
+	way, want := canary.Way{Name: r.name}, []string{r.name + "/lost"}
+	r.same("result", r.do(r.runningCanary("127.0.0.5", way)), CanaryWalked{Way: way, Restarted: want})
+	r.same("restarted", runtime.stopped(), want)
+}
+
+func TestWhichLayerIsSuspectedWhen(t *testing.T) {
+	const turn = 2
+	for _, x := range []struct {
+		broken kube.Layer
+		long   time.Duration
+		want   kube.Layer
+	}{
+		{kube.LayerProxy, stuckLimit - 1, ""}, {kube.LayerProxy, stuckLimit, kube.LayerProxy},
+		{kube.LayerProxy, 2 * stuckLimit, kube.LayerProxy}, {kube.LayerProxy, 2*stuckLimit + 1, kube.LayerNetwork},
+		{kube.LayerNetwork, stuckLimit, kube.LayerNetwork},
+		{kube.LayerDNS, stuckLimit + turn*turnGap - 1, ""}, {kube.LayerDNS, stuckLimit + turn*turnGap, kube.LayerDNS}, {kube.LayerDNS, time.Hour, kube.LayerDNS},
+		{kube.LayerIngress, stuckLimit + turn*turnGap - 1, ""}, {kube.LayerIngress, stuckLimit + turn*turnGap, kube.LayerIngress},
+	} {
+		if got := (WalkCanary{Turn: turn}).suspect(x.broken, x.long); got != x.want {
+			t.Errorf("%s broken for %s: got %q, want %q", x.broken, x.long, got, x.want)
+		}
+	}
+}
+
+func TestOnlyThisNodesPartOfALayerIsRestarted(t *testing.T) {
+	m := machineOf(t, cluster.Node{})
+	runtime := m.runtime(sandbox{name: "kube-system/kube-proxy-x"}, sandbox{name: "kube-system/kube-proxy-static", static: true},
+		sandbox{name: "kube-system/calico-node-x"}, sandbox{name: "kube-system/calico-typha-x"}, sandbox{name: "kube-system/coredns-x"},
+		sandbox{name: "edge/ingress-controller"}, sandbox{name: "shop/ingress-controller"}, sandbox{name: "shop/db"})
+	for layer, want := range map[kube.Layer]string{kube.LayerProxy: "kube-system/kube-proxy-x", kube.LayerNetwork: "kube-system/calico-node-x",
+		kube.LayerDNS: "kube-system/coredns-x", kube.LayerIngress: "edge/ingress-controller"} {
+		named, err := m.env.restartLayer(t.Context(), layer, "edge")
+		m.must(err)
+		m.same("named", named, []string{want})
+		m.same("stopped", runtime.given(), map[string][]int64{want: {10}})
+	}
+}
+
+// theProgramIsPlaced by a link, and by a copy on another file system, as /run is here.
+func (r realAPI) theProgramIsPlaced() {
+	own, err := os.Executable()
+	r.must(err)
+	for _, dir := range []string{r.TempDir(), "/run"} {
+		path := filepath.Join(dir, "bin", "salvor")
+		r.must(placeProgram(path))
+		r.shell("test -x " + path + "; cmp " + own + " " + path)
+		first, err := os.Stat(path)
+		r.must(errors.Join(err, placeProgram(path)))
+		if next, err := os.Stat(path); err != nil || !os.SameFile(first, next) {
+			r.Errorf("%s was replaced under its pod: %v", path, err)
+		}
+		if placeProgram(filepath.Join(path, "below")) == nil {
+			r.Error("it was placed below a file")
+		}
+	}
+}

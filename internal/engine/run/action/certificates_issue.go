@@ -1,0 +1,85 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// KindIssueCertificates names IssueCertificates.
+const KindIssueCertificates Kind = "issue-certificates"
+
+// IssueCertificates makes certificates and keys for another host, which has no CA's key,
+// into a folder that only root can enter. From there they are copied.
+type IssueCertificates struct {
+	// For is that host.
+	For   string          `json:"for"`
+	Files []certs.Renewal `json:"files"`
+	// To is that folder.
+	To string `json:"to"`
+}
+
+// Kind implements Action.
+func (IssueCertificates) Kind() Kind { return KindIssueCertificates }
+
+// Risk implements Action.
+func (IssueCertificates) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (IssueCertificates) Traits() Traits { return Traits{Spare: NeededForQuorum} }
+
+// Text implements Action.
+func (a IssueCertificates) Text() i18n.Text {
+	return i18n.New("action.issue-certificates", len(a.Files), a.For)
+}
+
+func (a IssueCertificates) path(r certs.Renewal) string {
+	return filepath.Join(a.To, certs.IssuedName(r.Path))
+}
+
+// done: all are there, each written whole.
+func (a IssueCertificates) done(context.Context, Env) (State, any, error) {
+	for _, r := range a.Files {
+		b, err := os.ReadFile(a.path(r))
+		if errors.Is(err, fs.ErrNotExist) {
+			return No, nil, nil
+		}
+		if err == nil {
+			_, err = certs.SplitPair(b)
+		}
+		if err != nil {
+			return Unsure, nil, err
+		}
+	}
+	return Yes, note{"the certificates are made"}, nil
+}
+
+func (a IssueCertificates) do(_ context.Context, _ Env, progress Progress) (any, error) {
+	if err := durable.MakeDir(a.To); err != nil {
+		return nil, err
+	}
+	for i, r := range a.Files {
+		if is, err := exists(a.path(r)); err != nil || is {
+			if err != nil {
+				return nil, err
+			}
+			continue
+		}
+		p, err := r.Issue(time.Now())
+		if err != nil {
+			return nil, err
+		}
+		if err := durable.WriteFile(a.path(r), append(p.Cert, p.Key...), 0o600); err != nil {
+			return nil, err
+		}
+		progress(int64(i+1), int64(len(a.Files)), "files")
+	}
+	return note{"the certificates are made"}, nil
+}

@@ -1,0 +1,193 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/node"
+)
+
+// Running is the result of steps that leave a process running.
+type Running struct {
+	PID   int       `json:"pid"`
+	Since time.Time `json:"since"`
+}
+
+// node finds this machine's node.
+func (env Env) node() (cluster.Node, error) {
+	n, ok := env.Config.Node(env.Host)
+	if !ok {
+		return n, fmt.Errorf("host %s is no node in salvor.yaml", env.Host)
+	}
+	return n, nil
+}
+
+// runtime connects to this machine's container runtime.
+func (env Env) runtime(ctx context.Context) (*cri.Client, error) {
+	n, err := env.node()
+	if err != nil {
+		return nil, err
+	}
+	return cri.Dial(ctx, n.Socket())
+}
+
+func (env Env) component(r cluster.Role) (node.Component, error) {
+	n, err := env.node()
+	if err != nil {
+		return node.Component{}, err
+	}
+	if n.Component(r) == (cluster.Component{}) {
+		return node.Component{}, fmt.Errorf("salvor.yaml names no %s on host %s", r, env.Host)
+	}
+	return node.OfNode(n, r), nil
+}
+
+// pod gives the static pod of a member of this host; ok is false for a member
+// that is none.
+func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
+	if m.Run.StaticPod == "" {
+		return c, false, nil
+	}
+	n, err := env.node()
+	if err != nil {
+		return c, true, fmt.Errorf("%s is a static pod: %w", m.Name, err)
+	}
+	return node.OfMember(m, n), true, nil
+}
+
+func down(ctx context.Context, c node.Component) (State, any, error) {
+	is, err := c.Down(ctx)
+	switch {
+	case err != nil:
+		return Unsure, nil, err
+	case !is:
+		return No, nil, nil
+	}
+	return Yes, note{"held back"}, nil
+}
+
+// KindDisableComponent names DisableComponent.
+const KindDisableComponent Kind = "fence-component"
+
+// DisableComponent stops a process of the control plane on the step's host and
+// makes sure that nothing starts it again, not even a restart of the machine. It
+// is done when process, port and sandbox are gone. Disabling what does not run is
+// a success.
+type DisableComponent struct {
+	Role cluster.Role `json:"role"`
+}
+
+// Kind implements Action.
+func (DisableComponent) Kind() Kind { return KindDisableComponent }
+
+// Risk implements Action.
+func (DisableComponent) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (a DisableComponent) Traits() Traits {
+	return Traits{Stops: Process{Role: a.Role}, Spare: Dispensable}
+}
+
+// Text implements Action.
+func (a DisableComponent) Text() i18n.Text { return i18n.New("action.fence-component", a.Role) }
+
+func (a DisableComponent) done(ctx context.Context, env Env) (State, any, error) {
+	c, err := env.component(a.Role)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	return down(ctx, c)
+}
+
+func (a DisableComponent) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, err := env.component(a.Role)
+	if err != nil {
+		return nil, err
+	}
+	if err := operate.Disable(ctx, c); err != nil {
+		return nil, err
+	}
+	return note{"held back"}, nil
+}
+
+// KindEnableComponent names EnableComponent.
+const KindEnableComponent Kind = "release-component"
+
+// EnableComponent lets a process of the control plane on the step's host run
+// again and waits until it does. Enabling what runs is a success.
+type EnableComponent struct {
+	Role cluster.Role `json:"role"`
+}
+
+// Kind implements Action.
+func (EnableComponent) Kind() Kind { return KindEnableComponent }
+
+// Risk implements Action.
+func (EnableComponent) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (a EnableComponent) Traits() Traits {
+	return Traits{Frees: Process{Role: a.Role}, Starts: true, Spare: Dispensable}
+}
+
+// Text implements Action.
+func (a EnableComponent) Text() i18n.Text { return i18n.New("action.release-component", a.Role) }
+
+// done: its manifest is in its place and its process has lived for a
+// while; one that has only just begun may be about to die.
+func (a EnableComponent) done(ctx context.Context, env Env) (State, any, error) {
+	c, err := env.component(a.Role)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	disabled, err := c.Disabled()
+	if err != nil {
+		return Unsure, nil, err
+	}
+	t, err := c.Traces(ctx)
+	switch {
+	case err != nil:
+		return Unsure, nil, err
+	case disabled, !t.Process.Running, time.Since(t.Process.Since) < 5*time.Second:
+		return No, nil, nil
+	}
+	return Yes, Running{t.Process.PID, t.Process.Since}, nil
+}
+
+// do lets a component run. One that had no manifest before has none now:
+// that is said, and is no failure of this step.
+func (a EnableComponent) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, err := env.component(a.Role)
+	if err != nil {
+		return nil, err
+	}
+	p, err := operate.Enable(ctx, c, operate.Override{})
+	if errors.Is(err, node.ErrNoManifest) && a.Role != cluster.RoleAPIServer {
+		return note{err.Error()}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return Running{p.PID, p.Since}, nil
+}
+
+func (env Env) restartKubelet(ctx context.Context) (any, error) {
+	n, err := env.node()
+	if err != nil {
+		return nil, err
+	}
+	if err := operate.RestartKubelet(ctx, n); err != nil {
+		return nil, err
+	}
+	p, err := operate.AwaitKubelet(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	return Running{p.PID, p.Since}, nil
+}

@@ -1,0 +1,36 @@
+package action
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// KindCopyFiles names CopyFiles.
+const KindCopyFiles Kind = "copy-files"
+
+// CopyFiles brings a file, or the files of a folder, from another host.
+type CopyFiles struct {
+	FromHost string `json:"fromHost"`
+	From     string `json:"from"`
+	To       string `json:"to"`
+	Folder   bool   `json:"folder,omitempty"`
+}
+
+// Kind implements Action.
+func (CopyFiles) Kind() Kind { return KindCopyFiles }
+
+// Risk implements Action.
+func (CopyFiles) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (a CopyFiles) Traits() Traits {
+	return Traits{Reads: true, From: a.FromHost, Spare: NeededForQuorum}
+}
+
+// Text implements Action.
+func (a CopyFiles) Text() i18n.Text { return i18n.New("action.copy-files", a.From, a.FromHost) }
+
+func (CopyFiles) done(context.Context, Env) (State, any, error) { return Unsure, nil, errTwoHosts }
+
+func (CopyFiles) do(context.Context, Env, Progress) (any, error) { return nil, errTwoHosts }

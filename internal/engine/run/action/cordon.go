@@ -1,0 +1,75 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// cordonMark is on the nodes that Salvor has cordoned, and on no others.
+const cordonMark = "salvor-power/cordoned"
+
+// KindCordon names Cordon.
+const KindCordon Kind = "cordon"
+
+// Cordon keeps new pods from the nodes that take any, or lets just those take them again.
+type Cordon struct {
+	Nodes []string `json:"nodes"`
+	Lift  bool     `json:"lift,omitempty"`
+}
+
+// Kind implements Action.
+func (Cordon) Kind() Kind { return KindCordon }
+
+// Risk implements Action.
+func (Cordon) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (Cordon) Traits() Traits { return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable} }
+
+// Text implements Action.
+func (a Cordon) Text() i18n.Text {
+	if a.Lift {
+		return i18n.New("action.uncordon", strings.Join(a.Nodes, ", "))
+	}
+	return i18n.New("action.cordon", strings.Join(a.Nodes, ", "))
+}
+
+func (a Cordon) with(host string, l Left) (Action, string) {
+	_, host = l.urls(host)
+	return a, host
+}
+
+func (Cordon) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a Cordon) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	var mark any
+	limit := nodesLimit // a webhook for nodes may still be starting
+	if !a.Lift {
+		mark, limit = filepath.Base(env.CaseDir), 5*time.Second
+	}
+	return nil, env.askAPI(ctx, limit, func(ctx context.Context, c *kube.Client) error {
+		all, err := c.List(ctx, "/api/v1/nodes")
+		for _, n := range all {
+			name, due := edit.Text(n, "metadata", "name"), edit.Get(n, "spec", "unschedulable") != true
+			if a.Lift {
+				due = edit.Get(n, "metadata", "annotations", cordonMark) != nil
+			}
+			if due && slices.Contains(a.Nodes, name) {
+				_, failed := c.Do(ctx, http.MethodPatch, edit.Ref{Resource: "nodes", Name: name}.Path(),
+					edit.Object{"metadata": edit.Object{"annotations": edit.Object{cordonMark: mark}}, "spec": edit.Object{"unschedulable": !a.Lift}}, nil)
+				err = errors.Join(err, failed)
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,54 @@
+package action
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+)
+
+// TestOnlyWhatACaseHasMadeIsDeleted: the one action that deletes leaves alone
+// what does not carry the case's name, however it is asked.
+func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
+	dir := t.TempDir()
+	make := func(name string) string {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Join(path, "member"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	live, aside, other := make("etcd"), make("etcd.salvor-case-1"), make("etcd.salvor-case-2")
+	for _, a := range []Discard{
+		{Path: live, Case: "case-1"},
+		{Path: other, Case: "case-1"},
+		{Path: live, Case: ""},
+		{Path: "", Case: "case-1"},
+		{Path: aside + "/../etcd", Case: "case-1"},
+		{Path: "etcd.salvor-case-1", Case: "case-1"},
+	} {
+		t.Chdir(dir)
+		if _, err := Do(t.Context(), permit.Give(), Env{}, a, nil); err == nil || !strings.Contains(err.Error(), "left alone") {
+			t.Errorf("%+v: got %v", a, err)
+		}
+		for _, path := range []string{live, aside, other} {
+			if _, err := os.Stat(path); err != nil {
+				t.Fatalf("%+v has deleted %s", a, path)
+			}
+		}
+	}
+	mine := Discard{Path: aside, Case: "case-1"}
+	for _, before := range []State{No, Yes} {
+		if got, _, err := Done(t.Context(), Env{}, mine); got != before || err != nil {
+			t.Errorf("done is %s (%v), want %s", got, err, before)
+		}
+		if _, err := Do(t.Context(), permit.Give(), Env{}, mine, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := os.Stat(live); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,188 @@
+package action
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// KindEditObjects names EditObjects.
+const KindEditObjects Kind = "edit-objects"
+
+// EditObjects adds, parks and changes objects through the API server of the step's host,
+// in their order. A field that somebody has set otherwise since stays so.
+type EditObjects struct {
+	Edits []edit.Edit `json:"edits"`
+}
+
+// Edited is the result of EditObjects.
+type Edited struct {
+	// Left are the fields that somebody else has set.
+	Left []string `json:"left,omitempty"`
+}
+
+// Kind implements Action.
+func (EditObjects) Kind() Kind { return KindEditObjects }
+
+// Risk implements Action.
+func (EditObjects) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (EditObjects) Traits() Traits { return Traits{Changes: true, Lasts: true, Partly: true} }
+
+// Text implements Action.
+func (a EditObjects) Text() i18n.Text { return i18n.New("action.edit-objects", len(a.Edits)) }
+
+func (a EditObjects) undo() []Action {
+	if back := edit.Reverse(a.Edits); len(back) > 0 {
+		return []Action{EditObjects{back}}
+	}
+	return nil
+}
+
+func (a EditObjects) done(ctx context.Context, env Env) (State, any, error) {
+	c, err := env.api()
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	var out Edited
+	for _, e := range a.Edits {
+		if _, due, err := out.look(ctx, c, e); err != nil || due {
+			return No, nil, err
+		}
+	}
+	return Yes, out, nil
+}
+
+// look tells whether an edit is still to be made, and gives the object, changed if it is to be.
+func (r *Edited) look(ctx context.Context, c *kube.Client, e edit.Edit) (o edit.Object, due bool, err error) {
+	o, there, err := c.Object(ctx, e.Object.Path())
+	switch {
+	case err != nil || !there:
+		return nil, e.Op == edit.Add, err
+	case e.Op != edit.Change:
+		return o, e.Means(o) == (e.Op == edit.Park) || e.Op == edit.Add && edit.Get(o, "metadata", "deletionTimestamp") != nil, nil
+	}
+	due, others := e.Apply(o)
+	for i := 0; i < len(others) && !due; i++ {
+		r.Left = append(r.Left, e.Object.String()+" "+others[i])
+	}
+	return o, due, nil
+}
+
+// editLimit is how long one edit may take: finalizers run, and others write too.
+const editLimit = 30 * time.Second
+
+func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	c, err := env.api()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	var out Edited
+	for i, e := range a.Edits {
+		if err := unused(ctx, c, e); err != nil {
+			return nil, err
+		}
+		if err := until(ctx, editLimit, func(ctx context.Context) error { return out.make(ctx, c, e) }); err != nil {
+			return nil, fmt.Errorf("%s %s: %w", e.Op, e.Object, err)
+		}
+		progress(int64(i+1), int64(len(a.Edits)), "objects")
+	}
+	return out, nil
+}
+
+// unused refuses to park a claim that a pod has: it would be Terminating until that ends.
+// One that the edit leaves alone may be in use.
+func unused(ctx context.Context, c *kube.Client, e edit.Edit) error {
+	if e.Op != edit.Park || e.Object.Resource != "persistentvolumeclaims" {
+		return nil
+	}
+	if _, due, err := new(Edited).look(ctx, c, e); !due {
+		return err
+	}
+	pods, err := c.List(ctx, edit.Ref{Resource: "pods", Namespace: e.Object.Namespace}.Collection())
+	for _, p := range pods {
+		if slices.ContainsFunc(edit.List(p, "spec", "volumes"), func(v any) bool { return edit.Text(v, "persistentVolumeClaim", "claimName") == e.Object.Name }) {
+			return fmt.Errorf("pod %s has the claim %s: scale its workload to 0, or delete it", edit.Text(p, "metadata", "name"), e.Object.Name)
+		}
+	}
+	return err
+}
+
+func (r *Edited) make(ctx context.Context, c *kube.Client, e edit.Edit) error {
+	o, due, err := r.look(ctx, c, e)
+	if err != nil || !due {
+		return err
+	}
+	switch as := (kube.Written{Manager: "salvor"}); e.Op {
+	case edit.Add:
+		_, _, err = c.Create(ctx, e.Object.Collection(), edit.Fresh(e.Body), as)
+	case edit.Park:
+		err = c.Delete(ctx, e.Object.Path(), edit.Text(o, "metadata", "uid"), edit.Text(o, "metadata", "resourceVersion"))
+	case edit.Change:
+		_, _, err = c.Replace(ctx, e.Object.Path(), o, as)
+	}
+	if err != nil {
+		return err
+	}
+	if o, due, err = r.look(ctx, c, e); due && err == nil {
+		err = fmt.Errorf("it is still as it was (finalizers: %v)", edit.Get(o, "metadata", "finalizers"))
+	}
+	return err
+}
+
+// KindAwaitField names AwaitField.
+const KindAwaitField Kind = "await-field"
+
+// AwaitField waits until a field of an object has a value.
+type AwaitField struct {
+	Object edit.Ref `json:"object"`
+	// Path leads to the field, Value is what it has to be.
+	Path  []string `json:"path"`
+	Value string   `json:"value"`
+}
+
+// Kind implements Action.
+func (AwaitField) Kind() Kind { return KindAwaitField }
+
+// Risk implements Action.
+func (AwaitField) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (AwaitField) Traits() Traits { return Traits{Lasts: true} }
+
+// Text implements Action.
+func (a AwaitField) Text() i18n.Text {
+	return i18n.New("action.await-field", a.Object, strings.Join(a.Path, "."), a.Value)
+}
+
+func (a AwaitField) holds(ctx context.Context, c *kube.Client) error {
+	o, _, err := c.Object(ctx, a.Object.Path())
+	if is := edit.Text(o, a.Path...); err == nil && is != a.Value {
+		return fmt.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)
+	}
+	return err
+}
+
+func (a AwaitField) done(ctx context.Context, env Env) (State, any, error) {
+	return stateOf(env.askAPI(ctx, 0, a.holds) == nil), nil, nil
+}
+
+func (a AwaitField) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	return nil, env.askAPI(ctx, apiLimit, a.holds)
+}
+
+func stateOf(done bool) State {
+	if done {
+		return Yes
+	}
+	return No
+}

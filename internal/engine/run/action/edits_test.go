@@ -1,0 +1,151 @@
+package action
+
+import (
+	"net/http"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+func editing(all ...edit.Edit) EditObjects { return EditObjects{all} }
+
+func change(at edit.Ref, fields ...edit.Field) edit.Edit {
+	return edit.Edit{Op: edit.Change, Object: at, Fields: fields}
+}
+
+func adding(at edit.Ref) edit.Edit {
+	return edit.Edit{Op: edit.Add, Object: at, Body: edit.Object{"metadata": edit.Object{"name": at.Name}, "data": edit.Object{"a": "added"}}}
+}
+
+func (r realAPI) editsAreMadeAndTakenBack() {
+	added := configMap(r.name, "added")
+	changed, parked := r.create(configMap(r.name, "changed"), `"data":{"a":"old"}`), r.create(configMap(r.name, "parked"), `"data":{"a":"kept"}`)
+	a := editing(adding(added), change(changed, edit.Set("old", "new", "data", "a")), edit.Edit{Op: edit.Park, Object: parked, Body: r.get(parked).(edit.Object)})
+	r.is(a, No)
+	r.do(editing(a.Edits[:2]...)) // and is killed
+	r.is(a, No)
+	versions := func() []any {
+		return []any{r.get(added, "metadata", "resourceVersion"), r.get(changed, "metadata", "resourceVersion")}
+	}
+	first := versions()
+	for range 2 {
+		r.same("result", r.counts(a, "1/3 objects, 2/3 objects, 3/3 objects"), Edited{})
+		r.is(a, Yes)
+	}
+	r.same("versions of what was edited before", versions(), first)
+	r.same("values", []any{r.get(added, "data", "a"), r.get(changed, "data", "a")}, []any{"added", "new"})
+	r.gone(parked)
+
+	r.once(Undo(a)[0])
+	r.same("values after the way back", []any{r.get(changed, "data", "a"), r.get(parked, "data", "a")}, []any{"old", "kept"})
+	r.gone(added)
+	r.same("the way back of what is set for good", Undo(editing(change(changed, edit.Force("x", "data", "a")))), []Action(nil))
+	r.waitsFor(editing(adding(configMap("no-namespace", "x"))), "add configmaps/no-namespace/x: ")
+}
+
+func (r realAPI) whatOthersChangedStays() {
+	at := r.create(configMap(r.name, "shared"), `"data":{"a":"old","b":"theirs"}`)
+	a := editing(change(at, edit.Set("old", "new", "data", "a"), edit.Set("old", "new", "data", "b")))
+	left := Edited{Left: []string{"configmaps/others/shared data.b"}}
+	r.same("result", r.once(a), left)
+	r.same("result of a look", r.is(a, Yes), left)
+
+	another := []edit.Field{edit.Set(nil, "another", "metadata", "uid")}
+	for _, e := range []edit.Edit{
+		{Op: edit.Park, Object: at, If: another},
+		{Op: edit.Change, Object: at, If: another, Fields: []edit.Field{edit.Force("x", "data", "a")}},
+		adding(at),
+		change(configMap(r.name, "absent"), edit.Force("x", "data", "a")),
+	} {
+		r.is(editing(e), Yes)
+		r.do(editing(e))
+	}
+	r.same("data", r.get(at, "data"), edit.Object{"a": "new", "b": "theirs"})
+	r.gone(configMap(r.name, "absent"))
+}
+
+func (r realAPI) whatIsBeingDeletedIsWaitedFor() {
+	at := r.create(configMap(r.name, "held"), `"data":{}`)
+	r.send(http.MethodPatch, at.Path(), `{"metadata":{"finalizers":["example.com/hold"]}}`)
+	park, add := editing(edit.Edit{Op: edit.Park, Object: at}), editing(adding(at))
+	r.waitsFor(park, "it is still as it was (finalizers: [example.com/hold])")
+	r.is(park, No)
+	r.is(add, No)
+	r.is(editing(edit.Edit{Op: edit.Park, Object: at, If: []edit.Field{edit.Set(nil, "another", "metadata", "uid")}}), Yes)
+	r.waitsFor(add, "being deleted")
+	r.send(http.MethodPatch, at.Path(), `{"metadata":{"finalizers":null}}`)
+	r.is(park, Yes)
+	r.once(add)
+}
+
+// claim makes one without the finalizer that no controller takes away here.
+func (r realAPI) claim(name string) edit.Ref {
+	at := r.create(edit.Ref{Resource: "persistentvolumeclaims", Namespace: r.name, Name: name}, `"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}`)
+	r.send(http.MethodPatch, at.Path(), `{"metadata":{"finalizers":null}}`)
+	return at
+}
+
+func (r realAPI) aClaimInUseIsNotParked() {
+	used, free, namesake := r.claim("data"), r.claim("free"), r.create(configMap(r.name, "data"), `"data":{}`)
+	r.pod("db", r.name, `"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],`, "")
+	r.refuses(editing(edit.Edit{Op: edit.Park, Object: used}, edit.Edit{Op: edit.Park, Object: free}), "pod db has the claim data: scale its workload to 0")
+	r.same("claims after the refusal", r.names(used.Collection()), []string{"data", "free"})
+	r.once(editing(edit.Edit{Op: edit.Park, Object: free}, edit.Edit{Op: edit.Park, Object: namesake}, change(used, edit.Set(nil, "yes", "metadata", "labels", "seen"))))
+	r.same("claims", r.names(used.Collection()), []string{"data"})
+}
+
+// aRefusedRebindIsTakenBack while the pod runs on: the way back has nothing to do to its claim.
+func (r realAPI) aRefusedRebindIsTakenBack() {
+	claim, first := r.claim("data"), configMap(r.name, "made-first")
+	r.send(http.MethodPatch, claim.Path(), `{"spec":{"volumeName":"old"}}`)
+	r.pod("db", r.name, `"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],`, "")
+	on := func(volume string) []edit.Field { return []edit.Field{edit.Force(volume, "spec", "volumeName")} }
+	body, uid := r.get(claim).(edit.Object), r.uid(claim)
+	a := editing(adding(first), edit.Edit{Op: edit.Park, Object: claim, Body: body, If: on("old")}, edit.Edit{Op: edit.Add, Object: claim, Body: body, If: on("new")})
+	r.refuses(a, "pod db has the claim data")
+	r.is(Undo(a)[0], No)
+	r.do(Undo(a)[0])
+	r.gone(first)
+	r.same("the claim", r.uid(claim), uid)
+}
+
+func (r realAPI) aFieldIsAwaited() {
+	at := r.create(configMap(r.name, "state"), `"data":{"phase":"Pending"}`)
+	a := AwaitField{Object: at, Path: []string{"data", "phase"}, Value: "Bound"}
+	r.is(a, No)
+	r.waitsFor(a, `configmaps/field/state has data.phase "Pending"`)
+	r.send(http.MethodPatch, at.Path(), `{"data":{"phase":"Bound"}}`)
+	r.passes(a)
+	r.is(a, Yes)
+	r.own().API = "https://" + r.closedPort()
+	r.is(a, No)
+	r.waitsFor(a, "connection refused")
+}
+
+func (r realAPI) objectsAreMadeAndTakenBack() {
+	dir, at := r.TempDir(), configMap(r.name, "deleted")
+	content, err := recreate.Encode(edit.Object{"apiVersion": "v1", "kind": "ConfigMap", "metadata": edit.Object{"name": at.Name, "namespace": at.Namespace}, "data": edit.Object{"a": "back"}})
+	r.must(err)
+	item := recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: at.Resource, Kind: "ConfigMap", Namespace: at.Namespace, Name: at.Name}, Change: recreate.Created, SHA256: recreate.Digest(content)}
+	a := MakeObjects{recreate.Work{Objects: []recreate.Item{item}, From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-case"}}
+	bring := func() { nodetest.Write(r.T, filepath.Join(a.From, "pack"), string(content)+"\n") }
+	back := Undo(a)[0]
+	r.is(a, No)
+	r.is(back, Yes)
+	for range 2 {
+		bring()
+		r.is(a, No) // contents may be secrets: it is not done while they lie about
+		r.same("result", r.counts(a, "1/1 objects"), apiwrite.Made{Made: 1})
+		r.same("result of a look", r.is(a, Yes), apiwrite.Made{Made: 1})
+	}
+	r.same("value", r.get(at, "data", "a"), "back")
+	r.is(back, No)
+	r.counts(back, "1/1 objects")
+	r.is(back, Yes)
+	r.do(back)
+	r.gone(at)
+	r.is(a, No)
+}

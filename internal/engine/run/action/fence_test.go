@@ -1,0 +1,125 @@
+package action
+
+import (
+	"net/http"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/test/systemd"
+)
+
+func (r realAPI) deadNode(name string) edit.Ref {
+	r.Helper()
+	return r.node(name, "Unknown", time.Now().Add(-time.Hour), time.Now().Add(-25*time.Second))
+}
+
+func (r realAPI) outOfService(node edit.Ref) bool {
+	return r.get(node, "spec", "taints", "key="+nodehealth.OutOfService, "effect") == "NoExecute"
+}
+
+// aNodeThatLivesIsNotFenced: its pods would run twice, on one volume.
+func (r realAPI) aNodeThatLivesIsNotFenced() {
+	old := time.Now().Add(-time.Hour)
+	ready, unwell, cutOff := r.node("alive-ready", "True", old, old), r.node("alive-unwell", "False", old, time.Now().Add(time.Hour)), r.deadNode("alive-cut-off")
+	for _, n := range []edit.Ref{ready, unwell, cutOff} {
+		r.pod(n.Name, n.Name, "", "")
+	}
+	r.waitsFor(AwaitNotReady{Node: ready.Name}, "node alive-ready is Ready")
+	r.waitsFor(AwaitNotReady{Node: "alive-absent"}, "or no node any more")
+	r.passes(AwaitNotReady{Node: cutOff.Name})
+	r.waitsFor(ReleaseNode{Node: ready.Name}, "is Ready, or renews its lease")
+	r.waitsFor(ReleaseNode{Node: unwell.Name}, "is Ready, or renews its lease")
+	for _, address := range []string{r.listens().Addr().String(), r.closedPort()} { // only a kernel that runs refuses
+		r.refuses(ReleaseNode{Node: cutOff.Name, Silent: []string{address}}, "the machine is not off: "+address+" answers")
+	}
+	for _, n := range []edit.Ref{ready, unwell, cutOff} {
+		r.is(ReleaseNode{Node: n.Name}, No)
+		if r.outOfService(n) || r.get(edit.Ref{Resource: "pods", Namespace: r.name, Name: n.Name}, "metadata", "deletionTimestamp") != nil {
+			r.Errorf("%s is tainted, or its pod deleted", n)
+		}
+	}
+}
+
+func (r realAPI) aDeadNodeIsReleased() {
+	node, a := r.deadNode(r.name), ReleaseNode{Node: r.name}
+	r.node("release-neighbour", "True", time.Now(), time.Now())
+	r.is(a, No)
+	for name, toleration := range map[string]string{
+		"goes":             `{"key":"other","operator":"Exists"}`,
+		"goes-by-effect":   `{"operator":"Exists","effect":"NoSchedule"}`,
+		"goes-terminating": `{"operator":"Exists"}`,
+		"stays-anywhere":   `{"operator":"Exists"}`,
+		"stays-here":       `{"key":"` + nodehealth.OutOfService + `","operator":"Exists","effect":"NoExecute"}`,
+	} {
+		r.pod(name, r.name, `"tolerations":[`+toleration+`],`, "")
+	}
+	pods := r.pod("stays-elsewhere", "release-neighbour", "", "").Collection()
+	r.send(http.MethodDelete, pods+"/goes-terminating", "{}")
+	attach := func(node string) edit.Ref {
+		return r.create(edit.Ref{Group: "storage.k8s.io", Resource: "volumeattachments", Name: node}, `"spec":{"attacher":"csi","nodeName":%q,"source":{"persistentVolumeName":"disk-of-%[1]s"}}`, node)
+	}
+	attach("release-neighbour")
+	attached := attach(r.name)
+	r.waitsFor(a, "volume disk-of-release is still attached")
+	r.same("pods", r.names(pods), []string{"stays-anywhere", "stays-elsewhere", "stays-here"})
+	r.is(a, No)
+	r.send(http.MethodDelete, attached.Path(), "{}")
+	r.is(a, Yes)
+	r.pod("goes-late", r.name, "", "")
+	r.is(a, No)
+	for range 2 {
+		r.passes(a)
+		r.is(a, Yes)
+	}
+	if !r.outOfService(node) {
+		r.Errorf("its taints are %v", r.get(node, "spec", "taints"))
+	}
+}
+
+func (r realAPI) aPodsSuccessorIsNotDeleted() {
+	first := r.get(r.pod("db-0", r.name, "", "")).(edit.Object)
+	r.must(forceDelete(r.Context(), r.Client, first))
+	next := r.pod("db-0", "another", "", "")
+	if err := forceDelete(r.Context(), r.Client, first); !kube.Answered(err, http.StatusConflict) || r.get(next, "metadata", "deletionTimestamp") != nil {
+		r.Errorf("got %v, want a conflict and the successor left alone", err)
+	}
+}
+
+func (r realAPI) aSilentMachineIsFenced() {
+	silent, node := []string{lostAddress + ":22"}, r.deadNode(r.name)
+	r.same("result", r.do(RunHook{Command: []string{"echo", "off"}, Silences: silent}), note{"off"})
+	if r.passes(ReleaseNode{Node: r.name, Silent: silent}); !r.outOfService(node) {
+		r.Error("it is not out of service")
+	}
+}
+
+// TestAFenceHasToSilenceItsMachine, in ten seconds that take no time here.
+func TestAFenceHasToSilenceItsMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, ran := machineOf(t, cluster.Node{}), filepath.Join(t.TempDir(), "ran")
+		m.refuses(RunHook{Command: []string{"sh", "-c", "echo no controller; exit 3"}}, "exit status 3: no controller")
+		m.refuses(RunHook{Command: []string{"sh", "-c", "echo once >>" + ran}, Silences: []string{m.listens().Addr().String()}}, "not after 10s: the machine is not off")
+		holds(t, ran, "once\n")
+	})
+}
+
+func TestAMachineIsIdleWithoutKubeletAndPods(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
+	m := machineOf(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
+	m.refuses(ProveIdle{}, "ask container runtime") // containers outlive it
+	m.runtime(sandbox{name: "shop/db"})
+	m.refuses(ProveIdle{}, "1 pods run there")
+	m.runtime(sandbox{name: "kube-system/etcd", static: true})
+	m.passes(ProveIdle{})
+	m.shell("systemctl start kubelet")
+	m.refuses(ProveIdle{}, "its kubelet is active")
+}

@@ -1,0 +1,106 @@
+package action
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// putting is an action that puts one key in its place, over another one.
+func putting(t *testing.T) (a PutFiles, key string) {
+	t.Helper()
+	dir := t.TempDir()
+	key = filepath.Join(dir, "ca.key")
+	f := bundle.File{Path: key, Data: []byte("of the backup"), Mode: 0o600, UID: os.Getuid(), GID: os.Getgid()}
+	e := hostfiles.EntryOf(f)
+	e.Replace = true
+	a = PutFiles{Files: []hostfiles.Entry{e}, From: filepath.Join(dir, "brought"), Aside: filepath.Join(dir, "aside")}
+	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), install.Keep([]bundle.File{f}, a.From)); err != nil {
+		t.Fatal(err)
+	}
+	return a, key
+}
+
+func holds(t *testing.T, path, want string) {
+	t.Helper()
+	if b, err := os.ReadFile(path); err != nil || string(b) != want {
+		t.Errorf("%s holds %q, %v; want %q", path, b, err, want)
+	}
+}
+
+// TestFilesArePutAndTakenBack: twice, and with what a run that was killed leaves: no key
+// stays where it was brought to, and the first copy of what was there is never replaced.
+func TestFilesArePutAndTakenBack(t *testing.T) {
+	a, key := putting(t)
+	state := func(x Action, want State) {
+		t.Helper()
+		if got, _, err := Done(t.Context(), Env{}, x); got != want || err != nil {
+			t.Errorf("%s is done: %s, %v; want %s", x.Kind(), got, err, want)
+		}
+	}
+	do := func(x Action) {
+		t.Helper()
+		if _, err := Do(t.Context(), permit.Give(), Env{}, x, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	state(a, No)
+	if _, err := install.Put(a.Files, a.From, a.Aside, func(int) {}); err != nil { // and killed
+		t.Fatal(err)
+	}
+	state(a, No)
+	do(a)
+	state(a, Yes)
+	if left, err := exists(a.From); left || err != nil {
+		t.Errorf("the keys are left in %s: %v", a.From, err)
+	}
+	holds(t, key, "of the backup")
+	if err := os.WriteFile(key, []byte("changed since"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := install.Keep([]bundle.File{{Path: key, Data: []byte("of the backup")}}, a.From); err != nil {
+		t.Fatal(err)
+	}
+	do(a)
+	holds(t, filepath.Join(a.Aside, key), "theirs")
+	holds(t, filepath.Join(a.Aside, key)+".2", "changed since")
+	back := Undo(a)[0]
+	state(back, No)
+	for range 2 {
+		do(back)
+		state(back, Yes)
+		holds(t, key, "theirs")
+	}
+	holds(t, filepath.Join(a.Aside+".undone", key), "of the backup")
+}
+
+// TestNoFileIsMovedUnderARunningEtcd: neither by putting files nor by taking them back.
+func TestNoFileIsMovedUnderARunningEtcd(t *testing.T) {
+	s := newStory(t)
+	a, key := putting(t)
+	for _, x := range []Action{a, Undo(a)[0]} {
+		if _, err := Do(s.ctx, permit.Give(), s.env(s.cfg.Members[0].Host), x, nil); err == nil || !strings.Contains(err.Error(), "runs member") {
+			t.Errorf("%s: %v", x.Kind(), err)
+		}
+	}
+	holds(t, key, "theirs")
+}
+
+func TestFilesThatAreNotAsTheyShouldBeAreNoSuccess(t *testing.T) {
+	m := machine{T: t}
+	a, key := putting(t)
+	m.once(a)
+	nodetest.Write(t, a.Aside+".undone", "in the way")
+	m.refuses(Undo(a)[0], a.Aside+".undone")
+	holds(t, key, "of the backup")
+	nodetest.Write(t, key, "changed since")
+	m.is(a, No)
+}

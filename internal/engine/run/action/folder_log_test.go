@@ -1,0 +1,71 @@
+package action
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+)
+
+// TestALogMovesWholeWhereverItWasInterrupted, and what is not etcd's stays.
+func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
+	aside, place := SetAside{From: ".", To: "old", LogFiles: true}, PutInPlace{From: "new", To: ".", LogFiles: true}
+	for _, x := range []struct {
+		action Action
+		before string
+		state  State
+		after  string
+	}{
+		{aside, "0.tmp 1.tmp 1.wal 1.wal.broken new/0.wal notes.tmp", No, "new/0.wal notes.tmp old/0.tmp old/1.tmp old/1.wal old/1.wal.broken"},
+		{aside, "2.wal old.gathering/1.wal", No, "old/1.wal old/2.wal"},
+		{aside, "0.wal old/1.wal", Yes, "0.wal old/1.wal"},
+		{place, "new/1.wal new/2.wal notes.tmp", No, "1.wal 2.wal notes.tmp"},
+		{place, "1.wal new.placing/2.wal", No, "1.wal 2.wal"},
+		{place, "1.wal", Yes, "1.wal"},
+		{place, "0.wal new/1.wal", Unsure, "0.wal new/1.wal"},
+		{place, "old/1.wal", Unsure, "old/1.wal"},
+	} {
+		t.Chdir(t.TempDir())
+		for name := range strings.FieldsSeq(x.before) {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, _, err := Done(t.Context(), Env{}, x.action); got != x.state || err != nil {
+			t.Errorf("%s with %s: done is %s (%v), want %s", x.action.Kind(), x.before, got, err, x.state)
+		}
+		_, err := Do(t.Context(), permit.Give(), Env{}, x.action, nil)
+		state, _, _ := Done(t.Context(), Env{}, x.action)
+		if got := filesHere(t); got != x.after || (err != nil) != (x.state == Unsure) || (state == Yes) != (err == nil) {
+			t.Errorf("%s with %s: %s (%s, %v), want %s", x.action.Kind(), x.before, got, state, err, x.after)
+		}
+	}
+}
+
+// TestAStrangersFileInANewLogIsKept, and told of: its folder still says that it is unfinished.
+func TestAStrangersFileInANewLogIsKept(t *testing.T) {
+	t.Chdir(t.TempDir())
+	m, a := machine{T: t}, PutInPlace{From: "new", To: ".", LogFiles: true}
+	m.shell("mkdir new; touch new/1.wal new/notes")
+	m.refuses(a, "new.placing")
+	m.same("files", filesHere(t), "1.wal new.placing/notes")
+	m.is(a, No)
+}
+
+func filesHere(t *testing.T) string {
+	t.Helper()
+	var files []string
+	if err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			files = append(files, path)
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(files, " ")
+}

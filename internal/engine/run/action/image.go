@@ -1,0 +1,255 @@
+package action
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// KindSalvage names Salvage.
+const KindSalvage Kind = "salvage"
+
+// Salvage rebuilds the best provable state from a db and a log at rest and
+// writes it as a clean snapshot. The sources stay as they are.
+type Salvage struct {
+	// DB is empty where everything is made from the log.
+	DB string `json:"db"`
+	// WALDir is empty where there is no log.
+	WALDir string `json:"walDir"`
+	// Out is the snapshot file that is written.
+	Out string `json:"out"`
+	// Served reports that the member was answering from this db and log when the plan was made.
+	Served bool `json:"served,omitempty"`
+	// Scattered collects records page by page from a db whose tree is broken.
+	Scattered bool `json:"scattered,omitempty"`
+}
+
+// Kind implements Action.
+func (Salvage) Kind() Kind { return KindSalvage }
+
+// Risk implements Action.
+func (Salvage) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (Salvage) Traits() Traits { return Traits{Reads: true} }
+
+// Text implements Action.
+func (a Salvage) Text() i18n.Text {
+	switch {
+	case a.Scattered:
+		return i18n.New("action.scavenge", a.DB)
+	case a.DB == "" && a.WALDir != "":
+		return i18n.New("action.salvage-log", a.WALDir)
+	case a.WALDir == "":
+		return i18n.New("action.salvage-alone", a.DB)
+	}
+	return i18n.New("action.salvage", a.DB, a.WALDir)
+}
+
+// done: the image lies at Out, whole, and is the one that the report
+// beside it (Out.json, written by datadir.Salvage) describes. The sources may
+// have been set aside since.
+func (a Salvage) done(ctx context.Context, _ Env) (State, any, error) {
+	raw, err := os.ReadFile(a.Out + ".json")
+	if errors.Is(err, fs.ErrNotExist) {
+		return No, nil, nil
+	}
+	if err != nil {
+		return Unsure, nil, err
+	}
+	r, sum, err := readReport(raw, a.Scattered)
+	if err != nil {
+		return No, nil, nil //nolint:nilerr // a torn report belongs to a salvage that did not end
+	}
+	s, err := etcd.CheckTrailer(ctx, a.Out)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return No, nil, nil
+	case errors.Is(err, etcd.ErrNoTrailer):
+		return Unsure, note{a.Out + " exists but is no whole image"}, nil
+	case err != nil:
+		return Unsure, nil, err
+	case s.SHA256 != sum:
+		return Unsure, note{a.Out + " is not the image that its report describes"}, nil
+	}
+	return Yes, r, nil
+}
+
+// readReport reads what a salvage left beside its image, with the image's
+// digest.
+func readReport(raw []byte, scattered bool) (report any, sha256 string, err error) {
+	if scattered {
+		var r datadir.RecoveredPages
+		err := json.Unmarshal(raw, &r)
+		return r, r.SHA256, err
+	}
+	var r datadir.Report
+	err = json.Unmarshal(raw, &r)
+	return r, r.SHA256, err
+}
+
+func (a Salvage) do(ctx context.Context, _ Env, progress Progress) (any, error) {
+	state, result, err := a.done(ctx, Env{})
+	if err != nil || state == Yes {
+		return result, err
+	}
+	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
+		return nil, fmt.Errorf("salvage: %w", err)
+	}
+	source := datadir.Source{DB: a.DB, WALDir: a.WALDir, Served: a.Served}
+	if a.Scattered {
+		return datadir.RecoverPages(ctx, source, a.Out, progress.bytes)
+	}
+	return datadir.Salvage(ctx, source, a.Out, progress.bytes)
+}
+
+// Image is the result of CheckImage; Salvage gives the same fields and more.
+type Image struct {
+	Image           string          `json:"image"`
+	SHA256          string          `json:"sha256"`
+	Bytes           int64           `json:"bytes"`
+	Revision        int64           `json:"revision"`
+	CompactRevision int64           `json:"compactRevision"`
+	Keys            int64           `json:"keys"`
+	Content         cluster.Content `json:"content"`
+	// Landed tells that it was checked when it came to the machine, and not
+	// touched since.
+	Landed bool `json:"landed,omitempty"`
+}
+
+// KindCheckImage names CheckImage.
+const KindCheckImage Kind = "check-image"
+
+// CheckImage verifies a snapshot's trailer and structure and takes its content's
+// fingerprint; for a snapshot file it stands in the place of a salvage.
+type CheckImage struct {
+	Path string `json:"path"`
+	// SHA256 is the digest that the file had when the plan was made.
+	SHA256 string `json:"sha256,omitempty"`
+}
+
+// Kind implements Action.
+func (CheckImage) Kind() Kind { return KindCheckImage }
+
+// Risk implements Action.
+func (CheckImage) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (CheckImage) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a CheckImage) Text() i18n.Text { return i18n.New("action.check-image", a.Path) }
+
+// done: it only reads, and what it reads may change.
+func (CheckImage) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+// do only reads; there is nothing that could be half done.
+func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
+	s, content, landed, err := inspect(ctx, a.Path)
+	if err != nil {
+		return nil, fmt.Errorf("check image: %w", err)
+	}
+	switch {
+	case a.SHA256 != "" && s.SHA256 != a.SHA256:
+		return nil, fmt.Errorf("check image %s: it has changed since the plan was made (sha256 %s, planned %s): make a new plan", a.Path, s.SHA256, a.SHA256)
+	case s.Trailer != cluster.TrailerGood:
+		return nil, fmt.Errorf("check image %s: its sha256 trailer is %s: it is not the file that was saved", a.Path, s.Trailer)
+	case len(s.Damage) > 0:
+		d := s.Damage[0]
+		return nil, fmt.Errorf("check image %s: damaged at %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
+	case !s.DB.OK:
+		return nil, fmt.Errorf("check image %s: %s", a.Path, s.DB.Why)
+	}
+	if !content.OK {
+		return nil, fmt.Errorf("check image %s: %s", a.Path, content.Why)
+	}
+	db := s.DB.Value
+	return Image{Image: a.Path, SHA256: s.SHA256, Bytes: s.Size, Revision: db.Revision,
+		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Landed: landed}, nil
+}
+
+// inspect checks a snapshot, or believes what was found when it landed if it was
+// not touched since.
+func inspect(ctx context.Context, path string) (s cluster.SnapshotFacts, content cluster.Known[cluster.Content], landed bool, err error) {
+	if l, ok := datadir.LandedAt(path); ok {
+		return l.Snapshot, cluster.Is(l.Content), true, nil
+	}
+	s, content, err = datadir.InspectContent(ctx, path)
+	return s, content, false, err
+}
+
+// KindSaveSnapshot names SaveSnapshot.
+const KindSaveSnapshot Kind = "save-snapshot"
+
+// SaveSnapshot takes a snapshot from a live member; it works without quorum.
+type SaveSnapshot struct {
+	Member string `json:"member"`
+	// Out is the snapshot file that is written.
+	Out string `json:"out"`
+}
+
+// Kind implements Action.
+func (SaveSnapshot) Kind() Kind { return KindSaveSnapshot }
+
+// Risk implements Action.
+func (SaveSnapshot) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (SaveSnapshot) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a SaveSnapshot) Text() i18n.Text { return i18n.New("action.save-snapshot", a.Member) }
+
+// done: the file is there and whole.
+func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
+	s, err := etcd.CheckTrailer(ctx, a.Out)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return No, nil, nil
+	case errors.Is(err, etcd.ErrNoTrailer):
+		return Unsure, note{a.Out + " exists but is no whole snapshot: move it away"}, nil
+	case err != nil:
+		return Unsure, nil, err
+	}
+	return Yes, s, nil
+}
+
+// spare is what a snapshot has to leave free on its disk: room for some WAL
+// segments of a member that lies there too.
+const spare = 256 << 20
+
+// do asks this member and no other: it is its state that is saved.
+func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	state, result, err := a.done(ctx, env)
+	if err != nil || state == Yes {
+		return result, err
+	}
+	c, err := env.dial(ctx, a.Member)
+	if err != nil {
+		return nil, fmt.Errorf("save snapshot: %w", err)
+	}
+	defer c.Close()
+	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
+		return nil, fmt.Errorf("save snapshot: %w", err)
+	}
+	own, err := c.Status(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("save snapshot: %w", err)
+	}
+	// The folder may share its disk with a member that serves: filling it would
+	// stop that one too.
+	if err := durable.Room(filepath.Dir(a.Out), own.DBSize+spare); err != nil {
+		return nil, fmt.Errorf("save snapshot of %s: %w", a.Member, err)
+	}
+	return c.SaveSnapshot(ctx, a.Out, progress.bytes)
+}

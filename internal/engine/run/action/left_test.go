@@ -1,0 +1,65 @@
+package action
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// TestActionsMakeDoWithThoseThatAreLeft, and stay on their host while that is among them.
+func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
+	left := Left{Case: "case", Quorum: 2, First: "b", Lost: map[string]bool{"a": true},
+		Members:    []cluster.Member{{Name: "m2", Host: "b"}, {Name: "m3", Host: "c"}},
+		APIServers: []cluster.Node{{Host: "b", API: "B"}, {Host: "c", API: "C"}}}
+	for _, x := range []struct {
+		planned, want Action
+		from, to      string
+	}{
+		{AwaitQuorum{Member: "m1", Voters: 3}, AwaitQuorum{Member: "m2", Voters: 2}, "a", "b"},
+		{AwaitQuorum{Member: "m3", Voters: 3}, AwaitQuorum{Member: "m3", Voters: 2}, "c", "c"},
+		{Canary{Through: "m1", Members: []string{"m1", "m3"}}, Canary{Through: "m2", Members: []string{"m3"}}, "a", "b"},
+		{AwaitNodes{Nodes: []string{"a", "c"}, APIServers: 3}, AwaitNodes{Nodes: []string{"c"}, APIServers: 2, URLs: []string{"B", "C"}}, "a", "b"},
+		{AwaitBalancer{}, AwaitBalancer{APIServers: []string{"B", "C"}}, "c", "c"},
+		{Cordon{}, Cordon{}, "a", "b"},
+		{StartCanary{}, StartCanary{}, "a", "b"},
+		{EndCanary{}, EndCanary{}, "a", "b"},
+		{WalkCanary{}, WalkCanary{}, "a", "a"},
+		{AwaitAPI{}, AwaitAPI{Canary: "case"}, "b", "b"},
+	} {
+		if got, host := With(x.planned, x.from, left); !cmp.Equal(got, x.want) || host != x.to {
+			t.Errorf("%+v on %s became %+v on %s", x.planned, x.from, got, host)
+		}
+		if got, host := With(x.planned, x.from, Left{}); !cmp.Equal(got, x.planned) || host != x.from {
+			t.Errorf("with nobody missing, %+v on %s became %+v on %s", x.planned, x.from, got, host)
+		}
+	}
+}
+
+// TestAnActionIsReadBackAndSaysWhatItDoes, where that depends on its fields.
+func TestAnActionIsReadBackAndSaysWhatItDoes(t *testing.T) {
+	for key, a := range map[string]Action{
+		"action.await-api-write":   AwaitAPI{Canary: "case"},
+		"action.mend-start-undone": CorrectStartup{Original: "case"},
+		"action.salvage-alone":     Salvage{DB: "db"},
+		"action.set-aside-log":     SetAside{LogFiles: true},
+	} {
+		b, err := json.Marshal(a)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := Decode(a.Kind(), b); err != nil || !cmp.Equal(got, a) || got.Text().Key != key {
+			t.Errorf("%s: %+v, %v", key, got, err)
+		}
+	}
+}
+
+func TestMembersThatHaveNotStartedGetNames(t *testing.T) {
+	env := Env{Config: cluster.Config{Members: []cluster.Member{{Name: "configured", PeerURLs: []string{"http://c:1"}}}}}
+	list := []cluster.MemberEntry{{ID: 1, Name: "started", PeerURLs: []string{"http://a:1"}}, {ID: 2, PeerURLs: []string{"http://b:1"}}, {ID: 3, PeerURLs: []string{"http://c:1"}}}
+	if got, want := env.named(list, 2, "own"), "started=http://a:1,own=http://b:1,configured=http://c:1"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

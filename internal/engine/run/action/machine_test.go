@@ -1,0 +1,263 @@
+package action
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/systemd"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// machine is one host on which actions are carried out.
+type machine struct {
+	*testing.T
+	env Env
+}
+
+func machineOf(t *testing.T, n cluster.Node, members ...cluster.Member) machine {
+	return machine{t, Env{CaseDir: filepath.Join(t.TempDir(), "case"), Config: cluster.Config{Members: members, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{n}}}}}
+}
+
+func unwatched(int64, int64, string) {}
+
+func (m machine) must(err error) {
+	m.Helper()
+	if err != nil {
+		m.Fatal(err)
+	}
+}
+
+func (m machine) is(a Action, want State) any {
+	m.Helper()
+	got, result, err := a.done(m.Context(), m.env)
+	if got != want || err != nil {
+		m.Fatalf("%s %+v is done: %s (%v), want %s", a.Kind(), a, got, err, want)
+	}
+	return result
+}
+
+func (m machine) try(a Action, limit time.Duration) (any, error) {
+	ctx, cancel := context.WithTimeout(m.Context(), limit)
+	defer cancel()
+	return a.do(ctx, m.env, unwatched)
+}
+
+// do carries an action out; it has to give the journal a result.
+func (m machine) do(a Action) any {
+	m.Helper()
+	result, err := m.try(a, wait.StallLimit)
+	if err != nil || result == nil {
+		m.Fatalf("%s %+v: %v, %v", a.Kind(), a, result, err)
+	}
+	return result
+}
+
+// passes carries an action out that need have no result.
+func (m machine) passes(a Action) {
+	m.Helper()
+	if _, err := m.try(a, wait.StallLimit); err != nil {
+		m.Fatalf("%s %+v: %v", a.Kind(), a, err)
+	}
+}
+
+// counts carries an action out and wants its progress to be told as this.
+func (m machine) counts(a Action, want string) any {
+	m.Helper()
+	ctx := wait.Context(m)
+	var told []string
+	result, err := a.do(ctx, m.env, func(done, total int64, unit string) { told = append(told, fmt.Sprintf("%d/%d %s", done, total, unit)) })
+	m.must(err)
+	m.same("progress", strings.Join(told, ", "), want)
+	return result
+}
+
+func (m machine) same(what string, got, want any) {
+	m.Helper()
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+		m.Fatalf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+// shell runs a command that has to succeed.
+func (m machine) shell(command string) string {
+	m.Helper()
+	out, err := exec.CommandContext(m.Context(), "sh", "-ec", command).CombinedOutput()
+	if err != nil {
+		m.Fatalf("%s: %v: %s", command, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// soon waits for a condition.
+func (m machine) soon(what string, holds func() bool) {
+	m.Helper()
+	wait.For(m, what, holds)
+}
+
+// listens gives a port of the test's own that accepts connections.
+func (m machine) listens() net.Listener {
+	m.Helper()
+	l, err := net.Listen("tcp", m.closedPort())
+	m.must(err)
+	m.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
+// closedPort gives one that refuses them.
+func (m machine) closedPort() string { return fmt.Sprint("127.0.0.1:", ports.Free(m.T)) }
+
+// once carries an action out that is not done before, and done afterwards.
+func (m machine) once(a Action) any {
+	m.Helper()
+	m.is(a, No)
+	defer m.is(a, Yes)
+	return m.do(a)
+}
+
+func (m machine) refuses(a Action, words string) {
+	m.Helper()
+	if _, err := m.try(a, wait.StallLimit); err == nil || !strings.Contains(err.Error(), words) {
+		m.Fatalf("%s %+v: got %v, want an error with %q", a.Kind(), a, err, words)
+	}
+}
+
+// waits wants an action to keep trying until it is interrupted.
+func (m machine) waits(a Action) {
+	m.Helper()
+	ctx, cancel := context.WithTimeout(m.Context(), 700*time.Millisecond)
+	defer cancel()
+	end, _ := ctx.Deadline()
+	if result, err := a.do(ctx, m.env, unwatched); err == nil || time.Until(end) > 50*time.Millisecond {
+		m.Fatalf("%s %+v did not wait: %+v, %v", a.Kind(), a, result, err)
+	}
+}
+
+// waitsFor is waits with the reason that it has to give. An action that is interrupted
+// in the middle of a try has none, and gets more time.
+func (m machine) waitsFor(a Action, reason string) {
+	m.Helper()
+	for limit := 150 * time.Millisecond; ; limit += limit / 2 {
+		begin := time.Now()
+		result, err := m.try(a, limit)
+		switch {
+		case err == nil || time.Since(begin) < limit*9/10:
+			m.Fatalf("%s %+v did not wait for %q: %+v, %v", a.Kind(), a, reason, result, err)
+		case strings.Contains(err.Error(), reason):
+			return
+		case limit > wait.StallLimit/4:
+			m.Fatalf("%s %+v: got %v, want it to wait with %q", a.Kind(), a, err, reason)
+		}
+	}
+}
+
+func (m machine) becomesDone(a Action) {
+	m.Helper()
+	for range wait.Attempts() {
+		if state, _, err := a.done(m.Context(), m.env); state != No || err != nil {
+			break
+		}
+	}
+	m.is(a, Yes)
+}
+
+func TestAComponentIsEnabledRestartedAndDisabled(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	const role = cluster.RoleScheduler
+	systemd.Service(t, "scheduler", "ExecStart="+strings.Join(nodetest.Program(t, string(role)), " "))
+	m := machineOf(t, cluster.Node{Scheduler: cluster.Component{Systemd: "scheduler"}})
+	m.refuses(DisableComponent{Role: cluster.RoleAPIServer}, "names no kube-apiserver")
+	m.is(EnableComponent{Role: role}, No)
+	m.once(DisableComponent{Role: role})
+	first := m.do(EnableComponent{Role: role}).(Running)
+	if m.becomesDone(EnableComponent{Role: role}); time.Since(first.Since) < 4*time.Second {
+		t.Error("a process that has only just begun counts as running")
+	}
+	if next := m.do(RestartComponent{Role: role}).(Running); next.PID == first.PID || next.PID == 0 {
+		t.Errorf("process %d became %d", first.PID, next.PID)
+	}
+}
+
+func TestOnlyTheAPIServersManifestHasToExist(t *testing.T) {
+	gone := cluster.Component{StaticPod: filepath.Join(nodetest.Manifests(t, nil), "gone.yaml")}
+	m := machineOf(t, cluster.Node{APIServer: gone, Scheduler: gone})
+	m.do(EnableComponent{Role: cluster.RoleScheduler})
+	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "nowhere")
+}
+
+func TestAKubeletIsStoppedBeforeFilesArePut(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
+	nodetest.KubeletHealth(t, func() int { return http.StatusOK })
+	m := machineOf(t, cluster.Node{})
+	m.is(StartKubelet{}, No)
+	if p := m.do(RestartKubelet{}).(Running); p.PID == 0 {
+		t.Errorf("restarted %+v", p)
+	}
+	m.once(StopKubelet{})
+	m.do(StartKubelet{})
+	m.becomesDone(StartKubelet{})
+	files, _ := putting(t)
+	m.once(files)
+	m.is(StopKubelet{}, Yes)
+	m.once(Undo(files)[0])
+}
+
+func TestAMembersUnitIsCorrectedStartedAndHeldBack(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	e := oneEtcd(t)
+	systemd.Service(t, "etcd", "ExecStart="+strings.Join(e.Run.Process.Command, " ")+" --force-new-cluster")
+	e.Run = cluster.Supervisor{Systemd: "etcd"}
+	m := machineOf(t, cluster.Node{}, e)
+	correct, start, stop := CorrectStartup{Member: e.Name}, StartMember{Member: e.Name}, StopMember{Member: e.Name}
+	m.once(correct)
+	m.once(start)
+	for _, left := range []string{node.DisablePaths("etcd")[0], filepath.Join(node.RunUnits, "etcd.service.d", node.OnceConf)} {
+		nodetest.Write(t, left, "")
+		m.is(start, No)
+		m.must(os.Remove(left))
+	}
+	if m.once(stop).(Stopped).Idle {
+		t.Error("it ran, and a rollback would not start it")
+	}
+	if !m.once(StopMember{Member: e.Name, Enabled: true}).(Stopped).Idle {
+		t.Error("it did not run, and a rollback would start it")
+	}
+	m.is(stop, No)
+	back := CorrectStartup{Member: e.Name, Original: "case"}
+	m.is(back, No)
+	m.do(back)
+	m.is(correct, No)
+}
+
+func TestAStaticPodIsStoppedWhenItsManifestIsOut(t *testing.T) {
+	t.Parallel()
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	e := cluster.Member{Name: "m1", DataDir: t.TempDir(), Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}}
+	machineOf(t, cluster.Node{CRI: dir + ".sock"}, e).once(StopMember{Member: "m1"})
+	for unit, want := range map[string]bool{"active": true, "activating": true, "failed": false} {
+		if runs(cluster.ProcessFacts{Unit: unit}) != want {
+			t.Errorf("a unit that is %s runs: want %v", unit, want)
+		}
+	}
+}

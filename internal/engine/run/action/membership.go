@@ -1,0 +1,214 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
+)
+
+// KindRemoveMember names RemoveMember.
+const KindRemoveMember Kind = "remove-member"
+
+// RemoveMember takes a member out of a living cluster, by its ID.
+type RemoveMember struct {
+	// Through is the member that is asked for it.
+	Through string     `json:"through"`
+	ID      cluster.ID `json:"id"`
+	Name    string     `json:"name"`
+	// OnlyUnstarted makes the step fail if the member has started since the plan was made.
+	OnlyUnstarted bool `json:"onlyUnstarted,omitempty"`
+}
+
+// Kind implements Action.
+func (RemoveMember) Kind() Kind { return KindRemoveMember }
+
+// Risk implements Action.
+func (RemoveMember) Risk() Risk { return RiskHigh }
+
+// Traits implements Action.
+func (RemoveMember) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a RemoveMember) Text() i18n.Text { return i18n.New("action.remove-member", a.Name, a.ID) }
+
+// done: the quorum's list has no member of this ID.
+func (a RemoveMember) done(ctx context.Context, env Env) (State, any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	if hasID(list, a.ID) {
+		return No, nil, nil
+	}
+	return Yes, note{"no member " + a.ID.String()}, nil
+}
+
+func hasID(list []cluster.MemberEntry, id cluster.ID) bool {
+	return slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return e.ID == id })
+}
+
+func (a RemoveMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return nil, fmt.Errorf("remove member %s: %w", a.Name, err)
+	}
+	defer c.Close()
+	if a.OnlyUnstarted && slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return e.ID == a.ID && e.Name != "" }) {
+		return nil, fmt.Errorf("member %s has started since the plan was made, so it is not removed", a.Name)
+	}
+	if err := c.RemoveMember(ctx, a.ID); err != nil && !errors.Is(err, etcd.ErrNotFound) {
+		return nil, err
+	}
+	return note{"no member " + a.ID.String()}, nil
+}
+
+// KindAddLearner names AddLearner.
+const KindAddLearner Kind = "add-learner"
+
+// AddLearner announces a new member, without a vote, to a living cluster.
+type AddLearner struct {
+	// Through is the member that is asked for it.
+	Through  string   `json:"through"`
+	Name     string   `json:"name"`
+	PeerURLs []string `json:"peerURLs"`
+	// NotID is the removed member's ID, which does not count as present.
+	NotID cluster.ID `json:"notID"`
+}
+
+// Kind implements Action.
+func (AddLearner) Kind() Kind { return KindAddLearner }
+
+// Risk implements Action.
+func (AddLearner) Risk() Risk { return RiskHigh }
+
+// Traits implements Action.
+func (AddLearner) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a AddLearner) Text() i18n.Text { return i18n.New("action.add-learner", a.Name) }
+
+// done: a member with these peer URLs exists that is not the removed
+// one, whether it has started or been promoted since or not.
+func (a AddLearner) done(ctx context.Context, env Env) (State, any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	if e, ok := etcd.ByPeerURLs(list, a.PeerURLs); ok && e.ID != a.NotID {
+		return Yes, e, nil
+	}
+	return No, nil, nil
+}
+
+func (a AddLearner) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return nil, fmt.Errorf("add learner %s: %w", a.Name, err)
+	}
+	defer c.Close()
+	if e, ok := etcd.ByPeerURLs(list, a.PeerURLs); ok {
+		if e.ID == a.NotID {
+			return nil, fmt.Errorf("add learner %s: the old member %s with the peer URLs %s is still there: remove it first",
+				a.Name, e.ID, strings.Join(a.PeerURLs, ","))
+		}
+		return e, nil
+	}
+	e, err := c.AddLearner(ctx, a.PeerURLs)
+	if err != nil {
+		return nil, err
+	}
+	return e, nil
+}
+
+// KindPromoteLearner names PromoteLearner.
+const KindPromoteLearner Kind = "promote-learner"
+
+// PromoteLearner gives the learner with these peer URLs its vote as soon as it
+// has caught up.
+type PromoteLearner struct {
+	// Through is the member that is asked for it.
+	Through  string   `json:"through"`
+	Name     string   `json:"name"`
+	PeerURLs []string `json:"peerURLs"`
+}
+
+// Kind implements Action.
+func (PromoteLearner) Kind() Kind { return KindPromoteLearner }
+
+// Risk implements Action.
+func (PromoteLearner) Risk() Risk { return RiskHigh }
+
+// Traits implements Action.
+func (PromoteLearner) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a PromoteLearner) Text() i18n.Text { return i18n.New("action.promote-learner", a.Name) }
+
+// done: the member with these peer URLs has a vote.
+func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	e, ok := etcd.ByPeerURLs(list, a.PeerURLs)
+	switch {
+	case !ok:
+		return Unsure, note{fmt.Sprintf("the cluster has no member with the peer URLs %s", strings.Join(a.PeerURLs, ","))}, nil
+	case e.Learner:
+		return No, nil, nil
+	}
+	return Yes, e, nil
+}
+
+// do waits for as long as the learner moves on, and counts raft entries.
+func (a PromoteLearner) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	c, list, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return nil, fmt.Errorf("promote learner %s: %w", a.Name, err)
+	}
+	defer c.Close()
+	e, ok := etcd.ByPeerURLs(list, a.PeerURLs)
+	if !ok {
+		return nil, fmt.Errorf("promote learner %s: the cluster has no member with the peer URLs %s", a.Name, strings.Join(a.PeerURLs, ","))
+	}
+	if !e.Learner {
+		return e, nil
+	}
+	err = c.Promote(ctx, e.ID, func(ctx context.Context) uint64 {
+		return env.caught(ctx, c, a.Name, progress)
+	})
+	if err != nil {
+		return nil, err
+	}
+	e.Learner = false
+	return e, nil
+}
+
+// caught asks the learner itself how far it is.
+func (env Env) caught(ctx context.Context, through *etcd.Client, name string, progress Progress) uint64 {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	c, err := env.dial(ctx, name)
+	if err != nil {
+		return 0
+	}
+	defer c.Close()
+	s, err := c.Status(ctx)
+	if err != nil {
+		return 0
+	}
+	if lead, err := through.Status(ctx); err == nil {
+		progress(int64(s.AppliedIndex), int64(max(lead.Index, s.AppliedIndex)), "entries")
+	}
+	return s.AppliedIndex
+}

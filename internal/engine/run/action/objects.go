@@ -1,0 +1,103 @@
+package action
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// KindMakeObjects names MakeObjects.
+const KindMakeObjects Kind = "make-objects"
+
+// MakeObjects makes Kubernetes objects again that were deleted, through the API server of
+// the step's host. Their contents were brought there before. What stands in the place of
+// one is kept first.
+type MakeObjects struct{ recreate.Work }
+
+// Kind implements Action.
+func (MakeObjects) Kind() Kind { return KindMakeObjects }
+
+// Risk implements Action.
+func (MakeObjects) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (MakeObjects) Traits() Traits { return Traits{Changes: true, Lasts: true, Partly: true} }
+
+// Text implements Action.
+func (a MakeObjects) Text() i18n.Text {
+	return i18n.New("action.make-objects", len(a.Objects), a.Aside)
+}
+
+func (a MakeObjects) undo() []Action { return []Action{TakeObjectsBack(a)} }
+
+// done: all were made, and are there.
+func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
+	if left, err := exists(a.From); err != nil || left {
+		return No, nil, err
+	}
+	c, err := env.api()
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	all, err := apiwrite.There(ctx, c, a.Work)
+	if err != nil || !all {
+		return No, nil, err
+	}
+	return Yes, apiwrite.Made{Made: len(a.Objects)}, nil
+}
+
+func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	c, err := env.api()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return apiwrite.Make(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+}
+
+// KindTakeObjectsBack names TakeObjectsBack.
+const KindTakeObjectsBack Kind = "take-objects-back"
+
+// TakeObjectsBack takes objects back that were made again: what was made goes, and what
+// stood there returns. An object that somebody has changed since stays as it is.
+type TakeObjectsBack struct{ recreate.Work }
+
+// Kind implements Action.
+func (TakeObjectsBack) Kind() Kind { return KindTakeObjectsBack }
+
+// Risk implements Action.
+func (TakeObjectsBack) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (TakeObjectsBack) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a TakeObjectsBack) Text() i18n.Text {
+	return i18n.New("action.take-objects-back", len(a.Objects))
+}
+
+// done: nothing is there as it was made.
+func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) {
+	c, err := env.api()
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	some, err := apiwrite.Standing(ctx, c, a.Work)
+	if err != nil || some {
+		return No, nil, err
+	}
+	return Yes, note{"nothing is there as it was made"}, nil
+}
+
+func (a TakeObjectsBack) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	c, err := env.api()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return apiwrite.TakeBack(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+}

@@ -1,0 +1,148 @@
+package action
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/repair/haproxy"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+)
+
+// KindSetPool names SetPool.
+const KindSetPool Kind = "set-pool"
+
+// SetPool changes the server lines of the load balancer's backend on the step's host, and reloads it.
+type SetPool struct {
+	From []string `json:"from"`
+	To   []string `json:"to"`
+}
+
+// Kind implements Action.
+func (SetPool) Kind() Kind { return KindSetPool }
+
+// Risk implements Action.
+func (SetPool) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SetPool) Traits() Traits { return Traits{Partly: true} }
+
+// Text implements Action.
+func (a SetPool) Text() i18n.Text {
+	return i18n.New("action.set-pool", haproxy.Addresses(a.From), haproxy.Addresses(a.To))
+}
+
+func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.From}} }
+
+// Pool is what SetPool finds when it is asked.
+type Pool struct {
+	Servers []string `json:"servers"`
+	// Refused is what HAProxy has against its file as it is.
+	Refused    string `json:"refused,omitempty"`
+	file, text string
+}
+
+func (env Env) pool() (p Pool, err error) {
+	p.file = cmp.Or(env.Config.Balancer.File, "/etc/haproxy/haproxy.cfg")
+	b, err := os.ReadFile(p.file)
+	if err != nil {
+		return p, err
+	}
+	p.text = string(b)
+	if p.Servers, err = haproxy.Pool(p.text, env.Config.Balancer.Backend); err != nil {
+		return p, fmt.Errorf("%s: %w", p.file, err)
+	}
+	return p, nil
+}
+
+// done: the file does not tell whether it was reloaded.
+func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
+	p, err := env.pool()
+	if err != nil {
+		return No, p, err
+	}
+	if err := operate.CheckHAProxy(ctx, p.file); err != nil {
+		p.Refused = err.Error()
+	}
+	return No, p, nil
+}
+
+func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	p, err := env.pool()
+	if err != nil || !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To) {
+		return nil, cmp.Or(err, fmt.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
+	}
+	return p.become(ctx, env, a.To)
+}
+
+// become writes other server lines, and reloads HAProxy.
+func (p Pool) become(ctx context.Context, env Env, servers []string) (any, error) {
+	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, servers)
+	if err != nil {
+		return nil, err
+	}
+	if err := operate.ConfigureHAProxy(ctx, p.file, next); err != nil {
+		return nil, err
+	}
+	reload := env.Config.Balancer.Reload
+	if len(reload) == 0 {
+		reload = []string{"systemctl", "reload", "haproxy"}
+	}
+	said, err := operate.RunHook(ctx, reload)
+	if err != nil { // the file says what runs
+		err = errors.Join(err, operate.ConfigureHAProxy(context.WithoutCancel(ctx), p.file, p.text))
+	}
+	return note{said}, err
+}
+
+// KindSwitchServer names SwitchServer.
+const KindSwitchServer Kind = "switch-server"
+
+// SwitchServer enables or disables the server with an address in the load balancer's backend on
+// the step's host. It adds none, since the pool may be a standby's by now, and disables none that
+// answers there.
+type SwitchServer struct {
+	Address string `json:"address"`
+	On      bool   `json:"on"`
+}
+
+// Kind implements Action.
+func (SwitchServer) Kind() Kind { return KindSwitchServer }
+
+// Risk implements Action.
+func (SwitchServer) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SwitchServer) Traits() Traits { return Traits{Partly: true} }
+
+// Text implements Action.
+func (a SwitchServer) Text() i18n.Text {
+	if a.On {
+		return i18n.New("action.switch-server-on", a.Address)
+	}
+	return i18n.New("action.switch-server", a.Address)
+}
+
+func (a SwitchServer) undo() []Action { return []Action{SwitchServer{a.Address, !a.On}} }
+
+// done: the file does not tell whether it was reloaded.
+func (SwitchServer) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	p, err := env.pool()
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(haproxy.Addresses(p.Servers), a.Address) {
+		return nil, fmt.Errorf("%s has no server %s", p.file, a.Address)
+	}
+	if !a.On && nodehealth.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
+		return nil, fmt.Errorf("%s answers the load balancer, and stays in its pool", a.Address)
+	}
+	return p.become(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
+}

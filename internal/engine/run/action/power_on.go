@@ -1,0 +1,183 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+)
+
+// BootLimit is how long a machine may take to start.
+const BootLimit = 10 * time.Minute
+
+// KindSwitchOn names SwitchOn.
+const KindSwitchOn Kind = "switch-on"
+
+// SwitchOn runs a command of the operator's until another machine's sshd answers: one that is
+// still shutting down ignores it. Without an address it is run once.
+type SwitchOn struct {
+	Command []string `json:"command"`
+	Address string   `json:"address,omitempty"`
+}
+
+// Kind implements Action.
+func (SwitchOn) Kind() Kind { return KindSwitchOn }
+
+// Risk implements Action.
+func (SwitchOn) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SwitchOn) Traits() Traits { return Traits{Spare: Dispensable} }
+
+// Text implements Action.
+func (a SwitchOn) Text() i18n.Text { return i18n.New("action.switch-on", strings.Join(a.Command, " ")) }
+
+func (a SwitchOn) done(ctx context.Context, _ Env) (State, any, error) {
+	return stateOf(a.answers(ctx)), nil, nil
+}
+
+func (a SwitchOn) answers(ctx context.Context) bool {
+	return nodehealth.Listen(ctx, map[string]string{"sshd": a.Address})["sshd"]
+}
+
+func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
+	said, err := operate.RunHook(ctx, a.Command)
+	for tries := 0; err != nil && tries < 12 && sleep(ctx, 10*time.Second) == nil; tries++ { // its controller may be starting too
+		if a.answers(ctx) {
+			return note{"it is on"}, nil
+		}
+		said, err = operate.RunHook(ctx, a.Command)
+	}
+	if err != nil || a.Address == "" {
+		return note{said}, err
+	}
+	last := time.Now()
+	return note{said}, until(ctx, BootLimit, func(ctx context.Context) error {
+		if a.answers(ctx) {
+			return nil
+		}
+		if time.Since(last) > 15*time.Second {
+			_, err = operate.RunHook(ctx, a.Command) // some fail for a machine that is on
+			last = time.Now()
+		}
+		return errors.Join(fmt.Errorf("%s does not answer", a.Address), err)
+	})
+}
+
+// KindAwaitBoot names AwaitBoot.
+const KindAwaitBoot Kind = "await-boot"
+
+// AwaitBoot waits until the step's machine answers, in another life than this if one is given.
+// Its result is the machine's Life.
+type AwaitBoot struct {
+	Life
+}
+
+// Kind implements Action.
+func (AwaitBoot) Kind() Kind { return KindAwaitBoot }
+
+// Risk implements Action.
+func (AwaitBoot) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (AwaitBoot) Traits() Traits { return Traits{Boots: true, Spare: Dispensable} }
+
+// Text implements Action.
+func (AwaitBoot) Text() i18n.Text { return i18n.New("action.await-boot") }
+
+func (a AwaitBoot) done(ctx context.Context, env Env) (State, any, error) {
+	if operate.ShuttingDown(ctx) {
+		return No, nil, nil
+	}
+	return a.Life.done(ctx, env)
+}
+
+func (AwaitBoot) do(context.Context, Env, Progress) (any, error) {
+	return nil, errors.New("the machine has not started anew")
+}
+
+// KindWake names Wake.
+const KindWake Kind = "wake"
+
+// Wake starts what Halt stops on the step's host, and keeps the machine on.
+type Wake struct{}
+
+// Kind implements Action.
+func (Wake) Kind() Kind { return KindWake }
+
+// Risk implements Action.
+func (Wake) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (Wake) Traits() Traits {
+	return Traits{Completes: KindAwaitBoot, Spare: Dispensable}
+}
+
+// Text implements Action.
+func (Wake) Text() i18n.Text { return i18n.New("action.wake") }
+
+func (Wake) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (Wake) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	err := operate.StayOn(ctx)
+	for _, role := range append([]cluster.Role{RoleEtcd, RoleKubelet}, cluster.Roles()...) {
+		for _, c := range env.runs(role) {
+			if c.Run.Systemd != "" {
+				err = errors.Join(err, operate.WakeUnit(ctx, c.Run.Systemd))
+			}
+		}
+	}
+	return nil, err
+}
+
+// KindAwaitPods names AwaitPods.
+const KindAwaitPods Kind = "await-pods"
+
+// AwaitPods waits until some pods of a node are ready with containers that were started since a
+// time: the API shows them as ready from before for a while.
+type AwaitPods struct {
+	Node  string    `json:"node"`
+	UIDs  []string  `json:"uids,omitempty"`
+	Since time.Time `json:"since"`
+}
+
+// Kind implements Action.
+func (AwaitPods) Kind() Kind { return KindAwaitPods }
+
+// Risk implements Action.
+func (AwaitPods) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (AwaitPods) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a AwaitPods) Text() i18n.Text { return i18n.New("action.await-pods", a.Node) }
+
+func (AwaitPods) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	old := func(container any) bool {
+		started, _ := time.Parse(time.RFC3339, edit.Text(container, "state", "running", "startedAt"))
+		return started.Before(a.Since)
+	}
+	return nil, env.askAPI(ctx, BootLimit, func(ctx context.Context, c *kube.Client) error {
+		pods, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("status.phase!=Succeeded,spec.nodeName="+a.Node))
+		for _, p := range pods {
+			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&
+				(edit.Text(p, "status", "conditions", "type=Ready", "status") != "True" || slices.ContainsFunc(edit.List(p, "status", "containerStatuses"), old)) {
+				return fmt.Errorf("pod %s/%s is not ready", edit.Text(p, "metadata", "namespace"), edit.Text(p, "metadata", "name"))
+			}
+		}
+		return err
+	})
+}

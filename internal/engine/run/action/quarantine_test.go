@@ -1,0 +1,52 @@
+package action
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+)
+
+func (r realAPI) aQuarantineIsProven() {
+	waves := []quarantine.Wave{quarantine.Evictions}
+	held, lifted, hold := AwaitQuarantine{Waves: waves}, AwaitQuarantine{Waves: waves, Lifted: true}, EditObjects{quarantine.HoldEvictions("case", time.Now())}
+	r.waitsFor(held, "is not enforced: is the admission plugin")
+	r.passes(lifted)
+	r.do(hold)
+	r.passes(held)
+	r.waitsFor(lifted, "is still enforced")
+	r.waitsFor(AwaitQuarantine{Waves: []quarantine.Wave{quarantine.Evictions, quarantine.Jobs}}, quarantine.Jobs.Name()+" is not enforced")
+	r.do(Undo(hold)[0])
+	r.passes(lifted)
+
+	// What others refuse proves no quarantine, and does not keep one from being lifted.
+	r.forbid(configMap("kube-system", quarantine.Evictions.Name()), "{}")
+	r.waitsFor(held, "not here")
+	r.passes(lifted)
+	r.own().API = "https://" + r.closedPort()
+	r.waitsFor(lifted, "connection refused")
+}
+
+func TestPodsAreRecordedForRootAlone(t *testing.T) {
+	m := machineOf(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
+	a := RecordPods{UIDs: []string{"lost"}, Out: filepath.Join(m.env.CaseDir, "pods.json")}
+	m.refuses(a, "ask container runtime")
+	m.is(a, No)
+	m.runtime(sandbox{name: "shop/db", uid: "lost"}, sandbox{name: "shop/web"})
+	m.passes(a)
+	m.is(a, Yes)
+	record, err := os.ReadFile(a.Out)
+	if err != nil || !strings.Contains(string(record), "shop/db") || strings.Contains(string(record), "shop/web") {
+		t.Errorf("recorded %s, %v; want one pod", record, err)
+	}
+	if info, err := os.Stat(a.Out); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("others may read it: %v, %v", info, err)
+	}
+	m.runtime() // the kubelet has ended them since
+	m.passes(a)
+	holds(t, a.Out, string(record))
+}

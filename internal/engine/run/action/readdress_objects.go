@@ -1,0 +1,101 @@
+package action
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// KindReaddressObjects names ReaddressObjects.
+const KindReaddressObjects Kind = "readdress-objects"
+
+// ReaddressObjects writes the new addresses into the ConfigMaps kubeadm-config, kube-proxy and
+// cluster-info, and deletes the kube-proxy pods that use an old one.
+type ReaddressObjects struct {
+	Moves cluster.Moves `json:"moves"`
+}
+
+// Kind implements Action.
+func (ReaddressObjects) Kind() Kind { return KindReaddressObjects }
+
+// Risk implements Action.
+func (ReaddressObjects) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (ReaddressObjects) Traits() Traits {
+	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Partly: true}
+}
+
+// Text implements Action.
+func (a ReaddressObjects) Text() i18n.Text { return i18n.New("action.readdress-objects", a.Moves) }
+
+func (a ReaddressObjects) with(host string, l Left) (Action, string) {
+	_, host = l.urls(host)
+	return a, host
+}
+
+// done: nothing shows which configuration a kube-proxy pod has read.
+func (ReaddressObjects) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a ReaddressObjects) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	return nil, env.askAPI(ctx, apiLimit, func(ctx context.Context, c *kube.Client) error {
+		if _, err := a.update(ctx, c, "kube-system", "kubeadm-config"); err != nil {
+			return err
+		}
+		if _, err := a.update(ctx, c, "kube-public", "cluster-info"); err != nil { // the controller manager signs it again
+			return err
+		}
+		endpointMoved, err := a.update(ctx, c, "kube-system", "kube-proxy")
+		if err != nil {
+			return err
+		}
+		return a.restartProxies(ctx, c, endpointMoved)
+	})
+}
+
+// update changes a ConfigMap, if it exists, and reports whether it has a new address.
+func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace, name string) (moved bool, err error) {
+	ref := edit.Ref{Resource: "configmaps", Namespace: namespace, Name: name}
+	o, _, err := c.Object(ctx, ref.Path())
+	data, _ := edit.Get(o, "data").(edit.Object)
+	changed := false
+	for key := range data {
+		old := edit.Text(data, key)
+		text := a.Moves.Replace(old)
+		data[key], changed, moved = text, changed || text != old, moved || a.Moves.Reverse().Mentioned(text)
+	}
+	if changed {
+		_, _, err = c.Replace(ctx, ref.Path(), o, kube.Written{Manager: "salvor"})
+	}
+	if err != nil {
+		return false, fmt.Errorf("change the addresses in %s: %w", ref, err)
+	}
+	return moved, nil
+}
+
+// restartProxies deletes all kube-proxy pods, or those on moved nodes. kube-proxy reads its
+// kubeconfig and its node's address only when it starts.
+func (a ReaddressObjects) restartProxies(ctx context.Context, c *kube.Client, all bool) error {
+	ref := edit.Ref{Resource: "pods", Namespace: "kube-system"}
+	pods, err := c.List(ctx, ref.Collection())
+	if err != nil {
+		return err
+	}
+	for _, p := range pods {
+		ip := edit.Text(p, "status", "hostIP")
+		onMovedNode := a.Moves.Mentioned(ip) || a.Moves.Reverse().Mentioned(ip)
+		isProxy := edit.Text(p, "metadata", "labels", "k8s-app") == "kube-proxy" && edit.Get(p, "metadata", "deletionTimestamp") == nil
+		if !isProxy || !all && !onMovedNode {
+			continue
+		}
+		ref.Name = edit.Text(p, "metadata", "name")
+		if err := c.Delete(ctx, ref.Path(), edit.Text(p, "metadata", "uid"), edit.Text(p, "metadata", "resourceVersion")); err != nil {
+			return fmt.Errorf("delete %s: %w", ref, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+package action
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
+	"github.com/salvor-project/salvor/internal/host/cri"
+)
+
+// KindReplaceFiles names ReplaceFiles.
+const KindReplaceFiles Kind = "replace-files"
+
+// ReplaceFiles writes files that were brought to the machine, under programs that run. The
+// old ones are copied aside first.
+type ReplaceFiles struct {
+	PutFiles
+	// Passing tells that a later step writes some of the files again.
+	Passing bool `json:"passing,omitempty"`
+}
+
+// Kind implements Action.
+func (ReplaceFiles) Kind() Kind { return KindReplaceFiles }
+
+// Traits implements Action.
+func (a ReplaceFiles) Traits() Traits { return Traits{Lasts: !a.Passing, Partly: true} }
+
+// Text implements Action.
+func (a ReplaceFiles) Text() i18n.Text {
+	var names []string
+	for _, f := range a.Files {
+		names = append(names, filepath.Base(f.Path))
+	}
+	return i18n.New("action.replace-files", strings.Join(names, ", "), a.Aside)
+}
+
+func (a ReplaceFiles) undo() []Action {
+	return []Action{TakeFilesBack{Files: a.Files, Aside: a.Aside, Live: true}}
+}
+
+func (a ReplaceFiles) do(context.Context, Env, Progress) (any, error) {
+	out, err := install.Put(a.Files, a.From, a.Aside, func(int) {})
+	if err != nil {
+		return nil, err
+	}
+	return PutFilesResult{out}, os.RemoveAll(a.From)
+}
+
+// KindRestartPods names RestartPods.
+const KindRestartPods Kind = "restart-pods"
+
+// RestartPods ends the containers of some pods on the step's host, for the kubelet to start
+// them again: they know the API by a CA that is gone.
+type RestartPods struct {
+	// Pods are NAMESPACE/NAME.
+	Pods []string `json:"pods"`
+}
+
+// Kind implements Action.
+func (RestartPods) Kind() Kind { return KindRestartPods }
+
+// Risk implements Action.
+func (RestartPods) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (RestartPods) Traits() Traits {
+	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Minor: true}
+}
+
+// Text implements Action.
+func (a RestartPods) Text() i18n.Text {
+	return i18n.New("action.restart-pods", strings.Join(a.Pods, ", "))
+}
+
+func (RestartPods) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a RestartPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	n, err := env.node()
+	if err != nil {
+		return nil, err
+	}
+	c, err := env.nodeAPI(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	if _, err := c.Pods(ctx, n.NodeName()); err != nil {
+		return nil, fmt.Errorf("the pods run on, since this node cannot ask the API and would not start them again: %w", err)
+	}
+	_, err = env.restartPods(ctx, func(p cri.Running) bool { return slices.Contains(a.Pods, p.Namespace+"/"+p.Name) })
+	return nil, err
+}

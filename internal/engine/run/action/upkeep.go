@@ -1,0 +1,281 @@
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
+)
+
+// KindCompact names Compact.
+const KindCompact Kind = "compact"
+
+// Compact discards the history below a revision.
+type Compact struct {
+	// Through is the member that is asked for it.
+	Through  string `json:"through"`
+	Revision int64  `json:"revision"`
+}
+
+// Kind implements Action.
+func (Compact) Kind() Kind { return KindCompact }
+
+// Risk implements Action.
+func (Compact) Risk() Risk { return RiskHigh }
+
+// Traits implements Action.
+func (Compact) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a Compact) Text() i18n.Text { return i18n.New("action.compact", a.Revision) }
+
+// done: what lies below the revision cannot be read any more.
+func (a Compact) done(ctx context.Context, env Env) (State, any, error) {
+	if a.Revision <= 1 {
+		return Yes, note{"there is nothing below revision 1"}, nil
+	}
+	c, _, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	err = c.Readable(ctx, a.Revision-1)
+	switch {
+	case errors.Is(err, etcd.ErrCompacted):
+		return Yes, compacted{a.Revision}, nil
+	case err != nil:
+		return Unsure, nil, err
+	}
+	return No, nil, nil
+}
+
+type compacted struct {
+	Revision int64 `json:"revision"`
+}
+
+func (a Compact) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, _, err := env.reach(ctx, a.Through)
+	if err != nil {
+		return nil, fmt.Errorf("compact: %w", err)
+	}
+	defer c.Close()
+	if err := c.Compact(ctx, a.Revision); err != nil && !errors.Is(err, etcd.ErrCompacted) {
+		return nil, err
+	}
+	return compacted{a.Revision}, nil
+}
+
+// Defragmented is the result of Defragment.
+type Defragmented struct {
+	BytesBefore int64 `json:"bytesBefore"`
+	BytesAfter  int64 `json:"bytesAfter"`
+}
+
+// KindDefragment names Defragment.
+const KindDefragment Kind = "defragment"
+
+// Defragment rewrites a member's db without its free pages. The member does
+// not answer meanwhile; a leader hands its office over first.
+type Defragment struct {
+	Member string `json:"member"`
+}
+
+// Kind implements Action.
+func (Defragment) Kind() Kind { return KindDefragment }
+
+// Risk implements Action.
+func (Defragment) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (Defragment) Traits() Traits { return Traits{Changes: true} }
+
+// Text implements Action.
+func (a Defragment) Text() i18n.Text { return i18n.New("action.defragment", a.Member) }
+
+// done: there is hardly a free page left to give back. A db near its
+// quota is never done: a compaction may not have freed its pages yet, and
+// defragmenting once more harms nothing.
+func (a Defragment) done(ctx context.Context, env Env) (State, any, error) {
+	c, err := env.dial(ctx, a.Member)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	s, err := c.Status(ctx)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	if worthDefragmenting(s) {
+		return No, nil, nil
+	}
+	return Yes, Defragmented{BytesAfter: s.DBSize}, nil
+}
+
+func worthDefragmenting(s cluster.LiveMember) bool {
+	full := s.DBQuota > 0 && s.DBSize*10 > s.DBQuota*8
+	dense := s.DBInUse*100 >= s.DBSize*85
+	return full || !dense && s.DBSize-s.DBInUse >= 1<<20
+}
+
+// do rewrites the db of one member. A leader hands its office over
+// first, so that the cluster is without one for no longer than that takes.
+func (a Defragment) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, err := env.dial(ctx, a.Member)
+	if err != nil {
+		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+	}
+	defer c.Close()
+	before, err := settled(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+	}
+	if before.Leader == before.MemberID {
+		if err := env.handOver(ctx, c, before); err != nil {
+			return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+		}
+	}
+	if err := c.Defragment(ctx); err != nil {
+		return nil, fmt.Errorf("%s: %w", a.Member, err)
+	}
+	after, err := c.Status(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+	}
+	return Defragmented{BytesBefore: before.DBSize, BytesAfter: after.DBSize}, nil
+}
+
+// settled waits until the member has freed what a compaction gave up, which
+// each does in its own time: until the pages in use grow no fewer, at most a
+// minute.
+func settled(ctx context.Context, c *etcd.Client) (cluster.LiveMember, error) {
+	last, err := c.Status(ctx)
+	if err != nil {
+		return last, err
+	}
+	for end, quiet := time.Now().Add(time.Minute), 0; quiet < 2 && time.Now().Before(end); {
+		if err := sleep(ctx, 300*time.Millisecond); err != nil {
+			return last, err
+		}
+		now, err := c.Status(ctx)
+		if err != nil {
+			return last, err
+		}
+		quiet++
+		if now.DBInUse < last.DBInUse {
+			quiet = 0
+		}
+		last = now
+	}
+	return last, nil
+}
+
+// handOver moves the leadership to the voter that is up and furthest. Without
+// one, as in a cluster of one, the leader stays.
+func (env Env) handOver(ctx context.Context, c *etcd.Client, leader cluster.LiveMember) error {
+	var best cluster.LiveMember
+	for _, m := range env.Config.Members {
+		s, err := env.statusOf(ctx, m)
+		if err == nil && s.ClusterID == leader.ClusterID && s.MemberID != leader.MemberID && !s.Learner &&
+			s.Leader == leader.MemberID && s.AppliedIndex >= best.AppliedIndex {
+			best = s
+		}
+	}
+	if best.MemberID == 0 {
+		return nil
+	}
+	return c.MoveLeader(ctx, best.MemberID)
+}
+
+func (env Env) statusOf(ctx context.Context, m cluster.Member) (cluster.LiveMember, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	c, err := etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
+	if err != nil {
+		return cluster.LiveMember{}, err
+	}
+	defer c.Close()
+	return c.Status(ctx)
+}
+
+// Disarmed is the result of DisarmAlarm: the alarms that were cleared.
+type Disarmed struct {
+	Alarms []cluster.Alarm `json:"alarms"`
+}
+
+// alarms lists the alarms of one type that the cluster has raised. A member
+// that has just answered for the quorum has applied every earlier alarm.
+func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, []cluster.Alarm, error) {
+	c, _, err := env.reach(ctx, through)
+	if err != nil {
+		return nil, nil, err
+	}
+	s, err := c.Status(ctx)
+	if err == nil && !s.Alarms.OK {
+		err = errors.New(s.Alarms.Why)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, c.Close())
+	}
+	var of []cluster.Alarm
+	for _, al := range s.Alarms.Value {
+		if al.Type == kind {
+			of = append(of, al)
+		}
+	}
+	return c, of, nil
+}
+
+// KindDisarmAlarm names DisarmAlarm.
+const KindDisarmAlarm Kind = "disarm-alarm"
+
+// DisarmAlarm clears an alarm of all members after its cause is gone.
+type DisarmAlarm struct {
+	// Through is the member that is asked for it.
+	Through string `json:"through"`
+	Type    string `json:"type"`
+}
+
+// Kind implements Action.
+func (DisarmAlarm) Kind() Kind { return KindDisarmAlarm }
+
+// Risk implements Action.
+func (DisarmAlarm) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (DisarmAlarm) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a DisarmAlarm) Text() i18n.Text { return i18n.New("action.disarm-alarm", a.Type) }
+
+// done: no member has this alarm.
+func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {
+	c, of, err := env.alarms(ctx, a.Through, a.Type)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	defer c.Close()
+	if len(of) > 0 {
+		return No, nil, nil
+	}
+	return Yes, Disarmed{Alarms: []cluster.Alarm{}}, nil
+}
+
+func (a DisarmAlarm) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	c, of, err := env.alarms(ctx, a.Through, a.Type)
+	if err != nil {
+		return nil, fmt.Errorf("disarm alarm %s: %w", a.Type, err)
+	}
+	defer c.Close()
+	done := Disarmed{Alarms: []cluster.Alarm{}}
+	for _, al := range of {
+		if err := c.Disarm(ctx, al); err != nil {
+			return nil, err
+		}
+		done.Alarms = append(done.Alarms, al)
+	}
+	return done, nil
+}

@@ -1,0 +1,103 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+// booting has the plan wait for b to start, after a's folder was moved.
+func (x *two) booting(life action.Life) {
+	x.p.Steps = []plan.Step{x.p.Steps[0], {ID: "await-boot@b", Host: "b", Action: action.AwaitBoot{Life: life}, Needs: []plan.StepID{"set-aside@a"}}, x.p.Steps[1]}
+	x.p.Steps[2].Needs = []plan.StepID{"await-boot@b"}
+}
+
+// TestAMachineThatIsToStartMayBeOff at first. It is locked as soon as it is there.
+func TestAMachineThatIsToStartMayBeOff(t *testing.T) {
+	x := twoHosts(t)
+	x.booting(action.Life{})
+	x.dead["a"] = true
+	if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, errNoRoute) {
+		t.Errorf("nobody waits for a to start: %v", err)
+	}
+
+	x = twoHosts(t)
+	x.booting(action.Life{})
+	x.dead["b"] = true
+	r := x.runner()
+	r.Watch = func(u Update) {
+		if u.Step.ID == "await-boot@b" && u.Event == casefile.EventStarted {
+			x.dead["b"] = false
+		}
+	}
+	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
+		t.Fatalf("%v, moved %q", err, x.moved())
+	}
+	if b, err := x.runner().Fleet.Host("b"); err != nil || !errors.Is(b.Lock(t.Context(), transport.NewOwner("case-2")), transport.ErrLocked) {
+		t.Errorf("b was worked on without its lock (%v)", err)
+	}
+}
+
+func TestAMachineThatNeverWentDownIsWaitedFor(t *testing.T) {
+	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		t.Fatal(err)
+	}
+	x := twoHosts(t)
+	x.booting(action.Life{Boot: strings.TrimSpace(string(id))})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	r := x.runner()
+	r.Watch = func(u Update) {
+		if u.Step.ID == "await-boot@b" {
+			time.AfterFunc(time.Second, cancel)
+		}
+	}
+	if err := r.Run(ctx, x.p); !errors.Is(err, context.Canceled) || x.moved() != "a" {
+		t.Errorf("%v, moved %q", err, x.moved())
+	}
+}
+
+// TestOnlyPowerDoesWithoutALockThatCannotBeWritten, and not even that without one that is held.
+func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
+	for task, want := range map[plan.Task]string{plan.TaskPowerOn: "ab", plan.TaskReboot: ""} {
+		x := twoHosts(t)
+		x.p.Task = task
+		if err := os.MkdirAll(x.at("b", "state/lock"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := x.runner().Run(t.Context(), x.p); x.moved() != want {
+			t.Errorf("%s: %v, moved %q", task, err, x.moved())
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		x := twoHosts(t)
+		x.p.Task = plan.TaskPowerOn
+		if err := x.runner().Fleet.Lock(t.Context(), transport.NewOwner("case-2")); err != nil {
+			t.Fatal(err)
+		}
+		begin := time.Now()
+		if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || time.Since(begin) >= orphanLimit {
+			t.Errorf("another case's lock is refused at once: %v after %s", err, time.Since(begin))
+		}
+	})
+}
+
+func TestAStoppedTaskNamesItsOwnWayBack(t *testing.T) {
+	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor power on", "": "salvor rollback"} {
+		r := &Runner{plan: plan.Plan{Task: task}}
+		var s *Stopped
+		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint(), want) {
+			t.Errorf("%q: %+v", task, s)
+		}
+	}
+}

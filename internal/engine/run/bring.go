@@ -1,0 +1,63 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+const methodBring = "bring"
+
+// batch is how many bytes of files travel in one request.
+const batch = 4 << 20
+
+type bringParams struct {
+	Host  cluster.Host  `json:"host"`
+	Case  string        `json:"case"`
+	Files []bundle.File `json:"files"`
+}
+
+// Bring keeps the contents of files in a host's own state folder, for the plan of a case to
+// put them in their place.
+func Bring(ctx context.Context, h *rpc.Host, caseName string, files []bundle.File) error {
+	c, err := h.Client(ctx)
+	if err != nil {
+		return err
+	}
+	for len(files) > 0 {
+		n := together(files)
+		if err := c.Call(ctx, methodBring, bringParams{h.Host, caseName, files[:n]}, nil, nil); err != nil {
+			return err
+		}
+		files = files[n:]
+	}
+	return nil
+}
+
+// together counts the files that travel in the next request: one at least.
+func together(files []bundle.File) int {
+	n, bytes := 0, 0
+	for n < len(files) && (n == 0 || bytes+len(files[n].Data) <= batch) {
+		bytes += len(files[n].Data)
+		n++
+	}
+	return n
+}
+
+func bring(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
+	p, err := transport.Params[bringParams](raw)
+	if err == nil {
+		err = transport.ValidName(p.Case)
+	}
+	if err != nil {
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("case %q: %w", p.Case, err)}
+	}
+	return nil, install.Keep(p.Files, plan.BroughtTo(p.Host, p.Case))
+}

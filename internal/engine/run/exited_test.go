@@ -1,0 +1,64 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+)
+
+// Resuming a plan that only starts members cannot help if one of them keeps exiting.
+func TestAdviceWhenAStartedMemberExits(t *testing.T) {
+	for name, tc := range map[string]struct {
+		exits       bool
+		change      func(*two)
+		wantRecover bool
+	}{
+		"it exits":         {true, func(*two) {}, true},
+		"it keeps running": {false, func(*two) {}, false},
+		"in a rollback":    {true, func(x *two) { x.p.Undoes = "plan-0" }, false},
+		"the plan has data to move": {true, func(x *two) {
+			x.p.Steps = append(x.p.Steps, plan.Step{ID: "set-aside@b", Host: "b", Needs: []plan.StepID{"fails"},
+				Action: action.SetAside{From: x.at("b", "data"), To: x.at("b", "aside")}})
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x := twoHosts(t)
+			x.serves()
+			x.p.Config = x.cfg
+			x.p.Steps = []plan.Step{
+				{ID: "start", Host: "a", Action: action.StartMember{Member: "m1", InitialCluster: cluster.InitialCluster(x.cfg.Members)}},
+				{ID: "fails", Host: "a", Action: action.StartMember{Member: "not configured"}, Needs: []plan.StepID{"start"}},
+			}
+			tc.change(x)
+			stop := func() {
+				env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
+				if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Give(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+					t.Error(err)
+				}
+			}
+			defer stop()
+			r := x.runner()
+			x.agreed(r)
+			r.Watch = func(u Update) {
+				if tc.exits && u.Event == casefile.EventDone && u.Step.ID == "start" {
+					stop()
+				}
+			}
+			var stopped *Stopped
+			if err := r.Run(t.Context(), x.p); !errors.As(err, &stopped) {
+				t.Fatalf("Run returned %v, want it to stop at a step", err)
+			}
+			if hint := stopped.Hint(); strings.Contains(hint, "salvor recover") != tc.wantRecover {
+				t.Errorf("advice: %s; want salvor recover: %t", hint, tc.wantRecover)
+			}
+		})
+	}
+}

@@ -1,0 +1,308 @@
+package apiwrite
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/test/apiserver"
+)
+
+type fields = map[string]any
+
+// cluster is a real API server, and the work that is to be done through it.
+type cluster struct {
+	*testing.T
+	*kube.Client
+	recreate.Work
+}
+
+func (c *cluster) add(change recreate.Change, r recreate.Ref, body fields) {
+	c.Helper()
+	body["apiVersion"], body["kind"] = r.APIVersion(), r.Kind
+	m, _ := body["metadata"].(fields)
+	if m == nil {
+		m = fields{}
+	}
+	m["name"] = r.Name
+	if r.Namespace != "" {
+		m["namespace"] = r.Namespace
+	}
+	body["metadata"] = m
+	b, err := recreate.Encode(body)
+	c.must(err)
+	c.must(os.MkdirAll(c.From, 0o700))
+	c.must(os.WriteFile(filepath.Join(c.From, recreate.Digest(b)), recreate.Pack([][]byte{b})[0], 0o600))
+	c.Objects = append(c.Objects, recreate.Item{Ref: r, Change: change, SHA256: recreate.Digest(b)})
+}
+
+func (c *cluster) must(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c *cluster) there(r recreate.Ref) (fields, bool) {
+	c.Helper()
+	o, there, err := c.Object(c.Context(), r.Path())
+	c.must(err)
+	if there && recreate.Ending(o) { // nobody ends a namespace here
+		there = false
+	}
+	return o, there
+}
+
+func ref(group, version, resource, kind, namespace, name string) recreate.Ref {
+	return recreate.Ref{Group: group, Version: version, Resource: resource, Kind: kind, Namespace: namespace, Name: name}
+}
+
+func conf(name string) recreate.Ref { return ref("", "v1", "configmaps", "ConfigMap", "shop", name) }
+
+func shop() recreate.Ref { return ref("", "v1", "namespaces", "Namespace", "", "shop") }
+
+func definition() (recreate.Ref, fields) {
+	return ref("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", "", "widgets.example.com"),
+		fields{"spec": fields{"group": "example.com", "scope": "Namespaced", "names": fields{"plural": "widgets", "singular": "widget", "kind": "Widget", "listKind": "WidgetList"},
+			"versions": []any{fields{"name": "v1", "served": true, "storage": true, "schema": fields{"openAPIV3Schema": fields{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}}}}
+}
+
+// TestIntegrationMakeAndTakeBack makes a definition, a namespace, an owner and what it owns, and changes
+// what is there; it is interrupted and goes on; and takes back what nobody has changed.
+func TestIntegrationMakeAndTakeBack(t *testing.T) {
+	t.Parallel()
+	s := apiserver.Start(t)
+	dir := t.TempDir()
+	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	ctx := t.Context()
+	inDefault := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
+	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, kube.Written{Manager: "people"})
+	c.must(err)
+
+	crd, body := definition()
+	widget := ref("example.com", "v1", "widgets", "Widget", "shop", "main")
+	owned := fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "example.com/v1", "kind": "Widget", "name": "main", "uid": "old", "controller": true}}}, "data": fields{"p": "1"}}
+	c.add(recreate.Created, crd, body)
+	c.add(recreate.Created, shop(), fields{})
+	c.add(recreate.Created, widget, fields{"spec": fields{"size": 3}})
+	c.add(recreate.Created, conf("owned"), owned)
+	c.add(recreate.Created, conf("alone"), fields{"data": fields{"x": "y"}})
+	c.add(recreate.Merged, inDefault, fields{"data": fields{"a": "old"}})
+
+	// It is interrupted after the fourth object.
+	cut, stop := context.WithCancel(ctx)
+	if _, err := Make(cut, c.Client, c.Work, func(n int) {
+		if n == 4 {
+			stop()
+		}
+	}); !errors.Is(err, context.Canceled) {
+		t.Fatalf("interrupted: %v", err)
+	}
+	if all, err := There(ctx, c.Client, c.Work); err != nil || all {
+		t.Errorf("half of it counts as all: %v, %v", all, err)
+	}
+	c.must(os.Truncate(notesFile(c.Aside), 0)) // as after a power cut
+	made, err := Make(ctx, c.Client, c.Work, func(int) {})
+	c.must(err)
+	if made.Made != 6 || len(made.There) > 0 {
+		t.Errorf("made: %+v", made)
+	}
+	if _, err := os.Stat(c.From); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the contents are still there: %v", err)
+	}
+	if all, err := There(ctx, c.Client, c.Work); err != nil || !all {
+		t.Errorf("not all are there: %v, %v", all, err)
+	}
+	w, _ := c.there(widget)
+	uid, _ := recreate.Identity(w)
+	o, _ := c.there(conf("owned"))
+	refs, _ := o["metadata"].(fields)["ownerReferences"].([]any)
+	if len(refs) != 1 || refs[0].(fields)["uid"] != uid {
+		t.Errorf("the owner is %v, want %s", refs, uid)
+	}
+	if now, _ := c.there(inDefault); cmp.Diff(fields{"a": "old", "b": "stays"}, now["data"]) != "" {
+		t.Errorf("merged: %v", now["data"])
+	}
+
+	// Without its notes nothing is touched.
+	lost := c.Work
+	lost.Aside = filepath.Join(dir, "cleaned-up")
+	if taken, err := TakeBack(ctx, c.Client, lost, func(int) {}); err != nil || taken.Removed+taken.Restored > 0 || len(taken.Left) != 1 {
+		t.Errorf("taken back without notes: %+v, %v", taken, err)
+	}
+
+	// Somebody changes one of them, and makes something else in the namespace.
+	alone, _ := c.there(conf("alone"))
+	alone["data"] = fields{"x": "changed"}
+	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, kube.Written{Manager: "people"})
+	c.must(err)
+	taken, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
+	c.must(err)
+	if taken.Removed != 3 || taken.Restored != 1 || len(taken.Left) != 2 {
+		t.Errorf("taken back: %+v", taken)
+	}
+	for r, want := range map[recreate.Ref]bool{crd: false, shop(): true, widget: false, conf("owned"): false, conf("alone"): true} {
+		if _, there := c.there(r); there != want {
+			t.Errorf("%s is there: %v", r, there)
+		}
+	}
+	now, _ := c.there(inDefault)
+	if d := cmp.Diff(recreate.Bare(inDefault, before), recreate.Bare(inDefault, now)); d != "" {
+		t.Errorf("put back: %s", d)
+	}
+	if some, err := Standing(ctx, c.Client, c.Work); err != nil || some {
+		t.Errorf("something is left to take back: %v, %v", some, err)
+	}
+	again, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
+	if err != nil || again.Removed+again.Restored > 0 {
+		t.Errorf("taken back once more: %+v, %v", again, err)
+	}
+}
+
+// TestIntegrationRefused: what the API server refuses is named, and all else is made.
+func TestIntegrationRefused(t *testing.T) {
+	t.Parallel()
+	s := apiserver.Start(t)
+	dir := t.TempDir()
+	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c.add(recreate.Created, conf("no-namespace"), fields{})
+	good := ref("", "v1", "services", "Service", "default", "good")
+	service := func() fields {
+		return fields{"spec": fields{"type": "NodePort", "clusterIP": "10.96.5.5", "ports": []any{fields{"port": 80, "nodePort": 30555}}}}
+	}
+	thief := service()
+	thief["metadata"] = fields{"name": "thief"}
+	_, _, err := c.Create(t.Context(), good.Collection(), thief, kube.Written{Manager: "people"})
+	c.must(err)
+	c.add(recreate.Created, good, service()) // its address and port were taken since the plan was made
+	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	if err == nil || !strings.Contains(err.Error(), "1 of 2 objects could not be made") || !strings.Contains(err.Error(), `"shop" not found`) {
+		t.Errorf("refused: %v", err)
+	}
+	if _, there := c.there(good); !there {
+		t.Error("the other one was not made")
+	}
+	if _, err := os.Stat(c.From); err != nil {
+		t.Errorf("its content is gone, and it cannot be tried again: %v", err)
+	}
+	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, kube.Written{Manager: "people"})
+	c.must(err)
+	if made, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
+		t.Errorf("once its cause is mended: %+v, %v", made, err)
+	}
+}
+
+// TestIntegrationAdopted: an object that was changed after an interruption, before anything was noted
+// of it, is not taken back.
+func TestIntegrationAdopted(t *testing.T) {
+	t.Parallel()
+	s := apiserver.Start(t)
+	dir := t.TempDir()
+	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	for _, name := range []string{"changed", "untouched"} {
+		c.add(recreate.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{"data": fields{"a": "b"}})
+	}
+	_, err := Make(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	changed := c.Objects[0].Ref
+	o, _ := c.there(changed)
+	o["data"] = fields{"a": "changed"}
+	time.Sleep(1100 * time.Millisecond) // the API server's record has whole seconds
+	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.Written{Manager: "people"})
+	c.must(err)
+	c.must(os.Truncate(notesFile(c.Aside), 0))
+	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
+	if err != nil || taken.Removed != 1 || len(taken.Left) != 1 || !strings.Contains(taken.Left[0], "default/changed") {
+		t.Errorf("taken back: %+v, %v", taken, err)
+	}
+}
+
+// TestIntegrationWrittenDataStays: a claim that is taken back leaves its volume, which may hold more
+// than it did.
+func TestIntegrationWrittenDataStays(t *testing.T) {
+	t.Parallel()
+	s := apiserver.Start(t)
+	dir := t.TempDir()
+	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	volume := ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
+	room := fields{"storage": "1Gi"}
+	_, _, err := c.Create(t.Context(), volume.Collection(), fields{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": fields{"name": "disk"},
+		"spec": fields{"capacity": room, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.Written{Manager: "people"})
+	c.must(err)
+	claim := ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data")
+	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": room}}})
+	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
+	if err != nil || taken.Removed != 1 {
+		t.Errorf("taken back: %+v, %v", taken, err)
+	}
+	if v, there := c.there(volume); !there || v["spec"].(fields)["persistentVolumeReclaimPolicy"] != "Retain" {
+		t.Errorf("the volume goes with its claim: %v", v["spec"])
+	}
+}
+
+// TestIntegrationUnchangedIsNotDone: an object that was there before proves nothing.
+func TestIntegrationUnchangedIsNotDone(t *testing.T) {
+	t.Parallel()
+	s := apiserver.Start(t)
+	dir := t.TempDir()
+	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	there := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
+	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, kube.Written{Manager: "people"})
+	c.must(err)
+	c.add(recreate.Merged, there, fields{"data": fields{"a": "old"}})
+	c.must(os.Rename(c.From, c.From+".lost"))
+	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil {
+		t.Error("made without contents")
+	}
+	if all, err := There(t.Context(), c.Client, c.Work); err != nil || all {
+		t.Errorf("nothing was changed, and it counts as done: %v, %v", all, err)
+	}
+	c.must(os.Rename(c.From+".lost", c.From))
+	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	if all, err := There(t.Context(), c.Client, c.Work); err != nil || !all {
+		t.Errorf("it does not count as done: %v, %v", all, err)
+	}
+}
+
+// TestIntegrationWhatIsRefusedHoldsOthersBack: a stateful set would make an empty claim in the place of
+// its own, and an object would lose its owner for good.
+func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	set, labels := ref("apps", "v1", "statefulsets", "StatefulSet", "shop", "db"), fields{"a": "b"}
+	claim := recreate.Object{Ref: ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "shop", "data-db-0"), Body: fields{}} // not valid
+	body := fields{"spec": fields{"selector": fields{"matchLabels": labels},
+		"template": fields{"metadata": fields{"labels": labels}, "spec": fields{"containers": []any{fields{"name": "c", "image": "i"}}}},
+		"volumeClaimTemplates": []any{fields{"metadata": fields{"name": "data"},
+			"spec": fields{"accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": fields{"storage": "1Gi"}}}}}}}
+	c.add(recreate.Created, shop(), fields{})
+	c.add(recreate.Created, claim.Ref, claim.Body)
+	c.add(recreate.Created, set, body)
+	c.add(recreate.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
+	c.add(recreate.Created, conf("alone"), fields{})
+	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "waits for PersistentVolumeClaim data-db-0") {
+		t.Errorf("it is not said what the set waits for: %v", err)
+	}
+	for r, want := range map[recreate.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
+		if _, there := c.there(r); there != want {
+			t.Errorf("%s is there: %v, want %v", r, there, want)
+		}
+	}
+	// Now that the namespace is there, a dry run knows it beforehand.
+	a, err := recreate.Ask(c.Client).Try(t.Context(), recreate.Question{Objects: []recreate.Object{claim, {Ref: set, Body: body}}, Manager: c.Manager})
+	if err != nil || len(a.Tried) != 2 || a.Tried[1].Why != recreate.WhyClaim {
+		t.Errorf("the dry run does not leave the set alone: %+v, %v", a.Tried, err)
+	}
+}

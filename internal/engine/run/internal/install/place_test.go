@@ -1,0 +1,183 @@
+package install
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+// TestPutBack meets every way in which a file can stand, and repeats itself.
+func TestPutBack(t *testing.T) {
+	dir, aside := t.TempDir(), filepath.Join(t.TempDir(), "replaced", "one")
+	at := func(name string) string { return filepath.Join(dir, name) }
+	uid, gid := os.Getuid(), os.Getgid()
+	file := func(name, data string, mode os.FileMode) bundle.File {
+		return bundle.File{Path: at(name), Data: []byte(data), Mode: mode, UID: uid, GID: gid, Modified: time.Unix(1_700_000_000, 0)}
+	}
+	files := []bundle.File{
+		file("kubernetes/pki/ca.key", "the key", 0o600), file("same", "as it was", 0o644), file("hosts", "ours", 0o644), file("mode", "as it was", 0o600),
+		file("unit", "ours", 0o644), file("folder", "a file", 0o644), {Path: at("link"), Link: "same", UID: uid, GID: gid}, {Path: at("bent"), Link: "same", UID: uid, GID: gid},
+	}
+	for name, data := range map[string]string{"same": "as it was", "hosts": "theirs", "mode": "as it was", "unit": "theirs"} {
+		if err := os.WriteFile(at(name), []byte(data), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Mkdir(at("folder"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("hosts", at("bent")); err != nil {
+		t.Fatal(err)
+	}
+	standings := func(all []hostfiles.State) string {
+		var out []string
+		for _, s := range all {
+			out = append(out, filepath.Base(s.Path)+" "+string(s.Standing))
+		}
+		return strings.Join(out, ", ")
+	}
+	compare := func(want string) {
+		t.Helper()
+		var all []hostfiles.Entry
+		for _, f := range files {
+			all = append(all, hostfiles.EntryOf(f))
+		}
+		if got, err := hostfiles.Compare(all); err != nil || standings(got) != want {
+			t.Errorf("got %s, %v\nwant %s", standings(got), err, want)
+		}
+	}
+	compare("ca.key missing, same same, hosts differs, mode differs, unit differs, folder differs, link missing, bent differs")
+	from := filepath.Join(dir, "..", "brought")
+	put := func(aside string, replace ...string) ([]hostfiles.State, error) {
+		t.Helper()
+		if err := Keep(files, from); err != nil {
+			t.Fatal(err)
+		}
+		var all []hostfiles.Entry
+		for _, f := range files {
+			e := hostfiles.EntryOf(f)
+			e.Replace = hostfiles.Covered(f.Path, replace)
+			all = append(all, e)
+		}
+		return Put(all, from, aside, func(int) {})
+	}
+	replace := []string{at("unit"), at("bent"), at("mode") + "/", at("ho")}
+	got, err := put(aside, replace...)
+	if want := "ca.key written, same same, hosts differs, mode replaced, unit replaced, folder differs, link written, bent replaced"; err != nil || standings(got) != want {
+		t.Errorf("got %s, %v\nwant %s", standings(got), err, want)
+	}
+	compare("ca.key same, same same, hosts differs, mode same, unit same, folder differs, link same, bent same")
+	if read(t, at("hosts")) != "theirs" || read(t, at("unit")) != "ours" || read(t, filepath.Join(aside, at("unit"))) != "theirs" {
+		t.Error("what was there is lost, or was not replaced")
+	}
+	if to, err := os.Readlink(filepath.Join(aside, at("bent"))); err != nil || to != "hosts" {
+		t.Errorf("the link that was there: %q, %v", to, err)
+	}
+	info, err := os.Stat(at("kubernetes/pki/ca.key"))
+	if err != nil || info.Mode().Perm() != 0o600 || !info.ModTime().Equal(time.Unix(1_700_000_000, 0)) {
+		t.Errorf("the key: %v, %v", info, err)
+	}
+	left := filepath.Join(dir, ".salvor-"+fmt.Sprintf("%x", sha256.Sum256([]byte(at("unit"))))[:16]) // of a run that was killed
+	if err := errors.Join(os.Remove(at("unit")), os.WriteFile(left, []byte("half"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := put(aside); err != nil || read(t, at("unit")) != "ours" {
+		t.Errorf("after a kill: %v", err)
+	}
+	if again, err := put(aside+"2", replace...); err != nil || strings.Contains(standings(again), "written") || strings.Contains(standings(again), "replaced") {
+		t.Errorf("again: %s, %v", standings(again), err)
+	}
+	if _, err := put(aside+"3", dir); err == nil || !strings.Contains(err.Error(), "move it away by hand") {
+		t.Errorf("a folder in the place of a file: %v", err)
+	}
+	all, err := filepath.Glob(at(".salvor-*"))
+	if err != nil || len(all) > 0 {
+		t.Errorf("left: %v, %v", all, err)
+	}
+	for _, path := range []string{"etc/x", "/etc/../x", "/", "/a//b", "/a\x00"} {
+		if _, err := Put([]hostfiles.Entry{{Path: path}}, from, aside, func(int) {}); err == nil {
+			t.Errorf("%q was put back", path)
+		}
+	}
+}
+
+// TestTakeBack: what was replaced returns, what was missing is missing again, what
+// somebody has changed since stays, and all that was put is kept.
+func TestTakeBack(t *testing.T) {
+	dir, from := t.TempDir(), t.TempDir()
+	aside, undone := filepath.Join(t.TempDir(), "aside"), filepath.Join(t.TempDir(), "undone")
+	at := func(name string) string { return filepath.Join(dir, name) }
+	var files []bundle.File
+	var all []hostfiles.Entry
+	for _, name := range []string{"new", "old", "changed"} {
+		files = append(files, bundle.File{Path: at(name), Data: []byte("of the backup: " + name), Mode: 0o600, UID: os.Getuid(), GID: os.Getgid()})
+		e := hostfiles.EntryOf(files[len(files)-1])
+		e.Replace = true
+		all = append(all, e)
+	}
+	if err := errors.Join(os.WriteFile(at("old"), []byte("theirs"), 0o640), Keep(files, from)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Put(all, from, aside, func(int) {}); err != nil || hostfiles.TakenBack(all) {
+		t.Fatalf("%v, taken back: %v", err, hostfiles.TakenBack(all))
+	}
+	if err := os.WriteFile(at("changed"), []byte("by somebody"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if _, err := TakeBack(all, aside, undone); err != nil || !hostfiles.TakenBack(all) {
+			t.Fatalf("%v, taken back: %v", err, hostfiles.TakenBack(all))
+		}
+		if _, err := os.Stat(at("new")); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("what was missing before: %v", err)
+		}
+		if info, err := os.Stat(at("old")); err != nil || info.Mode().Perm() != 0o640 || read(t, at("old")) != "theirs" || read(t, at("changed")) != "by somebody" {
+			t.Errorf("%v, %v: %q, %q", info, err, read(t, at("old")), read(t, at("changed")))
+		}
+		if read(t, filepath.Join(undone, at("new"))) != "of the backup: new" || read(t, filepath.Join(undone, at("old"))) != "of the backup: old" {
+			t.Error("what was put is lost")
+		}
+	}
+}
+
+// TestWhatWasThereAlreadyStays: who puts a file that is as it should be has put nothing, and
+// takes nothing back, although another run has.
+func TestWhatWasThereAlreadyStays(t *testing.T) {
+	dir, from, asides := t.TempDir(), t.TempDir(), t.TempDir()
+	key := filepath.Join(dir, "ca.key")
+	f := bundle.File{Path: key, Data: []byte("of the backup"), Mode: 0o600, UID: os.Getuid(), GID: os.Getgid()}
+	e := hostfiles.EntryOf(f)
+	e.Replace = true
+	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), Keep([]bundle.File{f}, from)); err != nil {
+		t.Fatal(err)
+	}
+	runs := []string{filepath.Join(asides, "first"), filepath.Join(asides, "second")}
+	for _, aside := range runs {
+		if _, err := Put([]hostfiles.Entry{e}, from, aside, func(int) {}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, want := range []string{"of the backup", "theirs"} {
+		aside := runs[1-i]
+		if _, err := TakeBack([]hostfiles.Entry{e}, aside, aside+".undone"); err != nil || read(t, key) != want {
+			t.Errorf("after %s was taken back it is %q, want %q (%v)", filepath.Base(aside), read(t, key), want, err)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	runtime "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/salvor-project/salvor/internal/host/cri"
+)
+
+// StopPod ends everything that runs of a pod: its containers by SIGTERM and, after grace,
+// by SIGKILL, then its sandboxes. What has ended already is a success. The kubelet starts
+// them again unless the pod's manifest is gone.
+func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration) error {
+	containers, err := c.Containers(ctx, p)
+	if err != nil {
+		return err
+	}
+	act := runtime.NewRuntimeServiceClient(c.Connection())
+	limit, cancel := context.WithTimeout(ctx, grace+10*time.Second)
+	defer cancel()
+	for _, k := range containers {
+		if !k.Running {
+			continue
+		}
+		seconds := int64(max(1, grace/time.Second))
+		if _, err := act.StopContainer(limit, &runtime.StopContainerRequest{ContainerId: k.ID, Timeout: seconds}); err != nil {
+			return fmt.Errorf("stop container %s of %s: %w", k.Name, p.Name, err)
+		}
+	}
+	sandboxes, err := c.Sandboxes(ctx, p)
+	if err != nil {
+		return err
+	}
+	for _, s := range sandboxes {
+		if !s.Ready {
+			continue
+		}
+		if _, err := act.StopPodSandbox(limit, &runtime.StopPodSandboxRequest{PodSandboxId: s.ID}); err != nil {
+			return fmt.Errorf("stop sandbox of %s: %w", p.Name, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,232 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+)
+
+func names(t *testing.T, dir string) string {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out []string
+	for _, e := range entries {
+		n, _, _ := strings.Cut(e.Name(), ".older-")
+		out = append(out, n)
+	}
+	return strings.Join(out, " ")
+}
+
+// TestEverythingThatDefinesThePodIsTakenOut: a kubelet reads every file of the
+// folder, a backup in place too.
+func TestEverythingThatDefinesThePodIsTakenOut(t *testing.T) {
+	other := strings.Replace(nodetest.Etcd, "name: etcd\n  namespace", "name: other\n  namespace", 1)
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "etcd.yaml.bak": nodetest.Etcd, "other.yaml": other, ".etcd.swp": nodetest.Etcd, "broken.yaml": "{"})
+	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
+	s, pod, err := c.Manifest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // again is harmless
+		if err := takeOut(s, pod); err != nil {
+			t.Fatal(err)
+		}
+		if got := names(t, dir); got != ".etcd.swp broken.yaml other.yaml" {
+			t.Errorf("the kubelet's folder holds %q", got)
+		}
+		if got := names(t, dir+".salvor"); got != "etcd.yaml etcd.yaml.bak" {
+			t.Errorf("the folder beside it holds %q", got)
+		}
+	}
+	if is, err := c.Disabled(); !is || err != nil {
+		t.Errorf("disabled: %v, %v", is, err)
+	}
+	if err := enableManifest(s, pod, Override{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := names(t, dir); got != ".etcd.swp broken.yaml etcd.yaml other.yaml" {
+		t.Errorf("afterwards the kubelet's folder holds %q", got)
+	}
+	b, err := os.ReadFile(filepath.Join(dir, "etcd.yaml"))
+	if err != nil || string(b) != nodetest.Etcd {
+		t.Errorf("the manifest is not what it was: %v\n%s", err, b)
+	}
+}
+
+// TestNoDisabledManifestIsReplaced: somebody writes a new one while an older one is
+// out.
+func TestNoDisabledManifestIsReplaced(t *testing.T) {
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
+	s, pod, err := c.Manifest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := takeOut(s, pod); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(s.Enabled(), []byte(nodetest.Etcd+"# newer\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := takeOut(s, pod); err != nil {
+		t.Fatal(err)
+	}
+	if got := names(t, s.Kept); got != "etcd.yaml etcd.yaml" {
+		t.Errorf("kept are %q, want both", got)
+	}
+	b, err := os.ReadFile(s.Disabled())
+	if err != nil || !strings.HasSuffix(string(b), "# newer\n") {
+		t.Errorf("the newest is not the one that returns: %v", err)
+	}
+}
+
+func TestAnOverrideMakesANewManifest(t *testing.T) {
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
+	s, pod, err := c.Manifest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Override{InitialCluster: "cp-1=https://10.0.0.1:2380,cp-2=https://10.0.0.2:2380"}
+	for range 2 { // the second time there is nothing to do
+		if err := enableManifest(s, pod, o); err != nil {
+			t.Fatal(err)
+		}
+		b, err := os.ReadFile(s.Enabled())
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := string(b)
+		for _, want := range []string{"# kubeadm wrote this", "--initial-cluster=" + o.InitialCluster, "--initial-cluster-state=existing", "--data-dir=/var/lib/etcd", "image: etcd:3"} {
+			if strings.Count(text, want) != 1 {
+				t.Errorf("%q stands there %d times:\n%s", want, strings.Count(text, want), text)
+			}
+		}
+		for line := range strings.Lines(nodetest.Etcd) {
+			if !strings.Contains(line, "--initial-cluster=") && !strings.Contains(text, line) {
+				t.Errorf("%q is not as it was:\n%s", line, text)
+			}
+		}
+		if strings.Contains(text, "cp-1=https://10.0.0.1:2380 #") {
+			t.Errorf("the old list is still there:\n%s", text)
+		}
+		if got := names(t, s.Kept); got != "etcd.yaml" {
+			t.Errorf("kept are %q, want the old one", got)
+		}
+	}
+	old, err := filepath.Glob(s.Disabled() + ".older-*")
+	if err != nil || len(old) != 1 {
+		t.Fatalf("%v, %v", old, err)
+	}
+	if b, err := os.ReadFile(old[0]); err != nil || string(b) != nodetest.Etcd {
+		t.Errorf("the old manifest is not what it was: %v", err)
+	}
+	if info, err := os.Stat(s.Enabled()); err != nil || info.Mode().Perm() != 0o640 {
+		t.Errorf("mode %v, %v; want that of the old one", info.Mode(), err)
+	}
+}
+
+// TestARewrittenManifestReturns: a rollback brings back the manifest from before
+// the case, whatever was written since and however often it is tried.
+func TestARewrittenManifestReturns(t *testing.T) {
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
+	s, pod, err := c.Manifest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, list := range []string{"cp-1=https://10.0.0.1:2380", "cp-1=https://10.0.0.1:2380,cp-2=https://10.0.0.2:2380"} {
+		if err := enableManifest(s, pod, Override{InitialCluster: list, Case: "case-1"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		of   string
+		out  bool
+		want bool
+	}{{"case-0", false, false}, {"case-1", true, true}, {"case-1", false, true}} {
+		if step.out {
+			if err := takeOut(s, pod); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := enableManifest(s, pod, Override{Original: step.of}); err != nil {
+			t.Fatal(err)
+		}
+		b, err := os.ReadFile(s.Enabled())
+		if err != nil || (string(b) == nodetest.Etcd) != step.want || exists(s.Disabled()) {
+			t.Errorf("%s: the old one is back: %v, want %v (%v); one is out: %v", step.of, string(b) == nodetest.Etcd, step.want, err, exists(s.Disabled()))
+		}
+	}
+}
+
+func TestAManifestThatIsNowhereIsAnError(t *testing.T) {
+	dir := nodetest.Manifests(t, nil)
+	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
+	s, pod, err := c.Manifest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := enableManifest(s, pod, Override{}); !errors.Is(err, node.ErrNoManifest) {
+		t.Errorf("got %v, want node.ErrNoManifest", err)
+	}
+}
+
+// TestDisableWithADeadRuntime: nobody can be asked to stop the pod, so the process
+// itself is ended after its manifest is out.
+func TestDisableWithADeadRuntime(t *testing.T) {
+	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
+	if _, err := Start(t.Context(), m, Override{}); err != nil {
+		t.Fatal(err)
+	}
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	m.Run.StaticPod = filepath.Join(dir, "etcd.yaml")
+	c := node.OfMember(m, cluster.Node{Host: "cp-1", CRI: filepath.Join(dir, "none.sock")})
+	if held, err := c.Down(t.Context()); held || err != nil {
+		t.Errorf("held %v, %v before it was", held, err)
+	}
+	for range 2 {
+		if err := Disable(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+		if f, err := node.Process(m); err != nil || f.Running {
+			t.Errorf("process %d runs, %v", f.PID, err)
+		}
+		if held, err := c.Down(t.Context()); !held || err != nil {
+			t.Errorf("held %v, %v", held, err)
+		}
+	}
+}
+
+// TestDisableLeavesStrangersAlone: a backup job has the member's files open.
+func TestDisableLeavesStrangersAlone(t *testing.T) {
+	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
+	p, err := Start(t.Context(), m, Override{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	m.Run = cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}
+	c := node.OfMember(m, cluster.Node{Host: "cp-1", CRI: filepath.Join(dir, "none.sock")})
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	defer cancel()
+	if err := Disable(ctx, c); err == nil || !strings.Contains(err.Error(), "left alone") {
+		t.Errorf("got %v, want an error that says that the process is left alone", err)
+	}
+	if !node.Alive(p) {
+		t.Error("the stranger was killed")
+	}
+	_ = syscall.Kill(p.PID, syscall.SIGKILL)
+}

@@ -1,0 +1,56 @@
+package operate
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/test/systemd"
+)
+
+func TestAHaltedUnitMayBeStartedByAnybody(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	systemd.Service(t, "store", "ExecStart=/bin/sleep 300", `ExecStopPost=/bin/sh -c "sleep 0.5; touch /run/clean"`)
+	must(t, systemctl(t.Context(), "start", "store"))
+	if must(t, HaltUnit(t.Context(), "store")); !exists("/run/clean") || node.UnitDisabled("store") {
+		t.Error("it was not left to end by itself, or would stay down when the machine comes up")
+	}
+	must(t, WakeUnit(t.Context(), "store"))
+	says(t, WakeUnit(t.Context(), "absent"), "absent.service")
+}
+
+func TestSwitchingOffWaitsAndCanBeTakenBack(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	due := func() bool { return systemctl(t.Context(), "is-active", powerTimer) == nil }
+	for range 2 {
+		if must(t, SwitchOff(t.Context(), "nothing")); !due() || ShuttingDown(t.Context()) {
+			t.Fatalf("it is due: %v, and under way: %v", due(), ShuttingDown(t.Context()))
+		}
+	}
+	if out, err := exec.Command("systemctl", "cat", "salvor-power.service").Output(); err != nil || !strings.Contains(string(out), "nothing.target") {
+		t.Errorf("what is due: %s, %v", out, err)
+	}
+	for range 2 {
+		if must(t, StayOn(t.Context())); due() {
+			t.Error("it is still due")
+		}
+	}
+}
+
+func TestUnitsAreReadAnew(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	systemd.Service(t, "store", "ExecStart=/bin/sleep 300")
+	must(t, systemctl(t.Context(), "start", "store"))
+	must(t, writeDisable(node.DisablePaths("store")))
+	must(t, ReloadUnits(t.Context()))
+	if u, err := node.AskUnit(t.Context(), "store"); err != nil || len(u.DropIns) != 1 {
+		t.Errorf("systemd knows the drop-ins %v, %v", u.DropIns, err)
+	}
+}

@@ -1,0 +1,79 @@
+package operate
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/test/systemd"
+)
+
+func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
+	_, err := Enable(within(t, enableKick), c, Override{})
+	says(t, err, "is not-found")
+}
+
+func TestAForceThatCannotBeTakenOutIsTold(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	// The flag is put together when the unit starts: no line has it.
+	m := unitMember(t, "--force-new-cluster ${MORE}-new-cluster", "Environment=MORE=--force")
+	_, err := RemoveForce(t.Context(), m, "case")
+	says(t, err, "take it out by hand")
+}
+
+func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
+	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
+	m, pod, err := node.Component{Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}}.Manifest()
+	must(t, err)
+	must(t, keepFor(m, "case"))
+	if must(t, returnManifest(m, pod, "case")); !exists(m.Enabled()) {
+		t.Error("it was taken out, which ends its pod")
+	}
+}
+
+func TestOnesOwnUserNeedsNoChange(t *testing.T) {
+	me, err := user.Current()
+	must(t, err)
+	cmd, dir := exec.Command("true"), filepath.Join(t.TempDir(), "etcd")
+	if must(t, as(cmd, dir, me.Username)); exists(dir) || cmd.SysProcAttr != nil {
+		t.Errorf("as user %d it is run with %+v", os.Geteuid(), cmd.SysProcAttr)
+	}
+}
+
+func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
+	t.Parallel()
+	p, err := Start(t.Context(), nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes"), Override{})
+	must(t, err)
+	ctx := &pollCounter{Context: t.Context()}
+	if err := end(ctx, p, look); err != nil || node.Alive(p) {
+		t.Errorf("it lives: %v, %v", node.Alive(p), err)
+	}
+	if ctx.polls > int(killLimit/look)/2 {
+		t.Errorf("it was polled %d times after a grace period of one poll", ctx.polls)
+	}
+}
+
+// pollCounter counts how often the code under test has paused. Unlike the time that
+// has passed, that number does not grow on a busy machine.
+type pollCounter struct {
+	context.Context
+	polls int
+}
+
+func (c *pollCounter) Done() <-chan struct{} {
+	c.polls++
+	return c.Context.Done()
+}

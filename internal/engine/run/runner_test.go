@@ -1,0 +1,500 @@
+package run
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// two are two hosts, each with a folder that a plan sets aside, one after the
+// other.
+type two struct {
+	*testing.T
+	dir string
+	cfg cluster.Config
+	p   plan.Plan
+	// dead are hosts that cannot be reached.
+	dead map[string]bool
+	// streams has the last connection to each host.
+	streams sync.Map
+}
+
+var errNoRoute = errors.New("no route to host")
+
+// agreed makes a runner go on with a plan that an operator has agreed to before.
+func (x *two) agreed(r *Runner) {
+	x.Helper()
+	r.Accepted = ""
+	j, entries, err := casefile.OpenJournal(r.Case.Path(casefile.JournalFile))
+	if err != nil {
+		x.Fatal(err)
+	}
+	defer j.Close()
+	if !casefile.Accepted(entries) {
+		if _, _, err := j.Append(casefile.Entry{Plan: x.p.ID, Event: casefile.EventAccepted}); err != nil {
+			x.Fatal(err)
+		}
+	}
+}
+
+func twoHosts(t *testing.T) *two {
+	t.Helper()
+	x := &two{T: t, dir: t.TempDir(), dead: map[string]bool{}}
+	for _, name := range []string{"a", "b"} {
+		x.cfg.Hosts = append(x.cfg.Hosts, cluster.Host{Name: name, Via: cluster.ViaLocal, StateDir: filepath.Join(x.dir, name, "state")})
+		x.folder(name, "data")
+	}
+	x.p = plan.Plan{ID: "plan-1", Case: "case-1", Config: x.cfg, Steps: []plan.Step{
+		{ID: "set-aside@a", Host: "a", Action: action.SetAside{From: x.at("a", "data"), To: x.at("a", "aside")}},
+		{ID: "set-aside@b", Host: "b", Action: action.SetAside{From: x.at("b", "data"), To: x.at("b", "aside")}, Needs: []plan.StepID{"set-aside@a"}},
+	}}
+	return x
+}
+
+func (x *two) at(host, name string) string { return filepath.Join(x.dir, host, name) }
+
+// folder makes a folder with a file in it.
+func (x *two) folder(host, name string) {
+	x.Helper()
+	if err := errors.Join(os.MkdirAll(x.at(host, name), 0o700), os.WriteFile(filepath.Join(x.at(host, name), "db"), []byte(host), 0o600)); err != nil {
+		x.Fatal(err)
+	}
+}
+
+// runner is what a process of salvor has; the case folder is on the coordinator.
+func (x *two) runner() *Runner {
+	x.Helper()
+	side := transport.Command{Version: "test", Methods: func(string) transport.Methods { return Methods("test") }}
+	fleet, err := rpc.NewFleet(x.cfg, "test", func(h cluster.Host) (transport.Transport, error) {
+		return way{x, h.Name, transport.Local{Name: h.Name, Run: side.Run}}, nil
+	})
+	if err != nil {
+		x.Fatal(err)
+	}
+	x.Cleanup(func() { _ = fleet.Close() })
+	dir := filepath.Join(x.dir, "cases", "case-1")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		x.Fatal(err)
+	}
+	return &Runner{Fleet: fleet, Case: casefile.Folder{Dir: dir}, By: "test", Accepted: "everything"}
+}
+
+// way leads to a machine that may be switched off.
+type way struct {
+	*two
+	to string
+	transport.Local
+}
+
+func (w way) String() string { return w.Local.String() }
+
+func (w way) Start(ctx context.Context, args ...string) (transport.Stream, error) {
+	if w.dead[w.to] {
+		return nil, errNoRoute
+	}
+	s, err := w.Local.Start(ctx, args...)
+	w.streams.Store(w.to, s)
+	return s, err
+}
+
+// moved tells which folders were set aside.
+func (x *two) moved() string {
+	out := ""
+	for _, h := range []string{"a", "b"} {
+		if _, err := os.Stat(x.at(h, "aside")); err == nil {
+			out += h
+		}
+	}
+	return out
+}
+
+// TestAStalePlanTouchesNothing: the last look is taken with all locks held, and
+// when it says that the plan no longer holds nothing is done and nothing noted.
+// Once a step has changed something the look says nothing any more.
+func TestAStalePlanTouchesNothing(t *testing.T) {
+	x := twoHosts(t)
+	stale := errors.New("stale")
+	r := x.runner()
+	r.Recheck = func(ctx context.Context) error {
+		if err := x.runner().Fleet.Lock(ctx, transport.NewOwner("somebody-else")); !errors.Is(err, transport.ErrLocked) {
+			t.Errorf("the look was taken without the locks: %v", err)
+		}
+		return stale
+	}
+	if err := r.Run(t.Context(), x.p); !errors.Is(err, stale) || x.moved() != "" {
+		t.Fatalf("got %v, moved %q", err, x.moved())
+	}
+	if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || len(entries) > 0 {
+		t.Errorf("%d lines, %v", len(entries), err)
+	}
+	_ = r.Fleet.Close()
+
+	ctx, cancel := context.WithCancel(t.Context())
+	r = x.runner()
+	r.At = func(p Point, id plan.StepID) {
+		if p == AfterDone && id == "set-aside@a" {
+			cancel()
+		}
+	}
+	if err := r.Run(ctx, x.p); err == nil || x.moved() != "a" {
+		t.Fatalf("interrupted after a: got %v, moved %q", err, x.moved())
+	}
+	_ = r.Fleet.Close()
+	r = x.runner()
+	x.agreed(r)
+	r.Recheck = func(context.Context) error { return stale }
+	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
+		t.Errorf("a resume was held against the facts that it has changed itself: %v, moved %q", err, x.moved())
+	}
+}
+
+// TestNoRunBeginsWithoutAMachine, but one that has begun goes on to where it needs
+// it; a lock that somebody else holds stops both.
+func TestNoRunBeginsWithoutAMachine(t *testing.T) {
+	x := twoHosts(t)
+	x.dead["b"] = true
+	r := x.runner()
+	if err := r.Run(t.Context(), x.p); !errors.Is(err, errNoRoute) || !strings.Contains(err.Error(), "lock b") || x.moved() != "" {
+		t.Fatalf("got %v, moved %q", err, x.moved())
+	}
+	_ = r.Fleet.Close()
+	r = x.runner()
+	if r.Accepted = ""; !errors.Is(r.Run(t.Context(), x.p), ErrNotAccepted) || x.moved() != "" {
+		t.Errorf("a plan that nobody has agreed to was begun: moved %q", x.moved())
+	}
+	x.agreed(r)
+	var stopped *Stopped
+	if err := r.Run(t.Context(), x.p); !errors.As(err, &stopped) || stopped.Host != "b" || x.moved() != "a" {
+		t.Errorf("a resume: got %v, moved %q", err, x.moved())
+	}
+	_ = r.Fleet.Close()
+
+	x = twoHosts(t)
+	other, err := x.runner().Fleet.Host("b")
+	if err == nil {
+		err = other.Lock(t.Context(), transport.NewOwner("case-2"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, accepted := range []string{"everything", ""} {
+		r := x.runner()
+		if r.Accepted = accepted; accepted == "" {
+			x.agreed(r)
+		}
+		if err := r.Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || x.moved() != "" {
+			t.Errorf("accepted %q: got %v, moved %q", accepted, err, x.moved())
+		}
+		_ = r.Fleet.Close()
+	}
+}
+
+// TestAnotherPlansJournalIsNotTakenUp: its steps have the same names.
+func TestAnotherPlansJournalIsNotTakenUp(t *testing.T) {
+	x := twoHosts(t)
+	r := x.runner()
+	j, _, err := casefile.OpenJournal(r.Case.Path(casefile.JournalFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := j.Append(casefile.Entry{Plan: "plan-2", Event: casefile.EventDone, Step: "set-aside@a"}); err != nil {
+		t.Fatal(err)
+	}
+	_ = j.Close()
+	if err := r.Run(t.Context(), x.p); err == nil || !strings.Contains(err.Error(), "mixed up") || x.moved() != "" {
+		t.Errorf("got %v, moved %q", err, x.moved())
+	}
+}
+
+// TestWhatCannotBeToldIsForAPerson: both folders exist, so that neither "done"
+// nor "to do" is true.
+func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
+	x := twoHosts(t)
+	x.folder("b", "built")
+	x.p.Steps[1].Action = action.PutInPlace{From: x.at("b", "built"), To: x.at("b", "data")}
+	r := x.runner()
+	if err := r.Run(t.Context(), x.p); !errors.Is(err, ErrUnsure) || !strings.Contains(err.Error(), "both") {
+		t.Fatalf("got %v", err)
+	}
+	entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if slices.ContainsFunc(entries, func(e casefile.Entry) bool {
+		return e.Step == "set-aside@b" && (e.Event == casefile.EventStarted || e.Event == casefile.EventDone)
+	}) {
+		t.Errorf("the step was begun: %+v", entries)
+	}
+	for _, name := range []string{"built", "data"} {
+		if _, err := os.Stat(x.at("b", name)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// TestAMirrorHasNoHole: a host that missed a line gets the whole journal with the
+// next one, since a resume from its mirror would take the missing step for undone.
+func TestAMirrorHasNoHole(t *testing.T) {
+	x := twoHosts(t)
+	r := x.runner()
+	r.plan, r.away = x.p, map[string]error{}
+	l, _, _, err := r.openLedger()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.close()
+	mirror := filepath.Join(transport.CasesDir(x.cfg.Hosts[1].State()), "case-1")
+	note := func(step plan.StepID) {
+		t.Helper()
+		if err := l.write(t.Context(), casefile.Entry{Plan: "plan-1", Event: casefile.EventDone, Step: step}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	same := func(step plan.StepID) {
+		t.Helper()
+		note(step)
+		want, err1 := os.ReadFile(r.Case.Path(casefile.JournalFile))
+		got, err2 := os.ReadFile(filepath.Join(mirror, casefile.JournalFile))
+		if err := errors.Join(err1, err2); err != nil || !bytes.Equal(want, got) {
+			t.Errorf("after %s the mirror holds\n%s\nand the journal\n%s%v", step, got, want, err)
+		}
+	}
+	same("one")
+	if err := errors.Join(os.Rename(mirror, mirror+".away"), os.WriteFile(mirror, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	note("two")
+	if err := errors.Join(os.Remove(mirror), os.Rename(mirror+".away", mirror)); err != nil {
+		t.Fatal(err)
+	}
+	same("three")
+	same("four")
+	if err := l.mirrors[1].Close(); err != nil {
+		t.Fatal(err)
+	}
+	x.dead["b"] = true
+	note("five")
+	x.dead["b"] = false
+	same("six")
+}
+
+// TestWhatFollowsAStepThatIsDoneAgainWaits for it, although everything between the
+// two was done before.
+func TestWhatFollowsAStepThatIsDoneAgainWaits(t *testing.T) {
+	r := &Runner{plan: plan.Plan{Steps: []plan.Step{{ID: "stop"}, {ID: "read", Needs: []plan.StepID{"stop"}}, {ID: "build", Needs: []plan.StepID{"read"}}}}}
+	for done, want := range map[plan.StepID]string{"read": "stop", "stop": "read", "": "stop"} {
+		got := r.ready(map[plan.StepID]bool{done: true}, map[plan.StepID]bool{})
+		if len(got) != 1 || string(got[0].ID) != want {
+			t.Errorf("with %q done: %+v, want %s", done, got, want)
+		}
+	}
+}
+
+// serves starts a real etcd as m1 on host a, and gives its data dir.
+func (x *two) serves() string {
+	x.Helper()
+	dir, at := x.at("a", "etcd"), func() string { return "http://127.0.0.1:" + strconv.Itoa(ports.Free(x)) }
+	client, peer := at(), at()
+	command := []string{etcds.Path(x, etcds.V3_7), "--name=m1", "--data-dir=" + dir, "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
+		"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=m1=" + peer, "--log-outputs=" + x.at("a", "etcd.log")}
+	x.cfg.Members = []cluster.Member{{Name: "m1", Host: "a", DataDir: dir, ClientURLs: []string{client}, PeerURLs: []string{peer},
+		Run: cluster.Supervisor{Process: &cluster.Process{Command: command}}}}
+	cmd := exec.Command(command[0], command[1:]...)
+	if err := cmd.Start(); err != nil {
+		x.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(ended) }()
+	x.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
+	wait.Until(x, "etcd to serve", func() error {
+		if log, err := os.ReadFile(x.at("a", "etcd.log")); !bytes.Contains(log, []byte("ready to serve client requests")) {
+			return errors.Join(err, errors.New(string(log)))
+		}
+		return nil
+	})
+	return dir
+}
+
+// TestAMemberThatCameBackIsStoppedAgain on a resume, unless its files were read
+// already: an older image must not replace what it has taken since.
+func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
+	for _, read := range []bool{true, false} {
+		x := twoHosts(t)
+		dir := x.serves()
+		x.p.Config = x.cfg
+		x.p.Steps = []plan.Step{
+			{ID: "stop-member@m1", Host: "a", Action: action.StopMember{Member: "m1"}},
+			{ID: "salvage@m1", Host: "a", Action: action.Salvage{DB: filepath.Join(dir, "member", "snap", "db"), WALDir: filepath.Join(dir, "member", "wal"), Out: x.at("a", "image.db")}, Needs: []plan.StepID{"stop-member@m1"}},
+			{ID: "set-aside@m1", Host: "a", Action: action.SetAside{From: dir, To: x.at("a", "aside")}, Needs: []plan.StepID{"salvage@m1"}},
+		}
+		r := x.runner()
+		j, _, err := casefile.OpenJournal(r.Case.Path(casefile.JournalFile))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, s := range x.p.Steps {
+			if i == 0 || i == 1 && read {
+				if _, _, err := j.Append(casefile.Entry{Plan: x.p.ID, Event: casefile.EventDone, Step: s.ID}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		_ = j.Close()
+		x.agreed(r)
+		err = r.Run(t.Context(), x.p)
+		if read {
+			var stopped *Stopped
+			if !errors.Is(err, errRanAgain) || !errors.As(err, &stopped) || !strings.Contains(stopped.Hint(), "salvor rollback") || x.moved() != "" {
+				t.Errorf("its files were read: got %v, moved %q", err, x.moved())
+			}
+		} else if err != nil || x.moved() != "a" {
+			t.Errorf("its files were not read: got %v, moved %q", err, x.moved())
+		}
+		_ = r.Fleet.Close()
+	}
+}
+
+// TestAMemberThatDiedSinceIsStartedAgain on a resume, and waited for again.
+func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
+	x := twoHosts(t)
+	x.cfg.Members = nil
+	x.serves()
+	x.p.Config = x.cfg
+	x.p.Steps = []plan.Step{
+		{ID: "start-member@m1", Host: "a", Action: action.StartMember{Member: "m1", InitialCluster: cluster.InitialCluster(x.cfg.Members)}},
+		{ID: "await-quorum@m1", Host: "a", Action: action.AwaitQuorum{Member: "m1", Voters: 1}, Needs: []plan.StepID{"start-member@m1"}},
+		{ID: "set-aside@b", Host: "b", Action: action.SetAside{From: x.at("b", "data"), To: x.at("b", "aside")}, Needs: []plan.StepID{"await-quorum@m1"}},
+	}
+	stop := func() {
+		t.Helper()
+		env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
+		if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Give(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+			t.Error(err)
+		}
+	}
+	again := func() (out []string) {
+		t.Helper()
+		r := x.runner()
+		defer r.Fleet.Close()
+		x.agreed(r)
+		r.Watch = func(u Update) {
+			if u.Event == casefile.EventDone {
+				out = append(out, string(u.Step.ID))
+			}
+		}
+		if err := r.Run(t.Context(), x.p); err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	defer stop()
+	if got := again(); len(got) != 3 {
+		t.Fatalf("the first run did %v", got)
+	}
+	if got := again(); len(got) != 0 {
+		t.Errorf("nothing has changed, and a resume did %v", got)
+	}
+	stop()
+	if got := strings.Join(again(), " "); got != "start-member@m1 await-quorum@m1" {
+		t.Errorf("after the member's end a resume did %q", got)
+	}
+}
+
+// TestFilesAreCopiedFromHostToHost, and their digest is noted.
+func TestFilesAreCopiedFromHostToHost(t *testing.T) {
+	x := twoHosts(t)
+	x.p.Steps = []plan.Step{{ID: "copy-files@b", Host: "b", Action: action.CopyFiles{FromHost: "a", From: filepath.Join(x.at("a", "data"), "db"), To: x.at("b", "copy.db")}}}
+	r := x.runner()
+	if err := r.Run(t.Context(), x.p); err != nil {
+		t.Fatal(err)
+	}
+	if b, err := os.ReadFile(x.at("b", "copy.db")); err != nil || string(b) != "a" {
+		t.Errorf("%q, %v", b, err)
+	}
+	entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile))
+	if err != nil || !slices.ContainsFunc(entries, func(e casefile.Entry) bool {
+		return e.Event == casefile.EventDone && strings.Contains(string(e.Result), `"bytes":1,"sha256":"ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"`)
+	}) {
+		t.Errorf("%+v, %v", entries, err)
+	}
+}
+
+// TestAnInterruptionIsNoFault: a step that was broken off is journaled as interrupted.
+func TestAnInterruptionIsNoFault(t *testing.T) {
+	x := twoHosts(t)
+	ctx, stop := context.WithCancel(t.Context())
+	r := x.runner()
+	r.At = func(p Point, _ plan.StepID) {
+		if p == AfterStarted {
+			stop()
+		}
+	}
+	if err := r.Run(ctx, x.p); !errors.Is(err, context.Canceled) {
+		t.Fatalf("it was not interrupted: %v", err)
+	}
+	_ = r.Fleet.Close()
+	entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	failed := 0
+	for _, e := range entries {
+		if e.Event == casefile.EventFailed {
+			failed++
+			if !strings.HasPrefix(e.Error, "interrupted: ") {
+				t.Errorf("%s: %s", e.Step, e.Error)
+			}
+		}
+	}
+	if failed == 0 {
+		t.Error("no step was broken off")
+	}
+	x = twoHosts(t)
+	x.p.Steps[0].Action = action.Salvage{DB: x.at("a", "no-such-db"), Out: x.at("a", "image.db")}
+	if err := x.runner().Run(t.Context(), x.p); err == nil || strings.Contains(err.Error(), "interrupted") {
+		t.Errorf("a fault is taken for an interruption: %v", err)
+	}
+}
+
+// TestWhatIsLeftOfARunIsWaitedFor: the lock that a killed run of the same case still holds.
+func TestWhatIsLeftOfARunIsWaitedFor(t *testing.T) {
+	x := twoHosts(t)
+	r, left := x.runner(), x.runner()
+	defer r.Fleet.Close()
+	h, err := left.Fleet.Host("b")
+	if err == nil {
+		err = h.Lock(t.Context(), transport.NewOwner(r.Case.Name()))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	const held = 700 * time.Millisecond
+	time.AfterFunc(held, func() { _ = left.Fleet.Close() })
+	begin := time.Now()
+	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
+		t.Errorf("%v, moved %q", err, x.moved())
+	}
+	if took := time.Since(begin); took < held {
+		t.Errorf("it began after %s, while the lock was held", took)
+	}
+}

@@ -1,0 +1,60 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+const methodDo = "do"
+
+// Methods are all that a host answers: what package remote asks of it, which changes
+// nothing, and what carries out a plan.
+func Methods(version string) transport.Methods {
+	all := rpc.Methods(version)
+	all[methodDo], all[methodBring] = do, bring
+	return all
+}
+
+func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
+	p, err := transport.Params[rpc.ActionParams](raw)
+	if err != nil {
+		return nil, err
+	}
+	env, a, err := p.Env()
+	if err != nil {
+		return nil, err
+	}
+	return action.Do(ctx, permit.Give(), env, a, func(done, total int64, unit string) {
+		progress(transport.Progress{Done: done, Total: total, Unit: unit})
+	})
+}
+
+// act has the step's host carry its action out, after the step was journaled.
+func (r *Runner) act(ctx context.Context, s plan.Step, progress func(transport.Progress)) (json.RawMessage, error) {
+	h, err := r.Fleet.Host(s.Host)
+	if err != nil {
+		return nil, err
+	}
+	c, err := h.Client(ctx)
+	if err != nil {
+		return nil, err
+	}
+	params, err := rpc.NewActionParams(r.plan.Config, h.Name, r.plan.Case, s.Action)
+	if err != nil {
+		return nil, err
+	}
+	var result json.RawMessage
+	return result, c.Call(ctx, methodDo, params, &result, progress)
+}
+
+// PeerMethods are those for the healers of other machines.
+func PeerMethods(version string, cfg cluster.Config, me string) transport.Methods {
+	return rpc.ForPeers(Methods(version), methodDo, cfg, me)
+}

@@ -1,0 +1,40 @@
+package run
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// TestATaskGoesOnWithoutOneMachine: a full disk on one keeps no other from its new
+// certificates; a member of etcd is stopped only while the others hold a quorum.
+func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
+	var cfg cluster.Config
+	var tasks []certs.Task
+	var hosts []string
+	for _, name := range []string{"a", "b", "c"} {
+		cfg.Hosts = append(cfg.Hosts, cluster.Host{Name: name})
+		cfg.Members = append(cfg.Members, cluster.Member{Name: name, Host: name})
+		tasks = append(tasks, certs.Task{Host: name, Files: []certs.Renewal{{Path: "/x.crt"}}, Restart: []string{"etcd"}})
+		hosts = append(hosts, name)
+	}
+	p, err := plan.RenewCertificates(cfg, tasks, hosts, plan.OneByOne, "case-1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &Runner{plan: p, away: map[string]error{}, gone: map[plan.StepID]error{}}
+	full := errors.New("no space left on device")
+	if err := r.mayGoOnWithout(r.get(t, "renew-certificates@a"), nil, full); err != nil {
+		t.Errorf("one machine stops all: %v", err)
+	}
+	if err := r.mayGoOnWithout(r.get(t, "start-member@a"), nil, full); err != nil {
+		t.Errorf("two of three are a quorum: %v", err)
+	}
+	r.gone["start-member@a"] = full
+	if err := r.mayGoOnWithout(r.get(t, "start-member@b"), nil, full); err == nil {
+		t.Error("a quorum is given up")
+	}
+}

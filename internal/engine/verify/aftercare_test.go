@@ -1,0 +1,79 @@
+package verify
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/appcheck"
+)
+
+// journaled is a run of one action on hosts a, b, …, behind a step of another kind that
+// has failed. An outcome is a result as JSON, or the words of a failure.
+func journaled(a action.Action, outcomes ...string) view {
+	var v view
+	v.Plan.Steps = []plan.Step{{ID: "other", Action: action.Wake{}}}
+	for i, o := range outcomes {
+		s := plan.Step{ID: plan.StepID(rune('a' + i)), Host: string(rune('a' + i)), Action: a}
+		v.Plan.Steps = append(v.Plan.Steps, s)
+		if json.Valid([]byte(o)) {
+			v.Journal = append(v.Journal, casefile.Entry{Step: s.ID, Event: casefile.EventDone, Result: []byte(o)})
+			continue
+		}
+		v.Journal = append(v.Journal, casefile.Entry{Step: s.ID, Event: casefile.EventFailed, Error: "an earlier attempt"},
+			casefile.Entry{Step: s.ID, Event: casefile.EventFailed, Error: o}, casefile.Entry{Step: s.ID, Event: casefile.EventStarted})
+	}
+	v.Journal = append(v.Journal, casefile.Entry{Step: "other", Event: casefile.EventFailed, Error: "something else"})
+	return v
+}
+
+func is(t *testing.T, got casefile.Check, want casefile.Outcome, says string) {
+	t.Helper()
+	if got.Result != want || !strings.Contains(got.Text.String(), says) {
+		t.Errorf("%s is %s: %s\nwant %s with %q", got.Name, got.Result, got.Text, want, says)
+	}
+}
+
+func TestHowFarTheCanaryHasCome(t *testing.T) {
+	const whole, untried = `{"dns":"10.96.0.10","ingress":"shop.example"}`, `{"untried":"it has no image"}`
+	for _, c := range []struct {
+		task     plan.Task
+		outcomes []string
+		want     casefile.Outcome
+		says     string
+	}{
+		{"", []string{whole, whole}, casefile.Passed, "Service → DNS → Ingress works from a, b."},
+		{"", []string{`{"dns":"10.96.0.10"}`}, casefile.Passed, "Service → DNS works from a."},
+		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, casefile.Passed, "Service works from a. Restarted for it: kube-proxy. Not tried: b: it has no image."},
+		{"", []string{whole, "stuck at proxy"}, casefile.Failed, "on b: stuck at proxy"},
+		{"", []string{untried}, casefile.NotApplicable, "a: it has no image"},
+		{plan.TaskCanary, []string{untried}, casefile.NotKnown, "a: it has no image"}, // it was all that was asked for
+	} {
+		v := journaled(action.WalkCanary{}, c.outcomes...)
+		v.Plan.Task = c.task
+		is(t, v.dataPlane(t.Context()), c.want, c.says)
+	}
+}
+
+func TestAHookThatFailedIsNamed(t *testing.T) {
+	is(t, journaled(action.RunHook{}, "{}", "{}").hooks(t.Context()), casefile.Passed, "")
+	is(t, journaled(action.RunHook{}, "{}", "exit status 3").hooks(t.Context()), casefile.NotKnown, "exit status 3")
+}
+
+func TestFinishedIsEveryStep(t *testing.T) {
+	v := journaled(action.Wake{}, "{}", "no route")
+	is(t, v.finished(t.Context()), casefile.NotKnown, "something else")
+	v.Plan.Steps = v.Plan.Steps[1:]
+	is(t, v.finished(t.Context()), casefile.NotKnown, "no route")
+	v.Plan.Steps = v.Plan.Steps[:1]
+	is(t, v.finished(t.Context()), casefile.Passed, "")
+}
+
+func TestEachApplicationHasItsCheck(t *testing.T) {
+	got := OfApplications([]appcheck.Result{{Name: "shop", Well: true}, {Name: "ledger", Said: []string{"db-0: refused"}}})
+	is(t, got[0], casefile.Passed, "shop")
+	is(t, got[1], casefile.Failed, "db-0: refused")
+}

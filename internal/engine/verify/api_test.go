@@ -1,0 +1,145 @@
+package verify
+
+import (
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
+)
+
+// served is what two API servers in good order answer.
+func served() []judged {
+	one := apiprobe.Answer{Ready: cluster.Is(true), UID: cluster.Is("u-1"), SourceUID: cluster.Is("u-1"), Token: cluster.Is("system:serviceaccount:a:b"), TooOld: cluster.Is(true)}
+	one.Objects = cluster.Is(int64(30))
+	return []judged{{node: cluster.Node{Host: "a", API: "https://a"}, Answer: one}, {node: cluster.Node{Host: "b", API: "https://b"}, Answer: one}}
+}
+
+// TestEachAPICheckHasItsFault: whatever one API server shows wrongly fails the
+// check that is there for it, also when the other is in order.
+func TestEachAPICheckHasItsFault(t *testing.T) {
+	rebuilt := view{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
+	checks := map[string]func([]judged) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
+	for name, check := range checks {
+		if got := check(served()); got.Name != name || got.Result != casefile.Passed {
+			t.Errorf("%s in good order: %+v", name, got)
+		}
+	}
+	for _, c := range []struct {
+		name, check string
+		want        casefile.Outcome
+		says        string
+		wreck       func(a, b *judged)
+	}{
+		{"no route", "api-ready", casefile.NotKnown, "no route", func(_, b *judged) { b.err = errors.New("no route") }},
+		{"no answer", "api-ready", casefile.NotKnown, "timed out", func(_, b *judged) { b.Ready = cluster.Unknown[bool]("timed out") }},
+		{"not ready", "api-ready", casefile.Failed, "etcd failed", func(_, b *judged) { b.Ready = cluster.Known[bool]{OK: true, Why: "etcd failed"} }},
+		{"two clusters", "api-identity", casefile.Failed, "2", func(_, b *judged) { b.UID = cluster.Is("u-2") }},
+		{"another cluster than the source", "api-identity", casefile.Failed, "u-1", func(a, b *judged) { a.UID, b.UID = cluster.Is("u-2"), cluster.Is("u-2") }},
+		{"an identity that nobody could read", "api-identity", casefile.NotKnown, "forbidden", func(_, b *judged) { b.UID = cluster.Unknown[string]("forbidden") }},
+		{"no source", "api-identity", casefile.Passed, "u-1", func(a, b *judged) {
+			a.SourceUID, b.SourceUID = cluster.Unknown[string](""), cluster.Unknown[string]("")
+		}},
+		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *judged) { a.Missing = []string{"secrets: 2"} }},
+		{"objects of somebody else", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *judged) { a.Strange = []string{"nodes: 1"} }},
+		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *judged) { a.More = []string{"leases: 3"} }},
+		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *judged) { a.Gone = []string{"pods: 4"} }},
+		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *judged) {
+			a.Objects = cluster.Unknown[int64]("no source")
+			b.Missing = []string{"secrets: 2"}
+		}},
+		{"nobody could count", "api-objects", casefile.NotApplicable, "no source", func(a, b *judged) {
+			a.Objects, b.Objects = cluster.Unknown[int64]("no source"), cluster.Unknown[int64]("no source")
+		}},
+		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *judged) {
+			a.Token, b.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin), cluster.Unknown[string]("no pod")
+		}},
+		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *judged) {
+			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
+		}},
+		{"one machine has none", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *judged) {
+			a.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin)
+		}},
+		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *judged) { b.TooOld = cluster.Is(false) }},
+		{"a watch that nobody could try", "api-watch", casefile.NotKnown, "timed out", func(_, b *judged) { b.TooOld = cluster.Unknown[bool]("timed out") }},
+	} {
+		all := served()
+		c.wreck(&all[0], &all[1])
+		if got := checks[c.check](all); got.Result != c.want || !strings.Contains(got.Text.String(), c.says) {
+			t.Errorf("%s: %+v, want %s with %q", c.name, got, c.want, c.says)
+		}
+	}
+	if got := (view{}).apiWatch(served()); got.Result != casefile.NotApplicable {
+		t.Errorf("a cluster that lived on: %+v", got)
+	}
+	if got := apiIdentity(nil); got.Result != casefile.NotKnown {
+		t.Errorf("nobody was asked: %+v", got)
+	}
+}
+
+// TestWhatTheAPIIsHeldAgainst: the image on the API server's own machine, else the
+// snapshot that was taken before, and the moment at which the run first began.
+func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
+	at := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
+	v := view{Subject: Subject{
+		Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80, BuiltBy: "build"}, Steps: []plan.Step{
+			{Host: "a", Action: action.BuildMember{Image: "/a/image.db"}}, {Host: "a", Action: action.BuildMember{Image: "/a/second.db"}},
+			{Host: "b", Action: action.StopMember{}}, {Host: "b", Action: action.SaveSnapshot{Out: "/b/before.db"}},
+		}},
+		Journal: []casefile.Entry{{Event: casefile.EventAccepted, At: at.Add(-time.Hour)}, {Event: casefile.EventBegan, At: at.Add(time.Minute)},
+			{Event: casefile.EventBegan, At: at}, {Event: casefile.EventBegan, At: at.Add(time.Hour)}},
+	}}
+	for host, want := range map[string]string{"a": "/a/image.db", "b": "/b/before.db", "c": ""} {
+		if got := v.apiRequest(host); !reflect.DeepEqual(got, apiprobe.Request{Source: want, Before: at, WatchFrom: 80}) {
+			t.Errorf("%s: %+v", host, got)
+		}
+	}
+	v.Plan.Expect.BuiltBy = ""
+	if !v.apiRequest("a").Living {
+		t.Error("a cluster that lived on may have removed objects")
+	}
+}
+
+// TestWithoutAnAPIServerThatIsReady nobody can say how nodes and endpoints are.
+func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
+	all := served()
+	all[0].err, all[1].Ready = errors.New("no route"), cluster.Known[bool]{OK: true, Why: "not ready"}
+	v := view{}
+	for _, balancer := range []string{"", "https://lb"} {
+		v.Plan.Config.Kubernetes.LoadBalancer = balancer
+		got := v.service(t.Context(), all)
+		if want := 2 + len(balancer)/len("https://lb"); len(got) != want {
+			t.Errorf("%d checks, want %d", len(got), want)
+		}
+		for _, c := range got {
+			if c.Result != casefile.NotKnown || !strings.Contains(c.Text.String(), "no API server is ready") {
+				t.Errorf("%+v", c)
+			}
+		}
+	}
+	// One that says that it is ready, and cannot be asked more.
+	v.Plan.Config = cluster.Config{Hosts: []cluster.Host{{Name: "a", Via: cluster.ViaLocal, StateDir: t.TempDir()}}}
+	v.Fleet = fleetOf(t, v.Plan.Config)
+	all[0] = served()[0]
+	for _, c := range v.service(t.Context(), all) {
+		if c.Result != casefile.NotKnown || !strings.Contains(c.Text.String(), "a: ") || strings.Contains(c.Text.String(), "no API server") {
+			t.Errorf("%+v", c)
+		}
+	}
+	all[0].node.Host = "nowhere"
+	if got := v.service(t.Context(), all); len(got) != 2 || !strings.Contains(got[0].Text.String(), "nowhere") {
+		t.Errorf("%+v", got)
+	}
+	if got := v.service(t.Context(), nil); got != nil {
+		t.Errorf("nothing stands on etcd: %+v", got)
+	}
+	if got := (view{}).api(t.Context()); got != nil {
+		t.Errorf("nothing stands on etcd: %+v", got)
+	}
+}

@@ -1,0 +1,50 @@
+package verify
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/test/apiserver"
+)
+
+// TestIntegrationThroughARealAPIServer on host b; that of a is dead.
+func TestIntegrationThroughARealAPIServer(t *testing.T) {
+	t.Parallel()
+	const dead = "https://127.0.0.1:1"
+	s, unit := apiserver.Start(t), cluster.Component{Systemd: "kube-apiserver"}
+	cfg := cluster.Config{
+		Hosts: []cluster.Host{{Name: "a", Via: cluster.ViaLocal, StateDir: t.TempDir()}, {Name: "b", Via: cluster.ViaLocal, StateDir: t.TempDir()}},
+		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{
+			{Host: "a", API: dead, Kubeconfig: s.Kubeconfig, APIServer: unit}, {Host: "b", API: s.URL, Kubeconfig: s.Kubeconfig, APIServer: unit}}},
+		Applications: []cluster.Application{{Name: "shop", Namespace: "default", Selector: "app=shop"}},
+	}
+	v := view{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Expect: plan.Expect{APIServers: []string{s.URL}}}}}
+	named := func(all []casefile.Check, name string) casefile.Check {
+		if i := slices.IndexFunc(all, func(c casefile.Check) bool { return c.Name == name }); i >= 0 {
+			return all[i]
+		}
+		return casefile.Check{Name: name}
+	}
+
+	got := v.api(t.Context()) // the plan has left a out
+	is(t, named(got, "api-ready"), casefile.Passed, "b")
+	is(t, named(got, "pods"), casefile.Passed, "0")
+	is(t, named(got, "endpoints"), casefile.Failed, s.URL) // nothing keeps them here
+	if c := named(got, "load-balancer"); c.Result != "" {
+		t.Errorf("there is no load balancer: %+v", c)
+	}
+
+	v.Plan.Expect.APIServers, v.Plan.Config.Kubernetes.LoadBalancer = []string{dead, s.URL}, s.URL
+	got = v.api(t.Context())
+	is(t, named(got, "api-ready"), casefile.Failed, dead)
+	is(t, named(got, "load-balancer"), casefile.Passed, s.URL)
+
+	is(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
+	is(t, v.applications(t.Context(), nil)[0], casefile.Failed, "no pod with app=shop")
+	cfg.Kubernetes.Nodes = cfg.Kubernetes.Nodes[:1]
+	v.Fleet = fleetOf(t, cfg)
+	is(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API servers")
+}

@@ -1,0 +1,306 @@
+package verify
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// compactedAt is the revision up to which the members have forgotten.
+const compactedAt = 8
+
+// world is a cluster of two as its verification sees it. Each member is a real
+// etcd of its own, so that a test can make them differ as members never should.
+type world struct {
+	*testing.T
+	Subject
+	clients map[string]*clientv3.Client
+}
+
+// recovered starts two etcds with the same content, compacted as a rebuild leaves
+// it, and the plan, journal and facts that fit.
+func recovered(t *testing.T) world {
+	t.Helper()
+	w := world{T: t, clients: map[string]*clientv3.Client{}}
+	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "h", Via: cluster.ViaLocal, StateDir: t.TempDir()}}}
+	for _, name := range []string{"m1", "m2"} {
+		m := start(t, name)
+		cfg.Members = append(cfg.Members, m)
+		c, err := clientv3.New(clientv3.Config{Endpoints: m.ClientURLs, DialTimeout: 10 * time.Second})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		w.clients[name] = c
+		for i := range 9 {
+			w.put(name, fmt.Sprintf("/registry/%d", i), "v")
+		}
+		if _, err := c.Compact(t.Context(), compactedAt, clientv3.WithCompactPhysical()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.Fleet = fleetOf(t, cfg)
+	w.Plan = plan.Plan{Config: cfg, Steps: []plan.Step{
+		{ID: "salvage@m1", Host: "h", Action: action.Salvage{}}, {ID: "build-member@m1", Host: "h", Action: action.BuildMember{}}, {ID: "canary@m1", Host: "h", Action: action.Canary{}},
+	}, Expect: plan.Expect{Members: []string{"m1", "m2"}, BuiltBy: "build-member@m1", ContentFrom: "salvage@m1", MinRevision: 10, WatchRefusedFrom: 5}}
+	w.reports("salvage@m1", map[string]any{"content": w.content("m1")})
+	w.reports("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 10})
+	w.reports("canary@m1", map[string]any{"revision": 10})
+	w.look()
+	return w
+}
+
+func fleetOf(t *testing.T, cfg cluster.Config) *rpc.Fleet {
+	t.Helper()
+	run := transport.Command{Version: "test", Methods: func(string) transport.Methods { return rpc.Methods("test") }}.Run
+	fleet, err := rpc.NewFleet(cfg, "test", func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: run}, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = fleet.Close() })
+	return fleet
+}
+
+// start runs one etcd that is a cluster by itself.
+func start(t *testing.T, name string) cluster.Member {
+	t.Helper()
+	at := func() url.URL { return url.URL{Scheme: "http", Host: "127.0.0.1:" + strconv.Itoa(ports.Free(t))} }
+	client, peer := at(), at()
+	c := embed.NewConfig()
+	c.Name, c.Dir = name, filepath.Join(t.TempDir(), name)
+	c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{client}, []url.URL{client}
+	c.ListenPeerUrls, c.AdvertisePeerUrls = []url.URL{peer}, []url.URL{peer}
+	c.InitialCluster = name + "=" + peer.String()
+	c.LogLevel, c.LogOutputs, c.UnsafeNoFsync = "fatal", []string{filepath.Join(t.TempDir(), "log")}, true
+	e, err := embed.StartEtcd(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(e.Close)
+	select {
+	case <-e.Server.ReadyNotify():
+	case <-time.After(wait.StallLimit):
+		t.Fatalf("%s is not ready", name)
+	}
+	return cluster.Member{Name: name, Host: "h", DataDir: c.Dir, ClientURLs: []string{client.String()}, PeerURLs: []string{peer.String()}}
+}
+
+func (w *world) put(member, key, value string) {
+	w.Helper()
+	if _, err := w.clients[member].Put(w.Context(), key, value); err != nil {
+		w.Fatal(err)
+	}
+}
+
+func (w *world) content(member string) cluster.Content {
+	w.Helper()
+	m, _ := w.Plan.Config.Member(member)
+	c, err := etcd.Dial(w.Context(), m.ClientURLs, cluster.TLS{})
+	if err != nil {
+		w.Fatal(err)
+	}
+	defer c.Close()
+	got, err := c.Content(w.Context(), 10)
+	if err != nil {
+		w.Fatal(err)
+	}
+	return got
+}
+
+// reports journals what a step has said, in the place of what it said before.
+func (w *world) reports(step plan.StepID, result any) {
+	w.Helper()
+	b, err := json.Marshal(result)
+	if err != nil {
+		w.Fatal(err)
+	}
+	var kept []casefile.Entry
+	for _, e := range w.Journal {
+		if e.Step != step {
+			kept = append(kept, e)
+		}
+	}
+	w.Journal = append(kept, casefile.Entry{Step: step, Event: casefile.EventDone, Result: b})
+}
+
+// look takes the facts: what etcd says of itself, and one identity for both.
+func (w *world) look() {
+	w.Helper()
+	list := []cluster.MemberEntry{{ID: 1, Name: "m1"}, {ID: 2, Name: "m2"}}
+	f := cluster.HostFacts{Name: "h"}
+	for i, m := range w.Plan.Config.Members {
+		r, err := w.clients[m.Name].Get(w.Context(), "x")
+		if err != nil {
+			w.Fatal(err)
+		}
+		f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name, Live: cluster.Is(cluster.LiveMember{ClusterID: 7, MemberID: cluster.ID(i + 1), Leader: 1,
+			Revision: r.Header.Revision, Members: cluster.Is(list), Alarms: cluster.Is[[]cluster.Alarm](nil)})})
+	}
+	w.Facts = cluster.Facts{Config: w.Plan.Config, Hosts: []cluster.HostFacts{f}}
+}
+
+// is changes what a member says of itself.
+func (w *world) is(member int, change func(*cluster.LiveMember)) {
+	change(&w.Facts.Hosts[0].Members[member-1].Live.Value)
+}
+
+// TestEveryCheckHasItsBadCluster: a sound cluster passes every check, and each
+// fault fails the one check that is there for it, and with it the verdict.
+func TestEveryCheckHasItsBadCluster(t *testing.T) {
+	w := recovered(t)
+	if v := Verify(t.Context(), w.Subject, time.Now()); !v.Passed {
+		t.Fatalf("a sound cluster did not pass: %+v", v.Checks)
+	}
+	for _, c := range []struct {
+		name, check string
+		want        casefile.Outcome
+		says        string
+		wreck       func(*world)
+	}{
+		{"two leaders", "one-leader", casefile.Failed, "2 leaders", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.Leader = 2 }) }},
+		{"no leader", "one-leader", casefile.Failed, "", func(w *world) {
+			w.is(1, func(m *cluster.LiveMember) { m.Leader = 0 })
+			w.is(2, func(m *cluster.LiveMember) { m.Leader = 0 })
+		}},
+		{"a leader from elsewhere", "one-leader", casefile.Failed, "not among", func(w *world) {
+			w.is(1, func(m *cluster.LiveMember) { m.Leader = 9 })
+			w.is(2, func(m *cluster.LiveMember) { m.Leader = 9 })
+		}},
+		{"a member that does not answer", "members", casefile.Failed, "only 1", func(w *world) {
+			w.Facts.Hosts[0].Members[1].Live = cluster.Unknown[cluster.LiveMember]("no answer")
+		}},
+		{"a learner", "members", casefile.Failed, "m2 (learner)", func(w *world) {
+			w.is(2, func(m *cluster.LiveMember) {
+				m.Members = cluster.Is([]cluster.MemberEntry{{Name: "m1"}, {Name: "m2", Learner: true}})
+			})
+		}},
+		{"a list that nobody could read", "members", casefile.NotKnown, "timed out", func(w *world) {
+			w.is(2, func(m *cluster.LiveMember) { m.Members = cluster.Unknown[[]cluster.MemberEntry]("timed out") })
+		}},
+		{"a member of another cluster", "cluster-id", casefile.Failed, "m2", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.ClusterID = 8 }) }},
+		{"a member that was built and says nothing of itself", "cluster-id", casefile.NotKnown, "no result", func(w *world) { w.Plan.Expect.BuiltBy = "build-member@m9" }},
+		{"another cluster than the one that was kept", "cluster-id", casefile.Failed, "m1", func(w *world) { w.Plan.Expect.BuiltBy, w.Plan.Expect.ClusterID = "", 9 }},
+		{"nobody answers", "revision", casefile.NotKnown, "no member answers", func(w *world) {
+			for i := range w.Facts.Hosts[0].Members {
+				w.Facts.Hosts[0].Members[i].Live = cluster.Unknown[cluster.LiveMember]("no answer")
+			}
+		}},
+		{"an alarm", "alarms", casefile.Failed, "NOSPACE", func(w *world) {
+			w.is(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 2, Type: "NOSPACE"}}) })
+		}},
+		{"alarms that nobody could read", "alarms", casefile.NotKnown, "timed out", func(w *world) {
+			w.is(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Unknown[[]cluster.Alarm]("timed out") })
+		}},
+		{"a revision that clients have passed", "revision", casefile.Failed, "11", func(w *world) { w.Plan.Expect.MinRevision = 11 }},
+		{"one member behind", "revision", casefile.Failed, "9", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.Revision = 9 }) }},
+		{"content with another digest", "content", casefile.Failed, "9", func(w *world) {
+			c := w.content("m1")
+			c.SHA256 = strings.Repeat("0", 64)
+			w.reports("salvage@m1", map[string]any{"content": c})
+		}},
+		{"content with a key more", "content", casefile.Failed, "10", func(w *world) {
+			c := w.content("m1")
+			c.Keys++
+			w.reports("salvage@m1", map[string]any{"content": c})
+		}},
+		{"a source that nobody has read", "content", casefile.NotKnown, "salvage@m9", func(w *world) { w.Plan.Expect.ContentFrom = "salvage@m9" }},
+		{"a watch from before that stays open", "old-watch", casefile.Failed, "10", func(w *world) { w.Plan.Expect.WatchRefusedFrom = 10 }},
+		{"a canary that nobody heard", "canary", casefile.Failed, "", func(w *world) { w.reports("canary@m1", map[string]any{}) }},
+		{"a canary that the run left out", "canary", casefile.Failed, "", func(w *world) {
+			w.Journal = slices.DeleteFunc(w.Journal, func(e casefile.Entry) bool { return e.Step == "canary@m1" })
+		}},
+		{"a step that was given up", "steps", casefile.Failed, "start-member@m2", func(w *world) {
+			w.Plan.Steps = append(w.Plan.Steps[:3:3], plan.Step{ID: "start-member@m2", Host: "h", Action: action.StartMember{}})
+			w.Journal = append(w.Journal, casefile.Entry{Step: "start-member@m2", Event: casefile.EventFailed})
+		}},
+		{"a unit that is still held back", "steps", casefile.Failed, "etcd.service.d", func(w *world) {
+			w.Facts.Hosts[0].Node.DisabledUnits = cluster.Is([]string{"/etc/systemd/system/etcd.service.d/salvor.conf"})
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bad := w
+			bad.T, bad.Journal = t, append([]casefile.Entry(nil), w.Journal...)
+			bad.look()
+			c.wreck(&bad)
+			bad.fails(c.check, c.want, c.says)
+		})
+	}
+	songless := w
+	songless.Plan.Steps = w.Plan.Steps[:2]
+	if got := (view{Subject: songless.Subject}).canary(t.Context()); got.Result != casefile.NotApplicable {
+		t.Errorf("a plan without a canary: %+v", got)
+	}
+	w.compacted()
+	w.scattered()
+	// Last, since it cannot be undone: the two hold different data from here on.
+	w.put("m1", "/registry/new", "this")
+	w.put("m2", "/registry/new", "that")
+	w.look()
+	w.fails("hash-equal", casefile.Failed, "m2")
+}
+
+// compacted: what an earlier verdict has proven stays proven when the cluster has
+// given up that revision since, and nothing else does.
+func (w *world) compacted() {
+	w.Helper()
+	old := w.Subject
+	defer func() { w.Subject = old }()
+	w.reports("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
+	w.fails("content", casefile.NotKnown, "compacted")
+	earlier := casefile.Check{Name: "content", Result: casefile.Failed}
+	w.Before = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
+	w.fails("content", casefile.NotKnown, "compacted")
+	w.Before.Checks[1].Result = casefile.Passed
+	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
+		w.Errorf("what was proven before is held against the cluster: %+v", v.Checks)
+	}
+}
+
+// scattered: of data that was collected page by page, the verdict says how much is
+// proven; it passes, since the operator has accepted that.
+func (w *world) scattered() {
+	w.Helper()
+	old := w.Subject
+	defer func() { w.Subject = old }()
+	w.Plan.Source.Scattered = true
+	w.reports("salvage@m1", map[string]any{"content": w.content("m1"), "image": "/x/image.db", "proven": 7, "probable": 1, "missing": 4})
+	v := Verify(w.Context(), w.Subject, time.Now())
+	last := v.Checks[len(v.Checks)-1]
+	if !v.Passed || last.Name != "source" || !strings.Contains(last.Text.String(), "/x/image.db.json") || !strings.Contains(last.Text.String(), "7") {
+		w.Errorf("%v %+v", v.Passed, last)
+	}
+}
+
+// fails wants the verdict failed, by one check and its words.
+func (w *world) fails(check string, want casefile.Outcome, says string) {
+	w.Helper()
+	v := Verify(w.Context(), w.Subject, time.Now())
+	found := false
+	for _, got := range v.Checks {
+		if got.Name == check {
+			found = got.Result == want && strings.Contains(got.Text.String(), says)
+		}
+	}
+	if !found || v.Passed {
+		w.Errorf("want %s %s with %q and a verdict that failed, got %v %+v", check, want, says, v.Passed, v.Checks)
+	}
+}

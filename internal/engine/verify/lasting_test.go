@@ -1,0 +1,43 @@
+package verify
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// TestWhatHasToLastIsAskedAgain on its own machine: it is there, it is not, or nobody can say.
+func TestWhatHasToLastIsAskedAgain(t *testing.T) {
+	dir := t.TempDir()
+	old := filepath.Join(dir, "old.crt")
+	if err := os.WriteFile(old, []byte("old"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sum := sha256.Sum256([]byte("old"))
+	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "h", Via: cluster.ViaLocal, StateDir: filepath.Join(dir, "state")}}}
+	for _, k := range []struct {
+		host  string
+		files []certs.Renewal
+		want  casefile.Outcome
+	}{
+		{"h", nil, casefile.Passed},
+		{"h", []certs.Renewal{{Path: old, Digest: hex.EncodeToString(sum[:])}}, casefile.Failed},
+		{"h", []certs.Renewal{{Path: filepath.Join(dir, "gone.crt")}}, casefile.NotKnown},
+		{"nowhere", nil, casefile.NotKnown},
+	} {
+		v := view{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Steps: []plan.Step{
+			{Host: k.host, Action: action.RenewCertificates{Files: k.files}}, {Host: k.host, Action: action.AwaitAPI{}},
+		}}}}
+		if got := v.lasting(t.Context()); len(got) != 1 || got[0].Result != k.want || got[0].Name != "renew-certificates" {
+			t.Errorf("%+v: %+v", k, got)
+		}
+	}
+}

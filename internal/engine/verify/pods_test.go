@@ -1,0 +1,46 @@
+package verify
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
+)
+
+// TestPodsCount: what was ready before has to be so again, what was broken before
+// is named and passes, and what nobody could ask is unknown.
+func TestPodsCount(t *testing.T) {
+	many := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
+	for name, c := range map[string]struct {
+		pods apiprobe.Pods
+		want casefile.Outcome
+		says string
+	}{
+		"all are ready":           {apiprobe.Pods{Ready: 5}, casefile.Passed, "again: 5."},
+		"broken before":           {apiprobe.Pods{Ready: 5, Before: []string{"web/x"}}, casefile.Passed, "web/x"},
+		"held up":                 {apiprobe.Pods{HeldUp: []string{"web/x on n1"}}, casefile.Failed, "systemctl restart kubelet"},
+		"do not come back":        {apiprobe.Pods{Ready: 5, Missing: []string{"web/x on n1 (E)"}}, casefile.Failed, "web/x on n1 (E)"},
+		"more than one can read":  {apiprobe.Pods{Missing: many}, casefile.Failed, "h, … (+2)"},
+		"as many as one can read": {apiprobe.Pods{Missing: many[:8]}, casefile.Failed, "g, h."},
+	} {
+		got := podsCheck([]judged{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}})
+		if strings.Contains(got.Text.String(), "Not caused by the recovery") != (len(c.pods.Before) > 0) {
+			t.Errorf("%s: %s", name, got.Text)
+		}
+		if got.Name != "pods" || got.Result != c.want || !strings.Contains(got.Text.String(), c.says) {
+			t.Errorf("%s: %+v, want %s with %q", name, got, c.want, c.says)
+		}
+	}
+	for why, all := range map[string][]judged{
+		"no route":      {{err: errors.New("no route")}},
+		"forbidden":     {{Answer: apiprobe.Answer{Pods: cluster.Unknown[apiprobe.Pods]("forbidden")}}},
+		"no API server": nil,
+	} {
+		if got := podsCheck(all); got.Result != casefile.NotKnown || !strings.Contains(got.Text.String(), why) {
+			t.Errorf("%s: %+v", why, got)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package verify
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+)
+
+// TestNextStart: whatever would undo the recovery at a member's next start fails the check.
+func TestNextStart(t *testing.T) {
+	for name, k := range map[string]struct {
+		start cluster.Known[cluster.NextStart]
+		want  casefile.Outcome
+		says  string
+	}{
+		"as it is":             {cluster.Is(cluster.NextStart{DataDir: "/d"}), casefile.Passed, ""},
+		"a new cluster":        {cluster.Is(cluster.NextStart{Forced: []string{"/m/etcd.yaml"}}), casefile.Failed, "/m/etcd.yaml"},
+		"an emptied data dir":  {cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d"}}), casefile.Failed, "rm -rf /d"},
+		"nothing to start":     {cluster.Is(cluster.NextStart{Gone: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
+		"no mount":             {cluster.Is(cluster.NextStart{DataDir: "/d", Unmounted: true}), casefile.Failed, "no mount"},
+		"another folder":       {cluster.Is(cluster.NextStart{Other: "/elsewhere"}), casefile.Failed, "/elsewhere"},
+		"nobody could read it": {cluster.Unknown[cluster.NextStart]("permission denied"), casefile.NotKnown, "permission denied"},
+	} {
+		v := view{}
+		v.Plan.Expect.Members = []string{"m1"}
+		v.Facts = cluster.Facts{Hosts: []cluster.HostFacts{{Members: []cluster.MemberFacts{{Name: "m1", Start: k.start}}}}}
+		got := v.nextStart()
+		if len(got) != 1 || got[0].Name != "next-start" || got[0].Result != k.want || !strings.Contains(got[0].Text.String(), k.says) {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+	if got := (view{}).nextStart(); got != nil {
+		t.Errorf("nobody was asked: %+v", got)
+	}
+}

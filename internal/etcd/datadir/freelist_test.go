@@ -1,0 +1,150 @@
+package datadir
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"go.etcd.io/bbolt"
+	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// listed makes a db of a real etcd that stores its list of free pages, and gives
+// the path and the place of the list.
+func listed(t *testing.T) (path string, list int) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "db")
+	if err := os.WriteFile(path, seeds(t, ".db")[1], 0o600); err != nil {
+		t.Fatal(err)
+	}
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{FreelistType: bbolt.FreelistMapType})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, size := range []int{40000, 1} { // the second gives the pages of the first back
+		if err := db.Update(func(tx *bbolt.Tx) error { return tx.Bucket([]byte("meta")).Put([]byte("x"), make([]byte, size)) }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := db.Close(); err != nil {
+		t.Fatal(err)
+	}
+	p, err := openPages(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.close()
+	return path, int(p.meta.freelist) * p.meta.pageSize
+}
+
+// TestFreeList: what etcdutl refuses for its list of free pages is refused by
+// status, named by check and by every look, and no base for a start; but the data
+// are whole, and what is written from them has no such list.
+func TestFreeList(t *testing.T) {
+	ne := binary.NativeEndian
+	entry := func(b []byte, i int) []byte { return b[pageHeaderSize+8*i:] }
+	for name, c := range map[string]struct {
+		change func(b, list []byte, root uint64)
+		want   string
+		passed bool // by etcdutl, which does not look at what lies outside
+	}{
+		"whole": {func(_, _ []byte, _ uint64) {}, "", false},
+		"unsorted": {func(_, l []byte, _ uint64) {
+			a, b := ne.Uint64(entry(l, 0)), ne.Uint64(entry(l, 1))
+			ne.PutUint64(entry(l, 0), b)
+			ne.PutUint64(entry(l, 1), a)
+		}, "", false},
+		"twice":        {func(_, l []byte, _ uint64) { copy(entry(l, 0)[:8], entry(l, 1)) }, "twice", false},
+		"in use":       {func(_, l []byte, root uint64) { ne.PutUint64(entry(l, 0), root) }, "in use and in the list", false},
+		"one missing":  {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])-1) }, "neither in use nor in the list", false},
+		"one too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])+1) }, "outside the db", true},
+		"far too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], 0xfff0) }, "more than it has room for", true},
+		"beyond":       {func(_, l []byte, _ uint64) { ne.PutUint64(entry(l, 0), 1<<40) }, "outside the db", false},
+		"no list":      {func(_, l []byte, _ uint64) { ne.PutUint16(l[8:], leafPage) }, "ought to be the list of free pages", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path, list := listed(t)
+			b, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			meta, _, err := readMeta(strings.NewReader(string(b)))
+			if err != nil || ne.Uint16(b[list+10:]) < 3 {
+				t.Fatalf("no list of free pages, the test proves nothing: %v", err)
+			}
+			c.change(b, b[list:], meta.root)
+			b = b[:int(meta.end)*meta.pageSize]
+			sum := sha256.Sum256(b)
+			if err := os.WriteFile(path, append(b, sum[:]...), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if !c.passed {
+				_, err = snapshot.NewV3(zap.NewNop()).Status(path)
+				if (err != nil) != (c.want != "") {
+					t.Errorf("etcdutl: %v, the test expects otherwise", err)
+				}
+			}
+			isRefused(t, path, c.want)
+			isRestoredClean(t, path)
+		})
+	}
+}
+
+// isRefused asks everything that believes a db.
+func isRefused(t *testing.T, path, want string) {
+	t.Helper()
+	holds := func(who, got string) {
+		if (want == "") != (got == "") || !strings.Contains(got, want) {
+			t.Errorf("%s says %q, want %q", who, got, want)
+		}
+	}
+	text := func(err error) string {
+		if err == nil {
+			return ""
+		}
+		return err.Error()
+	}
+	_, err := StatusOf(t.Context(), path)
+	holds("status", text(err))
+	r, err := Check(t.Context(), path, CheckOptions{Level: L2})
+	if err != nil || r.Passed != (want == "") || r.Rungs[len(r.Rungs)-1].State == RungPassed != r.Passed {
+		t.Errorf("check: %+v %v", r, err)
+	}
+	s, err := InspectSnapshot(t.Context(), path)
+	if err != nil || len(s.Damage) > 0 && s.Damage[0].Kind != cluster.DamageFreeList {
+		t.Errorf("inspect: %+v %v", s, err)
+	}
+	what := ""
+	for _, d := range s.Damage {
+		what += d.What
+	}
+	holds("inspect", what)
+	_, err = Land(t.Context(), path, Arrived{}, func(_, _ []byte) {})
+	holds("a landed backup", text(err))
+}
+
+// isRestoredClean restores and salvages a file and lets bbolt check the results.
+func isRestoredClean(t *testing.T, path string) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "m")
+	_, err := Restore(t.Context(), RestoreOptions{Source: path, Members: []RestoreMember{{Name: "m", Dir: dir}},
+		InitialCluster: "m=http://127.0.0.1:1", Token: "t"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	image := filepath.Join(t.TempDir(), "image")
+	if _, err := Salvage(t.Context(), Source{DB: path}, image, nil); err != nil {
+		t.Fatal(err)
+	}
+	for _, made := range []string{filepath.Join(dir, "member", "snap", "db"), image} {
+		if _, err := snapshot.NewV3(zap.NewNop()).Status(made); err != nil {
+			t.Errorf("%s: %v", made, err)
+		}
+	}
+}

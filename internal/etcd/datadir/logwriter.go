@@ -1,0 +1,52 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// LogWriter makes a log of committed entries, for Salvage to replay on a db. It syncs
+// nothing: the image that comes of it is what has to last.
+type LogWriter struct{ w *wal.WAL }
+
+// CreateLog begins such a log for a db, in a folder that does not exist yet.
+func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
+	defer recoverAs(&err)
+	var own uint64
+	if len(db.Members) > 0 {
+		own = uint64(db.Members[0].ID)
+	}
+	metadata, err := proto.Marshal(&etcdserverpb.Metadata{NodeID: &own})
+	if err != nil {
+		return nil, err
+	}
+	w, err := wal.Create(quiet(), dir, metadata)
+	if err != nil {
+		return nil, fmt.Errorf("create a log in %s: %w", dir, err)
+	}
+	w.SetUnsafeNoFsync()
+	return &LogWriter{w}, nil
+}
+
+// Append adds entries that follow those before.
+func (l *LogWriter) Append(entries []Entry) (err error) {
+	defer recoverAs(&err)
+	if len(entries) == 0 {
+		return errors.New("append to a log: no entries")
+	}
+	all := make([]*raftpb.Entry, len(entries))
+	for i, e := range entries {
+		all[i] = rawEntry{raftpb.EntryType(e.Type), e.Data}.entry(entryRef{index: e.Index, term: e.Term})
+	}
+	last := entries[len(entries)-1]
+	return l.w.Save(&raftpb.HardState{Term: &last.Term, Commit: &last.Index}, all)
+}
+
+// Close ends the log.
+func (l *LogWriter) Close() error { return l.w.Close() }

@@ -1,0 +1,287 @@
+package datadir
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// wreck is a db with a long history, and what it holds.
+type wreck struct {
+	path  string
+	bytes []byte
+	truth map[string]string
+	db    int64 // its revision
+	p     *pageFile
+}
+
+// newWreck lets etcd's own applier make a db with free pages, compactions and
+// leases.
+func newWreck(t *testing.T, seed uint64) wreck {
+	t.Helper()
+	random := rand.New(rand.NewPCG(seed, 17))
+	requests := make([]*pb.InternalRaftRequest, 2400)
+	for n := range requests {
+		requests[n] = usualRequest(random, n)
+	}
+	return wreckOf(t, requests)
+}
+
+// wreckOf applies requests to a new db.
+func wreckOf(t *testing.T, requests []*pb.InternalRaftRequest) wreck {
+	t.Helper()
+	w := wreck{path: filepath.Join(t.TempDir(), "db")}
+	index := uint64(5)
+	for batch := range slices.Chunk(requests, 600) { // each commit frees pages
+		var entries [][]byte
+		for _, request := range batch {
+			data, err := proto.Marshal(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			entries = append(entries, data)
+		}
+		slowly(t, w.path, index, entries)
+		index += uint64(len(entries))
+	}
+	var err error
+	if w.bytes, err = os.ReadFile(w.path); err != nil {
+		t.Fatal(err)
+	}
+	w.truth = objects(t, w.path)
+	if w.p, err = openPages(w.path); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(w.p.close)
+	db, err := dbFacts(t.Context(), w.p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.db = db.Revision
+	return w
+}
+
+func objects(t *testing.T, path string) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	err := Each(context.Background(), path, 0, func(kv *mvccpb.KeyValue) error {
+		kv.Lease = 0 // a lost lease is reported, not made up
+		all[string(kv.Key)] = kv.String()
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// scavenged damages a copy of the db, scavenges it and holds what is called
+// proven against the truth.
+func (w wreck) scavenged(t *testing.T, damage func(b []byte) []byte) RecoveredPages {
+	t.Helper()
+	broken := filepath.Join(t.TempDir(), "broken")
+	if err := os.WriteFile(broken, damage(slices.Clone(w.bytes)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out := broken + ".image"
+	s, err := RecoverPages(t.Context(), Source{DB: broken}, out, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sane(t, out)
+	got := objects(t, out)
+	proven := 0
+	for key, value := range got {
+		if slices.Contains(s.ProbableKeys, cluster.PrintableKey(key)) {
+			continue
+		}
+		proven++
+		if w.truth[key] != value {
+			t.Errorf("%q is called proven and is %.90s, not %.90s", key, value, w.truth[key])
+		}
+	}
+	if len(s.ProbableKeys) < MaxPageList && proven != int(s.Proven) || int64(len(got)) != s.Proven+s.Probable || s.Keys != int64(len(got)) {
+		t.Errorf("%d objects, of which %d are not listed as probable: %+v", len(got), proven, s)
+	}
+	return s
+}
+
+// pagesOf lists the pages of the key bucket's tree of one kind.
+func (w wreck) pagesOf(t *testing.T, kind uint16) []uint64 {
+	t.Helper()
+	all, err := w.p.buckets(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list []uint64
+	var down func(n uint64, depth int)
+	down = func(n uint64, depth int) {
+		pg, err := w.p.page(n, depth)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if pg.flags == kind {
+			list = append(list, n)
+		}
+		for i := range pg.count {
+			if pg.flags == branchPage {
+				_, child, _ := pg.branch(i)
+				down(child, depth+1)
+			}
+		}
+	}
+	down(all["key"].root, 0)
+	return list
+}
+
+// TestPageRecovery: whatever the tree lost, what is called proven is the truth, and
+// where no record is lost, all is found.
+func TestPageRecovery(t *testing.T) {
+	w := newWreck(t, 1)
+	size := w.p.meta.pageSize
+	branches, leaves := w.pagesOf(t, branchPage), w.pagesOf(t, leafPage)
+	if len(branches) < 1 || len(leaves) < 20 {
+		t.Fatalf("%d branches, %d leaves: the test proves nothing", len(branches), len(leaves))
+	}
+	zero := func(b []byte, pages ...uint64) []byte {
+		for _, n := range pages {
+			clear(b[int(n)*size : int(n+1)*size])
+		}
+		return b
+	}
+	for name, damage := range map[string]func(b []byte) []byte{
+		"a branch":           func(b []byte) []byte { return zero(b, branches[0]) },
+		"all branches":       func(b []byte) []byte { return zero(b, branches...) },
+		"both metas":         func(b []byte) []byte { return zero(b, 0, 1) },
+		"the root":           func(b []byte) []byte { return zero(b, w.p.meta.root) },
+		"all but the leaves": func(b []byte) []byte { return zero(b, append(branches, 0, 1, w.p.meta.root)...) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := w.scavenged(t, damage)
+			if name == "the root" || name == "both metas" {
+				if s.Probable > 0 || int(s.Proven) != len(w.truth) || !s.IndexProven {
+					t.Errorf("the tree is whole, yet %d objects are %+v", len(w.truth), s)
+				}
+			}
+			if int(s.Proven+s.Probable) < len(w.truth) || s.Revision < w.db || s.Missing > 0 {
+				t.Errorf("no record was lost, yet of %d objects at revision %d: %+v", len(w.truth), w.db, s)
+			}
+			t.Logf("%d proven, %d probable, %d leaves, %d strays", s.Proven, s.Probable, s.Leaves, s.Strays)
+		})
+	}
+	t.Run("a leaf", func(t *testing.T) {
+		s := w.scavenged(t, func(b []byte) []byte { return zero(b, leaves[len(leaves)-5]) })
+		if s.Missing == 0 || !s.IndexProven || s.Tree != "newest" || s.Broken != 1 || len(s.MissingRanges) == 0 || s.Revision != w.db || s.Proven == 0 {
+			t.Errorf("%+v", s)
+		}
+	})
+	t.Run("the first leaf", func(t *testing.T) {
+		s := w.scavenged(t, func(b []byte) []byte { return zero(b, leaves[0]) })
+		if !s.IndexProven || s.Broken != 1 || len(s.LostRanges) != 1 || s.Proven == 0 {
+			t.Errorf("%+v", s)
+		}
+	})
+	t.Run("the end", func(t *testing.T) {
+		w.scavenged(t, func(b []byte) []byte { return b[:len(b)*3/4/size*size+100] })
+	})
+}
+
+// TestPageRecoveryRandom: damage of every size at every place.
+func TestPageRecoveryRandom(t *testing.T) {
+	w := newWreck(t, 2)
+	random := rand.New(rand.NewPCG(5, 6))
+	proven := int64(0)
+	for range 40 {
+		proven += w.scavenged(t, func(b []byte) []byte {
+			for range 1 + random.IntN(4) {
+				at := random.IntN(len(b)/512) * 512
+				clear(b[at:min(len(b), at+512*(1+random.IntN(40)))])
+			}
+			return b
+		}).Proven
+	}
+	if proven == 0 {
+		t.Error("nothing was ever proven: the test proves nothing")
+	}
+}
+
+// TestPageRecoveryHiddenDamage covers damage that leaves no gap in the revisions.
+func TestPageRecoveryHiddenDamage(t *testing.T) {
+	put := func(key, value string) *pb.InternalRaftRequest {
+		return &pb.InternalRaftRequest{Header: &pb.RequestHeader{}, Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
+	}
+	remove := func(key, end string) *pb.InternalRaftRequest {
+		return &pb.InternalRaftRequest{Header: &pb.RequestHeader{}, DeleteRange: &pb.DeleteRangeRequest{Key: []byte(key), RangeEnd: []byte(end)}}
+	}
+	long := strings.Repeat("x", 600) + "#"
+	for name, c := range map[string]struct {
+		requests []*pb.InternalRaftRequest
+		proven   int64
+		probable string
+	}{
+		"end of a deleted key": {[]*pb.InternalRaftRequest{put(long, "v"), remove(long, "")}, 0, long},
+		"end of a value":       {[]*pb.InternalRaftRequest{put("a", long), put("b", long)}, 1, "b"},
+		"middle of a value":    {[]*pb.InternalRaftRequest{put("a", "v"), put("b", long+strings.Repeat("y", 600)), put("c", "v")}, 2, "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := wreckOf(t, c.requests)
+			s := w.scavenged(t, func(b []byte) []byte {
+				leaf := b[int(w.pagesOf(t, leafPage)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
+				clear(leaf[bytes.LastIndex(leaf, []byte("x#"))/512*512:][:512])
+				return b
+			})
+			if s.Broken != 0 || s.Proven != c.proven || !slices.Equal(s.ProbableKeys, []string{cluster.PrintableKey(c.probable)}) {
+				t.Errorf("want %d proven objects and one probable, got %+v", c.proven, s)
+			}
+		})
+	}
+	t.Run("intact objects that end in a zero", func(t *testing.T) {
+		var requests []*pb.InternalRaftRequest
+		for n := range 2000 { // leaves of every length, so some end one byte into a sector
+			requests = append(requests, put(fmt.Sprintf("%04d", n), strings.Repeat("x", 2100+n%2*n/2)+"\x1a\x00\x22\x00"))
+		}
+		if s := wreckOf(t, requests).scavenged(t, slices.Clone); s.Probable != 0 {
+			t.Errorf("want all objects proven, got probable keys %v", s.ProbableKeys)
+		}
+	})
+	t.Run("leaf inside a transaction", func(t *testing.T) {
+		var requests []*pb.InternalRaftRequest
+		for n := range 3000 {
+			requests = append(requests, put(fmt.Sprintf("/events/%050d", n), "v"))
+		}
+		w := wreckOf(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
+		leaves := w.pagesOf(t, leafPage)
+		s := w.scavenged(t, func(b []byte) []byte {
+			clear(b[int(leaves[len(leaves)-3])*w.p.meta.pageSize:][:w.p.meta.pageSize])
+			return b
+		})
+		if s.Missing != 0 || s.Proven != 1 || s.Probable == 0 {
+			t.Errorf("want only the later object proven, got %+v", s)
+		}
+	})
+}
+
+// TestPageRecoveryNothing: what is no db is said to be none.
+func TestPageRecoveryNothing(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "x")
+	if err := os.WriteFile(path, []byte(strings.Repeat("hello\n", 9999)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := RecoverPages(t.Context(), Source{DB: path}, path+".out", nil); err == nil {
+		t.Errorf("%+v", s)
+	}
+	if left, _ := filepath.Glob(path + ".*"); len(left) > 0 {
+		t.Errorf("it left %v", left)
+	}
+}

@@ -1,0 +1,17 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/endpoint"
+)
+
+// answerLimit is how long a port may take to accept a connection.
+const answerLimit = time.Second
+
+// Accepts tells whether one of the member's client ports accepts connections.
+func Accepts(ctx context.Context, m cluster.Member) bool {
+	return endpoint.Accepting(ctx, m.ClientURLs, answerLimit) != ""
+}

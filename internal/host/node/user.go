@@ -1,0 +1,70 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/user"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// LookUp finds a user by name or number.
+func LookUp(name string) (uid, gid int, err error) {
+	u, err := user.Lookup(name)
+	if err != nil {
+		if u, err = user.LookupId(name); err != nil {
+			return 0, 0, fmt.Errorf("run.process.user: this machine has no user %q", name)
+		}
+	}
+	uid, uerr := strconv.Atoi(u.Uid)
+	gid, gerr := strconv.Atoi(u.Gid)
+	return uid, gid, errors.Join(uerr, gerr)
+}
+
+// User gives the user and group that a member's systemd unit or process runs
+// as; ok is false when nothing says it.
+func User(ctx context.Context, m cluster.Member) (uid, gid int, ok bool) {
+	if p := m.Run.Process; p != nil && p.User != "" {
+		uid, gid, err := LookUp(p.User)
+		return uid, gid, err == nil
+	}
+	if m.Run.Systemd == "" {
+		return 0, 0, false
+	}
+	out, err := show(ctx, m.Run.Systemd, "User,Group")
+	if err != nil {
+		return 0, 0, false
+	}
+	return userOf(out)
+}
+
+func userOf(out string) (uid, gid int, ok bool) {
+	var name, group string
+	for line := range strings.Lines(out) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		switch key {
+		case "User":
+			name = value
+		case "Group":
+			group = value
+		}
+	}
+	if name == "" {
+		return 0, 0, true // a unit without a user runs as root
+	}
+	u, err := user.Lookup(name)
+	if err != nil {
+		if u, err = user.LookupId(name); err != nil {
+			return 0, 0, false
+		}
+	}
+	uid, err = strconv.Atoi(u.Uid)
+	gid, gerr := strconv.Atoi(u.Gid)
+	if g, err := user.LookupGroup(group); group != "" && err == nil {
+		gid, gerr = strconv.Atoi(g.Gid)
+	}
+	return uid, gid, err == nil && gerr == nil
+}

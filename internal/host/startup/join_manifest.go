@@ -1,0 +1,46 @@
+package startup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
+)
+
+// JoinManifest gives a manifest with another initial cluster; all else, comments
+// included, stays. same is true when it says that already.
+func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool, err error) {
+	p, err := staticpod.Read(manifest)
+	if err != nil {
+		return nil, false, err
+	}
+	if len(p.Main().Words()) == 0 {
+		return nil, false, errors.New("read manifest: its container has no command with etcd's flags")
+	}
+	start := ofPod(p)
+	flags := cmdline.Flags(start.etcd)
+	_, more := cmdline.Without(start.etcd, func(f string) bool { return cmdline.Joins(f) && f != "initial-cluster" && f != "initial-cluster-state" })
+	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !more && !slices.ContainsFunc(start.env, joinsByVariable) {
+		return manifest, true, nil
+	}
+	if set := start.joinVariables(); len(set) > 0 && start.exports() {
+		return nil, false, fmt.Errorf("read manifest: its script sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
+	}
+	if at := cmdline.Script(start.argv); at >= 0 {
+		if len(start.etcd) == 0 {
+			return nil, false, fmt.Errorf("read manifest: a shell's script starts its container, in which no etcd can be found: %.200q", start.argv[at])
+		}
+		if err := new(Joining).shell(start, at, nil); err != nil {
+			return nil, false, err
+		}
+	}
+	return staticpod.WithFlags(manifest, cmdline.Joins, []string{"--initial-cluster=" + initialCluster, "--initial-cluster-state=existing"})
+}
+
+// joinsByVariable tells an entry of an environment that says what those flags say.
+func joinsByVariable(e string) bool { return cmdline.Joins(cmdline.FlagOf(e)) }
+
+// assignsJoin tells a word of a command that sets such a variable.
+func assignsJoin(word string) bool { return cmdline.Assigns(word) && joinsByVariable(word) }

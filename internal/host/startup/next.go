@@ -1,0 +1,147 @@
+package startup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/node"
+)
+
+// Next tells what the member's next start would do.
+func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
+	s, err := Read(ctx, m)
+	if errors.Is(err, node.ErrNoManifest) || errors.Is(err, fs.ErrNotExist) {
+		return bare(m), nil
+	}
+	if err != nil {
+		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
+	}
+	next, err := s.Next(m)
+	next.Changed = s.lastChange(m)
+	return next, err
+}
+
+// bare tells of a member that nothing starts. A machine from which its certificates
+// are gone too was reset: nobody can make a member there from what is left.
+func bare(m cluster.Member) cluster.NextStart {
+	out := cluster.NextStart{Gone: []string{m.Run.StaticPod + m.Run.Systemd}}
+	named, gone := 0, 0
+	for _, f := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
+		if f == "" {
+			continue
+		}
+		named++
+		if _, err := os.Stat(f); errors.Is(err, fs.ErrNotExist) {
+			gone++
+			if !slices.Contains(out.Gone, f) {
+				out.Gone = append(out.Gone, f)
+			}
+		}
+	}
+	out.Reset = named > 0 && gone == named
+	return out
+}
+
+// Next tells what this start would do.
+func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
+	set, err := s.settings()
+	if err != nil {
+		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
+	}
+	if set["data-dir"] == "" && s.plain() && m.Run.Systemd != "" { // the unit may have outlasted its settings
+		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
+		if left := bare(m); left.Reset && errors.Is(err, fs.ErrNotExist) {
+			return cluster.NextStart{Gone: left.Gone[1:], Reset: true}, nil
+		}
+	}
+	var out cluster.NextStart
+	if truthy(set[cmdline.ForceNewCluster]) || s.scriptForces() || slices.ContainsFunc(s.written, forceWord) {
+		out.Forced = s.forcedBy()
+	}
+	out.Forced = append(out.Forced, s.doubles...)
+	out.Deletes, out.Uses = s.deletions(m), s.uses(m)
+	if err := s.joinable(m); err != nil {
+		out.Refuses = err.Error()
+	}
+	s.folders(m, set, &out)
+	out.PeerURLs, out.ListenURLs = urls(set["initial-advertise-peer-urls"]), urls(set["listen-client-urls"]+","+set["listen-peer-urls"])
+	return out, nil
+}
+
+// urls splits the value of a flag that lists URLs.
+func urls(list string) []string {
+	return slices.Collect(strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ' ' }))
+}
+
+// folders tells where etcd would look for its data and its log. Where a script decides,
+// nothing is said.
+func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.NextStart) {
+	dir := set["data-dir"]
+	if dir == "" && s.plain() && m.Run.Process == nil {
+		dir = cmp.Or(set["name"], "default") + ".etcd" // server/embed/config.go, Validate
+	}
+	if dir == "" {
+		return
+	}
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(s.dir, dir)
+	}
+	there, mounted := s.onHost(dir)
+	out.DataDir, out.Unmounted = there, !mounted
+	if !mounted {
+		return
+	}
+	if node.Resolve(out.DataDir) != node.Resolve(m.DataDir) {
+		out.Other = out.DataDir
+		return
+	}
+	wal := set["wal-dir"]
+	switch {
+	case wal == "" && s.plain():
+		wal = filepath.Join(out.DataDir, "member", "wal")
+	case wal == "" || !filepath.IsAbs(wal):
+		return
+	default:
+		if wal, mounted = s.onHost(wal); !mounted {
+			out.WALUnmounted = wal
+			return
+		}
+	}
+	if node.Resolve(wal) != node.Resolve(m.WAL()) {
+		out.Other = wal
+	}
+}
+
+// plain tells that etcd is started with what stands in the files: no script adds to
+// it.
+func (s Start) plain() bool {
+	return s.wrapper == "" && len(s.argv) > 0 && cmdline.IsEtcd(s.argv[0])
+}
+
+func truthy(value string) bool {
+	on, err := strconv.ParseBool(value)
+	return on && err == nil
+}
+
+func forceWord(word string) bool {
+	name, value, has := cmdline.Flag(word)
+	return name == cmdline.ForceNewCluster && (!has || truthy(value))
+}
+
+// scriptForces tells whether a script between systemd and etcd says
+// --force-new-cluster.
+func (s Start) scriptForces() bool {
+	says := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
+	return says.MatchString(s.shellText())
+}

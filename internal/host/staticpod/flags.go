@@ -1,0 +1,169 @@
+package staticpod
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+)
+
+// WithFlags gives a manifest in which flags of etcd, and the variables that stand for
+// them, are taken out of the first container and others are added. All else stays,
+// comments included. same is true when it was so.
+func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out []byte, same bool, err error) {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(manifest, &doc); err != nil {
+		return nil, false, fmt.Errorf("read manifest: %w", err)
+	}
+	lastCounts(&doc)
+	c := firstContainer(&doc)
+	if c == nil {
+		return nil, false, errors.New("read manifest: it has no container")
+	}
+	changed, err := changeCommand(c, drop, more)
+	if err != nil {
+		return nil, false, err
+	}
+	if !dropVariables(child(c, "env"), drop) && !changed {
+		return manifest, true, nil
+	}
+	var b bytes.Buffer
+	e := yaml.NewEncoder(&b)
+	e.SetIndent(2)
+	e.CompactSeqIndent() // as kubeadm writes it: who compares the two sees what changed
+	if err := errors.Join(e.Encode(&doc), e.Close()); err != nil {
+		return nil, false, fmt.Errorf("write manifest: %w", err)
+	}
+	return append(b.Bytes(), behindFirst(manifest, doc.Content[0].Line)...), false, nil
+}
+
+// behindFirst is what follows the document that begins in a line; a kubelet does not read it.
+func behindFirst(manifest []byte, begins int) []byte {
+	n, at := 0, 0
+	for line := range bytes.Lines(manifest) {
+		if words := bytes.Fields(line); n >= begins && line[0] == '-' && string(words[0]) == "---" {
+			return manifest[at:]
+		}
+		n, at = n+1, at+len(line)
+	}
+	return nil
+}
+
+// changeCommand changes the flags in a container's command and arguments, or in the
+// script that a shell runs there.
+func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (changed bool, err error) {
+	var words []*yaml.Node
+	var last *yaml.Node
+	for _, field := range []string{"command", "args"} {
+		if l := child(c, field); l != nil && l.Kind == yaml.SequenceNode && len(l.Content) > 0 {
+			last, changed = l, dropAssignments(l, drop) || changed
+			words = append(words, l.Content...)
+		}
+	}
+	if last == nil {
+		return false, errors.New("read manifest: its container has no command with etcd's flags")
+	}
+	var argv []string
+	for _, w := range words {
+		argv = append(argv, w.Value)
+	}
+	if at := cmdline.Script(argv); at >= 0 {
+		next, ok := cmdline.EditShell(argv[at], variables(c), drop, more)
+		if !ok && len(more) > 0 {
+			return false, fmt.Errorf("read manifest: no etcd can be found in its script: %.200q", argv[at])
+		}
+		words[at].Value = next
+		return changed || len(more) > 0 || next != argv[at], nil
+	}
+	for _, field := range []string{"command", "args"} {
+		if l := child(c, field); l != nil {
+			changed = dropWords(l, field == "command", drop) || changed
+		}
+	}
+	for _, f := range more {
+		last.Content = append(last.Content, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: f})
+	}
+	return changed || len(more) > 0, nil
+}
+
+func firstContainer(doc *yaml.Node) *yaml.Node {
+	if len(doc.Content) == 0 {
+		return nil
+	}
+	containers := child(child(doc.Content[0], "spec"), "containers")
+	if containers == nil || containers.Kind != yaml.SequenceNode || len(containers.Content) == 0 {
+		return nil
+	}
+	return containers.Content[0]
+}
+
+// dropWords takes flags out of a list of words, each with its value. A command's
+// first word is the program; args may begin with a flag.
+func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
+	var kept []*yaml.Node
+	for i := 0; i < len(list.Content); i++ {
+		w := list.Content[i]
+		name, _, inline := cmdline.Flag(w.Value)
+		if i == 0 && program || name == "" || !drop(name) {
+			kept = append(kept, w)
+			continue
+		}
+		if !inline && i+1 < len(list.Content) && !strings.HasPrefix(list.Content[i+1].Value, "-") {
+			i++
+		}
+	}
+	had := len(kept) < len(list.Content)
+	list.Content = kept
+	return had
+}
+
+// dropAssignments takes the variables of flags out of a list of words, as env is given them.
+func dropAssignments(list *yaml.Node, drop func(string) bool) bool {
+	all := len(list.Content)
+	list.Content = slices.DeleteFunc(list.Content, func(w *yaml.Node) bool {
+		return cmdline.Assigns(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // and no script
+	})
+	return len(list.Content) < all
+}
+
+// variables gives a container's environment as far as the manifest has it.
+func variables(container *yaml.Node) []string {
+	var out []string
+	if l := child(container, "env"); l != nil {
+		for _, e := range l.Content {
+			if name, value := child(e, "name"), child(e, "value"); name != nil && value != nil {
+				out = append(out, name.Value+"="+value.Value)
+			}
+		}
+	}
+	return out
+}
+
+func dropVariables(env *yaml.Node, drop func(string) bool) bool {
+	if env == nil {
+		return false
+	}
+	before := len(env.Content)
+	env.Content = slices.DeleteFunc(env.Content, func(e *yaml.Node) bool {
+		name := child(e, "name")
+		return name != nil && drop(cmdline.FlagOf(name.Value))
+	})
+	return len(env.Content) < before
+}
+
+func child(n *yaml.Node, field string) *yaml.Node {
+	if n == nil || n.Kind != yaml.MappingNode {
+		return nil
+	}
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		if n.Content[i].Value == field {
+			return n.Content[i+1]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package hazard
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// pending is what can only be judged when all objects are known.
+type pending struct {
+	policies    map[string]kube.Policy // that deny what they cannot decide
+	denying     map[string]bool        // policies with a binding that denies
+	kinds       map[string]bool        // GROUP/KIND of the custom resource definitions
+	aggregated  map[string]string      // APIService → its service
+	converters  map[string]string      // definition → the service of its webhook
+	attachments map[string]kube.Attachment
+	leases      map[string]kube.Lease
+	inventory   map[string]bool
+	nodes       map[string]bool
+	plane       map[string]int // workload → its turn
+}
+
+func newPending(in Inputs) pending {
+	l := pending{policies: map[string]kube.Policy{}, denying: map[string]bool{}, kinds: map[string]bool{}, aggregated: map[string]string{}, converters: map[string]string{},
+		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, inventory: map[string]bool{}, nodes: map[string]bool{}, plane: map[string]int{}}
+	for _, n := range in.Inventory {
+		l.inventory[n] = true
+	}
+	return l
+}
+
+// collect reads the kinds that are judged at the end.
+func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) error {
+	switch p.Resource {
+	case "pods":
+		return s.pod(p, value, o)
+	case "daemonsets", "deployments":
+		if turn := turnOf(p); turn > 0 {
+			s.plane[p.Resource+"/"+p.Namespace+"/"+p.Name] = turn
+		}
+	case "leases":
+		l, err := kube.ReadLease(value)
+		if err != nil {
+			return err
+		}
+		if p.Namespace == "kube-node-lease" {
+			l.Machine = p.Name
+		}
+		s.leases[p.Namespace+"/"+p.Name] = l
+	case "volumeattachments":
+		a, err := kube.ReadAttachment(value)
+		if err != nil {
+			return err
+		}
+		s.attachments[p.Name] = a
+	case "clusterrolebindings":
+		admins, err := kube.Admins(value)
+		s.out.Admins = append(s.out.Admins, admins...)
+		return err
+	case "horizontalpodautoscalers":
+		return counted(&s.out.Autoscalers, key, value, kube.Scales)
+	case "validatingadmissionpolicies":
+		policy, closed, err := kube.ReadPolicy(value)
+		if closed && policy.Kind != "" {
+			s.policies[p.Name] = policy
+		}
+		return err
+	case "validatingadmissionpolicybindings":
+		name, denies, err := kube.PolicyBinding(value)
+		s.denying[name] = s.denying[name] || denies
+		return err
+	}
+	return s.custom(key, p, value)
+}
+
+// settle judges what needed all objects.
+func (s *Scan) settle() {
+	for _, n := range s.out.Nodes {
+		s.nodes[n] = true
+	}
+	add := func(to *cluster.Names, list []string) {
+		sort.Strings(list)
+		for _, n := range list {
+			to.Add(n)
+		}
+	}
+	var policies, attachments []string
+	for name, p := range s.policies {
+		if s.denying[name] && strings.Contains(p.Group, ".") && !strings.HasSuffix(p.Group, ".k8s.io") && !s.kinds[p.Group+"/"+p.Kind] {
+			policies = append(policies, fmt.Sprintf("%s (%s of %s)", name, p.Kind, p.Group))
+		}
+	}
+	add(&s.out.Policies, policies)
+	add(&s.out.Aggregated, s.unready(s.aggregated))
+	add(&s.out.Converters, s.unready(s.converters))
+	for name, a := range s.attachments {
+		if !s.nodes[a.Node] || a.Volume != "" && !s.present[a.Volume] {
+			attachments = append(attachments, fmt.Sprintf("%s (%s at %s)", name, a.Volume, a.Node))
+		}
+	}
+	add(&s.out.Attachments, attachments)
+	add(&s.out.Leases, s.strayLeases())
+	s.out.Renewed = s.lastRenewed()
+	for name := range s.plane {
+		s.out.DataPlane = append(s.out.DataPlane, name)
+	}
+	sort.Slice(s.out.DataPlane, func(i, j int) bool {
+		a, b := s.out.DataPlane[i], s.out.DataPlane[j]
+		return s.plane[a] < s.plane[b] || s.plane[a] == s.plane[b] && a < b
+	})
+	s.out.DataPlane = s.out.DataPlane[:min(len(s.out.DataPlane), cluster.MaxHazardNames)]
+	s.out.Stores = append(slices.Clone(s.in.Stores), s.out.Stores...)
+	slices.Sort(s.out.Admins)
+	s.out.Admins = slices.Compact(s.out.Admins)
+}
+
+// unready names what stands on a service without a ready endpoint.
+func (s *Scan) unready(on map[string]string) []string {
+	var out []string
+	for name, service := range on {
+		if !s.services[service] || !s.readied[service] {
+			out = append(out, name+" ("+service+")")
+		}
+	}
+	return out
+}

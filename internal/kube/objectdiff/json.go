@@ -1,0 +1,61 @@
+package objectdiff
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// Document is a whole comparison.
+type Document struct {
+	// Changes are in byte order of their keys; none with --summary.
+	Changes []Change `json:"changes"`
+	Summary Summary  `json:"summary"`
+}
+
+// JSON writes a comparison as one JSON object: its kind, the changes as they
+// come, and the summary. The zero value is not usable; call NewJSON.
+type JSON struct {
+	w     io.Writer
+	begun bool
+}
+
+// NewJSON makes a writer to w.
+func NewJSON(w io.Writer) *JSON { return &JSON{w: w} }
+
+// Change writes one element of the list.
+func (j *JSON) Change(c Change) error {
+	b, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	if err := j.open(); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(j.w, "%s\n    %s", map[bool]string{true: ",", false: ""}[j.begun], cluster.PrintableJSON(b))
+	j.begun = true
+	return err
+}
+
+func (j *JSON) open() error {
+	if j.begun {
+		return nil
+	}
+	_, err := io.WriteString(j.w, "{\n  \"kind\": \"SnapshotDiff\",\n  \"changes\": [")
+	return err
+}
+
+// Summary ends the object.
+func (j *JSON) Summary(s Summary) error {
+	if err := j.open(); err != nil {
+		return err
+	}
+	b, err := json.MarshalIndent(s, "  ", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(j.w, "\n  ],\n  \"summary\": %s\n}\n", cluster.PrintableJSON(b))
+	return err
+}

@@ -1,0 +1,96 @@
+package canary
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+type object = edit.Object
+
+const networking = "networking.k8s.io"
+
+func ref(group, resource, name string) edit.Ref {
+	return edit.Ref{Group: group, Resource: resource, Namespace: Namespace, Name: name}
+}
+
+// Resources are all of which a canary has objects, owners first.
+func Resources() []edit.Ref {
+	return []edit.Ref{ref(networking, "ingresses", ""), ref("", "services", ""), ref("apps", "deployments", ""), ref("apps", "replicasets", ""),
+		ref("", "pods", ""), ref("discovery.k8s.io", "endpointslices", ""), ref(networking, "networkpolicies", "")}
+}
+
+func (w Way) labels() object { return object{Label: w.Name} }
+
+func (w Way) add(at edit.Ref, spec object) edit.Edit {
+	return edit.Edit{Op: edit.Add, Object: at, Body: object{"metadata": object{"name": at.Name, "labels": w.labels()}, "spec": spec}}
+}
+
+// AddService comes first: the pods are told its address.
+func (w Way) AddService() edit.Edit {
+	return w.add(ref("", "services", w.Name), object{"selector": w.labels(), "ports": []object{{"port": 80, "targetPort": Port}}})
+}
+
+// Find completes the way from a cluster's services and ingress classes, and gives what
+// opens it. Only a controller inside the cluster is tried: others order load balancers.
+func (w *Way) Find(services, classes []object) []edit.Edit {
+	out := []edit.Edit{w.add(ref(networking, "networkpolicies", w.Name), object{"podSelector": object{"matchLabels": w.labels()}, "ingress": []object{{}}, "egress": []object{{}}})}
+	for _, s := range services {
+		namespace, name, ip := edit.Text(s, "metadata", "namespace"), edit.Text(s, "metadata", "name"), edit.Text(s, "spec", "clusterIP")
+		web := net.ParseIP(ip) != nil && slices.ContainsFunc(edit.List(s, "spec", "ports"), func(p any) bool { return fmt.Sprint(edit.Get(p, "port")) == "80" })
+		switch layer, class := kube.LayerOf(namespace, name), classOf(name, classes); {
+		case namespace == Namespace && name == w.Name:
+			w.Service = net.JoinHostPort(ip, "80")
+		case layer == kube.LayerDNS:
+			w.DNS = w.Name + "." + Namespace + ".svc"
+		case layer == kube.LayerIngress && web && class != "" && w.Ingress == "":
+			w.Ingress, w.IngressNamespace = net.JoinHostPort(ip, "80"), namespace
+			route := object{"path": "/", "pathType": "Prefix", "backend": object{"service": object{"name": w.Name, "port": object{"number": 80}}}}
+			out = append(out, w.add(ref(networking, "ingresses", w.Name), object{"ingressClassName": class, "rules": []object{{"host": w.host(), "http": object{"paths": []object{route}}}}}))
+		}
+	}
+	return out
+}
+
+// classOf gives the class that a service's controller serves, where that is beyond doubt.
+func classOf(service string, classes []object) string {
+	var found []string
+	for _, c := range classes {
+		for _, product := range []string{"nginx", "traefik", "haproxy", "contour"} {
+			if strings.Contains(service, product) && !strings.Contains(service, "backend") && strings.Contains(edit.Text(c, "spec", "controller"), product) {
+				found = append(found, edit.Text(c, "metadata", "name"))
+			}
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
+}
+
+// AddPod is the pod for one node, on which Salvor's program lies at a path.
+func (w Way) AddPod(node, program, image string) edit.Edit {
+	way, _ := json.Marshal(w) // strings
+	on := object{"nodeSelectorTerms": []object{{"matchFields": []object{{"key": "metadata.name", "operator": "In", "values": []string{node}}}}}}
+	return w.add(ref("", "pods", w.Name), object{
+		"affinity":    object{"nodeAffinity": object{"requiredDuringSchedulingIgnoredDuringExecution": on}},
+		"tolerations": []object{{"operator": "Exists"}}, "automountServiceAccountToken": false, "terminationGracePeriodSeconds": 1,
+		"volumes": []object{{"name": "salvor", "hostPath": object{"path": program, "type": "File"}}},
+		"containers": []object{{"name": "canary", "image": image, "imagePullPolicy": "IfNotPresent", "command": []string{"/salvor", "canary-pod", string(way)},
+			"volumeMounts": []object{{"name": "salvor", "mountPath": "/salvor", "readOnly": true}},
+			"securityContext": object{"runAsUser": 0, "allowPrivilegeEscalation": false, "capabilities": object{"drop": []string{"ALL"}},
+				"seLinuxOptions": object{"type": "spc_t"}}}}})
+}
+
+// AddDeployment is the nth Deployment, of one such pod.
+func (w Way) AddDeployment(n int, pod edit.Edit) edit.Edit {
+	labels := object{Label: w.Name, Label + "-number": strconv.Itoa(n)}
+	return w.add(ref("apps", "deployments", fmt.Sprint(w.Name, "-", n)), object{"selector": object{"matchLabels": labels},
+		"template": object{"metadata": object{"labels": labels}, "spec": pod.Body["spec"]}})
+}

@@ -1,0 +1,67 @@
+package certs
+
+import (
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/pki"
+)
+
+// NewCA makes a root of ten years in the place of another, with a key of the same kind. Its
+// name tells the two apart.
+func NewCA(old *x509.Certificate, now time.Time) (pki.Pair, error) {
+	key, err := likeKey(old.PublicKey)
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	name, _, _ := strings.Cut(old.Subject.CommonName, " of 2")
+	c := &x509.Certificate{Subject: pkix.Name{CommonName: name + " of " + now.UTC().Format(time.DateTime), Organization: old.Subject.Organization},
+		NotBefore: now.Add(-backdate), NotAfter: now.Add(10 * year), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
+	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
+	private, failed := keyPEM(key)
+	return pki.Pair{Cert: PEM(der), Key: private}, errors.Join(err, failed)
+}
+
+// CrossSign vouches for another CA: who trusts only the signer accepts that one's servers.
+func (s Signer) CrossSign(ca *x509.Certificate) ([]byte, error) {
+	c := &x509.Certificate{RawSubject: ca.RawSubject, SubjectKeyId: ca.SubjectKeyId, NotBefore: ca.NotBefore, NotAfter: s.Certificate.NotAfter,
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: ca.KeyUsage}
+	der, err := x509.CreateCertificate(rand.Reader, c, s.Certificate, ca.PublicKey, s.key)
+	return PEM(der), err
+}
+
+// PEM writes a certificate.
+func PEM(der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}) }
+
+// HoldsKey tells whether a file holds the private key of a certificate.
+func HoldsKey(file []byte, c *x509.Certificate) bool {
+	key, err := privateKey(file)
+	return err == nil && samePublic(key.Public(), c.PublicKey)
+}
+
+// NewKey makes a private key of the same kind as another; both are PEM.
+func NewKey(like []byte) ([]byte, error) {
+	key, err := privateKey(like)
+	if err == nil {
+		key, err = likeKey(key.Public())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return keyPEM(key)
+}
+
+// PublicKey gives that of a private one; both are PEM.
+func PublicKey(private []byte) ([]byte, error) {
+	key, err := privateKey(private)
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	return pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), err
+}

@@ -1,0 +1,160 @@
+package certs
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// ErrChanged is returned for a file that is no longer the one that was planned for, and
+// does not hold a valid certificate either.
+var ErrChanged = errors.New("it has changed since the plan was made: look at it, and make a new plan")
+
+// File is what a path is to hold.
+type File struct {
+	Path string
+	Data []byte
+}
+
+// Done tells whether a renewal has happened, by what lies there: another file than was
+// planned for, with a certificate that is valid now and its own key. Whoever did it.
+func (r Renewal) Done(now time.Time) (bool, error) {
+	data, err := os.ReadFile(r.Path)
+	if err != nil {
+		return false, err
+	}
+	if digest(data) == r.Digest {
+		return false, nil
+	}
+	c, err := r.certificate(data)
+	if err != nil {
+		return false, fmt.Errorf("%s: %w (%w)", r.Path, ErrChanged, err)
+	}
+	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
+		return false, fmt.Errorf("%s: %w", r.Path, ErrChanged)
+	}
+	if r.Key == "" {
+		return true, nil
+	}
+	key, err := os.ReadFile(r.Key)
+	if err != nil {
+		return false, err
+	}
+	if k, err := privateKey(key); err != nil || !samePublic(k.Public(), c.PublicKey) {
+		return false, fmt.Errorf("%s is not the key of %s: %w", r.Key, r.Path, ErrChanged)
+	}
+	return true, nil
+}
+
+func (r Renewal) certificate(data []byte) (*x509.Certificate, error) {
+	if r.Key == "" {
+		access, err := kube.ReadKubeconfig(r.Path, data)
+		if err != nil {
+			return nil, err
+		}
+		data = access.Client
+	}
+	all, err := pki.ParsePEM(data)
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// Issue makes the successor of a renewal's certificate: on the machine itself, or, with
+// Old, on the one that signs for it.
+func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
+	old, err := x509.ParseCertificate(r.Old)
+	if len(r.Old) == 0 {
+		var data []byte
+		if data, err = os.ReadFile(r.Path); err == nil {
+			old, err = r.certificate(data)
+		}
+	}
+	if err != nil {
+		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+	}
+	if r.Own {
+		return Again(old, now)
+	}
+	cert, err := os.ReadFile(r.Signer)
+	if err != nil {
+		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+	}
+	key, err := os.ReadFile(r.SignerKey)
+	if err != nil {
+		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+	}
+	s, err := NewSigner(cert, key)
+	if err != nil {
+		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+	}
+	if old.CheckSignatureFrom(s.Certificate) != nil {
+		return pki.Pair{}, fmt.Errorf("renew %s: %s did not sign it", r.Path, r.Signer)
+	}
+	lifetime := Lifetime(old, s.Certificate, time.Duration(r.Lifetime))
+	if r.As != "" {
+		if old, err = named(old, r.As); err != nil {
+			return pki.Pair{}, fmt.Errorf("make a certificate for %s: %w", r.As, err)
+		}
+	}
+	return s.Successor(old, now, lifetime)
+}
+
+// Files are what a new pair makes of the files that are there, the key first: a program
+// that sees the new certificate finds its key.
+func (r Renewal) Files(p pki.Pair) ([]File, error) {
+	data, err := os.ReadFile(r.Path)
+	if err != nil {
+		return nil, err
+	}
+	if digest(data) != r.Digest {
+		return nil, fmt.Errorf("%s: %w", r.Path, ErrChanged)
+	}
+	switch r.Key {
+	case "":
+		now, err := kube.RenewKubeconfig(r.Path, data, p.Cert, p.Key)
+		return []File{{r.Path, now}}, err
+	case r.Path:
+		return []File{{r.Path, Replace(data, p)}}, nil
+	}
+	key, err := os.ReadFile(r.Key)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if _, err := privateKey(key); err != nil {
+		key = p.Key // gone or broken: that is mended with it
+	}
+	cert := p.Cert
+	if !r.Own {
+		cert = Replace(data, p)
+	}
+	return []File{{r.Key, Replace(key, p)}, {r.Path, cert}}, nil
+}
+
+// IssuedName is what a pair is called that another machine has made for a path.
+func IssuedName(path string) string { return digest([]byte(path))[:16] + ".pem" }
+
+// SplitPair reads a certificate and its key from one file.
+func SplitPair(data []byte) (pki.Pair, error) {
+	all, err := pki.ParsePEM(data)
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	key, err := privateKey(data)
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	if !samePublic(key.Public(), all[0].PublicKey) {
+		return pki.Pair{}, errors.New("the key in it is not its certificate's")
+	}
+	private, err := keyPEM(key)
+	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: all[0].Raw}), Key: private}, err
+}

@@ -1,0 +1,117 @@
+package certs
+
+import (
+	"crypto/tls"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+)
+
+// TestAPortThatShowsTheFormerCertificate: on disk it is renewed, and nobody has loaded it.
+func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
+	now := time.Now()
+	m := newMachine(t, now.Add(-300*day), now.Add(10*day))
+	file := filepath.Join(m.root, "srv/pki/apiserver.crt")
+	pair, err := tls.LoadX509KeyPair(file, strings.TrimSuffix(file, ".crt")+".key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	go func() {
+		for {
+			c, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go func() { _ = c.(*tls.Conn).Handshake(); _ = c.Close() }()
+		}
+	}()
+	_, port, err := net.SplitHostPort(l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	look := func() List {
+		r := &reader{root: m.root, list: List{At: time.Now()}}
+		p := config.Program{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
+		r.program(p)
+		r.ports(t.Context(), []config.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
+		return r.list
+	}
+	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {
+		t.Errorf("before the renewal: %+v", l.Ports)
+	}
+	m.pair("kubernetes", "srv/pki/apiserver", "kube-apiserver", true, now, now.Add(300*day))
+	if l := look(); len(l.Restart()) > 0 {
+		t.Errorf("renewed this second, which its program may yet notice: %+v", l.Ports)
+	}
+	if err := os.Chtimes(file, now.Add(-time.Hour), now.Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if l := look(); !slices.Equal(l.Restart(), []string{"kube-apiserver"}) {
+		t.Errorf("renewed an hour ago: %+v", l.Ports)
+	}
+}
+
+// TestDoors: where programs listen, by their flags.
+func TestDoors(t *testing.T) {
+	for want, p := range map[string]config.Program{
+		"https://127.0.0.1:2379=s https://10.0.0.1:2379=s https://127.0.0.1:2380=p": {Name: "etcd", Flags: map[string]string{"cert-file": "s", "peer-cert-file": "p",
+			"listen-client-urls": "https://127.0.0.1:2379, https://10.0.0.1:2379,http://127.0.0.1:2381", "listen-peer-urls": "https://0.0.0.0:2380"}},
+		"https://127.0.0.1:6443=a": {Name: "kube-apiserver", Flags: map[string]string{"tls-cert-file": "a", "bind-address": "::"}},
+		"https://[fd00::1]:10257=": {Name: "kube-controller-manager", Flags: map[string]string{"bind-address": "fd00::1"}},
+		"https://10.0.0.1:10251=k": {Name: "kubelet", Flags: map[string]string{"port": "10251", "address": "10.0.0.1", "tls-cert-file": "k"}},
+		"":                         {Name: "kube-scheduler", Flags: map[string]string{"secure-port": "0"}},
+	} {
+		var got []string
+		for _, d := range doors(p) {
+			got = append(got, d.url+"="+d.file)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: %q, want %q", p.Name, got, want)
+		}
+	}
+}
+
+// TestReadWhereEverythingIsAUnit: etcd's settings lie in its environment file, and names
+// lead over links, as kubespray has it.
+func TestReadWhereEverythingIsAUnit(t *testing.T) {
+	now := time.Now()
+	m := &machine{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
+	m.ca("etcd-ca", "etc/ssl/etcd/ssl/ca.pem", "etc/ssl/etcd/ssl/ca-key.pem", now.Add(-day), now.Add(5000*day))
+	cert, key := m.leaf("etcd-ca", "etcd-member-n1", nil, true, now.Add(-day), now.Add(50*day))
+	m.write("etc/ssl/etcd/ssl/member-n1.pem", cert)
+	m.write("etc/ssl/etcd/ssl/member-n1-key.pem", key)
+	m.write("etc/etcd.env", []byte("ETCD_CERT_FILE=/etc/ssl/etcd/ssl/member-n1.pem\nETCD_KEY_FILE=/etc/ssl/etcd/ssl/member-n1-key.pem\nETCD_TRUSTED_CA_FILE=/etc/ssl/etcd/ssl/ca.pem\nETCD_INITIAL_CLUSTER=n1=https://10.0.0.1:2380\n"))
+	m.write("etc/systemd/system/etcd.service", []byte("[Service]\nEnvironmentFile=/etc/etcd.env\nExecStart=/usr/local/bin/etcd\n"))
+	m.write("etc/systemd/system/kube-apiserver.service", []byte("[Service]\nWorkingDirectory=/srv\nEnvironment=ARGS=--etcd-cafile=/srv/ssl/etcd-ca.pem\nExecStart=/usr/bin/kube-apiserver $ARGS \\\n  --etcd-certfile=ssl/node.pem --etcd-keyfile=ssl/node-key.pem\n"))
+	if err := os.MkdirAll(filepath.Join(m.root, "srv/ssl"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, to := range map[string]string{"node.pem": "member-n1.pem", "node-key.pem": "member-n1-key.pem", "etcd-ca.pem": "ca.pem"} {
+		if err := os.Symlink("/etc/ssl/etcd/ssl/"+to, filepath.Join(m.root, "srv/ssl", name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l := Read(t.Context(), cluster.Config{Members: []cluster.Member{{Name: "n1", Host: "n1", Run: cluster.Supervisor{Systemd: "etcd.service"}}}}, "n1", m.root)
+	if len(l.Certificates) != 2 || len(l.Unread) > 0 {
+		t.Fatalf("got %+v", l)
+	}
+	c := l.at(t, "/etc/ssl/etcd/ssl/member-n1.pem")
+	if len(c.Users) != 2 || c.Key != "/etc/ssl/etcd/ssl/member-n1-key.pem" || c.Signer != "/etc/ssl/etcd/ssl/ca.pem" {
+		t.Errorf("the member's: %+v", c)
+	}
+	if ca := l.at(t, "/etc/ssl/etcd/ssl/ca.pem"); ca.Key != "/etc/ssl/etcd/ssl/ca-key.pem" || len(ca.Users) != 2 {
+		t.Errorf("the CA: %+v", ca)
+	}
+}

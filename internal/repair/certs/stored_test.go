@@ -1,0 +1,56 @@
+package certs
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// TestStoredValidity: kubeadm's configuration is found in an etcd that serves, and in the
+// files of one that does not.
+func TestStoredValidity(t *testing.T) {
+	t.Parallel()
+	url, dir := "http://127.0.0.1:"+strconv.Itoa(ports.Free(t)), filepath.Join(t.TempDir(), "data")
+	cmd := exec.Command(etcds.Path(t, etcds.V3_7), "--data-dir="+dir, "--listen-client-urls="+url, "--advertise-client-urls="+url,
+		"--listen-peer-urls=http://127.0.0.1:"+strconv.Itoa(ports.Free(t)))
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	cfg := cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "h", DataDir: dir, ClientURLs: []string{url}}}}
+	c, err := etcd.Dial(t.Context(), []string{url}, cluster.TLS{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for last := range wait.Attempts() {
+		if err = c.Put(t.Context(), "/registry"+kubeadmConfig, "k8s\x00\n\x02v1\x12ConfigMap\x00apiServer: {}\ncertificateValidityPeriod: 2160h0m0s\nclusterName: x\n"); err == nil {
+			break
+		} else if last {
+			t.Fatal(err)
+		}
+	}
+	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
+		t.Errorf("while it serves: %+v", got)
+	}
+	// What kubeadm wrote long ago is in the db; this etcd writes it there when it is stopped.
+	if err := cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	_ = cmd.Wait()
+	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
+		t.Errorf("from its files: %+v", got)
+	}
+	if got := StoredValidity(t.Context(), cfg, "elsewhere"); got.OK {
+		t.Errorf("on a host without a member: %+v", got)
+	}
+}

@@ -1,0 +1,208 @@
+package certs
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/pki"
+)
+
+const (
+	// backdate is how long before now a new certificate begins, so that a clock that
+	// is a little behind accepts it (kubeadm's CertificateBackdate).
+	backdate = 5 * time.Minute
+	// year is what kubeadm gives a certificate where nobody says otherwise.
+	year = 365 * 24 * time.Hour
+)
+
+// Signer is a CA that can sign here.
+type Signer struct {
+	Certificate *x509.Certificate
+	key         crypto.Signer
+}
+
+// NewSigner takes a CA's certificates and its private key, PEM. Of several
+// certificates of that key the one that ends last signs.
+func NewSigner(certificates, key []byte) (Signer, error) {
+	k, err := privateKey(key)
+	if err != nil {
+		return Signer{}, err
+	}
+	all, err := pki.ParsePEM(certificates)
+	if err != nil {
+		return Signer{}, fmt.Errorf("read CA: %w", err)
+	}
+	s := Signer{key: k}
+	for _, c := range all {
+		if c.IsCA && samePublic(k.Public(), c.PublicKey) && (s.Certificate == nil || c.NotAfter.After(s.Certificate.NotAfter)) {
+			s.Certificate = c
+		}
+	}
+	if s.Certificate == nil {
+		return s, errors.New("read CA: the private key is not that of its certificate")
+	}
+	return s, nil
+}
+
+// Lifetime is how long the successor of a certificate lives: as kubeadm is told,
+// else as long as the old one was meant to, and a year at least. Up to 1.32 kubeadm
+// began every certificate with its CA, so that such a span says nothing.
+func Lifetime(old, ca *x509.Certificate, kubeadm time.Duration) time.Duration {
+	switch {
+	case kubeadm > 0:
+		return kubeadm
+	case old.NotBefore.Equal(ca.NotBefore):
+		return year
+	}
+	return max(year, old.NotAfter.Sub(old.NotBefore).Round(time.Hour))
+}
+
+// Successor makes a certificate with the subject, names and usages of an old one,
+// for a new private key of the same kind. It ends with its CA at the latest.
+func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Duration) (pki.Pair, error) {
+	fail := func(err error) (pki.Pair, error) {
+		return pki.Pair{}, fmt.Errorf("renew the certificate of %s: %w", old.Subject, err)
+	}
+	if now.After(s.Certificate.NotAfter) || now.Before(s.Certificate.NotBefore) {
+		return fail(fmt.Errorf("its CA is valid from %s to %s", s.Certificate.NotBefore.Format(time.DateOnly), s.Certificate.NotAfter.Format(time.DateOnly)))
+	}
+	key, err := likeKey(old.PublicKey)
+	if err != nil {
+		return fail(err)
+	}
+	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
+	if err != nil {
+		return fail(err)
+	}
+	end := now.Add(lifetime)
+	if end.After(s.Certificate.NotAfter) {
+		end = s.Certificate.NotAfter
+	}
+	template := &x509.Certificate{SerialNumber: serial, RawSubject: old.RawSubject, NotBefore: now.Add(-backdate), NotAfter: end, ExtraExtensions: slices.Clone(old.Extensions)}
+	for _, own := range []asn1.ObjectIdentifier{{2, 5, 29, 14}, {2, 5, 29, 35}} { // of its key, and of its CA's (RFC 5280, 4.2.1)
+		template.ExtraExtensions = slices.DeleteFunc(template.ExtraExtensions, func(e pkix.Extension) bool { return e.Id.Equal(own) })
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, s.Certificate, key.Public(), s.key)
+	if err != nil {
+		return fail(err)
+	}
+	private, err := keyPEM(key)
+	if err != nil {
+		return fail(err)
+	}
+	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), Key: private}, nil
+}
+
+// Again makes a certificate as a program makes its own, such as a kubelet the one that
+// it serves with: signed by a CA that is forgotten at once (client-go util/cert,
+// GenerateSelfSignedCertKey). The CA stands behind it.
+func Again(old *x509.Certificate, now time.Time) (pki.Pair, error) {
+	key, err := likeKey(old.PublicKey)
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	template := &x509.Certificate{SerialNumber: big.NewInt(now.UnixNano()), RawSubject: old.RawIssuer, NotBefore: now.Add(-backdate), NotAfter: now.Add(year), IsCA: true,
+		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageKeyEncipherment | x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return pki.Pair{}, fmt.Errorf("renew the certificate of %s: %w", old.Subject, err)
+	}
+	ca, err := x509.ParseCertificate(der)
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	p, err := Signer{ca, key}.Successor(old, now, year)
+	p.Cert = append(p.Cert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	return p, err
+}
+
+// likeKey makes a private key of a public key's kind and size.
+func likeKey(public any) (crypto.Signer, error) {
+	switch k := public.(type) {
+	case *rsa.PublicKey:
+		return rsa.GenerateKey(rand.Reader, max(2048, k.N.BitLen()))
+	case *ecdsa.PublicKey:
+		return ecdsa.GenerateKey(k.Curve, rand.Reader)
+	case ed25519.PublicKey:
+		_, private, err := ed25519.GenerateKey(rand.Reader)
+		return private, err
+	}
+	return nil, fmt.Errorf("its key is a %T, of which none can be made here", public)
+}
+
+// keyPEM writes a private key as kubeadm does.
+func keyPEM(key crypto.Signer) ([]byte, error) {
+	switch k := key.(type) {
+	case *rsa.PrivateKey:
+		return pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(k)}), nil
+	case *ecdsa.PrivateKey:
+		der, err := x509.MarshalECPrivateKey(k)
+		return pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
+// errNoKey is for files without a private key; no error quotes one.
+var errNoKey = errors.New("there is no private key in it that can be read")
+
+// privateKey reads the first private key of PEM data.
+func privateKey(data []byte) (crypto.Signer, error) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		var key any
+		var err error
+		switch block.Type {
+		case "RSA PRIVATE KEY":
+			key, err = x509.ParsePKCS1PrivateKey(block.Bytes)
+		case "EC PRIVATE KEY":
+			key, err = x509.ParseECPrivateKey(block.Bytes)
+		case "PRIVATE KEY":
+			key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
+		default:
+			continue
+		}
+		if signer, ok := key.(crypto.Signer); ok && err == nil {
+			return signer, nil
+		}
+		return nil, errNoKey
+	}
+	return nil, errNoKey
+}
+
+func samePublic(a, b any) bool {
+	k, ok := a.(interface{ Equal(crypto.PublicKey) bool })
+	return ok && k.Equal(b)
+}
+
+// Replace gives a PEM file with another certificate and key: whatever else is in it,
+// as the rest of a chain, stays. A file without a key gets none.
+func Replace(file []byte, p pki.Pair) []byte {
+	var out []byte
+	first := true
+	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
+		switch {
+		case block.Type == "CERTIFICATE" && first:
+			out, first = append(out, p.Cert...), false
+		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
+			out = append(out, p.Key...)
+		case block.Type == "EC PARAMETERS":
+			// They belong to the key that goes.
+		default:
+			out = append(out, pem.EncodeToMemory(block)...)
+		}
+	}
+	return out
+}

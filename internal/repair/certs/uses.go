@@ -1,0 +1,48 @@
+package certs
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+)
+
+// The programs that hold certificates.
+const (
+	programEtcd        = "etcd"
+	programAPIServer   = string(cluster.RoleAPIServer)
+	programControllers = string(cluster.RoleControllerManager)
+	programScheduler   = string(cluster.RoleScheduler)
+	programKubelet     = config.KubeletProgram
+	// programSalvor is Salvor itself, which asks etcd.
+	programSalvor = "salvor"
+)
+
+// pair are the flags that name a certificate and its key.
+type pair struct{ cert, key string }
+
+// pairs are those of all programs. All read them again when they change: etcd at
+// every handshake (client/pkg/transport/listener.go), the others every minute
+// (apiserver dynamiccertificates, client-go transport/cert_rotation.go).
+func pairs() []pair {
+	return []pair{
+		{"tls-cert-file", "tls-private-key-file"}, {"etcd-certfile", "etcd-keyfile"}, {"kubelet-client-certificate", "kubelet-client-key"},
+		{"proxy-client-cert-file", "proxy-client-key-file"}, // kube-apiserver
+		{"cert-file", "key-file"}, {"peer-cert-file", "peer-key-file"}, {"client-cert-file", "client-key-file"},
+		{"peer-client-cert-file", "peer-client-key-file"}, // etcd
+	}
+}
+
+// authority is a flag that names CAs.
+type authority struct {
+	flag    string
+	reloads bool
+}
+
+func authorities() []authority {
+	return []authority{{"client-ca-file", true}, {"requestheader-client-ca-file", true}, {"cluster-signing-cert-file", true},
+		{"root-ca-file", false}, {"kubelet-certificate-authority", false}, {"etcd-cafile", false}, {"trusted-ca-file", false}, {"peer-trusted-ca-file", false}}
+}
+
+// kubeconfigs are the flags that name kubeconfigs, read once at the start.
+func kubeconfigs() []string {
+	return []string{"kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"}
+}

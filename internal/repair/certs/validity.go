@@ -1,0 +1,31 @@
+package certs
+
+import (
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// validity is what a kubeadm configuration that lies on this machine says of how
+// long certificates live; 0 when none does.
+func (r *reader) validity() cluster.Duration {
+	for _, pattern := range []string{kubernetesDir + "/kubeadm*", "/root/kubeadm*", "/etc/kubeadm*"} {
+		found, err := filepath.Glob(r.at(pattern))
+		if err != nil {
+			continue
+		}
+		for _, f := range found {
+			path, err := filepath.Rel(r.at("/"), f)
+			if err != nil {
+				continue
+			}
+			if data, _, err := r.read("/" + path); err == nil {
+				if d := kube.CertificateValidity(data); d > 0 {
+					return cluster.Duration(d)
+				}
+			}
+		}
+	}
+	return 0
+}

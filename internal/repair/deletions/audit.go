@@ -1,0 +1,132 @@
+package deletions
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+)
+
+// Request is a deletion as an API server's audit log has it.
+type Request struct {
+	At time.Time `json:"at"`
+	// User asked for it, As whom he acted if that was somebody else, with a Program
+	// ("kubectl/v1.36.0") from an Address.
+	User    string `json:"user"`
+	As      string `json:"as,omitempty"`
+	Program string `json:"program,omitempty"`
+	Address string `json:"address,omitempty"`
+	// Name is empty where a whole collection was deleted.
+	Group     string `json:"group,omitempty"`
+	Resource  string `json:"resource"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
+}
+
+// Requests are what the audit logs of a machine's API servers say.
+type Requests struct {
+	// Log is the file; empty where no audit log is written.
+	Log  string    `json:"log,omitempty"`
+	List []Request `json:"list,omitempty"`
+}
+
+// auditTail is how much of a log's end is read, in bytes: some minutes of a busy API
+// server. maxRequests bounds the answer.
+const (
+	auditTail   = 256 << 20
+	maxRequests = 20000
+)
+
+// Audited reads who has deleted something since a time, from the audit log of this
+// machine's API server. root is put before every path; empty but in tests.
+func Audited(root string, since time.Time) (Requests, error) {
+	programs, err := config.Programs(root)
+	for _, p := range programs {
+		path := p.Flags["audit-log-path"]
+		if p.Name != string(cluster.RoleAPIServer) || path == "" || path == "-" {
+			continue
+		}
+		f, err := os.Open(root + path)
+		if err != nil {
+			return Requests{Log: path}, fmt.Errorf("read the audit log: %w", err)
+		}
+		defer f.Close()
+		list, err := deletions(f, since)
+		return Requests{Log: path, List: list}, err
+	}
+	return Requests{}, err
+}
+
+// deletions reads the end of a log. The first line may be cut, and the last one may be
+// about to be written: what is no JSON is passed over.
+func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
+	if end, err := f.Seek(0, io.SeekEnd); err != nil {
+		return nil, fmt.Errorf("read the audit log: %w", err)
+	} else if _, err := f.Seek(max(0, end-auditTail), io.SeekStart); err != nil {
+		return nil, fmt.Errorf("read the audit log: %w", err)
+	}
+	var out []Request
+	for r := bufio.NewReaderSize(f, 1<<16); ; {
+		line, err := r.ReadString('\n')
+		if strings.Contains(line, `"verb":"delete`) {
+			if q, ok := request(line); ok && !q.At.Before(since) {
+				out = append(out, q)
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return out[max(0, len(out)-maxRequests):], nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the audit log: %w", err)
+		}
+	}
+}
+
+// request reads one line (k8s.io/apiserver/pkg/apis/audit/v1, Event): a deletion that was
+// answered with success.
+func request(line string) (Request, bool) {
+	type user struct {
+		Username string `json:"username"`
+	}
+	var e struct {
+		Stage     string   `json:"stage"`
+		Verb      string   `json:"verb"`
+		User      user     `json:"user"`
+		As        *user    `json:"impersonatedUser"`
+		Addresses []string `json:"sourceIPs"`
+		Agent     string   `json:"userAgent"`
+		Object    struct {
+			Resource    string `json:"resource"`
+			Namespace   string `json:"namespace"`
+			Name        string `json:"name"`
+			Group       string `json:"apiGroup"`
+			Subresource string `json:"subresource"`
+		} `json:"objectRef"`
+		Response struct {
+			Code int `json:"code"`
+		} `json:"responseStatus"`
+		Received time.Time `json:"requestReceivedTimestamp"`
+	}
+	if json.Unmarshal([]byte(line), &e) != nil || e.Stage != "ResponseComplete" || e.Response.Code/100 != 2 ||
+		!slices.Contains([]string{"delete", "deletecollection"}, e.Verb) || e.Object.Resource == "" || e.Object.Subresource != "" {
+		return Request{}, false
+	}
+	program, _, _ := strings.Cut(e.Agent, " ")
+	q := Request{At: e.Received.UTC(), User: e.User.Username, Program: program,
+		Group: e.Object.Group, Resource: e.Object.Resource, Namespace: e.Object.Namespace, Name: e.Object.Name}
+	if e.As != nil {
+		q.As = e.As.Username
+	}
+	if len(e.Addresses) > 0 {
+		q.Address = e.Addresses[0]
+	}
+	return q, true
+}

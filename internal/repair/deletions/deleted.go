@@ -1,0 +1,133 @@
+package deletions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Deleted is an object that was deleted, as it was stored.
+type Deleted struct {
+	Key string `json:"key"`
+	// Revision is that of the deletion.
+	Revision int64 `json:"revision"`
+	// Value is what the object was before its deletion began, perhaps encrypted; empty
+	// where the history does not reach back to that.
+	Value []byte `json:"value,omitempty"`
+	// Created and Modified are the revisions that wrote the value first and last.
+	Created  int64 `json:"created,omitempty"`
+	Modified int64 `json:"modified,omitempty"`
+}
+
+// Page is a part of the history.
+type Page struct {
+	// Compacted is the revision from which on there is a history, Revision the newest.
+	Compacted int64 `json:"compacted"`
+	Revision  int64 `json:"revision"`
+	// Deleted are the deletions, oldest first.
+	Deleted []Deleted `json:"deleted,omitempty"`
+	// Leases and Events are the revisions that renewed a lease in kube-system or created an
+	// event. At is the host's time at Revision. NewClock combines them.
+	Leases []Mark    `json:"leases,omitempty"`
+	Events []Mark    `json:"events,omitempty"`
+	At     time.Time `json:"at"`
+	// Next is the revision from which the next part begins; 0 after the last one.
+	Next int64 `json:"next,omitempty"`
+}
+
+// pageBytes is how much one answer may hold: it travels as a single message.
+const pageBytes = 4 << 20
+
+// markBytes is about the size of a Mark in JSON.
+const markBytes = 64
+
+var errFull = errors.New("the page is full")
+
+// Read gives what was deleted since a revision, as far as a member's history still has
+// it, a page at a time. What nobody would want back is left out: events, leases, and
+// what API servers keep for themselves.
+func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (Page, error) {
+	c, err := dial(ctx, cfg, member)
+	if err != nil {
+		return Page{}, err
+	}
+	defer c.Close()
+	var p Page
+	var last int64
+	bytes := 0
+	reach, err := c.History(ctx, since, func(x etcd.Change) error {
+		// A page ends between revisions, because the next one starts at a revision.
+		if x.Revision != last && bytes+markBytes*(len(p.Leases)+len(p.Events)) > pageBytes {
+			p.Next = x.Revision
+			return errFull
+		}
+		last = x.Revision
+		if !x.Deleted {
+			p.mark(x)
+			return nil
+		}
+		if !strings.HasPrefix(x.Key, kube.Root) || passing(x.Key) {
+			return nil
+		}
+		d, err := lastState(ctx, c, x)
+		bytes += len(d.Key) + len(d.Value)
+		p.Deleted = append(p.Deleted, d)
+		return err
+	})
+	if err != nil && !errors.Is(err, errFull) {
+		return Page{}, err
+	}
+	p.Compacted, p.Revision, p.At = reach.From, reach.To, time.Now().UTC()
+	return p, nil
+}
+
+func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client, error) {
+	m, ok := cfg.Member(member)
+	if !ok || len(m.ClientURLs) == 0 {
+		return nil, fmt.Errorf("member %q has no client URL in the configuration", member)
+	}
+	return etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
+}
+
+// passing tells the keys of what comes and goes by itself.
+func passing(key string) bool {
+	rest := strings.TrimPrefix(key, kube.Root)
+	for _, p := range []string{"events/", "leases/", "masterleases/", "peerserverleases/", "ranges/"} {
+		if strings.HasPrefix(rest, p) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastState returns a deleted object as it was before its deletion began. From then on its
+// finalizers are removed one by one, and a namespace's phase changes.
+func lastState(ctx context.Context, c *etcd.Client, deletion etcd.Change) (Deleted, error) {
+	d := Deleted{Key: deletion.Key, Revision: deletion.Revision}
+	for rev := d.Revision - 1; ; rev = d.Modified - 1 {
+		x, found, err := c.At(ctx, d.Key, rev)
+		if err != nil && !errors.Is(err, etcd.ErrCompacted) {
+			return d, err
+		}
+		if !found {
+			return d, nil
+		}
+		d.Value, d.Created, d.Modified = x.Value, x.Created, x.Modified
+		if d.Modified == d.Created || !terminating(d) {
+			return d, nil
+		}
+	}
+}
+
+// terminating reports whether the object has a deletionTimestamp. It is false for a value
+// that cannot be decoded.
+func terminating(d Deleted) bool {
+	o, err := kube.Decode(d.Key, d.Value)
+	return err == nil && o.Deleting
+}

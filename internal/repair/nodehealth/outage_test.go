@@ -1,0 +1,66 @@
+package nodehealth
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+)
+
+func TestIdleNeedsEveryProof(t *testing.T) {
+	table := filepath.Join(t.TempDir(), "mounts")
+	mounts := func(more string) cluster.Known[[]string] {
+		if err := os.WriteFile(table, []byte("/dev/vda / ext4 rw 0 0\ntmpfs /var/lib/kubelet/pods/1/volumes/kubernetes.io~projected/token tmpfs rw 0 0\n"+more), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return cluster.From(mounted(table))
+	}
+	for i, spoil := range []func(*Own){
+		func(*Own) {},
+		func(o *Own) { o.Kubelet.Value = "activating" },
+		func(o *Own) { o.Kubelet.OK = false },
+		func(o *Own) { o.Pods.OK = false },
+		func(o *Own) { o.Pods.Value["1"] = "shop/db" },
+		func(o *Own) { o.Mounted.OK = false },
+		func(o *Own) {
+			o.Mounted = mounts("/dev/rbd0 /var/lib/kubelet/plugins/kubernetes.io/csi/rbd/1/globalmount ext4 rw 0 0\n")
+		},
+	} {
+		o := Own{Kubelet: cluster.Is("inactive"), Pods: cluster.Is(map[string]string{}), Mounted: mounts("")}
+		spoil(&o)
+		if got := (Signs{Own: map[string]Own{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
+			t.Errorf("%+v is %s", o, got)
+		}
+	}
+}
+
+func TestAThirdAtOnce(t *testing.T) {
+	for _, x := range []struct {
+		minutes []int // at which some of nine failed
+		want    string
+	}{{[]int{0, 5, 10}, "[0 1 2] [kernel=6.2]"}, {[]int{0, 5, 11}, "[] []"}, {[]int{0, 60, 61, 62}, "[1 2 3] [kernel=6.2]"}} {
+		in := inventory.New()
+		for i := range 9 {
+			n := inventory.Node{Ready: i >= len(x.minutes), Kernel: "6.1", Image: "Debian", Labels: map[string]string{"rack": fmt.Sprint(i % 2)}}
+			if n.Name = fmt.Sprint(i); !n.Ready {
+				n.Kernel, n.Since = "6.2", time.Unix(int64(60*x.minutes[i]), 0)
+			}
+			in.Nodes = append(in.Nodes, n)
+		}
+		if o := Judge(in, Signs{}); fmt.Sprint(o.Together, o.Shared) != x.want {
+			t.Errorf("%v: %v %v", x.minutes, o.Together, o.Shared)
+		}
+	}
+}
+
+func TestAHookGetsPlainWordsOnly(t *testing.T) {
+	for id, plain := range map[string]bool{"aws:///eu-1a/i-0a": true, "": false, "--all": false, "x; reboot": false} {
+		if got, err := (Machine{ProviderID: id}).Fill([]string{"off", "id={providerID}"}); (err == nil) != plain || plain && got[1] != "id="+id {
+			t.Errorf("%q: %q, %v", id, got, err)
+		}
+	}
+}

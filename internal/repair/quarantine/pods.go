@@ -1,0 +1,107 @@
+package quarantine
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+)
+
+// pods holds those of the data that a kubelet would start and should not: no policy stands
+// between the two.
+func (p *proposer) pods(held map[Wave][]string) {
+	newer, told := p.newerOnClaims(), map[string]bool{}
+	for _, old := range p.in.Pods {
+		if w := waveOf(old.Account); w != "" && slices.Contains(held[w], old.Account) {
+			p.Excused = append(p.Excused, old.ID())
+		}
+		if p.runs[old.UID] || old.Deleting {
+			continue
+		}
+		for _, claim := range old.Claims {
+			r, used := newer[claim]
+			if !used {
+				continue
+			}
+			told[claim] = true
+			p.warn("quarantine.newer-writer", old.ID()+" @ "+old.Node, claim, r.Name, strings.Join(old.Images, ", "), strings.Join(r.Images, ", "))
+			// The newer pod takes its time to end, and may have left a newer format.
+			p.gate(Storage, old, i18n.New("edit.gate-volume"))
+		}
+		if _, asked := p.Running[old.Node]; old.Once && (asked || old.Node == "") {
+			p.gate(Jobs, old, i18n.New("edit.gate-job"))
+		}
+	}
+	for _, claim := range slices.Sorted(maps.Keys(newer)) {
+		if !told[claim] {
+			p.warn("quarantine.newer-alone", claim, newer[claim].Name, strings.Join(newer[claim].Images, ", "))
+		}
+	}
+}
+
+// newerOnClaims gives, by claim, a pod that runs on its volume and that the data lacks.
+func (p *proposer) newerOnClaims() map[string]cluster.RunningPod {
+	known, claims, out := map[string]bool{}, map[string]string{}, map[string]cluster.RunningPod{}
+	for _, pod := range p.in.Pods {
+		known[pod.UID] = true
+	}
+	for _, v := range p.in.Volumes {
+		if claims[v.Name] = v.Claim; v.Driver == "hostPath" {
+			claims[v.Handle] = v.Claim
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Running)) {
+		for _, r := range p.Running[name] {
+			r.Name += " @ " + name
+			for _, v := range r.Volumes {
+				if !known[r.UID] && strings.HasPrefix(claims[v], r.Namespace+"/") {
+					out[claims[v]] = r
+				}
+			}
+		}
+	}
+	return out
+}
+
+// gate takes a pod off its node until its wave is lifted. It stays, so that its controller
+// makes no other. The scheduler places it then, unless only its node has kept it near its data.
+func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
+	if minor := p.in.Minor(); minor > 0 && minor < 27 {
+		p.warn("quarantine.no-gates", pod.ID())
+		return
+	}
+	const hostname = "kubernetes.io/hostname"
+	fields := []edit.Field{edit.Set(nil, edit.Object{"name": inventory.Mark}, "spec", "schedulingGates", "name="+inventory.Mark),
+		edit.Force(nil, "spec", "nodeName"), edit.Force("Pending", "status", "phase"),
+		edit.Force([]any{edit.Object{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}}, "status", "conditions")} // what kubectl shows
+	for _, name := range []string{"containerStatuses", "initContainerStatuses", "podIP", "podIPs", "hostIP", "hostIPs", "startTime"} {
+		fields = append(fields, edit.Force(nil, "status", name))
+	}
+	tied := len(pod.Owners) == 0 || slices.ContainsFunc(p.in.Volumes, func(v inventory.Volume) bool {
+		return v.Driver == "hostPath" && slices.Contains(pod.Claims, v.Claim)
+	})
+	if n, _ := p.in.Node(pod.Node); tied && n.Labels[hostname] != "" && !slices.Contains(p.Silent, n.Name) {
+		fields = append(fields, edit.Force(n.Labels[hostname], "spec", "nodeSelector", hostname))
+	}
+	if !p.marked[pod.Ref] { // the log of a surviving disk may know more of the pod than its db
+		p.change(w, pod.Ref, why, fields...)
+		p.Edits[len(p.Edits)-1].If = []edit.Field{edit.Force(pod.UID, "metadata", "uid"), edit.Force(pod.Phase, "status", "phase")}
+	}
+}
+
+// stranded has the stateless pods of fenced nodes made anew, which no eviction would do in
+// a quarantine. DNS often runs there.
+func (p *proposer) stranded() {
+	for _, old := range p.in.Pods {
+		if !slices.Contains(p.Fenced, old.Node) {
+			continue
+		}
+		if p.Excused = append(p.Excused, old.ID()); len(old.Claims) == 0 && strings.HasPrefix(old.Controller, "ReplicaSet/") {
+			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: old.Ref, Why: i18n.New("edit.stranded")})
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package quarantine
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+)
+
+// Status is the quarantine of a living cluster.
+type Status struct {
+	// Since is when it began; absent where nothing is held.
+	Since time.Time `json:"since,omitzero"`
+	// Waves are those that are held, in the order in which to lift them.
+	Waves []Held `json:"waves"`
+	// Free are the service accounts that may write and are not held, beside the controllers
+	// of workloads and services.
+	Free []string `json:"free,omitempty"`
+}
+
+// Held is one wave.
+type Held struct {
+	Wave Wave `json:"wave"`
+	// Who are the controllers and service accounts that its policy refuses.
+	Who []string `json:"who,omitempty"`
+	// Objects are those that were changed for it, as `quarantine lift` takes them.
+	Objects []string `json:"objects,omitempty"`
+	// Would is what happens when it is lifted, as far as objects tell.
+	Would []i18n.Text `json:"would,omitempty"`
+}
+
+func waveIn(m inventory.Whole) Wave {
+	return Wave(edit.Text(m.Object, "metadata", "labels", inventory.Mark))
+}
+
+func note(m inventory.Whole, name string) string {
+	return edit.Text(m.Object, "metadata", "annotations", name)
+}
+
+func isPolicy(m inventory.Whole) bool { return m.Group == admission && m.Name == waveIn(m).Name() }
+
+// Look tells what is held.
+func Look(in *inventory.Inventory, now time.Time) Status {
+	s := Status{Waves: []Held{}}
+	var who []string
+	for _, w := range Waves() {
+		h := Held{Wave: w}
+		for _, m := range in.Marked {
+			if waveIn(m) != w {
+				continue
+			}
+			if isPolicy(m) {
+				h.Who = strings.Split(note(m, noteHeld), ", ")
+			} else {
+				h.Objects = append(h.Objects, m.String())
+			}
+			if since := kube.HeldSince(m.Object); s.Since.IsZero() || since.Before(s.Since) {
+				s.Since = since
+			}
+		}
+		if len(h.Who)+len(h.Objects) > 0 {
+			h.Would = would(in, h, now)
+			s.Waves, who = append(s.Waves, h), append(who, h.Who...)
+		}
+	}
+	if len(s.Waves) > 0 {
+		all := slices.Concat(slices.Collect(maps.Values(accounts(in)))...)
+		s.Free = slices.DeleteFunc(all, func(a string) bool { return slices.Contains(who, a) })
+		slices.Sort(s.Free)
+	}
+	return s
+}
+
+func would(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
+	add := func(key string, args ...any) { out = append(out, i18n.New(key, args...)) }
+	for _, o := range h.Objects {
+		if pod, is := strings.CutPrefix(o, "pods/"); is {
+			add("would.start", pod)
+		}
+	}
+	switch h.Wave {
+	case Storage:
+		abandoned := in.Abandoned()
+		for _, v := range in.Volumes {
+			if abandoned[v.Name] && v.Reclaim != "Retain" {
+				add("would.delete-volume", v.Name, v.Handle)
+			} else if abandoned[v.Name] && slices.Contains(h.Objects, v.String()) {
+				add("would.keep-volume", v.Name, v.Handle)
+			}
+		}
+	case Jobs:
+		for _, c := range in.CronJobs {
+			if due(c, now) {
+				add("would.cron", c.ID(), c.Last.UTC().Format(time.RFC3339))
+			}
+		}
+		for _, j := range in.Jobs {
+			add("would.job", j.ID())
+		}
+	case Autoscaling:
+		for _, a := range in.Autoscalers {
+			if a.Has != a.Wants {
+				add("would.scale", a.ID(), a.Target, a.Has, a.Wants)
+			} else if a.Refused {
+				add("would.rescale", a.Namespace, a.Name, a.Has)
+			}
+		}
+	case Operators:
+		add("would.operate")
+	case GitOps:
+		add("would.sync")
+	case Webhooks:
+		add("would.refuse")
+	case Cleanup:
+		out = append(out, garbage(in)...)
+		fallthrough
+	case Evictions:
+		out = append(out, evicted(in)...)
+	}
+	return out
+}
+
+// due takes a schedule that it cannot read for due.
+func due(c inventory.CronJob, now time.Time) bool {
+	s, err := cron.Parse(c.Schedule)
+	zone, unknown := time.LoadLocation(c.Zone)
+	if err != nil || unknown != nil {
+		return true
+	}
+	_, seconds := now.In(zone).Zone()
+	ahead := time.Duration(seconds) * time.Second
+	return s.Last(now.Add(ahead)).After(c.Last.Add(ahead))
+}
+
+func garbage(in *inventory.Inventory) (out []i18n.Text) {
+	doomed := in.Doomed()
+	for _, m := range in.All {
+		if doomed[m.UID] {
+			out = append(out, i18n.New("would.collect", m))
+		}
+	}
+	return out
+}
+
+func evicted(in *inventory.Inventory) (out []i18n.Text) {
+	pods := map[string]int{}
+	for _, p := range in.Pods {
+		if p.Node != "" && !strings.HasPrefix(p.Controller, "DaemonSet/") {
+			pods[p.Node]++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(pods)) {
+		if n, _ := in.Node(name); !n.Ready {
+			out = append(out, i18n.New("would.evict", pods[name], name))
+		}
+	}
+	return out
+}

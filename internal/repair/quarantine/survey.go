@@ -1,0 +1,92 @@
+package quarantine
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+)
+
+// Question asks for the quarantine of a db or a snapshot file.
+type Question struct {
+	DB string `json:"db"`
+	Present
+}
+
+// Survey reads a db at rest on this machine and proposes its quarantine. Where the
+// machine can reach kubelets, as one with an API server can, it listens for the nodes
+// that were not asked.
+func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
+	in, db, today := inventory.New(), q.DB, q.Present
+	var prefixes []string
+	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
+		key := string(kv.Key)
+		in.Add(key, kv.Value)
+		if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok {
+			prefixes = append(prefixes, prefix)
+		}
+		return nil
+	})
+	if err != nil {
+		return Proposal{}, err
+	}
+	others := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
+	unsupported := len(others) > 0 && !today.Free
+	if unsupported && len(others) == len(prefixes) {
+		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix", strings.Join(others, ", "))}}, nil
+	}
+	if len(in.All)+len(in.Unread) == 0 && !unsupported {
+		return Proposal{}, nil
+	}
+	if listen {
+		today.Silent = silent(ctx, in, today)
+	}
+	p := Propose(in, today)
+	if unsupported {
+		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes", strings.Join(others, ", ")))
+	}
+	return p, p.try(ctx, db)
+}
+
+func silent(ctx context.Context, in *inventory.Inventory, today Present) (names []string) {
+	unasked := map[string]string{}
+	for _, n := range in.Nodes {
+		if _, asked := today.Running[n.Name]; !asked {
+			unasked[n.Name] = n.Kubelet
+		}
+	}
+	heard := nodehealth.Listen(ctx, unasked)
+	for name := range unasked {
+		if !heard[name] {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// try drops the edits that cannot be made, with a word: they must not fail a restore.
+func (p *Proposal) try(ctx context.Context, db string) error {
+	edits, failed := map[string]edit.Edit{}, map[edit.Ref]bool{}
+	for _, e := range p.Edits {
+		edits[e.Object.Key()] = e
+	}
+	err := datadir.EachLive(ctx, db, func(key, value []byte) error {
+		if e, ok := edits[string(key)]; ok {
+			if _, err := e.Stored(value); err != nil {
+				failed[e.Object], p.Warnings = true, append(p.Warnings, i18n.New("quarantine.not-held", err))
+			}
+		}
+		return nil
+	})
+	p.Incomplete = p.Incomplete || len(failed) > 0
+	p.Edits = slices.DeleteFunc(p.Edits, func(e edit.Edit) bool { return failed[e.Object] })
+	return err
+}

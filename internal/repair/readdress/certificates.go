@@ -1,0 +1,102 @@
+package readdress
+
+import (
+	"crypto/x509"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// certificates returns the serving certificates that lack a new address, signed again with
+// it. They keep their keys, so each is one file to replace, and their old names, so clients
+// can move later.
+func (h Host) certificates() (changes []Change, unsignable []string, err error) {
+	serving, cas := h.certificateFiles()
+	files, err := readAll(serving)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, f := range files {
+		all, err := pki.ParsePEM(f.Data)
+		if err != nil {
+			continue // the certificate rules report it
+		}
+		names := missingNames(all[0], h.Config.Moves)
+		if len(names) == 0 {
+			continue
+		}
+		signer, ok := signerOf(all[0], append([]string{f.Path}, cas...))
+		if !ok {
+			unsignable = append(unsignable, f.Path)
+			continue
+		}
+		data, err := signer.AddNames(f.Data, names)
+		if err != nil {
+			return nil, nil, err
+		}
+		changes = append(changes, Change{f.Path, data})
+	}
+	return changes, unsignable, nil
+}
+
+// certificateFiles returns the certificates that etcd and the API server present, and etcd's CAs.
+func (h Host) certificateFiles() (serving, cas []string) {
+	for _, m := range h.Config.Members {
+		if c := m.Certificates; m.Host == h.Name {
+			serving, cas = append(serving, c.Server, c.Peer), append(cas, c.CA, c.PeerCA)
+		}
+	}
+	if n, _ := h.Config.Node(h.Name); n.APIServer.StaticPod != "" {
+		manifest, _ := os.ReadFile(Locate(n.APIServer.StaticPod)) // textFiles reports the error
+		if m := regexp.MustCompile(`--tls-cert-file=([^\s"']+)`).FindSubmatch(manifest); m != nil {
+			serving = append(serving, h.at(string(m[1])))
+		}
+	}
+	unset := func(path string) bool { return path == "" }
+	return slices.DeleteFunc(serving, unset), slices.DeleteFunc(cas, unset)
+}
+
+// missingNames returns the new addresses that a certificate lacks although it has the old ones.
+func missingNames(c *x509.Certificate, moves cluster.Moves) (out []string) {
+	has := func(name string) bool {
+		return slices.Contains(c.DNSNames, name) || slices.ContainsFunc(c.IPAddresses, func(ip net.IP) bool { return ip.String() == name })
+	}
+	for _, m := range moves {
+		if has(m.From) && !has(m.To) {
+			out = append(out, m.To)
+		}
+	}
+	return out
+}
+
+// signerOf looks for the CA of a certificate, with its key, in the directories of some files.
+func signerOf(c *x509.Certificate, near []string) (certs.Signer, bool) {
+	var contents [][]byte
+	for _, path := range near {
+		for _, pattern := range []string{"*.crt", "*.key", "*.pem"} {
+			matches, _ := filepath.Glob(filepath.Join(filepath.Dir(path), pattern))
+			for _, m := range matches {
+				data, _ := os.ReadFile(m) // what cannot be read cannot sign
+				contents = append(contents, data)
+			}
+		}
+	}
+	for _, ca := range contents {
+		all, err := pki.ParsePEM(ca)
+		if err != nil || !slices.ContainsFunc(all, func(x *x509.Certificate) bool { return c.CheckSignatureFrom(x) == nil }) {
+			continue
+		}
+		for _, key := range contents {
+			if s, err := certs.NewSigner(ca, key); err == nil && c.CheckSignatureFrom(s.Certificate) == nil {
+				return s, true
+			}
+		}
+	}
+	return certs.Signer{}, false
+}

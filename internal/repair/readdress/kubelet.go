@@ -1,0 +1,75 @@
+package readdress
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/pki"
+)
+
+// kubeadmFlags is where kubeadm keeps the kubelet's flags.
+const kubeadmFlags = "/var/lib/kubelet/kubeadm-flags.env"
+
+// kubeletFiles returns the files that hold the kubelet's flags and configuration.
+func (h Host) kubeletFiles() []string {
+	n, ok := h.Config.Node(h.Name)
+	if !ok {
+		return nil
+	}
+	return append(h.unitFiles(n.Unit()), h.glob(kubeadmFlags, "/var/lib/kubelet/config.yaml", "/etc/default/kubelet",
+		"/etc/sysconfig/kubelet", "/etc/kubernetes/kubelet.env", "/etc/kubernetes/kubelet-config.yaml")...)
+}
+
+// settings joins files without their comments.
+func settings(files []Change) string {
+	var all strings.Builder
+	for _, f := range files {
+		all.WriteString(string(f.Data) + "\n")
+	}
+	return regexp.MustCompile(`(?m)^\s*#.*$`).ReplaceAllString(all.String(), "")
+}
+
+// nodeIPs returns the addresses of --node-ip. Of several such flags none is returned,
+// because it is not known which one the kubelet gets.
+func nodeIPs(kubelet []Change) []string {
+	var values []string
+	for _, m := range regexp.MustCompile(`--node-ip[= ]["']?([0-9a-fA-F.:,]+)`).FindAllStringSubmatch(settings(kubelet), -1) {
+		values = append(values, m[1])
+	}
+	if values = slices.Compact(values); len(values) != 1 {
+		return nil
+	}
+	return strings.Split(values[0], ",")
+}
+
+// nameToKeep returns the node name in the kubelet's certificate, if the kubelet would
+// register under another name: the API server would refuse that.
+func (h Host) nameToKeep(kubelet []Change) string {
+	flags := settings(kubelet)
+	hasOwnName := strings.Contains(flags, "hostname-override") || strings.Contains(flags, "cloud-provider")
+	if hasOwnName || withNodeName(flags, "") == flags {
+		return ""
+	}
+	data, _ := os.ReadFile(h.at("/var/lib/kubelet/pki/kubelet-client-current.pem")) // without it, nothing tells
+	all, err := pki.ParsePEM(data)
+	if err != nil {
+		return ""
+	}
+	hostname := h.Hostname
+	if hostname == "" {
+		hostname, _ = os.Hostname()
+	}
+	name, ok := strings.CutPrefix(all[0].Subject.CommonName, "system:node:")
+	if !ok || hostname == "" || strings.EqualFold(name, hostname) {
+		return ""
+	}
+	return name
+}
+
+// withNodeName adds --hostname-override to kubeadm's kubelet flags.
+func withNodeName(text, name string) string {
+	const start = `KUBELET_KUBEADM_ARGS="`
+	return strings.Replace(text, start, start+"--hostname-override="+name+" ", 1)
+}

@@ -1,0 +1,27 @@
+package recreate
+
+import (
+	"cmp"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// Managed tells which tool keeps an object as it is written down elsewhere: that one
+// deletes it again unless it is written there.
+func Managed(body map[string]any) (i18n.Text, bool) {
+	mark := func(name string) string {
+		return cmp.Or(text(body, "metadata", "annotations", name), text(body, "metadata", "labels", name))
+	}
+	for _, t := range []struct{ tool, mark string }{
+		{"Argo CD", "argocd.argoproj.io/tracking-id"},
+		{"Argo CD", "argocd.argoproj.io/instance"},
+		{"Flux", "kustomize.toolkit.fluxcd.io/name"},
+		{"Flux", "helm.toolkit.fluxcd.io/name"},
+		{"Fleet", "objectset.rio.cattle.io/id"},
+	} {
+		if by := mark(t.mark); by != "" {
+			return i18n.New("undelete.note.managed", t.tool, by), true
+		}
+	}
+	return i18n.Text{}, false
+}

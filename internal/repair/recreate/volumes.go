@@ -1,0 +1,112 @@
+package recreate
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// claims are the names of the volume claims that a workload uses, its own templates'
+// too.
+func (o Object) claims(all []string) []string {
+	var out []string
+	for _, v := range list(o.template(), "spec", "volumes") {
+		if name := text(v, "persistentVolumeClaim", "claimName"); name != "" && slices.Contains(all, name) {
+			out = append(out, name)
+		}
+	}
+	if !o.is("apps/StatefulSet") {
+		return out
+	}
+	for _, t := range list(o.Body, "spec", "volumeClaimTemplates") {
+		prefix := text(t, "metadata", "name") + "-" + o.Name + "-"
+		for _, name := range all {
+			ordinal, ok := strings.CutPrefix(name, prefix)
+			if _, err := strconv.Atoi(ordinal); ok && err == nil {
+				out = append(out, name)
+			}
+		}
+	}
+	return out
+}
+
+// Hold keeps a workload from starting whose volumes are gone: an empty database that
+// starts is worse than none. gone are the claims of its namespace whose volumes are. It
+// gives what to tell; nothing where it may start.
+func Hold(o Object, gone []string) (i18n.Text, bool) {
+	missing := o.claims(gone)
+	spec := object(o.Body, "spec")
+	if len(missing) == 0 || spec == nil {
+		return i18n.Text{}, false
+	}
+	names := strings.Join(missing, ", ")
+	switch {
+	case o.is("apps/Deployment", "apps/StatefulSet", "apps/ReplicaSet", "/ReplicationController"):
+		replicas := 1
+		if n, ok := number(spec["replicas"]); ok {
+			replicas = n
+		}
+		spec["replicas"] = 0
+		return i18n.New("undelete.note.held", names, o.Resource, o.Name, o.Namespace, max(replicas, 1)), true
+	case o.is("batch/Job", "batch/CronJob"):
+		spec["suspend"] = true
+		return i18n.New("undelete.note.suspended", names), true
+	}
+	return i18n.New("undelete.note.waits", names), true
+}
+
+// number reads a whole number of decoded JSON.
+func number(v any) (int, bool) {
+	n, ok := float(v)
+	return int(n), ok
+}
+
+// float reads a number of decoded JSON, whoever has decoded it.
+func float(v any) (float64, bool) {
+	switch n := v.(type) {
+	case float64:
+		return n, true
+	case int64:
+		return float64(n), true
+	case int:
+		return float64(n), true
+	}
+	return 0, false
+}
+
+// VolumeOf names the volume of a claim; false for one without, and for all else.
+func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
+	name := text(body, "spec", "volumeName")
+	return Ref{Version: "v1", Resource: "persistentvolumes", Kind: "PersistentVolume", Name: name}, r.is("/PersistentVolumeClaim") && name != ""
+}
+
+// claim looks for the volume that a claim had. One that lives is kept for it; where it is
+// gone the claim is left out, unless it was asked for by its name: then it gets a new one.
+func (t *trial) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
+	volume, bound := VolumeOf(o.Ref, o.Body)
+	name := volume.Name
+	if !bound {
+		return "", nil
+	}
+	living, there, err := t.Living(ctx, volume)
+	if err != nil || !there && t.coming[volume.ID()] { // a backup offers it also where it lives
+		return "", err
+	}
+	ref := object(living, "spec", "claimRef")
+	if there && !Ending(living) && (ref == nil || text(ref, "namespace") == o.Namespace && text(ref, "name") == o.Name) {
+		if text(ref, "uid") != "" || text(living, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
+			t.volumes = append(t.volumes, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
+		}
+		return "", nil
+	}
+	if !o.Named {
+		t.Gone = append(t.Gone, o.Namespace+"/"+o.Name)
+		return WhyVolumeGone, nil
+	}
+	drop(out.Body, "spec", "volumeName")
+	out.Notes = append(out.Notes, i18n.New("undelete.note.empty-volume", name))
+	return "", nil
+}

@@ -1,0 +1,118 @@
+package rotate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+const kubeadmPKI = "/etc/kubernetes/pki/"
+
+// Generate has this machine's kubeadm make all files of a control plane, as a dry run into a
+// folder that goes again. Configuration is the cluster's and the kubelets', as etcd had them.
+// The CAs among the files are this machine's alone.
+func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *Machine, err error) {
+	n, _ := cfg.Node(name)
+	folder, done, err := tempdir.Make(os.TempDir(), "salvor-kubeadm-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	own, err := initConfiguration(ctx, n)
+	if err = cmp.Or(err, os.WriteFile(folder+"/kubeadm.yaml", []byte(own+"\n---\n"+configuration), 0o600), os.Mkdir(folder+"/out", 0o700)); err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, "kubeadm", "init", "--dry-run", "--config", folder+"/kubeadm.yaml",
+		"--skip-phases=preflight,upload-config,upload-certs,mark-control-plane,bootstrap-token,kubelet-finalize,addon,show-join-command")
+	var said bytes.Buffer
+	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+folder+"/out"), &said
+	if err := cmd.Run(); err != nil {
+		return nil, fmt.Errorf("kubeadm init --dry-run: %w: %s", err, said.Bytes())
+	}
+	keys := kubeadmPKI
+	if found := regexp.MustCompile(`(?m)^certificatesDir: (/\S+)`).FindStringSubmatch(configuration); found != nil {
+		keys = filepath.Clean(found[1]) + "/"
+	}
+	m = &Machine{Host: name, At: time.Now(), CA: keys + "ca.crt", SAKey: keys + "sa.key", SAPub: keys + "sa.pub"}
+	err = filepath.WalkDir(folder+"/out", func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		return m.read(path, placeOf(path, keys))
+	})
+	return m, cmp.Or(err, m.finish(n))
+}
+
+func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
+	at, err := url.Parse(n.API)
+	if err != nil || net.ParseIP(at.Hostname()) == nil || net.ParseIP(at.Hostname()).IsLoopback() {
+		return "", fmt.Errorf("api of host %s in salvor.yaml has to name the address that it is to advertise, not %q", n.Host, n.API)
+	}
+	defaults, err := exec.CommandContext(ctx, "kubeadm", "config", "print", "init-defaults").Output()
+	if err != nil {
+		return "", fmt.Errorf("install the cluster's version of kubeadm on %s: %w", n.Host, err)
+	}
+	version, address := regexp.MustCompile(`kubeadm\.k8s\.io/\w+`).Find(defaults), fmt.Sprintf("[{name: node-ip, value: %q}]", at.Hostname())
+	if bytes.HasSuffix(version, []byte("v1beta3")) {
+		address = fmt.Sprintf("{node-ip: %q}", at.Hostname())
+	}
+	return fmt.Sprintf("apiVersion: %s\nkind: InitConfiguration\nlocalAPIEndpoint: {advertiseAddress: %q, bindPort: %s}\nnodeRegistration: {name: %q, criSocket: %q, kubeletExtraArgs: %s}",
+		version, at.Hostname(), cmp.Or(at.Port(), "443"), n.NodeName(), "unix://"+n.Socket(), address), nil
+}
+
+// placeOf is where a file belongs that a dry run has put beside all others.
+func placeOf(path, keys string) string {
+	switch name := filepath.Base(path); {
+	case filepath.Base(filepath.Dir(path)) == "etcd":
+		return keys + "etcd/" + name
+	case filepath.Ext(name) == ".conf":
+		return "/etc/kubernetes/" + name
+	case cluster.IsComponent(stem(name)):
+		return "/etc/kubernetes/manifests/" + name
+	case filepath.Ext(name) == ".yaml" || filepath.Ext(name) == ".env":
+		return "/var/lib/kubelet/" + name
+	default:
+		return keys + name
+	}
+}
+
+// finish has the kubelet use a file that it can renew, as kubeadm's last phase does, and
+// notes what the API server will miss.
+func (m *Machine) finish(n cluster.Node) error {
+	const conf, current = "/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"
+	embedded := regexp.MustCompile(`(client-(?:certificate|key))-data: (\S+)`)
+	var pair []byte
+	for _, part := range embedded.FindAllSubmatch(m.file(conf).Data, -1) {
+		pair, _ = base64.StdEncoding.AppendDecode(pair, part[2]) // judged below
+	}
+	if _, err := certs.SplitPair(pair); err != nil || m.file(n.APIServer.StaticPod).Path == "" {
+		return fmt.Errorf("kubeadm has not made %s and %s", conf, n.APIServer.StaticPod)
+	}
+	first := strings.Replace(current, "current", "first", 1)
+	m.set(first, pair)
+	m.Files = append(m.Files, bundle.File{Path: current, Link: first, Mode: 0o777}) // a kubelet replaces only a link
+	m.set(conf, embedded.ReplaceAll(m.file(conf).Data, []byte("$1: "+current)))
+	for _, flag := range regexp.MustCompile(`--[\w-]+(?:file|config)=(/\S+)`).FindAllSubmatch(m.file(n.APIServer.StaticPod).Data, -1) {
+		if path := string(flag[1]); m.file(path).Path == "" && resolved(path) == "" {
+			m.Missing = append(m.Missing, path)
+		}
+	}
+	return nil
+}

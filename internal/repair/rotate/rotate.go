@@ -1,0 +1,201 @@
+package rotate
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// Change is new files in stages, each of which has to be in force before the next.
+type Change struct {
+	Stages []Stage
+	// Old are the CAs in whose place objects get Bundle.
+	Old    []*x509.Certificate
+	Bundle []byte
+	// Since is when what it completes was prepared.
+	Since    time.Time
+	Warnings []i18n.Text
+}
+
+func (c *Change) add(all []*Machine, changes ...func(*Machine) error) error {
+	for _, change := range changes {
+		s, err := stage(all, change)
+		if err != nil {
+			return err
+		}
+		c.Stages = append(c.Stages, s)
+	}
+	return nil
+}
+
+// plane gives a machine with an API server, once all of them agree in a file.
+func plane(all []*Machine, file func(*Machine) string) (first *Machine, err error) {
+	for _, m := range all {
+		if file(m) == "" {
+			continue
+		}
+		if first = cmp.Or(first, m); !bytes.Equal(m.file(file(m)).Data, first.file(file(first)).Data) {
+			return nil, fmt.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor cases`)", file(m), first.Host, m.Host)
+		}
+	}
+	if first == nil {
+		return nil, errors.New("no machine has an API server with its CA and keys")
+	}
+	return first, nil
+}
+
+func clusterCA(m *Machine) string { return m.CA }
+
+// next is the new CA alone, without its ending: the controller manager signs only with a
+// file of exactly one certificate (kubernetes pkg/controller/certificates/signer/ca_provider.go).
+func (m *Machine) next() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
+
+// signWith points the controller manager at other files beside those that it has.
+func (m *Machine) signWith(cert, key string) error {
+	text := m.file(m.Manifest).Data
+	for flag, path := range map[string]string{"cert": cert, "key": key} {
+		at := regexp.MustCompile(`(--cluster-signing-` + flag + `-file=\S*/)[\w.-]+`)
+		if !at.Match(text) {
+			return fmt.Errorf("its controller manager is no static pod with --cluster-signing-%s-file", flag)
+		}
+		text = at.ReplaceAll(text, []byte("${1}"+filepath.Base(path)))
+	}
+	m.set(m.Manifest, text)
+	return nil
+}
+
+// PrepareCA has everybody trust a new CA beside the old one, and then gives clients
+// certificates of it.
+func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
+	first, err := plane(all, clusterCA)
+	if err != nil {
+		return c, err
+	}
+	if c.Old = authorities(first.file(first.CA).Data); len(c.Old) != 1 {
+		return c, fmt.Errorf("%s holds %d CAs and not one; if a rotation is prepared, `salvor certs rotate-ca complete` is next", first.CA, len(c.Old))
+	}
+	ca, err := certs.NewCA(c.Old[0], now)
+	if err != nil {
+		return c, err
+	}
+	signer, err := certs.NewSigner(ca.Cert, ca.Key)
+	if err != nil {
+		return c, err
+	}
+	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
+	err = c.add(all, func(m *Machine) error {
+		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return among(authorities(m.file(path).Data), c.Old[0]) }) {
+			return errors.New("its etcd trusts the same CA, and reads no other while it runs")
+		}
+		if m.trust(c.Old, c.Bundle); m.CA == "" {
+			return nil
+		}
+		m.set(m.next()+".key", ca.Key)
+		m.set(m.next()+".crt", ca.Cert)
+		return m.signWith(m.next()+".crt", m.next()+".key")
+	}, issue{old: c.Old, by: signer, now: now, clients: true}.on)
+	return c, err
+}
+
+// CompleteCA gives servers certificates of the new CA, and then has nobody trust the old one.
+// The old one vouches for the new in what servers show, so that a program which has read its
+// CA only once goes on.
+func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
+	first, err := plane(all, clusterCA)
+	if err != nil {
+		return c, err
+	}
+	both, key := authorities(first.file(first.CA).Data), first.file(first.next()+".key")
+	signer, err := certs.NewSigner(first.file(first.next()+".crt").Data, key.Data)
+	if err != nil || len(both) != 2 || !both[1].Equal(signer.Certificate) {
+		return c, errors.New("no rotation is prepared: `salvor certs rotate-ca prepare` comes first")
+	}
+	c = Change{Old: both[:1], Bundle: certs.PEM(both[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
+	servers := issue{old: c.Old, by: signer, now: now}
+	if old, lost := certs.NewSigner(certs.PEM(both[0].Raw), first.file(first.keyOf(both[0], first.CA)).Data); lost != nil {
+		c.Warnings = append(c.Warnings, i18n.New("warning.ca-no-bridge"))
+	} else if servers.chain, err = old.CrossSign(both[1]); err != nil {
+		return c, err
+	}
+	private := key.Data
+	err = c.add(all, func(m *Machine) error {
+		for _, f := range m.Files {
+			if shown, _ := leaf(f); (issue{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
+				return fmt.Errorf("%s is still of the old CA: resume the case that prepared the rotation", f.Path)
+			}
+		}
+		return servers.on(m)
+	}, func(m *Machine) error {
+		if m.trust(c.Old, c.Bundle); m.CA == "" {
+			return nil
+		}
+		at := cmp.Or(m.keyOf(both[0], m.CA), stem(m.CA)+".key")
+		m.set(at, private)
+		return m.signWith(m.CA, at)
+	})
+	return c, err
+}
+
+// PrepareSAKey has API servers accept tokens of a new key, and then sign with it.
+func PrepareSAKey(all []*Machine, _ time.Time) (c Change, err error) {
+	first, _, err := saKeys(all, 1, "`salvor certs rotate-sa-key complete` ends a rotation that is prepared")
+	if err != nil {
+		return c, err
+	}
+	private, err := certs.NewKey(first.file(first.SAKey).Data)
+	if err != nil {
+		return c, err
+	}
+	public, err := certs.PublicKey(private)
+	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared")}
+	err = cmp.Or(err, c.add(all, onPlanes(saPub, append(public, first.file(first.SAPub).Data...)), onPlanes(saKey, private)))
+	return c, err
+}
+
+// CompleteSAKey has API servers accept only the key that they sign with.
+func CompleteSAKey(all []*Machine, _ time.Time) (c Change, err error) {
+	first, public, err := saKeys(all, 2, "`salvor certs rotate-sa-key prepare` comes first")
+	if err != nil {
+		return c, err
+	}
+	if !bytes.HasPrefix(first.file(first.SAPub).Data, public) {
+		return c, errors.New("the old key still signs: resume the case that prepared the rotation")
+	}
+	c.Since = first.file(first.SAKey).Modified
+	err = c.add(all, onPlanes(saPub, public))
+	return c, err
+}
+
+func saKey(m *Machine) string { return m.SAKey }
+func saPub(m *Machine) string { return m.SAPub }
+
+func saKeys(all []*Machine, want int, otherwise string) (first *Machine, public []byte, err error) {
+	first, err = plane(all, saKey)
+	if _, differ := plane(all, saPub); err != nil || differ != nil {
+		return nil, nil, cmp.Or(err, differ)
+	}
+	if n := bytes.Count(first.file(first.SAPub).Data, []byte("BEGIN PUBLIC KEY")); n != want || first.SAPub == first.SAKey {
+		return nil, nil, fmt.Errorf("%s holds %d public keys and not %d; %s", first.SAPub, n, want, otherwise)
+	}
+	public, err = certs.PublicKey(first.file(first.SAKey).Data)
+	return first, public, err
+}
+
+func onPlanes(file func(*Machine) string, data []byte) func(*Machine) error {
+	return func(m *Machine) error {
+		if file(m) != "" {
+			m.set(file(m), data)
+		}
+		return nil
+	}
+}

@@ -1,0 +1,115 @@
+package bundle_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// elsewhere is a control plane whose certificatesDir is /srv/pki, as kubeadm
+// writes its manifests: no flag names etcd/ca.key or front-proxy-ca.key.
+func elsewhere(t *testing.T) *plane {
+	p := newPlane(t)
+	for _, dir := range []string{"/etc/kubernetes/pki", "/srv/keys"} {
+		if err := os.RemoveAll(filepath.Join(p.root, dir)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.authority("/srv/pki/ca", "kubernetes")
+	p.authority("/srv/pki/etcd/ca", "etcd-ca")
+	p.authority("/srv/pki/front-proxy-ca", "front-proxy-ca")
+	p.write("/srv/pki/README", []byte("not a key"))
+	p.write("/etc/kubernetes/manifests/kube-apiserver.yaml", []byte(`apiVersion: v1
+kind: Pod
+metadata: {name: kube-apiserver}
+spec:
+  containers:
+  - command:
+    - kube-apiserver
+    - --client-ca-file=/certs/ca.crt
+    - --etcd-cafile=/certs/etcd/ca.crt
+    - --requestheader-client-ca-file=/certs/front-proxy-ca.crt
+    image: kube-apiserver:v1.34.1
+    volumeMounts: [{name: certs, mountPath: /certs}]
+  volumes: [{name: certs, hostPath: {path: /srv/pki}}]
+`))
+	return p
+}
+
+func taken(b bundle.Bundle) []string {
+	var all []string
+	for _, f := range b.Hosts[0].Files {
+		all = append(all, f.Path)
+	}
+	return all
+}
+
+// TestKeysThatNoFlagNames: the folder around a CA that is named is taken, on the
+// host's path of it, and a key that is not there is said to be missing.
+func TestKeysThatNoFlagNames(t *testing.T) {
+	p := elsewhere(t)
+	b := p.bundle()
+	for _, f := range []string{"/srv/pki/ca.key", "/srv/pki/etcd/ca.key", "/srv/pki/front-proxy-ca.key"} {
+		if !slices.Contains(taken(b), f) {
+			t.Errorf("%s is not in the bundle: %q", f, taken(b))
+		}
+	}
+	if slices.Contains(taken(b), "/srv/pki/README") {
+		t.Error("what is no key was taken too")
+	}
+	p.want(b, bundle.Data{})
+	for _, f := range []string{"/srv/pki/etcd/ca.key", "/srv/pki/front-proxy-ca.key"} {
+		if err := os.Remove(filepath.Join(p.root, f)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.want(p.bundle(), bundle.Data{}, "bundle-authority-key /srv/pki/etcd/ca.key", "bundle-authority-key /srv/pki/front-proxy-ca.key")
+}
+
+// TestPublicCAsAreNotOurs: for what the operating system trusts, and for somebody
+// else's CA, no private key is missing.
+func TestPublicCAsAreNotOurs(t *testing.T) {
+	p := newPlane(t)
+	p.authority("/etc/ssl/certs/public", "A Public CA")
+	p.authority("/srv/dex/ca", "dex")
+	for _, f := range []string{"/etc/ssl/certs/public.key", "/srv/dex/ca.key"} {
+		if err := os.Remove(filepath.Join(p.root, f)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.write("/etc/kubernetes/more.conf", []byte("--root-ca-file=/etc/ssl/certs/public.crt\n--oidc-ca-file=/srv/dex/ca.crt\n"))
+	p.want(p.bundle(), bundle.Data{})
+}
+
+// TestFoldersBehindLinks: a link in /etc/kubernetes may lead to the folder of all
+// keys. Files are taken at their own place, so that link and files can both be put
+// back.
+func TestFoldersBehindLinks(t *testing.T) {
+	p := newPlane(t)
+	if err := os.MkdirAll(filepath.Join(p.root, "/data"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(filepath.Join(p.root, "/etc/kubernetes/pki"), filepath.Join(p.root, "/data/pki")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("../../data/pki", filepath.Join(p.root, "/etc/kubernetes/pki")); err != nil {
+		t.Fatal(err)
+	}
+	b := p.bundle()
+	got := taken(b)
+	for _, f := range []string{"/etc/kubernetes/pki", "/data/pki/ca.key", "/data/pki/front-proxy-ca.key", "/data/pki/sa.key"} {
+		if !slices.Contains(got, f) {
+			t.Errorf("%s is not in the bundle: %q", f, got)
+		}
+	}
+	if slices.Contains(got, "/etc/kubernetes/pki/sa.pub") {
+		t.Error("a file lies below a link in the bundle: it cannot be put back")
+	}
+	p.want(b, bundle.Data{})
+	if err := b.Unpack(filepath.Join(t.TempDir(), "out")); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,42 @@
+package collect
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// Data asks a living member what its data says of the control plane, by every key or only by
+// those that tell whose data it is. It holds secrets.
+func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
+	c, err := dial(ctx, cfg, member)
+	if err != nil {
+		return bundle.Data{}, err
+	}
+	defer c.Close()
+	prefixes := bundle.Prefixes()
+	if all {
+		prefixes = []string{"/registry/"}
+	}
+	var r bundle.Reader
+	for _, prefix := range prefixes {
+		if err := c.Each(ctx, prefix, func(k, v []byte) error { r.Add(k, v); return nil }); err != nil {
+			return bundle.Data{}, err
+		}
+	}
+	data := r.Data()
+	data.Timeline, _, _ = c.Get(ctx, raftlog.TimelineKey) // a user who may not read it ships no log
+	return data, nil
+}
+
+func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client, error) {
+	m, ok := cfg.Member(member)
+	if !ok || len(m.ClientURLs) == 0 {
+		return nil, fmt.Errorf("member %q has no client URL in the configuration", member)
+	}
+	return etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
+}

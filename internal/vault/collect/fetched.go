@@ -1,0 +1,46 @@
+package collect
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// Fetched is what was fetched to a host for a case and still lies there: all of
+// the cluster's secrets.
+type Fetched struct {
+	Case  string `json:"case"`
+	Path  string `json:"path"`
+	Bytes int64  `json:"bytes"`
+}
+
+// AllFetched lists the backups that were fetched to this machine, in order of their cases'
+// names.
+func AllFetched(h cluster.Host) ([]Fetched, error) {
+	entries, err := os.ReadDir(h.Fetched())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("list fetched backups: %w", err)
+	}
+	out := []Fetched{}
+	for _, e := range entries {
+		if !e.IsDir() {
+			continue
+		}
+		f := Fetched{Case: e.Name(), Path: filepath.Join(h.Fetched(), e.Name())}
+		files, err := os.ReadDir(f.Path)
+		if err != nil {
+			return nil, fmt.Errorf("list fetched backups: %w", err)
+		}
+		for _, x := range files {
+			if info, err := x.Info(); err == nil { // one that vanishes meanwhile counts as nothing
+				f.Bytes += info.Size()
+			}
+		}
+		out = append(out, f)
+	}
+	return out, nil
+}

@@ -1,0 +1,65 @@
+package collect
+
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// Bundle collects what belongs to the control plane on the configuration's host, which is this
+// machine. It holds secrets.
+func Bundle(cfg cluster.Config, name string) bundle.Host {
+	o := bundle.Options{Host: name}
+	n, ok := cfg.Node(name)
+	o.Files = node.ReadKubelet("/", name, n.Kubelet).Files
+	if cfg.Backup != nil {
+		o.Files = append(o.Files, cfg.Backup.Files...)
+	}
+	for _, m := range cfg.Members {
+		if m.Host != name {
+			continue
+		}
+		o.Add(m.Run.StaticPod, m.Run.Systemd)
+		if p := m.Run.Process; p != nil {
+			o.Commands = append(o.Commands, flags(p.Command), strings.Join(p.Env, "\n"))
+		}
+		c := m.Certificates
+		for _, f := range []string{c.Server, c.Peer, c.CA, c.PeerCA} {
+			if f != "" {
+				o.Commands = append(o.Commands, "cert-file="+f)
+			}
+		}
+	}
+	if ok {
+		for _, r := range cluster.Roles() {
+			o.Add(n.Component(r).StaticPod, n.Component(r).Systemd)
+		}
+		o.Add("", n.Unit())
+		if n.Kubeconfig != "" {
+			o.Commands = append(o.Commands, "kubeconfig="+n.Kubeconfig)
+		}
+	}
+	c := cfg.On(name).Client
+	for word, f := range map[string]string{"ca-file": c.CA, "cert-file": c.Cert, "key-file": c.Key} {
+		if f != "" && cfg.IsControlPlane(name) { // a host for hooks has none
+			o.Commands = append(o.Commands, word+"="+f)
+		}
+	}
+	return bundle.Collect(o)
+}
+
+// flags writes a command line so that "--flag value" and "--flag=value" are
+// the same, one a line.
+func flags(command []string) string {
+	var b strings.Builder
+	for _, a := range command {
+		if strings.HasPrefix(a, "-") {
+			b.WriteString("\n" + strings.TrimLeft(a, "-"))
+		} else {
+			b.WriteString("=" + a)
+		}
+	}
+	return b.String()
+}

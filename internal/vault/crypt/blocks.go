@@ -1,0 +1,133 @@
+package crypt
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+
+	"filippo.io/age"
+	"github.com/klauspost/compress/zstd"
+)
+
+// maxBlock bounds what a block may unpack to.
+const maxBlock = 256 << 20
+
+// Sealer seals many small blocks, each by itself. Several goroutines may use it.
+type Sealer struct {
+	// Key is what opens the blocks, itself sealed; empty where the recipients open them
+	// directly. A passphrase takes a second for each use, so it seals one key for all.
+	Key []byte
+	// Recipients are the fingerprints of the recipients.
+	Recipients []string
+
+	to   []age.Recipient
+	zstd *zstd.Encoder
+}
+
+// NewSealer prepares sealing for recipients; without any, blocks are compressed only.
+func NewSealer(recipients []Recipient) (*Sealer, error) {
+	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
+	if err != nil {
+		return nil, fmt.Errorf("seal: %w", err)
+	}
+	s := &Sealer{zstd: z, Recipients: Fingerprints(recipients)}
+	for _, r := range recipients {
+		s.to = append(s.to, r.Recipient)
+	}
+	if len(s.to) != 1 {
+		return s, nil
+	}
+	if _, slow := s.to[0].(*age.ScryptRecipient); !slow {
+		return s, nil
+	}
+	own, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, fmt.Errorf("seal: %w", err)
+	}
+	s.Key, err = encrypt([]byte(own.String()), s.to)
+	s.to = []age.Recipient{own.Recipient()}
+	return s, err
+}
+
+// Encrypts tells whether blocks are encrypted.
+func (s *Sealer) Encrypts() bool { return len(s.to) > 0 }
+
+// Seal compresses and encrypts a block.
+func (s *Sealer) Seal(plain []byte) ([]byte, error) {
+	packed := s.zstd.EncodeAll(plain, nil)
+	if !s.Encrypts() {
+		return packed, nil
+	}
+	return encrypt(packed, s.to)
+}
+
+func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
+	b := bytes.NewBuffer(make([]byte, 0, len(plain)+2048))
+	w, err := age.Encrypt(b, to...)
+	if err == nil {
+		_, err = w.Write(plain)
+		err = errors.Join(err, w.Close())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("seal: %w", err)
+	}
+	return b.Bytes(), nil
+}
+
+// Opener opens what Sealers have sealed, one block at a time. It is safe for concurrent use.
+type Opener struct {
+	mu         sync.Mutex
+	identities []age.Identity
+	keys       map[string][]age.Identity // by Sealer.Key
+	zstd       *zstd.Decoder
+}
+
+// NewOpener prepares opening with private keys.
+func NewOpener(identities []age.Identity) (*Opener, error) {
+	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlock))
+	return &Opener{identities: identities, keys: map[string][]age.Identity{"": identities}, zstd: z}, err
+}
+
+// Open gives a block back; encrypted and key are what its Sealer said.
+func (o *Opener) Open(block []byte, encrypted bool, key []byte) ([]byte, error) {
+	if encrypted {
+		with, err := o.key(key)
+		if err != nil {
+			return nil, err
+		}
+		if block, err = decrypt(block, with); err != nil {
+			return nil, err
+		}
+	}
+	return o.zstd.DecodeAll(block, nil)
+}
+
+func (o *Opener) key(sealed []byte) ([]age.Identity, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if known, ok := o.keys[string(sealed)]; ok {
+		return known, nil
+	}
+	text, err := decrypt(sealed, o.identities)
+	if errors.Is(err, ErrKey) {
+		o.keys[string(sealed)] = nil // each attempt with a passphrase takes a second
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.keys[string(sealed)], err = ParseIdentities(text)
+	return o.keys[string(sealed)], err
+}
+
+func decrypt(sealed []byte, with []age.Identity) ([]byte, error) {
+	r, err := age.Decrypt(bytes.NewReader(sealed), with...)
+	if _, none := errors.AsType[*age.NoIdentityMatchError](err); none || len(with) == 0 {
+		return nil, ErrKey
+	}
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
+}

@@ -1,0 +1,214 @@
+package browse
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	apidiscoveryv2 "k8s.io/api/apidiscovery/v2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/table"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// served is a resource in one of its versions.
+type served struct {
+	api.Resource
+	Version string
+	Table   table.Kind
+	// Fields are those by which objects may be selected, beside name and namespace.
+	Fields []string
+	Custom bool // it has a definition
+	// Fixed tells that an object is shown in the version that it is stored in: only a
+	// webhook of the cluster could convert it.
+	Fixed bool
+}
+
+func (s served) kind() schema.GroupVersionKind {
+	return schema.GroupVersionKind{Group: s.Group, Version: s.Version, Kind: s.Kind}
+}
+
+func (s served) groupResource() schema.GroupResource {
+	return schema.GroupResource{Group: s.Group, Resource: s.Name}
+}
+
+// catalogue is all that is served.
+type catalogue struct {
+	groups      []apidiscoveryv2.APIGroupDiscovery
+	resources   map[schema.GroupVersionResource]served
+	definitions []definition
+}
+
+// newCatalogue finds out what of a source can be served: the resources of Kubernetes as
+// the source's own API server described them, or, where nobody kept that, as a recent
+// release has them; and the custom ones by their definitions.
+func newCatalogue(ctx context.Context, s *objects.Source) (*catalogue, error) {
+	c := &catalogue{resources: map[schema.GroupVersionResource]served{}}
+	stored := paths(s)
+	groups, err := described(s, stored)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range groups {
+		if err := c.builtin(ctx, s, g); err != nil {
+			return nil, err
+		}
+	}
+	if c.definitions, err = definitions(ctx, s, stored); err != nil {
+		return nil, err
+	}
+	for _, d := range c.definitions {
+		c.custom(d)
+	}
+	return c, nil
+}
+
+// paths lists under what below /registry/ something is stored.
+func paths(s *objects.Source) map[string]bool {
+	all := map[string]bool{}
+	s.Keys(kube.Root, func(key []byte) bool {
+		if p, ok := kube.Split(string(key)); ok {
+			all[p.Resource] = true
+		}
+		return true
+	})
+	return all
+}
+
+// described gives discovery as the source keeps it, else as it was published: that
+// has all that can be turned on, so a version that is not stable is left out where
+// there is a stable one, or no object.
+func described(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.APIGroupDiscovery, error) {
+	core, err := s.Described(api.CoreName)
+	if err != nil {
+		return nil, err
+	}
+	if rest, err := s.Described(api.GroupsName); core != nil && rest != nil || err != nil {
+		return kept(core, rest, err)
+	}
+	groups, err := api.PublishedDiscovery()
+	for _, g := range groups {
+		stable := map[string]bool{}
+		for i, v := range g.Versions {
+			g.Versions[i].Resources = slices.DeleteFunc(v.Resources, func(r apidiscoveryv2.APIResourceDiscovery) bool {
+				if !strings.Contains(v.Version, "alpha") && !strings.Contains(v.Version, "beta") {
+					stable[r.Resource] = true
+					return false
+				}
+				return stable[r.Resource] || !stored[api.Path(g.Name, r.Resource)]
+			})
+		}
+	}
+	return groups, err
+}
+
+func kept(core, rest []byte, err error) ([]apidiscoveryv2.APIGroupDiscovery, error) {
+	if err != nil {
+		return nil, err
+	}
+	first, err := api.ReadDiscovery(core)
+	if err != nil {
+		return nil, err
+	}
+	others, err := api.ReadDiscovery(rest)
+	return append(first, others...), err
+}
+
+// builtin takes of a group what etcd holds, and the questions about access. Of several
+// versions of a resource those are left out in which its objects cannot be shown.
+func (c *catalogue) builtin(ctx context.Context, from *objects.Source, g apidiscoveryv2.APIGroupDiscovery) error {
+	versions := map[string]int{}
+	for _, v := range g.Versions {
+		for _, r := range v.Resources {
+			versions[r.Resource]++
+		}
+	}
+	for _, v := range g.Versions {
+		for _, r := range v.Resources {
+			if answered(r.Resource) {
+				r.Verbs, r.Subresources = []string{"create"}, nil
+				c.describe(g.Name, v.Version, r)
+				continue
+			}
+			known, ok := api.ByPath(api.Path(g.Name, r.Resource))
+			if !ok || known.Kind == "" || r.ResponseKind == nil {
+				continue
+			}
+			known.Group, known.Name, known.Kind, known.Namespaced = g.Name, r.Resource, r.ResponseKind.Kind, r.Scope == apidiscoveryv2.ScopeNamespace
+			s := served{Resource: known, Version: v.Version, Fields: fieldsOf(known)}
+			if versions[r.Resource] > 1 {
+				if shown, err := s.shows(ctx, from); err != nil {
+					return err
+				} else if !shown {
+					versions[r.Resource]--
+					continue
+				}
+			}
+			s.Table = table.For(s.kind().GroupKind())
+			c.add(s, r)
+		}
+	}
+	return nil
+}
+
+// shows tries whether the first object of a resource can be shown in this version.
+func (s served) shows(ctx context.Context, from *objects.Source) (bool, error) {
+	can := true
+	err := from.Each(ctx, kube.Root+s.Path+"/", func(o objects.Object) error {
+		if o.Unreadable != nil {
+			return nil
+		}
+		if obj, err := api.Decode(o.Stored, o.Modified); err == nil {
+			_, can = api.Convert(obj, s.kind())
+		}
+		return errEnough
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return can, err
+}
+
+func (c *catalogue) custom(d definition) {
+	for _, v := range d.versions {
+		r := api.Resource{Group: d.group, Name: d.names.Plural, Kind: d.names.Kind, Namespaced: d.namespaced, Path: api.Path(d.group, d.names.Plural)}
+		scope := apidiscoveryv2.ScopeCluster
+		if d.namespaced {
+			scope = apidiscoveryv2.ScopeNamespace
+		}
+		c.add(served{Resource: r, Version: v.name, Table: v.table, Fields: v.fields, Custom: true, Fixed: d.webhook}, apidiscoveryv2.APIResourceDiscovery{
+			Resource: d.names.Plural, SingularResource: d.names.Singular, ShortNames: d.names.ShortNames, Categories: d.names.Categories, Scope: scope,
+			ResponseKind: &metav1.GroupVersionKind{Group: d.group, Version: v.name, Kind: d.names.Kind}})
+	}
+}
+
+func (c *catalogue) add(s served, r apidiscoveryv2.APIResourceDiscovery) {
+	r.Verbs, r.Subresources = []string{"get", "list", "watch"}, nil
+	c.describe(s.Group, s.Version, r)
+	c.resources[schema.GroupVersionResource{Group: s.Group, Version: s.Version, Resource: s.Name}] = s
+}
+
+// describe puts a resource into discovery, in the place of one that is there.
+func (c *catalogue) describe(group, version string, r apidiscoveryv2.APIResourceDiscovery) {
+	i := slices.IndexFunc(c.groups, func(g apidiscoveryv2.APIGroupDiscovery) bool { return g.Name == group })
+	if i < 0 {
+		i = len(c.groups)
+		c.groups = append(c.groups, apidiscoveryv2.APIGroupDiscovery{ObjectMeta: metav1.ObjectMeta{Name: group}})
+	}
+	g := &c.groups[i]
+	j := slices.IndexFunc(g.Versions, func(v apidiscoveryv2.APIVersionDiscovery) bool { return v.Version == version })
+	if j < 0 {
+		j = len(g.Versions)
+		g.Versions = append(g.Versions, apidiscoveryv2.APIVersionDiscovery{Version: version, Freshness: apidiscoveryv2.DiscoveryFreshnessCurrent})
+	}
+	v := &g.Versions[j]
+	v.Resources = slices.DeleteFunc(v.Resources, func(o apidiscoveryv2.APIResourceDiscovery) bool { return o.Resource == r.Resource })
+	v.Resources = append(v.Resources, r)
+	slices.SortFunc(v.Resources, func(a, b apidiscoveryv2.APIResourceDiscovery) int { return cmp.Compare(a.Resource, b.Resource) })
+}

@@ -1,0 +1,130 @@
+package browse
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/version"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/table"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// definition is what a CustomResourceDefinition says of its objects.
+type definition struct {
+	group      string
+	names      names
+	namespaced bool
+	webhook    bool // converts them
+	versions   []definedVersion
+}
+
+type names struct {
+	Plural     string   `json:"plural"`
+	Singular   string   `json:"singular"`
+	ShortNames []string `json:"shortNames"`
+	Kind       string   `json:"kind"`
+	Categories []string `json:"categories"`
+}
+
+type definedVersion struct {
+	name   string
+	table  table.Kind
+	fields []string
+	schema json.RawMessage
+}
+
+// definitions reads all definitions of a source. A kind whose objects are there without
+// their definition, as in a backup of some namespaces, is known by its first object.
+func definitions(ctx context.Context, s *objects.Source, stored map[string]bool) ([]definition, error) {
+	var all []definition
+	known := map[string]bool{}
+	err := s.Each(ctx, kube.Root+api.Path("apiextensions.k8s.io", "customresourcedefinitions")+"/", func(o objects.Object) error {
+		b, err := o.JSON()
+		if err != nil {
+			return nil // it is listed by its name
+		}
+		if d, err := readDefinition(b); err == nil && len(d.versions) > 0 {
+			all = append(all, d)
+			known[api.Path(d.group, d.names.Plural)] = true
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for path := range stored {
+		r, ok := api.ByPath(path)
+		if !ok || r.Kind != "" || known[path] {
+			continue
+		}
+		err := s.Each(ctx, kube.Root+path+"/", func(o objects.Object) error {
+			if o.Version == "" {
+				return nil
+			}
+			all = append(all, definition{group: r.Group, namespaced: o.Namespace != "", webhook: true,
+				names:    names{Plural: r.Name, Singular: strings.ToLower(o.Kind), Kind: o.Kind},
+				versions: []definedVersion{{name: o.Version, table: table.For(schema.GroupKind{Group: o.Group, Kind: o.Kind})}}})
+			return errEnough
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			return nil, err
+		}
+	}
+	slices.SortFunc(all, func(a, b definition) int {
+		return strings.Compare(a.group+"/"+a.names.Plural, b.group+"/"+b.names.Plural)
+	})
+	return all, nil
+}
+
+var errEnough = errors.New("enough")
+
+func readDefinition(b []byte) (definition, error) {
+	var d struct {
+		Spec struct {
+			Group      string `json:"group"`
+			Names      names  `json:"names"`
+			Scope      string `json:"scope"`
+			Conversion struct {
+				Strategy string `json:"strategy"`
+			} `json:"conversion"`
+			Versions []struct {
+				Name   string `json:"name"`
+				Served bool   `json:"served"`
+				Schema struct {
+					OpenAPI json.RawMessage `json:"openAPIV3Schema"`
+				} `json:"schema"`
+				Fields []struct {
+					Path string `json:"jsonPath"`
+				} `json:"selectableFields"`
+			} `json:"versions"`
+		} `json:"spec"`
+	}
+	if err := json.Unmarshal(b, &d); err != nil {
+		return definition{}, err
+	}
+	out := definition{group: d.Spec.Group, names: d.Spec.Names, namespaced: d.Spec.Scope == "Namespaced", webhook: d.Spec.Conversion.Strategy == "Webhook"}
+	for _, v := range d.Spec.Versions {
+		if !v.Served {
+			continue
+		}
+		columns, err := table.Custom(b, v.Name)
+		if err != nil {
+			return out, err
+		}
+		one := definedVersion{name: v.Name, table: columns, schema: v.Schema.OpenAPI}
+		for _, f := range v.Fields {
+			one.fields = append(one.fields, strings.TrimPrefix(f.Path, "."))
+		}
+		out.versions = append(out.versions, one)
+	}
+	// The first is the preferred one: the most stable and newest, as API servers order them.
+	slices.SortStableFunc(out.versions, func(a, b definedVersion) int { return -version.CompareKubeAwareVersionStrings(a.name, b.name) })
+	return out, nil
+}

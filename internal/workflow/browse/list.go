@@ -1,0 +1,249 @@
+package browse
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	flowcontrolv1 "k8s.io/api/flowcontrol/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// below is where the objects of a question are stored.
+func (q question) below() string {
+	if q.namespace != "" {
+		return kube.Root + q.Path + "/" + q.namespace + "/"
+	}
+	return kube.Root + q.Path + "/"
+}
+
+func (s *Server) get(w http.ResponseWriter, r *http.Request, q question) {
+	f, ok := s.formOf(r)
+	if !ok {
+		fail(w, notAcceptable())
+		return
+	}
+	o, found, err := s.source.Get(r.Context(), q.below()+q.name)
+	switch {
+	case err != nil:
+		fail(w, apierrors.NewInternalError(err))
+		return
+	case !found || (q.namespace == "") == q.Namespaced:
+		fail(w, notFound(q.groupResource(), q.name, ""))
+		return
+	}
+	b, err := f.write(q, s.show(q, o))
+	if err != nil {
+		fail(w, apierrors.NewInternalError(err))
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_, _ = w.Write(append(b, '\n'))
+}
+
+func notAcceptable() *apierrors.StatusError {
+	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: http.StatusNotAcceptable, Reason: metav1.StatusReasonNotAcceptable,
+		Message: "only JSON is spoken here"}}
+}
+
+// unreadable is the annotation of an object of which nothing but the name is known.
+const unreadable = "salvor/unreadable"
+
+// show gives an object in the version that is asked for. One that cannot be read is
+// shown by its name, with the reason.
+func (s *Server) show(q question, o objects.Object) runtime.Object {
+	err := o.Unreadable
+	if err == nil {
+		var obj runtime.Object
+		if obj, err = api.Decode(o.Stored, o.Modified); err == nil {
+			if !q.Fixed {
+				obj, _ = api.Convert(obj, q.kind())
+			}
+			return obj
+		}
+	}
+	m := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, ResourceVersion: strconv.FormatInt(o.Modified, 10),
+		Annotations: map[string]string{unreadable: err.Error()}}}
+	m.SetGroupVersionKind(q.kind())
+	return m
+}
+
+// each visits the objects of a question that its selectors choose, from a key on.
+func (s *Server) each(ctx context.Context, q question, choose selector, from string, visit func(key string, obj runtime.Object) error) error {
+	return s.source.EachFrom(ctx, q.below(), from, func(o objects.Object) error {
+		if !choose.mayBe(o) {
+			return nil
+		}
+		obj := s.show(q, o)
+		if !choose.is(obj) {
+			return nil
+		}
+		return visit(o.Key, obj)
+	})
+}
+
+// listing writes a list while its objects are read: none is kept.
+type listing struct {
+	w     *bufio.Writer
+	f     form
+	q     question
+	limit int64
+	items int64
+	last  string // the key of the last item
+	more  bool
+}
+
+func (l *listing) item(key string, obj runtime.Object) error {
+	if l.limit > 0 && l.items == l.limit {
+		l.more = true
+		return errEnough
+	}
+	b, err := l.f.item(l.q, obj)
+	if err != nil {
+		return err
+	}
+	if l.items > 0 {
+		_ = l.w.WriteByte(',')
+	}
+	l.items++
+	l.last = key
+	_, err = l.w.Write(b)
+	return err
+}
+
+// sent tells whether anything has gone to the client.
+type sent struct {
+	w     io.Writer
+	begun bool
+}
+
+func (s *sent) Write(b []byte) (int, error) {
+	s.begun = true
+	return s.w.Write(b)
+}
+
+func (s *Server) list(w http.ResponseWriter, r *http.Request, q question) {
+	f, ok := s.formOf(r)
+	if !ok {
+		fail(w, notAcceptable())
+		return
+	}
+	choose, from, limit, bad := s.wanted(r.URL.Query(), q)
+	if bad != nil {
+		fail(w, bad)
+		return
+	}
+	head, err := f.head(q)
+	if err != nil {
+		fail(w, apierrors.NewInternalError(err))
+		return
+	}
+	out := &sent{w: w}
+	l := &listing{w: bufio.NewWriterSize(out, 256<<10), f: f, q: q, limit: limit}
+	w.Header().Set("Content-Type", "application/json")
+	_, _ = l.w.Write(head)
+	err = s.ordered(r.Context(), l, choose, from)
+	switch {
+	case err == nil || errors.Is(err, errEnough):
+	case out.begun: // half a list must not pass for a whole one
+		panic(http.ErrAbortHandler)
+	default:
+		fail(w, apierrors.NewInternalError(err))
+		return
+	}
+	about := metav1.ListMeta{ResourceVersion: s.revision()}
+	if l.more {
+		about.Continue = base64.RawURLEncoding.EncodeToString([]byte(l.last + "\x00"))
+		if choose.all() {
+			about.RemainingItemCount = s.remaining(q, l.last)
+		}
+	}
+	end, err := json.Marshal(about)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	_, _ = l.w.WriteString(`],"metadata":` + string(end) + "}\n")
+	_ = l.w.Flush() // the client may be gone
+}
+
+// ordered writes the items in the order of their keys. A table of flow schemas has that in
+// which they match, as API servers have it (k8s.io/kubernetes
+// pkg/printers/internalversion, printFlowSchemaList); there are few, so all are on one
+// page.
+func (s *Server) ordered(ctx context.Context, l *listing, choose selector, from string) error {
+	if !l.f.table || l.q.Kind != "FlowSchema" {
+		return s.each(ctx, l.q, choose, from, l.item)
+	}
+	l.limit = 0
+	var all []runtime.Object
+	err := s.each(ctx, l.q, choose, from, func(_ string, obj runtime.Object) error {
+		all = append(all, obj)
+		return nil
+	})
+	slices.SortStableFunc(all, func(a, b runtime.Object) int { return cmp.Compare(precedence(a), precedence(b)) })
+	for _, obj := range all {
+		err = errors.Join(err, l.item("", obj))
+	}
+	return err
+}
+
+func precedence(obj runtime.Object) int32 {
+	if s, ok := obj.(*flowcontrolv1.FlowSchema); ok {
+		return s.Spec.MatchingPrecedence
+	}
+	return math.MaxInt32
+}
+
+// remaining counts what comes after a key.
+func (s *Server) remaining(q question, after string) *int64 {
+	n := int64(0)
+	s.source.Keys(q.below(), func(key []byte) bool {
+		if string(key) > after {
+			n++
+		}
+		return true
+	})
+	return &n
+}
+
+// revision is the resourceVersion of all lists.
+func (s *Server) revision() string {
+	return strconv.FormatInt(max(1, s.source.Moment().Revision), 10)
+}
+
+// wanted reads the parameters of a list.
+func (s *Server) wanted(v url.Values, q question) (choose selector, from string, limit int64, bad *apierrors.StatusError) {
+	choose, err := newSelector(v.Get("labelSelector"), v.Get("fieldSelector"), q)
+	if err != nil {
+		return choose, "", 0, apierrors.NewBadRequest(err.Error())
+	}
+	if text := v.Get("limit"); text != "" {
+		if limit, err = strconv.ParseInt(text, 10, 64); err != nil || limit < 0 {
+			return choose, "", 0, apierrors.NewBadRequest("limit " + text + " is no number")
+		}
+	}
+	key, err := base64.RawURLEncoding.DecodeString(v.Get("continue"))
+	if err != nil {
+		return choose, "", 0, apierrors.NewBadRequest("the continue token is not one of this server")
+	}
+	if q.Namespaced || q.namespace == "" {
+		return choose, string(key), limit, nil
+	}
+	return choose, "", 0, notFound(schema.GroupResource{Group: q.Group, Resource: q.Name}, "", "the server could not find the requested resource")
+}

@@ -1,0 +1,182 @@
+package browse
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/selection"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// selector chooses objects by labels and by fields.
+type selector struct {
+	labels labels.Selector
+	fields fields.Requirements
+}
+
+// fieldsOf lists the fields by which API servers let objects of a built-in kind be
+// selected, beside name and namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
+func fieldsOf(r api.Resource) []string {
+	switch r.Group + "/" + r.Name {
+	case "/pods":
+		return []string{"spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName", "spec.hostNetwork", "status.phase", "status.podIP", "status.podIPs", "status.nominatedNodeName"}
+	case "/events":
+		return []string{"involvedObject.kind", "involvedObject.namespace", "involvedObject.name", "involvedObject.uid", "involvedObject.apiVersion",
+			"involvedObject.resourceVersion", "involvedObject.fieldPath", "reason", "reportingComponent", "source", "type"}
+	case "events.k8s.io/events":
+		return []string{"regarding.kind", "regarding.namespace", "regarding.name", "regarding.uid", "regarding.apiVersion", "regarding.resourceVersion", "regarding.fieldPath", "reason", "reportingController", "type"}
+	case "/secrets":
+		return []string{"type"}
+	case "/namespaces":
+		return []string{"status.phase"}
+	case "/nodes":
+		return []string{"spec.unschedulable"}
+	case "/services":
+		return []string{"spec.clusterIP", "spec.type"}
+	case "apps/replicasets", "/replicationcontrollers":
+		return []string{"status.replicas"}
+	case "batch/jobs":
+		return []string{"status.successful"}
+	case "certificates.k8s.io/certificatesigningrequests":
+		return []string{"spec.signerName"}
+	}
+	return nil
+}
+
+func newSelector(byLabel, byField string, q question) (selector, error) {
+	s := selector{}
+	var err error
+	if s.labels, err = labels.Parse(byLabel); err != nil {
+		return s, fmt.Errorf("the label selector %q cannot be read: %w", byLabel, err)
+	}
+	parsed, err := fields.ParseSelector(byField)
+	if err != nil {
+		return s, fmt.Errorf("the field selector %q cannot be read: %w", byField, err)
+	}
+	s.fields = parsed.Requirements()
+	for _, r := range s.fields {
+		if r.Field != "metadata.name" && r.Field != "metadata.namespace" && !slices.Contains(q.Fields, r.Field) {
+			return s, fmt.Errorf("field label not supported: %s; %s can be selected by metadata.name, metadata.namespace, %s", r.Field, q.Name, strings.Join(q.Fields, ", "))
+		}
+	}
+	return s, nil
+}
+
+// all tells that nothing is left out.
+func (s selector) all() bool { return s.labels.Empty() && len(s.fields) == 0 }
+
+// mayBe judges by the key and by the labels alone, before an object is read.
+func (s selector) mayBe(o objects.Object) bool {
+	for _, r := range s.fields {
+		if r.Field == "metadata.name" && !fits(r, o.Name) || r.Field == "metadata.namespace" && !fits(r, o.Namespace) {
+			return false
+		}
+	}
+	if s.labels.Empty() {
+		return true
+	}
+	seen, err := kube.Glimpse(o.Key, o.Stored, true)
+	return err != nil || s.labels.Matches(labels.Set(seen.Labels))
+}
+
+func (s selector) is(obj runtime.Object) bool {
+	if s.all() {
+		return true
+	}
+	m, err := meta.Accessor(obj)
+	if err != nil || !s.labels.Matches(labels.Set(m.GetLabels())) {
+		return false
+	}
+	var content map[string]any
+	for _, r := range s.fields {
+		if strings.HasPrefix(r.Field, "metadata.") {
+			continue // see mayBe
+		}
+		value, quick := quickField(obj, r.Field)
+		if !quick {
+			if content == nil {
+				if content, err = api.Map(obj); err != nil {
+					return false
+				}
+			}
+			value = fieldOf(content, r.Field)
+		}
+		if !fits(r, value) {
+			return false
+		}
+	}
+	return true
+}
+
+func fits(r fields.Requirement, value string) bool {
+	return (r.Operator == selection.NotEquals) != (r.Value == value)
+}
+
+// quickField reads what kubectl selects by in every description, of which there may be
+// very many.
+func quickField(obj runtime.Object, field string) (string, bool) {
+	switch o := obj.(type) {
+	case *corev1.Pod:
+		switch field {
+		case "spec.nodeName":
+			return o.Spec.NodeName, true
+		case "status.phase":
+			return string(o.Status.Phase), true
+		}
+	case *corev1.Event:
+		switch field {
+		case "involvedObject.kind":
+			return o.InvolvedObject.Kind, true
+		case "involvedObject.namespace":
+			return o.InvolvedObject.Namespace, true
+		case "involvedObject.name":
+			return o.InvolvedObject.Name, true
+		case "involvedObject.uid":
+			return string(o.InvolvedObject.UID), true
+		}
+	}
+	return "", false
+}
+
+// fieldOf finds a value by its path; some names are not those of the object's JSON.
+func fieldOf(content map[string]any, path string) string {
+	switch path {
+	case "source":
+		path = "source.component"
+	case "status.successful":
+		path = "status.succeeded"
+	}
+	var at any = content
+	for step := range strings.SplitSeq(path, ".") {
+		fields, _ := at.(map[string]any)
+		at = fields[step]
+	}
+	switch value := at.(type) {
+	case nil:
+		switch path {
+		case "spec.unschedulable", "spec.hostNetwork":
+			return "false"
+		case "status.replicas", "status.succeeded":
+			return "0"
+		}
+		return ""
+	case []any: // status.podIPs
+		var all []string
+		for _, v := range value {
+			if ip, ok := v.(map[string]any); ok {
+				all = append(all, fmt.Sprint(ip["ip"]))
+			}
+		}
+		return strings.Join(all, ",")
+	}
+	return fmt.Sprint(at)
+}

@@ -1,0 +1,147 @@
+package browse
+
+import (
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// Server answers as an API server whose objects never change.
+type Server struct {
+	source *objects.Source
+	all    *catalogue
+	token  string
+	// now is the moment from which ages count: that of the source.
+	now time.Time
+}
+
+// NewServer prepares to serve a source to whoever has the token.
+func NewServer(ctx context.Context, s *objects.Source, token string) (*Server, error) {
+	all, err := newCatalogue(ctx, s)
+	if err != nil {
+		return nil, fmt.Errorf("find out what %s holds: %w", s.Moment().Source, err)
+	}
+	now := s.Moment().At
+	if now.IsZero() {
+		now = time.Now()
+	}
+	return &Server{source: s, all: all, token: token, now: now}, nil
+}
+
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if subtle.ConstantTimeCompare([]byte(given), []byte(s.token)) != 1 {
+		fail(w, apierrors.NewUnauthorized("the token is wrong or missing: use the kubeconfig that salvor browse has written"))
+		return
+	}
+	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
+	switch {
+	case parts[0] == "api" && len(parts) > 2:
+		s.resource(w, r, schema.GroupVersion{Version: parts[1]}, parts[2:])
+	case parts[0] == "apis" && len(parts) > 3:
+		s.resource(w, r, schema.GroupVersion{Group: parts[1], Version: parts[2]}, parts[3:])
+	case r.Method != http.MethodGet && r.Method != http.MethodHead:
+		s.refuse(w)
+	case parts[0] == "api" || parts[0] == "apis":
+		s.discover(w, r, parts)
+	case r.URL.Path == "/openapi/v3" || strings.HasPrefix(r.URL.Path, "/openapi/v3/"):
+		s.openAPI(w, strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/openapi/v3"), "/"))
+	case parts[0] == "version":
+		s.version(w)
+	case parts[0] == "healthz" || parts[0] == "livez" || parts[0] == "readyz":
+		_, _ = w.Write([]byte("ok"))
+	default:
+		fail(w, notFound(schema.GroupResource{}, "", "there is nothing at "+r.URL.Path))
+	}
+}
+
+// question is what is asked of a resource.
+type question struct {
+	served
+	namespace, name, sub string
+}
+
+// resource answers what is asked below a group and version.
+func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.GroupVersion, parts []string) {
+	var q question
+	if len(parts) > 2 && parts[0] == "namespaces" && !(len(parts) == 3 && (parts[2] == "status" || parts[2] == "finalize")) {
+		q.namespace, parts = parts[1], parts[2:]
+	}
+	if r.Method == http.MethodPost && len(parts) == 1 && answered(parts[0]) {
+		s.review(w, r, parts[0])
+		return
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		s.refuse(w)
+		return
+	}
+	var ok bool
+	if q.served, ok = s.all.resources[of.WithResource(parts[0])]; !ok || len(parts) > 3 {
+		fail(w, notFound(schema.GroupResource{Group: of.Group, Resource: parts[0]}, "", "the server could not find the requested resource"))
+		return
+	}
+	if len(parts) > 1 {
+		q.name = parts[1]
+	}
+	if len(parts) > 2 {
+		q.sub = parts[2]
+	}
+	switch watching := r.URL.Query().Get("watch"); {
+	case q.sub != "" && q.sub != "status":
+		fail(w, refusal(fmt.Sprintf("%s holds what etcd stored, and no %s of %s", s.source.Moment().What, q.sub, q.Name)))
+	case q.name != "" && watching != "true" && watching != "1":
+		s.get(w, r, q)
+	case watching == "true" || watching == "1":
+		s.watch(w, r, q)
+	default:
+		s.list(w, r, q)
+	}
+}
+
+// refuse answers every write.
+func (s *Server) refuse(w http.ResponseWriter) {
+	m := s.source.Moment()
+	fail(w, refusal(fmt.Sprintf("%s can only be read; to bring an object of it back into a living cluster: salvor undelete KIND/NAME --from %s", m.What, m.Source)))
+}
+
+func refusal(why string) *apierrors.StatusError {
+	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: http.StatusMethodNotAllowed, Reason: metav1.StatusReasonMethodNotAllowed, Message: why}}
+}
+
+func notFound(of schema.GroupResource, name, why string) *apierrors.StatusError {
+	err := apierrors.NewNotFound(of, name)
+	if why != "" {
+		err.ErrStatus.Message = why
+	}
+	return err
+}
+
+// fail answers with a Status.
+func fail(w http.ResponseWriter, err *apierrors.StatusError) {
+	status := err.ErrStatus
+	status.TypeMeta = metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}
+	answer(w, int(status.Code), status)
+}
+
+func answer(w http.ResponseWriter, code int, document any) {
+	b, err := json.Marshal(document)
+	if err != nil {
+		code, b = http.StatusInternalServerError, []byte(err.Error())
+	}
+	if w.Header().Get("Content-Type") == "" {
+		w.Header().Set("Content-Type", "application/json")
+	}
+	w.WriteHeader(code)
+	_, _ = w.Write(append(b, '\n'))
+}

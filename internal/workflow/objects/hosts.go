@@ -1,0 +1,107 @@
+package objects
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/vault/collect"
+)
+
+// openOnHost copies the objects of a source from one of the hosts in salvor.yaml. A running
+// member is also read on its own host, because the client certificates are there.
+func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Options) error {
+	if o.WALDir != "" && source.Kind != cluster.SourceLive {
+		return fmt.Errorf("a WAL directory cannot be specified for %s: run this command on its host, with the path of the data dir", source)
+	}
+	cfg, err := o.config(source)
+	if err != nil {
+		return err
+	}
+	if o.Fleet == nil {
+		return fmt.Errorf("open %s: no machine can be reached", source)
+	}
+	fleet, err := o.Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	host, running, err := locate(ctx, fleet, source, o)
+	if err != nil {
+		return err
+	}
+	var stream rpc.Source
+	if running == "" {
+		s.moment.What = source.String()
+		stream, err = host.StoredRecords(ctx, cfg, source, o.Revision)
+	} else {
+		s.moment.What = fmt.Sprintf("living etcd member %s on host %s", running, host.Name)
+		if o.Revision == 0 {
+			s.moment.At = time.Now().UTC()
+		}
+		stream, err = host.Records(ctx, cfg, running, o.Revision)
+	}
+	if err == nil {
+		defer stream.Close()
+		err = s.receive(stream, o.Scratch)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s: %w", s.moment.What, err)
+	}
+	return nil
+}
+
+// locate returns the host of a source, and the member to query if the source is a running etcd.
+func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Options) (host *rpc.Host, running string, err error) {
+	switch source.Kind {
+	case cluster.SourceLive:
+		if host, running, _, err = backup.Living(ctx, fleet); err != nil {
+			err = fmt.Errorf("%w; to read one member, running or stopped, use survivor:MEMBER", err)
+		}
+		return host, running, err
+	case cluster.SourceSurvivor:
+		m, ok := fleet.Config.Member(source.Name)
+		if !ok {
+			return nil, "", fmt.Errorf("member %q is not in the configuration", source.Name)
+		}
+		if host, err = fleet.Host(m.Host); err != nil {
+			return nil, "", err
+		}
+		members, err := host.Members(ctx, fleet.Config)
+		for _, status := range members {
+			switch {
+			case status.Member != m.Name:
+			case status.Live.OK:
+				running = m.Name
+			default:
+				o.remark("%s does not respond (%s); reading its data dir", m.Name, status.Live.Why)
+			}
+		}
+		return host, running, err
+	default:
+		host, err = fleet.Host(source.Host)
+		return host, "", err
+	}
+}
+
+// receive stores a stream of records in a temporary file under scratchDir.
+func (s *Source) receive(stream rpc.Source, scratchDir string) error {
+	spool, err := newSpool(scratchDir)
+	if err != nil {
+		return err
+	}
+	var summary collect.Records
+	if err = spool.take(stream); err == nil {
+		err = errors.Join(stream.Result(&summary), spool.finish())
+	}
+	if err != nil {
+		spool.Close()
+		return err
+	}
+	s.records, s.moment.Revision = spool, summary.Revision
+	return nil
+}

@@ -1,0 +1,82 @@
+package undelete
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// word is a kind as people type it: "deploy", "Deployment", "deployments.apps".
+type word string
+
+// is tells whether an object is of that kind.
+func (w word) is(r recreate.Ref) bool {
+	name, group, grouped := strings.Cut(strings.ToLower(string(w)), ".")
+	if long := shortNames()[name]; long != "" {
+		name = long
+	}
+	return (!grouped || r.Group == group) && (name == strings.ToLower(r.Resource) || name == strings.ToLower(r.Kind))
+}
+
+// shortNames are those that kubectl knows of the built-in kinds.
+func shortNames() map[string]string {
+	return map[string]string{
+		"cm": "configmaps", "crd": "customresourcedefinitions", "crds": "customresourcedefinitions", "cj": "cronjobs", "deploy": "deployments",
+		"ds": "daemonsets", "hpa": "horizontalpodautoscalers", "ing": "ingresses", "limits": "limitranges", "netpol": "networkpolicies",
+		"ns": "namespaces", "pc": "priorityclasses", "pdb": "poddisruptionbudgets", "po": "pods", "pv": "persistentvolumes",
+		"pvc": "persistentvolumeclaims", "quota": "resourcequotas", "rc": "replicationcontrollers", "rs": "replicasets", "sa": "serviceaccounts",
+		"sc": "storageclasses", "sts": "statefulsets", "svc": "services",
+	}
+}
+
+// nearest gives up to three names that are most like one, if any is like it.
+func nearest(name string, all []string) []string {
+	type near struct {
+		name string
+		far  int
+	}
+	var found []near
+	for _, n := range all {
+		if n == "" || name == "" {
+			continue
+		}
+		far := distance(name, n)
+		if strings.Contains(n, name) || strings.Contains(name, n) {
+			far = min(far, 1)
+		}
+		if far <= max(2, len(name)/3) {
+			found = append(found, near{n, far})
+		}
+	}
+	slices.SortStableFunc(found, func(a, b near) int { return a.far - b.far })
+	var out []string
+	for _, f := range found {
+		if !slices.Contains(out, f.name) && len(out) < 3 {
+			out = append(out, f.name)
+		}
+	}
+	return out
+}
+
+// distance is how many letters have to be changed, added or left out to make one word of
+// another.
+func distance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			change := diagonal
+			if a[i] != b[j] {
+				change++
+			}
+			diagonal = row[j+1]
+			row[j+1] = min(change, row[j]+1, diagonal+1)
+		}
+	}
+	return row[len(b)]
+}

@@ -1,0 +1,39 @@
+package undelete
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+func TestPlanListsWhatCannotBeRestored(t *testing.T) {
+	one := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "shop", Name: "one"}
+	two := one
+	two.Name = "two"
+	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}
+	for _, c := range []struct {
+		why            recreate.Why
+		named, omitted bool
+	}{
+		{recreate.WhyRefused, true, true},
+		{recreate.WhyRefused, false, true},
+		{recreate.WhyNotServed, false, true},
+		{recreate.WhyEnding, false, true},
+		{recreate.WhyUnreadable, false, true},
+		{recreate.WhyToken, true, true},
+		{recreate.WhyToken, false, false},
+		{recreate.WhySame, true, false},
+		{recreate.WhyExists, true, false},
+	} {
+		picked := Picked{named: map[recreate.Need]bool{two.ID(): c.named}}
+		p, _, err := Plan(cfg, preview("cp-1", picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}), "case")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if warning, found := p.Omitted(); found != c.omitted || found && !strings.Contains(warning.String(), "ConfigMap shop/two") {
+			t.Errorf("%+v: got %v", c, p.Warnings)
+		}
+	}
+}

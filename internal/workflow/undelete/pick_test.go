@@ -1,0 +1,97 @@
+package undelete
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// pool makes one of objects: "group kind namespace/name JSON" each.
+func pool(t *testing.T, texts ...string) Pool {
+	t.Helper()
+	p := Pool{What: "the test", get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
+	for _, text := range texts {
+		part := strings.SplitN(text, " ", 4)
+		group, kind := part[0], part[1]
+		namespace, name, _ := strings.Cut(part[2], "/")
+		body := map[string]any{}
+		if len(part) > 3 {
+			if err := json.Unmarshal([]byte(part[3]), &body); err != nil {
+				t.Fatalf("%v: %s", err, text)
+			}
+		}
+		o := Object{Body: body, Ref: recreate.Ref{Group: strings.TrimPrefix(group, "-"), Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}}
+		p.all = append(p.all, entry{Ref: o.Ref, opened: &o})
+	}
+	return p
+}
+
+// TestPick takes what is wanted, what that stands on, and nothing else.
+func TestPick(t *testing.T) {
+	p := pool(t, "- Namespace /shop", "- Namespace /other", "- Secret shop/password", "- Secret shop/unused", "- Secret other/password",
+		`apps Deployment shop/web {"metadata":{"labels":{"app":"web"}},"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"password"}]}}}}`,
+		`apps ReplicaSet shop/web-1 {"metadata":{"labels":{"app":"web"},"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","controller":true}]}}`,
+		`- PersistentVolumeClaim shop/data {"spec":{"volumeName":"lasting"}}`, `- PersistentVolumeClaim shop/cache {"spec":{"volumeName":"passing"}}`,
+		`- PersistentVolume /lasting {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}`, `- PersistentVolume /passing {"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`,
+		`rbac.authorization.k8s.io ClusterRoleBinding /own {"roleRef":{"kind":"ClusterRole","name":"reader"},"subjects":[{"kind":"ServiceAccount","namespace":"other"}]}`,
+		`rbac.authorization.k8s.io ClusterRoleBinding /shared {"subjects":[{"kind":"ServiceAccount","namespace":"other"},{"kind":"User","name":"former"}]}`,
+		"rbac.authorization.k8s.io ClusterRole /reader", "rbac.authorization.k8s.io ClusterRole /unused",
+		"example.com Widget shop/main", "apiextensions.k8s.io CustomResourceDefinition /widgets.example.com")
+	for _, x := range []struct {
+		wanted     Wanted
+		want, left string
+	}{
+		{Wanted{Names: []string{"deploy/web"}}, "Namespace shop, Secret shop/password, Deployment shop/web", ""},
+		{Wanted{Names: []string{"deployments.apps/web"}}, "Namespace shop, Secret shop/password, Deployment shop/web", ""},
+		{Wanted{Names: []string{"rs/web-1"}}, "Namespace shop, ReplicaSet shop/web-1", ""},
+		{Wanted{Labels: "app=web"}, "Namespace shop, Secret shop/password, Deployment shop/web", "ReplicaSet shop/web-1"},
+		{Wanted{Labels: "app=web", WithChildren: true}, "Namespace shop, Secret shop/password, Deployment shop/web, ReplicaSet shop/web-1", ""},
+		{Wanted{Names: []string{"secret"}, Namespace: "shop"}, "Namespace shop, Secret shop/password, Secret shop/unused", ""},
+		{Wanted{Names: []string{"pvc"}}, "Namespace shop, PersistentVolume lasting, PersistentVolumeClaim shop/cache, PersistentVolumeClaim shop/data", ""},
+		{Wanted{Names: []string{"widget/main"}}, "CustomResourceDefinition widgets.example.com, Namespace shop, Widget.example.com shop/main", ""},
+		{Wanted{Names: []string{"secret,deploy"}, Namespace: "shop"}, "Namespace shop, Secret shop/password, Secret shop/unused, Deployment shop/web", ""},
+		{Wanted{AllIn: "other"}, "Namespace other, Secret other/password, ClusterRole reader, ClusterRoleBinding own", ""},
+	} {
+		got, err := p.Pick(t.Context(), x.wanted)
+		if err != nil {
+			t.Errorf("%+v: %v", x.wanted, err)
+			continue
+		}
+		var names, left []string
+		for _, o := range got.Objects {
+			names = append(names, o.String())
+		}
+		for _, l := range got.Left {
+			left = append(left, l.String())
+		}
+		if d := cmp.Diff([]string{x.want, x.left}, []string{strings.Join(names, ", "), strings.Join(left, ", ")}); d != "" {
+			t.Errorf("%+v: %s", x.wanted, d)
+		}
+	}
+	for _, x := range []struct {
+		wanted     Wanted
+		want, hint string
+	}{
+		{Wanted{Names: []string{"secret/password"}}, "in several namespaces: other, shop", "-n"},
+		{Wanted{Names: []string{"secret/pasword"}, Namespace: "shop"}, "no Secret pasword in the test", "did you mean password"},
+		{Wanted{Names: []string{"secrte/password"}}, "nothing of a kind secrte", "did you mean secret"},
+		{Wanted{Names: []string{"pvc/"}}, "the name is missing in pvc/", "KIND/NAME"},
+		{Wanted{Names: []string{"deploy", "web"}}, "nothing of a kind web", "did you mean deployment/web"},
+		{Wanted{Names: []string{"deploy/web"}, Namespace: "other"}, "no Deployment web", "did you mean -n shop"},
+		{Wanted{AllIn: "shoop"}, "nothing of a namespace shoop", "did you mean shop"},
+	} {
+		var missing *Missing
+		if _, err := p.Pick(t.Context(), x.wanted); !errors.As(err, &missing) || !strings.Contains(missing.Error(), x.want) || !strings.Contains(missing.Hint(), x.hint) {
+			t.Errorf("%+v: %v, want %q with the hint %q", x.wanted, err, x.want, x.hint)
+		}
+	}
+	if _, err := p.Pick(t.Context(), Wanted{Labels: "a=b=c"}); err == nil {
+		t.Error("a selector that is none was taken")
+	}
+}
