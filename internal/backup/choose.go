@@ -3,13 +3,13 @@ package backup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -30,7 +30,7 @@ type source struct {
 }
 
 // ErrNoSource says that there is nothing to back up.
-var ErrNoSource = errors.New("no member answers, and no data dir can be salvaged")
+var ErrNoSource = i18n.Errorf("no member answers, and no data dir can be salvaged")
 
 // Identity reads from the data, living or not, which cluster a backup made now
 // would be of. The UID of kube-system is read where a member lives.
@@ -49,7 +49,7 @@ func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 	}
 	data, err := s.host.Data(ctx, fleet.Config, s.member.Name, false)
 	if err != nil {
-		return of, fmt.Errorf("read the identity of the cluster: %w", err)
+		return of, i18n.Errorf("read the identity of the cluster: %w", err)
 	}
 	of.KubeSystemUID = data.KubeSystemUID
 	return of, nil
@@ -60,7 +60,7 @@ func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
 	best, said, err := answering(ctx, fleet)
 	if err == nil && len(best) == 0 {
-		err = fmt.Errorf("%w: %s", ErrNotLiving, strings.Join(said, "; "))
+		err = i18n.Errorf("%w: %s", ErrNotLiving, strings.Join(said, "; "))
 	}
 	if err != nil {
 		return nil, "", cluster.LiveMember{}, err
@@ -69,7 +69,7 @@ func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member strin
 }
 
 // ErrNotLiving says that no member answers that is fit to be asked.
-var ErrNotLiving = errors.New("no healthy etcd member answers")
+var ErrNotLiving = i18n.Errorf("no healthy etcd member answers")
 
 // clusterID is etcd's; zero: the data does not tell.
 func (s source) clusterID() cluster.ID {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -137,7 +137,7 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 		of[c.Cluster.Key()] = true
 	}
 	if len(of) > 1 {
-		return Candidate{}, errors.New("the vault holds backups of several clusters: name one; `salvor vault ls` lists them")
+		return Candidate{}, i18n.Errorf("the vault holds backups of several clusters: name one; `salvor vault ls` lists them")
 	}
 	for _, c := range fit {
 		if len(c.Here) > 0 {
@@ -145,12 +145,12 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 		}
 	}
 	if len(fit) > 0 {
-		return Candidate{}, fmt.Errorf("backup %s lies on media that are not in: %v; put one in", fit[0].ID, fit[0].Away)
+		return Candidate{}, i18n.Errorf("backup %s lies on media that are not in: %v; put one in", fit[0].ID, fit[0].Away)
 	}
 	if id == "newest" {
-		return Candidate{}, errors.New("there is no backup of this cluster in the vault; `salvor vault ls` lists what there is")
+		return Candidate{}, i18n.Errorf("there is no backup of this cluster in the vault; `salvor vault ls` lists what there is")
 	}
-	return Candidate{}, fmt.Errorf("there is no backup %q in the vault; `salvor vault ls` lists what there is", id)
+	return Candidate{}, i18n.Errorf("there is no backup %q in the vault; `salvor vault ls` lists what there is", id)
 }
 
 func candidate(e catalog.Entry, level int, now time.Time) Candidate {
@@ -217,14 +217,14 @@ func (v *Vault) Fetch(ctx context.Context, c Candidate, path string) (Fetched, e
 	begin := time.Now()
 	keys, err := v.Identities()
 	if err != nil {
-		return Fetched{}, fmt.Errorf("fetch backup %s: %w", c.ID, err)
+		return Fetched{}, i18n.Errorf("fetch backup %s: %w", c.ID, err)
 	}
 	opened, err := v.Vault.Open(c.entry, keys)
 	if err != nil {
 		return Fetched{}, err
 	}
 	if err := fetchPart(ctx, opened, SnapshotPart, path); err != nil {
-		return Fetched{}, fmt.Errorf("fetch backup %s: %w", c.ID, err)
+		return Fetched{}, i18n.Errorf("fetch backup %s: %w", c.ID, err)
 	}
 	return Fetched{Path: path, Backup: c.ID, Bytes: c.Bytes, SHA256: c.SHA256, Targets: opened.Fetched(), Took: time.Since(begin)}, nil
 }
@@ -233,7 +233,7 @@ func (v *Vault) Fetch(ctx context.Context, c Candidate, path string) (Fetched, e
 func (v *Vault) Bundle(ctx context.Context, c Candidate) (bundle.Bundle, error) {
 	keys, err := v.Identities()
 	if err != nil {
-		return bundle.Bundle{}, fmt.Errorf("fetch bundle of backup %s: %w", c.ID, err)
+		return bundle.Bundle{}, i18n.Errorf("fetch bundle of backup %s: %w", c.ID, err)
 	}
 	opened, err := v.Vault.Open(c.entry, keys)
 	if err != nil {
@@ -245,7 +245,7 @@ func (v *Vault) Bundle(ctx context.Context, c Candidate) (bundle.Bundle, error) 
 	}
 	b, err := bundle.Read(r)
 	if err = errors.Join(err, r.Close()); err != nil {
-		return bundle.Bundle{}, fmt.Errorf("fetch bundle of backup %s: %w", c.ID, err)
+		return bundle.Bundle{}, i18n.Errorf("fetch bundle of backup %s: %w", c.ID, err)
 	}
 	return b, nil
 }
@@ -254,7 +254,7 @@ func (v *Vault) Bundle(ctx context.Context, c Candidate) (bundle.Bundle, error) 
 // right.
 func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err error) {
 	if _, err := os.Lstat(path); err == nil {
-		return fmt.Errorf("%s: %w: choose another name", path, fs.ErrExist)
+		return i18n.Errorf("%s: %w: choose another name", path, fs.ErrExist)
 	}
 	r, err := o.Part(ctx, part)
 	if err != nil {
@@ -306,5 +306,5 @@ func APIServer(b bundle.Bundle) (bundle.Command, error) {
 			return c, nil
 		}
 	}
-	return bundle.Command{}, cmp.Or(err, errors.New("the backup holds no manifest or unit of a kube-apiserver"))
+	return bundle.Command{}, cmp.Or(err, i18n.Errorf("the backup holds no manifest or unit of a kube-apiserver"))
 }

@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/media"
@@ -23,7 +24,7 @@ import (
 func NewIdentity(file string, now time.Time) (string, error) {
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
-		return "", fmt.Errorf("make identity: %w", err)
+		return "", i18n.Errorf("make identity: %w", err)
 	}
 	to := id.Recipient().String()
 	text := fmt.Sprintf("# created: %s\n# public key: %s\n%s\n", now.UTC().Format(time.RFC3339), to, id)
@@ -53,11 +54,11 @@ func newSecret(file, text string) error {
 	}
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return fmt.Errorf("write key: %w", err)
+		return i18n.Errorf("write key: %w", err)
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("write key: %w", err)
+		return i18n.Errorf("write key: %w", err)
 	}
 	return durable.SyncDir(filepath.Dir(file))
 }
@@ -94,12 +95,12 @@ func (v *Vault) Label(name, label string, now time.Time) error {
 			continue
 		}
 		if found != nil {
-			return errors.New("label medium: there are several removable targets: name one")
+			return i18n.Errorf("label medium: there are several removable targets: name one")
 		}
 		found = m
 	}
 	if found == nil {
-		return errors.New("label medium: there is no such removable target")
+		return i18n.Errorf("label medium: there is no such removable target")
 	}
 	return found.Label(label, now)
 }

@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -78,7 +77,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	}
 	all = withoutOtherClusters(all, j.backups, j.live.Value.ClusterID.String())
 	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
-		return s, errors.New("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
+		return s, i18n.Errorf("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
 	}
 	s.Timeline = all.Timelines()[0]
 	all = all.Of(s.Timeline)
@@ -93,7 +92,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	case !j.live.OK:
 		s.Why = "no member answers: " + j.live.Why
 	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
-		return s, fmt.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
+		return s, i18n.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
 	case end.Index >= j.live.Value.AppliedIndex:
 		age, waited = 0, 0
 	}

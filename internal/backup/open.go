@@ -7,7 +7,6 @@ package backup
 import (
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -63,7 +63,7 @@ type Options struct {
 }
 
 // ErrNoVault says that a configuration describes no vault.
-var ErrNoVault = errors.New("no vault is configured: describe one in salvor.yaml under vault; recover and the vault commands also take --target")
+var ErrNoVault = i18n.Errorf("no vault is configured: describe one in salvor.yaml under vault; recover and the vault commands also take --target")
 
 // Open opens a vault; nothing is asked of a target yet. A private key that is
 // not there is no error before it is needed.
@@ -92,7 +92,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	for _, text := range c.Trusted {
 		key, err := catalog.ParsePublic(text)
 		if err != nil {
-			return nil, fmt.Errorf("read vault.trusted: %w", err)
+			return nil, i18n.Errorf("read vault.trusted: %w", err)
 		}
 		cfg.Trusted = append(cfg.Trusted, key)
 	}
@@ -154,25 +154,25 @@ func secret(p string) ([]byte, error) {
 	}
 	info, err := os.Stat(Expand(p))
 	if err == nil && info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%s can be read by others (mode %04o): chmod 600 it", p, info.Mode().Perm())
+		return nil, i18n.Errorf("%s can be read by others (mode %04o): chmod 600 it", p, info.Mode().Perm())
 	}
 	return b, err
 }
 
 func signer(file string) (ed25519.PrivateKey, error) {
 	if file == "" {
-		return nil, errors.New("no signing key: name its file under vault.signingKey; `salvor vault init` makes it")
+		return nil, i18n.Errorf("no signing key: name its file under vault.signingKey; `salvor vault init` makes it")
 	}
 	b, err := secret(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read signing key: %w; `salvor vault init` makes it", err)
+		return nil, i18n.Errorf("read signing key: %w; `salvor vault init` makes it", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read signing key: %w", err)
+		return nil, i18n.Errorf("read signing key: %w", err)
 	}
 	key, err := catalog.ParsePrivate(string(b))
 	if err != nil {
-		return nil, fmt.Errorf("read signing key %s: %w", file, err)
+		return nil, i18n.Errorf("read signing key %s: %w", file, err)
 	}
 	return key, nil
 }
@@ -181,7 +181,7 @@ func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 	if c.PassphraseFile != "" {
 		b, err := secret(c.PassphraseFile)
 		if err != nil {
-			return nil, fmt.Errorf("read passphrase: %w", err)
+			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
 		r, err := crypt.Passphrase(strings.TrimRight(string(b), "\r\n"))
 		return []crypt.Recipient{r}, err
@@ -190,12 +190,12 @@ func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 	for _, text := range c.Recipients {
 		r, err := crypt.ParseRecipient(text)
 		if err != nil {
-			return nil, fmt.Errorf("read vault.recipients: %w", err)
+			return nil, i18n.Errorf("read vault.recipients: %w", err)
 		}
 		all = append(all, r)
 	}
 	if len(all) == 0 && !c.Plain {
-		return nil, errors.New("nobody could open the backups: name recipients under vault.recipients (age-keygen makes a key), or say plain: true")
+		return nil, i18n.Errorf("nobody could open the backups: name recipients under vault.recipients (age-keygen makes a key), or say plain: true")
 	}
 	return all, nil
 }
@@ -204,7 +204,7 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 	if c.PassphraseFile != "" {
 		b, err := secret(c.PassphraseFile)
 		if err != nil {
-			return nil, fmt.Errorf("read passphrase: %w", err)
+			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
 		id, err := crypt.PassphraseIdentity(strings.TrimRight(string(b), "\r\n"))
 		return []age.Identity{id}, err
@@ -213,15 +213,15 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 		if c.Plain {
 			return nil, nil
 		}
-		return nil, errors.New("no private key: name its file with --identity, or under vault.identity")
+		return nil, i18n.Errorf("no private key: name its file with --identity, or under vault.identity")
 	}
 	b, err := secret(c.Identity)
 	if err != nil {
-		return nil, fmt.Errorf("read identity: %w", err)
+		return nil, i18n.Errorf("read identity: %w", err)
 	}
 	ids, err := crypt.ParseIdentities(b)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.Identity, err)
+		return nil, i18n.Errorf("%s: %w", c.Identity, err)
 	}
 	return ids, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -49,7 +50,7 @@ func Own(all []Candidate) ([]Candidate, error) {
 		for _, c := range contenders {
 			list = append(list, fmt.Sprintf("%s (%s)", c.ID, c.Machines()))
 		}
-		return nil, fmt.Errorf("several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", strings.Join(list, ", "))
+		return nil, i18n.Errorf("several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", strings.Join(list, ", "))
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.origin.Excluded() }), nil
 }

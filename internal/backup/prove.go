@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -25,7 +26,7 @@ import (
 
 // ErrProof says that a backup failed its proof. It is attested beside the
 // backup.
-var ErrProof = errors.New("the backup did not pass its proof")
+var ErrProof = i18n.Errorf("the backup did not pass its proof")
 
 // The codes of what a proof finds; package say has the sentences.
 const (
@@ -66,7 +67,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 	}
 	keys, err := v.Identities()
 	if err != nil {
-		return catalog.Proof{}, fmt.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return catalog.Proof{}, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
 	}
 	opened, err := v.OpenFrom(e, keys, o.Targets)
 	if err != nil {
@@ -77,18 +78,18 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 	}
 	if part, ok := e.Manifest.Part(SnapshotPart); ok {
 		if err := durable.Room(o.Scratch, proofRoom*part.Plain.Size); err != nil {
-			return catalog.Proof{}, fmt.Errorf("prove backup %s: %w (backup.scratch in salvor.yaml, or --scratch)", e.Manifest.ID, err)
+			return catalog.Proof{}, i18n.Errorf("prove backup %s: %w (backup.scratch in salvor.yaml, or --scratch)", e.Manifest.ID, err)
 		}
 	}
 	folder, done, err := tempdir.Make(o.Scratch, "salvor-prove-")
 	if err != nil {
-		return catalog.Proof{}, fmt.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return catalog.Proof{}, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
 	}
 	defer func() { _ = done() }() // what stays is swept by the next proof
 	t := trial{v: v, o: o, e: e, opened: opened, scratch: folder,
 		proof: catalog.Proof{Backup: e.Manifest.ID, Who: o.Who, Passed: true, Level: -1}}
 	if err := t.run(ctx); err != nil {
-		return t.proof, fmt.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return t.proof, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
 	}
 	t.proof.When = o.Now().UTC()
 	t.proof.From = t.from()
@@ -98,7 +99,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 		}
 	}
 	if !t.proof.Passed {
-		return t.proof, fmt.Errorf("%w: %s", ErrProof, e.Manifest.ID)
+		return t.proof, i18n.Errorf("%w: %s", ErrProof, e.Manifest.ID)
 	}
 	return t.proof, nil
 }

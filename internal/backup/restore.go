@@ -2,10 +2,10 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 )
@@ -22,7 +22,7 @@ type Incoming struct {
 func (v *Vault) Incoming(c Candidate) (Incoming, error) {
 	keys, err := v.Identities()
 	if err != nil {
-		return Incoming{}, fmt.Errorf("fetch backup %s: %w", c.ID, err)
+		return Incoming{}, i18n.Errorf("fetch backup %s: %w", c.ID, err)
 	}
 	opened, err := v.Vault.Open(c.entry, keys)
 	if err != nil {
@@ -30,7 +30,7 @@ func (v *Vault) Incoming(c Candidate) (Incoming, error) {
 	}
 	part, ok := opened.Manifest.Part(SnapshotPart)
 	if !ok {
-		return Incoming{}, fmt.Errorf("fetch backup %s: it holds no etcd snapshot", c.ID)
+		return Incoming{}, i18n.Errorf("fetch backup %s: it holds no etcd snapshot", c.ID)
 	}
 	return Incoming{Size: part.Plain.Size, SHA256: part.Plain.SHA256, opened: opened}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -162,7 +163,7 @@ func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 		a.facts.Fence = func(ctx context.Context) (time.Time, error) {
 			until, err := a.Fence(ctx)
 			if err != nil {
-				err = fmt.Errorf("backup %s is given up before it exists: %w", b.ID(), err)
+				err = i18n.Errorf("backup %s is given up before it exists: %w", b.ID(), err)
 			}
 			return until, err
 		}

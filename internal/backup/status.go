@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
@@ -167,7 +168,7 @@ func Down(cat vault.Catalogue) ([]string, error) {
 		}
 	}
 	if len(failed) > 0 && len(failed) == len(cat.Targets) {
-		return down, fmt.Errorf("list vault: no target answers: %w", errors.Join(failed...))
+		return down, i18n.Errorf("list vault: no target answers: %w", errors.Join(failed...))
 	}
 	return down, nil
 }

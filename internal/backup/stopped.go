@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
@@ -43,7 +44,7 @@ func stopped(ctx context.Context, fleet *rpc.Fleet, said []string) ([]source, er
 	slices.Sort(said)
 	all, warnings := rankStopped(pairs(dirs), fleet.Config)
 	if len(all) == 0 {
-		return nil, fmt.Errorf("choose what to back up: %w: %s", ErrNoSource, strings.Join(said, "; "))
+		return nil, i18n.Errorf("choose what to back up: %w: %s", ErrNoSource, strings.Join(said, "; "))
 	}
 	all[0].said = slices.Concat(said, warnings)
 	return all, nil
@@ -99,7 +100,7 @@ func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, e
 	if s.log.host.Name != s.host.Name {
 		var err error
 		if wal, err = s.log.host.Lend(ctx, wal, s.host); err != nil {
-			return rpc.Source{}, fmt.Errorf("bring the log of %s to %s: %w", s.log.member.Name, s.host.Name, err)
+			return rpc.Source{}, i18n.Errorf("bring the log of %s to %s: %w", s.log.member.Name, s.host.Name, err)
 		}
 	}
 	return s.host.Salvaged(ctx, cfg, s.member.Name, wal)

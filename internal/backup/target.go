@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/media"
 	"github.com/salvor-project/salvor/internal/vault/s3"
@@ -35,18 +36,18 @@ func newTarget(t cluster.VaultTarget) (target.Target, error) {
 		props.Media = cmp.Or(props.Media, "disk")
 		a, err := cluster.ParseSSHAddress(t.SFTP.Address)
 		if err != nil {
-			return nil, fmt.Errorf("target %s: %w", t.Name, err)
+			return nil, i18n.Errorf("target %s: %w", t.Name, err)
 		}
 		dial := sftp.WithKey(net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), cmp.Or(a.User, "root"), Expand(t.SFTP.Identity), Expand(t.SFTP.KnownHosts))
 		return sftp.New(t.Name, t.SFTP.Path, dial, props)
 	}
-	return nil, fmt.Errorf("target %s: it is neither dir, s3, sftp nor removable", t.Name)
+	return nil, i18n.Errorf("target %s: it is neither dir, s3, sftp nor removable", t.Name)
 }
 
 func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Target, error) {
 	u, err := url.Parse(c.Endpoint)
 	if err != nil || u.Host == "" {
-		return nil, fmt.Errorf("target %s: %q is no URL of a server: write https://HOST[:PORT]", name, c.Endpoint)
+		return nil, i18n.Errorf("target %s: %q is no URL of a server: write https://HOST[:PORT]", name, c.Endpoint)
 	}
 	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle,
 		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock}
@@ -70,7 +71,7 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		t.Name, text = name, rest
 	}
 	fail := func(why string) (cluster.VaultTarget, error) {
-		return t, fmt.Errorf("target %q: %s", text, why)
+		return t, i18n.Errorf("target %q: %s", text, why)
 	}
 	if !strings.Contains(text, "://") {
 		path, err := filepath.Abs(text)
@@ -88,7 +89,7 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	known := func(names ...string) error {
 		for k := range q {
 			if !strings.Contains(" "+strings.Join(names, " ")+" ", " "+k+" ") {
-				return fmt.Errorf("target %s: unknown option %q; there are %s", t.Name, k, strings.Join(names, ", "))
+				return i18n.Errorf("target %s: unknown option %q; there are %s", t.Name, k, strings.Join(names, ", "))
 			}
 		}
 		return nil

@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 func (a *app) agentCommand() *cobra.Command {
@@ -56,9 +54,9 @@ With --once it makes one backup now and exits: 0 also when another agent is at i
 			}
 			return a.say("%s\n", a.words("watch.sent"))
 		case cfg.Vault == nil:
-			return advise.With(errors.New("salvor.yaml does not say where to back up"), "describe vault there (docs/CONFIG.md), then `salvor vault init`")
+			return i18n.WithHint(i18n.Errorf("salvor.yaml does not say where to back up"), "describe vault there (docs/CONFIG.md), then `salvor vault init`")
 		case cfg.Backup.Schedule == "" && !once:
-			return advise.With(errors.New("salvor.yaml does not say when to back up"), "set backup.schedule there, such as \"0 * * * *\"; --once makes one backup now")
+			return i18n.WithHint(i18n.Errorf("salvor.yaml does not say when to back up"), "set backup.schedule there, such as \"0 * * * *\"; --once makes one backup now")
 		}
 		a.outlive()
 		if once {

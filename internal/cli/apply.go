@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -42,10 +41,10 @@ it does nothing and exits with 12.
 			return err
 		}
 		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
-			return advise.With(errors.Join(fmt.Errorf("case %s was begun already", folder.Name()), err), "`salvor resume %s` goes on with it", folder.Dir)
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s was begun already", folder.Name()), err), "`salvor resume %s` goes on with it", folder.Dir)
 		}
 		if p.Undoes != "" {
-			return advise.With(fmt.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes), "`salvor rollback %s` makes a new plan", p.Undoes)
+			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes), "`salvor rollback %s` makes a new plan", p.Undoes)
 		}
 		fleet, err := a.workflow().Fleet(p.Config)
 		if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -39,7 +38,7 @@ func (k approval) check() error {
 		return nil
 	}
 	if n, err := strconv.ParseInt(k.acceptLoss, 10, 64); err != nil || n < 0 {
-		return usageError{fmt.Errorf("--accept-loss %q: give a number of revisions, or the word unknown", k.acceptLoss)}
+		return usageError{i18n.Errorf("--accept-loss %q: give a number of revisions, or the word unknown", k.acceptLoss)}
 	}
 	return nil
 }
@@ -79,13 +78,13 @@ func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error
 		accepted += fmt.Sprintf(", the end of %d pods", pods)
 	}
 	if pods > 0 && k.keepPods {
-		return "", advise.With(errDeclined, "the plan ends pods that run (%d); to accept that, leave --keep-pods out", pods)
+		return "", i18n.WithHint(errDeclined, "the plan ends pods that run (%d); to accept that, leave --keep-pods out", pods)
 	}
 	if k.covers(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}
 	if !a.answers() || k.given() {
-		return "", advise.With(errDeclined, "%s", flagHint(p.Loss))
+		return "", i18n.WithHint(errDeclined, "%s", flagHint(p.Loss))
 	}
 	want, question := question(p.Loss)
 	if err := a.askFor(ctx, want, question); err != nil {
@@ -153,7 +152,7 @@ func (a *app) ask(ctx context.Context) (string, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return "", advise.With(fmt.Errorf("interrupted at the question: %w", ctx.Err()), "nothing was agreed to, nothing was done")
+		return "", i18n.WithHint(i18n.Errorf("interrupted at the question: %w", ctx.Err()), "nothing was agreed to, nothing was done")
 	case x := <-got:
 		if x.err != nil {
 			return "", errDeclined

@@ -2,14 +2,13 @@ package cli
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -43,11 +42,11 @@ func (a *app) checkApps(ctx context.Context, fleet *rpc.Fleet, names []string) e
 	all := fleet.Config.ByPriority()
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(x cluster.Application) bool { return x.Name == name }) {
-			return usageError{fmt.Errorf("salvor.yaml has no application %q", name)}
+			return usageError{i18n.Errorf("salvor.yaml has no application %q", name)}
 		}
 	}
 	if len(all) == 0 {
-		return errors.New("salvor.yaml names no applications: docs/CONFIG.md shows how")
+		return i18n.Errorf("salvor.yaml names no applications: docs/CONFIG.md shows how")
 	}
 	results, err := fleet.Applications(ctx, slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) }))
 	if err != nil {

@@ -1,10 +1,9 @@
 package cli
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -28,7 +27,7 @@ reaches --fail-on. -o md and -o html write a page.
 	c.Flags().StringVar(&golden, "golden", "", "also write a control plane's images and programs into this new `FOLDER`")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !audit.Grade(failOn).Reaches(audit.Unknown) {
-			return usageError{fmt.Errorf("--fail-on %s: use unknown, warn or fail", failOn)}
+			return usageError{i18n.Errorf("--fail-on %s: use unknown, warn or fail", failOn)}
 		}
 		return a.withFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
 			found, err := a.workflow().Audit(c.Context(), fleet)

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sort"
 	"strings"
 	"time"
@@ -40,7 +39,7 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withVault(c.Context(), &o, backup.Options{Seal: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && prove {
-				return fmt.Errorf("the backup could not be proven here: %w", err) // before one is made
+				return i18n.Errorf("the backup could not be proven here: %w", err) // before one is made
 			}
 			w := a.workflow()
 			w.NewCluster = newCluster

@@ -2,12 +2,10 @@ package cli
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -22,13 +20,13 @@ it, one machine after another. keepalived and kube-vip have no pool to change.`,
 		Args: args(cobra.NoArgs),
 	}, func(ctx context.Context, r *request) (plan.Plan, error) {
 		if len(r.fleet.Config.Balancer.Hosts) == 0 {
-			return plan.Plan{}, errors.New("salvor.yaml has no balancer (docs/STANDBY.md)")
+			return plan.Plan{}, i18n.Errorf("salvor.yaml has no balancer (docs/STANDBY.md)")
 		}
 		if r.fleet.Config.Standby.Of != "" {
-			return plan.Plan{}, fmt.Errorf("%w: this is a standby, and nodes that see its own data end their pods", plan.ErrRefused)
+			return plan.Plan{}, i18n.Errorf("%w: this is a standby, and nodes that see its own data end their pods", plan.ErrRefused)
 		}
 		if _, err := r.fleet.API(ctx); err != nil && !force {
-			return plan.Plan{}, advise.With(fmt.Errorf("%w: %w", plan.ErrRefused, err), "--force sends there all the same")
+			return plan.Plan{}, i18n.WithHint(i18n.Errorf("%w: %w", plan.ErrRefused, err), "--force sends there all the same")
 		}
 		pools, err := workflow.Pools(ctx, r.fleet)
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/workflow/browse"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -45,7 +45,7 @@ Example:
 		}
 		command := list[1:]
 		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
-			return advise.With(usageError{errors.New("a command stands behind --")}, "as in `salvor browse vault:newest -- kubectl get pods -A`")
+			return i18n.WithHint(usageError{i18n.Errorf("a command stands behind --")}, "as in `salvor browse vault:newest -- kubectl get pods -A`")
 		}
 		if len(command) > 0 {
 			path, err := exec.LookPath(command[0])

@@ -19,7 +19,7 @@ func (a *app) workflow() *workflow.Workflow {
 	return &workflow.Workflow{
 		Cases: a.cases, Config: a.load, Transport: a.transport, Version: a.build(),
 		Budget: a.budget, Hashes: a.hashes, Lang: a.spoken(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
-		Tell:     func(line string, args ...any) { fmt.Fprintln(a.err, worded(a.spoken(), line, args...)) },
+		Tell:     func(format string, args ...any) { fmt.Fprintln(a.err, worded(a.spoken(), format, args...)) },
 		Quiet:    a.output == "json",
 		Fetching: func() func(done, total int64) { return a.bytesProgress("fetch") },
 		By:       workflow.Operator(), NextFlags: a.repeatFlags,

@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -55,7 +55,7 @@ func timeSpan(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {
-		return 0, fmt.Errorf("%q is no time: write it like 30d or 12h", text)
+		return 0, i18n.Errorf("%q is no time: write it like 30d or 12h", text)
 	}
 	return d, nil
 }
@@ -65,13 +65,13 @@ func (a *app) listCerts(c *cobra.Command, f certsFlags) error {
 		return err
 	}
 	if f.budget <= 0 {
-		return usageError{fmt.Errorf("--budget %s: give a time such as 30s", f.budget)}
+		return usageError{i18n.Errorf("--budget %s: give a time such as 30s", f.budget)}
 	}
 	var within time.Duration
 	if f.failOn != "" {
 		d, err := timeSpan(f.failOn)
 		if err != nil {
-			return usageError{fmt.Errorf("--fail-on: %w", err)}
+			return usageError{i18n.Errorf("--fail-on: %w", err)}
 		}
 		within = d
 	}

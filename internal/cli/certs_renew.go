@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,7 +37,7 @@ renewed. No data of etcd is touched.
 		}
 		d, err := timeSpan(within)
 		if err != nil {
-			return usageError{fmt.Errorf("--within: %w", err)}
+			return usageError{i18n.Errorf("--within: %w", err)}
 		}
 		if k.given() {
 			a.outlive()

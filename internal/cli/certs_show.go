@@ -116,11 +116,11 @@ func (a *app) certTroubles(machines []certs.Machine) (restart, clocks, unread []
 			unread = append(unread, a.words("certs.gone", m.Host))
 			continue
 		case m.List == nil:
-			unread = append(unread, m.Host+": "+i18n.Translate(m.Why, a.language()))
+			unread = append(unread, m.Host+": "+m.Why)
 			continue
 		}
 		for _, u := range m.Unread {
-			unread = append(unread, m.Host+": "+u.Path+": "+i18n.Translate(u.Why, a.language()))
+			unread = append(unread, m.Host+": "+u.Path+": "+u.Why)
 		}
 		for _, p := range m.Restart() {
 			restart = append(restart, a.words("certs.restart", m.Host, p))

@@ -3,14 +3,13 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -97,10 +96,10 @@ func (a *app) runDemo(ctx context.Context, o demoOptions, all []string) (err err
 	if o.scenario == "all" {
 		names = all
 	} else if _, err := demo.FindWreck(o.scenario); err != nil {
-		return advise.With(usageError{err}, "`salvor demo --help` lists the scenarios")
+		return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 	}
 	if o.objects < 100 {
-		return usageError{fmt.Errorf("--objects %d: give at least 100", o.objects)}
+		return usageError{i18n.Errorf("--objects %d: give at least 100", o.objects)}
 	}
 	dir, err := demoDir(o.dir)
 	if err != nil {
@@ -115,7 +114,7 @@ func (a *app) runDemo(ctx context.Context, o demoOptions, all []string) (err err
 	for _, name := range names {
 		r, err := stage.play(ctx, name)
 		if err != nil {
-			return fmt.Errorf("demo %s: %w", name, err)
+			return i18n.Errorf("demo %s: %w", name, err)
 		}
 		result.Scenarios = append(result.Scenarios, r)
 		stage.progressf("%-14s %-6s %-14s %-8s acknowledged %d, lost %d, back in %.1f s, longest pause %.1f s\n",
@@ -145,7 +144,7 @@ func (a *app) applaud(result DemoResult) error {
 		}
 	}
 	if len(failed) > 0 {
-		return fmt.Errorf("%w: %s", workflow.ErrVerdict, strings.Join(failed, "; "))
+		return i18n.Errorf("%w: %s", workflow.ErrVerdict, strings.Join(failed, "; "))
 	}
 	return nil
 }
@@ -156,10 +155,10 @@ func demoDir(dir string) (string, error) {
 		return os.MkdirTemp("", "salvor-demo-")
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return "", advise.With(fmt.Errorf("--dir %s is not empty", dir), "name a folder that does not exist yet")
+		return "", i18n.WithHint(i18n.Errorf("--dir %s is not empty", dir), "name a folder that does not exist yet")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("make the demo's folder: %w", err)
+		return "", i18n.Errorf("make the demo's folder: %w", err)
 	}
 	return filepath.Abs(dir)
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -29,7 +30,7 @@ type stage struct {
 func (a *app) newStage(ctx context.Context, dir string, o demoOptions) (*stage, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program: %w", err)
+		return nil, i18n.Errorf("find this program: %w", err)
 	}
 	s := &stage{app: a, dir: dir, cases: o.cases, quiet: o.scenario == "all" || a.output == "json"}
 	s.progressf("three etcd members in %s, %d objects, %d revisions …\n", dir, o.objects, 4*o.objects)

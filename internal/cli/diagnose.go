@@ -3,12 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -79,15 +79,15 @@ func (d diagnosing) check(a *app) error {
 	}
 	switch {
 	case d.failOn != string(diagnose.Warning) && d.failOn != string(diagnose.Critical):
-		return usageError{fmt.Errorf("--fail-on %s: use warning or critical", d.failOn)}
+		return usageError{i18n.Errorf("--fail-on %s: use warning or critical", d.failOn)}
 	case d.observe.hash && (d.watch || d.from != ""):
-		return usageError{fmt.Errorf("--hash stalls writes: it goes with neither --watch nor --from")}
+		return usageError{i18n.Errorf("--hash stalls writes: it goes with neither --watch nor --from")}
 	case d.watch && d.from != "":
-		return usageError{fmt.Errorf("--watch looks again, --from looks back: use one of them")}
+		return usageError{i18n.Errorf("--watch looks again, --from looks back: use one of them")}
 	case d.watch && a.output != "text":
-		return usageError{fmt.Errorf("--watch writes text only")}
+		return usageError{i18n.Errorf("--watch writes text only")}
 	case d.every < time.Second:
-		return usageError{fmt.Errorf("--every %s: a second at least", d.every)}
+		return usageError{i18n.Errorf("--every %s: a second at least", d.every)}
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (a *app) answer(s workflow.Seen, d diagnosing) error {
 	s.Diagnosis = a.withFlags(s.Diagnosis)
 	if d.prometheus != "" {
 		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
-			return fmt.Errorf("write metrics: %w", err)
+			return i18n.Errorf("write metrics: %w", err)
 		}
 	}
 	var err error

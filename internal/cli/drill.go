@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/drill"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -63,7 +61,7 @@ The drill of a backup that you name is not kept (docs/DRILL.md).
 		}
 		for _, name := range scenarios {
 			if _, err := demo.FindWreck(name); err != nil {
-				return advise.With(usageError{err}, "`salvor demo --help` lists the scenarios")
+				return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 			}
 		}
 		cfg, err := a.load()
@@ -126,7 +124,7 @@ func (a *app) playWrecks(ctx context.Context, cfg cluster.Config, r *drill.Recor
 	for _, name := range scenarios {
 		played, err := s.play(ctx, name)
 		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
-			return fmt.Errorf("play %s: %w", name, err)
+			return i18n.Errorf("play %s: %w", name, err)
 		}
 		r.Wrecks = append(r.Wrecks, drill.Phase{Name: name, Seconds: played.RTOSeconds, Error: strings.TrimPrefix(played.Outcome, outcomePassed)})
 	}

@@ -38,8 +38,8 @@ stale · 13 verification failed · 20 stopped for the operator, resumable ·
 
 // Errors that stand for an exit code and nothing else.
 var (
-	errFindings = errors.New("findings exist")
-	errDeclined = errors.New("stopped: nothing was agreed to, nothing was done")
+	errFindings = i18n.Errorf("findings exist")
+	errDeclined = i18n.Errorf("stopped: nothing was agreed to, nothing was done")
 )
 
 // usageError is a wrong command line.
@@ -96,29 +96,25 @@ type errorDocument struct {
 
 // complain tells the operator what went wrong and what to do now.
 func (a *app) complain(err error, code int) {
-	var h interface{ Hint() string }
-	advice := ""
-	if errors.As(err, &h) {
-		advice = h.Hint()
-	}
+	advice := i18n.Hint(err)
 	if a.output == "json" {
-		_ = report.JSON(a.err, "Error", errorDocument{code, err.Error(), advice})
+		_ = report.JSON(a.err, "Error", errorDocument{code, err.Error(), advice.String()})
 		return
 	}
 	if silent(err) {
 		return
 	}
-	text := strings.TrimSpace(err.Error())
+	text := strings.TrimSpace(i18n.ErrorText(err).In(a.language()))
 	if text == context.Canceled.Error() {
 		text = i18n.New("error.cancelled").In(a.language())
 	}
-	if advice == "" && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
-		advice = "make room there, or write to another disk: --cases FOLDER for cases, the flag that names the file for others"
+	if advice.IsZero() && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
+		advice = i18n.Textf("make room there, or write to another disk: --cases FOLDER for cases, the flag that names the file for others")
 	}
 	// Further lines are indented: a name that holds a line break forges none.
-	text = cluster.Printable(i18n.Translate(text, a.language()))
+	text = cluster.Printable(text)
 	fmt.Fprintf(a.err, "salvor: %s\n", strings.ReplaceAll(text, "\n", "\n        "))
-	for line := range strings.Lines(advice) {
-		fmt.Fprintf(a.err, "        → %s\n", cluster.Printable(i18n.Translate(strings.TrimSpace(line), a.language())))
+	for line := range strings.Lines(advice.In(a.language())) {
+		fmt.Fprintf(a.err, "        → %s\n", cluster.Printable(strings.TrimSpace(line)))
 	}
 }

@@ -3,13 +3,11 @@ package cli
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -55,9 +53,9 @@ func (a *app) explainCommand() *cobra.Command {
 			code := diagnose.Code(strings.ToLower(strings.Trim(list[0], "`[] ")))
 			page, ok := diagnose.Explain(code, lang)
 			if !ok {
-				err := usageError{fmt.Errorf("%s", i18n.New("page.unknown", list[0]).In(lang))}
+				err := usageError{i18n.Errorf("%s", i18n.New("page.unknown", list[0]).In(lang))}
 				if near := nearest(string(code)); len(near) > 0 {
-					return advise.With(err, "%s", i18n.New("page.near", strings.Join(near, ", ")).In(lang))
+					return i18n.WithHint(err, "%s", i18n.New("page.near", strings.Join(near, ", ")).In(lang))
 				}
 				return err
 			}

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,12 +46,12 @@ Example:
 			return err
 		}
 		if to == "" {
-			return usageError{errors.New("say where to: --to FOLDER")}
+			return usageError{i18n.Errorf("say where to: --to FOLDER")}
 		}
 		for _, text := range recipients {
 			r, err := crypt.ParseRecipient(text)
 			if err != nil {
-				return usageError{fmt.Errorf("--recipient: %w", err)}
+				return usageError{i18n.Errorf("--recipient: %w", err)}
 			}
 			o.Recipients = append(o.Recipients, r)
 		}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -14,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 func (a *app) guardCommand() *cobra.Command {
@@ -46,10 +45,10 @@ Example:
 			return a.workflow().Guard(ctx, v, cfg, within)
 		})
 		if err != nil {
-			return advise.With(err, "`%s` was NOT run", strings.Join(list, " "))
+			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
 		}
 		if err := c.Context().Err(); err != nil {
-			return advise.With(err, "`%s` was NOT run", strings.Join(list, " "))
+			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
 		}
 		run := exec.Command(path, list[1:]...)
 		run.Stdin, run.Stdout, run.Stderr = a.in, a.out, a.err
@@ -94,7 +93,7 @@ func exitOf(name string, err error) error {
 	if w, ok := exit.Sys().(syscall.WaitStatus); ok && w.Signaled() {
 		code = 128 + int(w.Signal())
 	}
-	return commandExit{error: fmt.Errorf("%s: %w", name, err), code: code}
+	return commandExit{error: i18n.Errorf("%s: %w", name, err), code: code}
 }
 
 // commandExit is the exit code of a command that was run for the operator.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/heal"
@@ -83,7 +82,7 @@ func (a *app) healing(here bool) (cluster.Config, cluster.Host, error) {
 }
 
 func notOnAControlPlane() error {
-	return advise.With(errors.New("no control plane has via: local in salvor.yaml"), "run this on one of them")
+	return i18n.WithHint(i18n.Errorf("no control plane has via: local in salvor.yaml"), "run this on one of them")
 }
 
 func (a *app) healerCommand(use, short string, do func(context.Context, cluster.Config, cluster.Host) error) *cobra.Command {
@@ -137,7 +136,7 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 		s, text := all[h.Name].Value, i18n.New("heal.watches")
 		switch {
 		case !all[h.Name].OK:
-			text = i18n.New("heal.failed", all[h.Name].Why)
+			text = i18n.New("heal.failed", all[h.Name].Explain())
 		case s.Off != "":
 			text = i18n.New("heal.is-off", h.Name, s.Off)
 		case time.Since(s.Last.At) > heal.Gap(cfg.Heal):
@@ -159,7 +158,7 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 func (a *app) replayHealing(c cluster.Heal, f heal.Folder, span time.Duration) error {
 	sights, err := f.Sights(time.Now().Add(-span))
 	if err != nil || len(sights) == 0 {
-		return cmp.Or(err, errors.New("no healer has run here in that time; without heal.may, `salvor heal run` only watches"))
+		return cmp.Or(err, i18n.Errorf("no healer has run here in that time; without heal.may, `salvor heal run` only watches"))
 	}
 	if len(c.May) == 0 {
 		c.May = cluster.Repairs()

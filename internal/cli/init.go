@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
@@ -68,7 +68,7 @@ Examples:
 			return err
 		}
 		if len(w.hosts) == 0 && w.set() {
-			return usageError{errors.New("--identity, --jump, --known-hosts and --sudo belong to --host")}
+			return usageError{i18n.Errorf("--identity, --jump, --known-hosts and --sudo belong to --host")}
 		}
 		if newCluster && !force {
 			existing := path
@@ -156,5 +156,5 @@ func (a *app) gaps(r initResult, what string) error {
 	if len(r.Questions) == 0 {
 		return nil
 	}
-	return advise.With(errors.New(what+" has gaps that only you can fill"), "fill them in, then `salvor diagnose`")
+	return i18n.WithHint(errors.New(what+" has gaps that only you can fill"), "fill them in, then `salvor diagnose`")
 }

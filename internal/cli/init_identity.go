@@ -2,11 +2,10 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -75,7 +74,7 @@ func (a *app) recordIdentity(ctx context.Context, path string) (cluster.Config, 
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {
-		return cfg, advise.With(errors.New("no member's data has the namespace kube-system"), "`salvor diagnose` says what the cluster needs now")
+		return cfg, i18n.WithHint(i18n.Errorf("no member's data has the namespace kube-system"), "`salvor diagnose` says what the cluster needs now")
 	}
 	return cfg, config.SaveIdentity(path, cfg.Identity)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
@@ -46,7 +45,7 @@ HOST is a host of the configuration, or [user@]host[:port].
 			return err
 		}
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
-			return usageError{fmt.Errorf("--fingerprint %q: one begins with SHA256: and is written as ssh-keygen -l does", fingerprint)}
+			return usageError{i18n.Errorf("--fingerprint %q: one begins with SHA256: and is written as ssh-keygen -l does", fingerprint)}
 		}
 		for _, name := range list {
 			if err := a.acceptHost(c, name, fingerprint, w); err != nil {
@@ -72,7 +71,7 @@ func (a *app) named(name string) (cluster.Host, error) {
 		_, err := cluster.ParseSSHAddress(name)
 		return cluster.Host{Name: name, Via: cluster.ViaSSH, Address: name}, err
 	}
-	return cluster.Host{}, fmt.Errorf("host %q is not in the configuration, and is no address", name)
+	return cluster.Host{}, i18n.Errorf("host %q is not in the configuration, and is no address", name)
 }
 
 func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlags) error {
@@ -93,7 +92,7 @@ func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlag
 		h.Jump = w.jump
 	}
 	if h.Via != cluster.ViaSSH {
-		return usageError{fmt.Errorf("host %s is not reached over SSH", name)}
+		return usageError{i18n.Errorf("host %s is not reached over SSH", name)}
 	}
 	t, err := a.overSSH(h)
 	if err != nil {
@@ -107,7 +106,7 @@ func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlag
 	}
 	switch {
 	case errors.Is(err, ssh.ErrAuth): // the host keys are in order
-		fmt.Fprintln(a.err, i18n.New("host-key.known-but", name, i18n.Translate(err.Error(), a.language())).In(a.language()))
+		fmt.Fprintln(a.err, i18n.New("host-key.known-but", name, err).In(a.language()))
 	case err != nil:
 		return err
 	case len(accepted) == 0:
@@ -121,12 +120,12 @@ func (a *app) acceptKey(ctx context.Context, k *ssh.HostKeyError, fingerprint st
 	fmt.Fprintf(a.err, "%s\n  %s %s\n", i18n.New("host-key.shown", k.Address).In(a.language()), k.Type, k.Fingerprint)
 	if fingerprint != "" {
 		if k.Fingerprint != fingerprint {
-			return false, fmt.Errorf("%w: %s shows %s, not %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
+			return false, i18n.Errorf("%w: %s shows %s, not %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
 		}
 		return true, nil
 	}
 	if !a.answers() {
-		return false, advise.With(errDeclined, "there is no terminal to ask on: add --fingerprint %s once you have compared it", k.Fingerprint)
+		return false, i18n.WithHint(errDeclined, "there is no terminal to ask on: add --fingerprint %s once you have compared it", k.Fingerprint)
 	}
 	err := a.askFor(ctx, "yes", i18n.New("ask.type-host-key"))
 	return err == nil, err

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -10,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // momentFlags say what a recovery starts from: a candidate, or a moment of the shipped log.
@@ -37,18 +36,18 @@ func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 	moment := cluster.VaultSource(cluster.NewestBackup).At
 	switch {
 	case n > 1:
-		return cluster.Source{}, usageError{errors.New("--source, --at, --revision and --before exclude each other")}
+		return cluster.Source{}, usageError{i18n.Errorf("--source, --at, --revision and --before exclude each other")}
 	case given("revision") && m.revision < 1:
-		return cluster.Source{}, usageError{errors.New("--revision: revisions begin with 1")}
+		return cluster.Source{}, usageError{i18n.Errorf("--revision: revisions begin with 1")}
 	case given("revision"):
 		return moment(strconv.FormatInt(m.revision, 10)), nil
 	case given("before"):
 		if _, err := pitr.ParseDeletion(m.before); err != nil {
-			return cluster.Source{}, usageError{fmt.Errorf("--before %w", err)}
+			return cluster.Source{}, usageError{i18n.Errorf("--before %w", err)}
 		}
 		return moment(m.before), nil
 	case given("at") && m.at == "":
-		return cluster.Source{}, usageError{errors.New("--at is empty")}
+		return cluster.Source{}, usageError{i18n.Errorf("--at is empty")}
 	case given("at"):
 		t, err := timeFlag("at", m.at)
 		return moment(t.Format(time.RFC3339Nano)), err
@@ -60,7 +59,7 @@ func (m momentFlags) parse(c *cobra.Command) (cluster.Source, error) {
 func timeFlag(name, value string) (time.Time, error) {
 	t, err := pitr.ParseTime(value, time.Now())
 	if err != nil {
-		return t, usageError{fmt.Errorf("--%s %w", name, err)}
+		return t, usageError{i18n.Errorf("--%s %w", name, err)}
 	}
 	return t, nil
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -101,7 +100,7 @@ func (a *app) returnCommand() *cobra.Command {
 func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
 	all, unread := a.workflow().LookAtNodes(ctx, fleet)
 	if unread != nil {
-		all.Together, unread = nil, advise.With(unread, "`salvor diagnose` says what is wrong")
+		all.Together, unread = nil, i18n.WithHint(unread, "`salvor diagnose` says what is wrong")
 	}
 	t := a.table("node", "state", "age", "pods", "claim", "zone", "machine")
 	var next []string

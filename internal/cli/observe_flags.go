@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -42,7 +41,7 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 		return cfg, err
 	}
 	if s.budget <= 0 {
-		return cfg, usageError{fmt.Errorf("--budget %s: give a time such as 30s", s.budget)}
+		return cfg, usageError{i18n.Errorf("--budget %s: give a time such as 30s", s.budget)}
 	}
 	a.repeatFlags = s.repeated()
 	if a.budget = s.budget; s.hash {
@@ -60,7 +59,7 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 			for _, h := range cfg.Hosts {
 				known = append(known, h.Name)
 			}
-			return cfg, usageError{fmt.Errorf("--gone %s: no host is named so (there are: %s)", name, strings.Join(known, ", "))}
+			return cfg, usageError{i18n.Errorf("--gone %s: no host is named so (there are: %s)", name, strings.Join(known, ", "))}
 		}
 		for i := range cfg.Hosts {
 			cfg.Hosts[i].Gone = cfg.Hosts[i].Gone || cfg.Hosts[i].Name == name
@@ -98,7 +97,7 @@ func (s observeFlags) where(cfg cluster.Config) (cluster.Config, error) {
 	switch {
 	case s.vault.identity != "":
 		if cfg.Vault == nil && len(s.vault.targets) == 0 {
-			return cfg, usageError{errors.New("--identity: salvor.yaml describes no vault that this key could open: name a --target")}
+			return cfg, usageError{i18n.Errorf("--identity: salvor.yaml describes no vault that this key could open: name a --target")}
 		}
 		s.vault.identity = ownPath(s.vault.identity)
 	case len(s.vault.targets) == 0:

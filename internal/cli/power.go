@@ -3,13 +3,13 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -80,7 +80,7 @@ func (a *app) rebootCommand() *cobra.Command {
 	graceFlag(c, &grace)
 	return a.task(c, func(ctx context.Context, r *request) (plan.Plan, error) {
 		if workers == (len(r.args) > 0) || len(slices.Compact(slices.Sorted(slices.Values(r.args)))) < len(r.args) {
-			return plan.Plan{}, usageError{errors.New("name each host once, or give --workers")}
+			return plan.Plan{}, usageError{i18n.Errorf("name each host once, or give --workers")}
 		}
 		if workers {
 			r.args = slices.DeleteFunc(r.fleet.Config.Machines(), r.fleet.Config.IsControlPlane)
@@ -101,7 +101,7 @@ power.ups in salvor.yaml names the UPS, and is the approval of what this does.
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := a.load()
 			if err = cmp.Or(a.formats("text"), err); err != nil || cfg.Power.UPS == "" {
-				return cmp.Or(err, errors.New("salvor.yaml has no power.ups (docs/POWER.md)"))
+				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/POWER.md)"))
 			}
 			a.outlive()
 			return a.workflow().FollowUPS(c.Context(), cfg)

@@ -131,7 +131,7 @@ func (s *progress) describe(step plan.Step, before, after string) string {
 }
 
 func (s *progress) line(step plan.Step, before, after string) {
-	fmt.Fprintln(s.out, s.describe(step, i18n.Line(before, s.lang), after))
+	fmt.Fprintln(s.out, s.describe(step, worded(s.lang, before), after))
 }
 
 // erase takes the moving lines away, draw puts them below what was printed.

@@ -62,7 +62,7 @@ func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (confi
 	if err != nil {
 		for _, s := range all {
 			if s.Err != nil {
-				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, i18n.Translate(s.Err.Error(), a.language()))
+				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, i18n.ErrorText(s.Err).In(a.language()))
 			}
 		}
 		if same := w.flags(); same != "" {

@@ -16,13 +16,13 @@ func readdressed(cfg cluster.Config, pairs []string) (cluster.Config, error) {
 	}
 	moves, err := cluster.ParseMoves(pairs)
 	if err != nil {
-		return cfg, usageError{fmt.Errorf("--readdress: %w", err)}
+		return cfg, usageError{i18n.Errorf("--readdress: %w", err)}
 	}
 	if cfg, err = cfg.Moved(moves); err != nil {
 		return cfg, err
 	}
 	if err := config.Validate(cfg); err != nil {
-		return cfg, usageError{fmt.Errorf("--readdress: %w", err)}
+		return cfg, usageError{i18n.Errorf("--readdress: %w", err)}
 	}
 	return cfg, nil
 }

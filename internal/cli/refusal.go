@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -21,7 +20,7 @@ func (a *app) explainNoPlan(err error, source cluster.Source) error {
 	case !errors.As(err, &refused):
 		return err
 	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
-		return advise.With(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
+		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
 	}
 	return a.refusal(err, refused.Diagnosis, refused.Folder)
 }
@@ -31,10 +30,10 @@ func (a *app) explainNoPlan(err error, source cluster.Source) error {
 func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) error {
 	kept := "what was found is kept in " + folder.Dir
 	if errors.Is(err, plan.ErrHealthy) {
-		return advise.With(err, "%s", kept)
+		return i18n.WithHint(err, "%s", kept)
 	}
 	if why := d.Summary.String(); !strings.Contains(err.Error(), why) {
-		err = fmt.Errorf("%w: %s", err, why)
+		err = i18n.Errorf("%w: %s", err, why)
 	}
 	var lines []string
 	for i, advice := range d.Allowed {
@@ -50,7 +49,7 @@ func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) e
 	default:
 		lines = append(lines, "the next command: `salvor diagnose`")
 	}
-	return advise.With(err, "%s", strings.Join(append(lines, kept), "\n"))
+	return i18n.WithHint(err, "%s", strings.Join(append(lines, kept), "\n"))
 }
 
 // spoken is the language of what becomes part of an error: in JSON that is English.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -201,9 +202,9 @@ func (s *scene) starts() bool {
 
 func TestARefusalDoesNotAdviseWhatWasRefused(t *testing.T) {
 	for _, next := range []string{"salvor plan", "salvor recover"} {
-		var advice interface{ Hint() string }
+		var advice interface{ Hint() i18n.Text }
 		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Folder{})
-		if !errors.As(err, &advice) || strings.Contains(advice.Hint(), next) || !strings.Contains(advice.Hint(), "salvor diagnose") {
+		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
 			t.Errorf("where the diagnosis says %q: %#v", next, err)
 		}
 	}

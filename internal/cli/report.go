@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -48,14 +46,8 @@ func (a *app) say(format string, args ...any) error {
 
 // worded fills a form in a language. Errors among the arguments are translated, too.
 func worded(l i18n.Language, format string, args ...any) string {
-	args = slices.Clone(args)
-	for i, arg := range args {
-		if err, ok := arg.(error); ok {
-			args[i] = i18n.Translate(err.Error(), l)
-		}
-	}
-	return fmt.Sprintf(i18n.Line(format, l), args...)
+	return i18n.Textf(format, args...).In(l)
 }
 
 // word is one of a command's own words in the language of its text.
-func (a *app) word(english string) string { return i18n.Line(english, a.spoken()) }
+func (a *app) word(format string, args ...any) string { return worded(a.spoken(), format, args...) }

@@ -2,11 +2,11 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -43,7 +43,7 @@ used. To get back single objects and keep everything else, use ` + "`salvor unde
 		}
 		source := cluster.ParseSource(list[0])
 		if !source.ReplacesAll() || source.Kind == cluster.SourceVelero {
-			return usageError{fmt.Errorf("cannot restore etcd from %q: `salvor restore --help` lists the sources", list[0])}
+			return usageError{i18n.Errorf("cannot restore etcd from %q: `salvor restore --help` lists the sources", list[0])}
 		}
 		return a.recoverCluster(c.Context(), observe, k, workflow.Recovery{Source: source, Restore: true})
 	}

@@ -2,11 +2,10 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -48,7 +47,7 @@ hosts keep (salvor.yaml is needed then); --from says which host's.
 		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil {
 			return err
 		} else if !casefile.Accepted(entries) {
-			return advise.With(fmt.Errorf("case %s was never agreed to", folder.Name()), "`salvor apply %s` asks and carries it out", folder.Dir)
+			return i18n.WithHint(i18n.Errorf("case %s was never agreed to", folder.Name()), "`salvor apply %s` asks and carries it out", folder.Dir)
 		}
 		fleet, err := w.Fleet(p.Config)
 		if err != nil {

@@ -3,10 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -59,7 +59,7 @@ func (a *app) followCase(ctx context.Context, arg string, k approval, make plann
 		return err
 	}
 	if p.Undoes != "" {
-		return fmt.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes)
+		return i18n.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes)
 	}
 	fleet, err := w.Fleet(p.Config)
 	if err != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
@@ -76,7 +75,7 @@ func execute(ctx context.Context, a *app, args []string) int {
 	root.SetErr(a.err)
 	err := root.ExecuteContext(ctx)
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
-		err = advise.With(usageError{err}, "try `salvor --help`")
+		err = i18n.WithHint(usageError{err}, "try `salvor --help`")
 	}
 	code := exitCode(err)
 	if code == codeUsage {
@@ -119,7 +118,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 	f := root.PersistentFlags()
 	f.StringVarP(&a.configPath, "config", "c", "", "configuration file (default: $SALVOR_CONFIG, ./salvor.yaml, /etc/salvor/salvor.yaml)")
 	f.StringVar(&a.cases, "cases", defaultCases(), "folder in which case folders are kept")
-	f.StringVar(&a.lang, "lang", "en", "language of findings and reports: en or zh")
+	f.StringVar(&a.lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
 	f.StringVarP(&a.output, "output", "o", "text", "output: text or json (some commands know more)")
 	f.BoolVar(&a.noColour, "no-color", false, "never use colour (also: NO_COLOR=1, TERM=dumb)")
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
@@ -148,7 +147,7 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 func args(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(c *cobra.Command, list []string) error {
 		if err := check(c, list); err != nil {
-			return advise.With(usageError{err}, "try `%s --help`", c.CommandPath())
+			return i18n.WithHint(usageError{err}, "try `%s --help`", c.CommandPath())
 		}
 		return nil
 	}
@@ -185,13 +184,13 @@ func (a *app) load() (cluster.Config, error) {
 	if path == "" {
 		found, err := config.Find()
 		if err != nil {
-			return cluster.Config{}, advise.With(err, "`salvor init` finds the etcd members of this machine and writes salvor.yaml; --config names one that lies elsewhere")
+			return cluster.Config{}, i18n.WithHint(err, "`salvor init` finds the etcd members of this machine and writes salvor.yaml; --config names one that lies elsewhere")
 		}
 		path = found
 	}
 	cfg, err := config.Load(path)
 	if errors.Is(err, fs.ErrPermission) {
-		err = advise.With(err, "run salvor as root, or as who may read it")
+		err = i18n.WithHint(err, "run salvor as root, or as who may read it")
 	}
 	return cfg, err
 }
@@ -215,7 +214,7 @@ func (a *app) transport(h cluster.Host) (transport.Transport, error) {
 	case cluster.ViaSSH:
 		return a.overSSH(h)
 	}
-	return nil, advise.With(errors.New("the transport "+string(h.Via)+" is not known"), "use ssh, local or child")
+	return nil, i18n.WithHint(errors.New("the transport "+string(h.Via)+" is not known"), "use ssh, local or child")
 }
 
 // hostSide is the half of salvor that answers on a machine.

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -50,18 +48,18 @@ func newSubject(path, walDir string) (subject, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return subject{}, advise.With(fmt.Errorf("%s: %w", path, fs.ErrNotExist), "give a snapshot file, a db file or a data dir")
+		return subject{}, i18n.WithHint(i18n.Errorf("%s: %w", path, fs.ErrNotExist), "give a snapshot file, a db file or a data dir")
 	case err != nil:
 		return subject{}, err
 	case !info.IsDir():
 		if walDir != "" {
-			return subject{}, usageError{fmt.Errorf("--wal-dir belongs to a data dir, but %s is a file", path)}
+			return subject{}, usageError{i18n.Errorf("--wal-dir belongs to a data dir, but %s is a file", path)}
 		}
 		return subject{path: path, db: path}, nil
 	}
 	member := datadir.MemberOf(path)
 	if m, err := os.Stat(member); err != nil || !m.IsDir() {
-		return subject{}, advise.With(fmt.Errorf("%s is a folder but no etcd data dir: it has no folder member", path), "a data dir is what etcd's --data-dir names, for example /var/lib/etcd")
+		return subject{}, i18n.WithHint(i18n.Errorf("%s is a folder but no etcd data dir: it has no folder member", path), "a data dir is what etcd's --data-dir names, for example /var/lib/etcd")
 	}
 	s := subject{path: path, db: filepath.Join(member, "snap", "db"), wal: walDir, dir: true}
 	if walDir == "" {
@@ -80,7 +78,7 @@ func (a *app) image(ctx context.Context, s subject, scratch string) (path string
 	}
 	path, applied, remove, err := collect.Image(ctx, s.path, s.wal, scratch)
 	if err != nil {
-		return "", done, advise.With(err, "`salvor snapshot inspect %s` tells what is wrong with it", s.path)
+		return "", done, i18n.WithHint(err, "`salvor snapshot inspect %s` tells what is wrong with it", s.path)
 	}
 	if applied > 0 {
 		a.remark("%s: %d entries of the log behind its db are taken in", s.path, applied)
@@ -90,19 +88,19 @@ func (a *app) image(ctx context.Context, s subject, scratch string) (path string
 
 // text writes to standard output what may hold names and words of others.
 func (a *app) text(format string, args ...any) error {
-	_, err := io.WriteString(a.out, cluster.Printable(fmt.Sprintf(format, args...)))
+	_, err := io.WriteString(a.out, cluster.Printable(worded(a.spoken(), format, args...)))
 	return err
 }
 
 // line is text that has to stay one line, whatever the names in it.
 func (a *app) line(format string, args ...any) error {
-	_, err := io.WriteString(a.out, cluster.PrintableLine(fmt.Sprintf(format, args...))+"\n")
+	_, err := io.WriteString(a.out, cluster.PrintableLine(worded(a.spoken(), format, args...))+"\n")
 	return err
 }
 
 // remark is a line on standard error, translated as an error is.
 func (a *app) remark(format string, args ...any) {
-	_, _ = io.WriteString(a.err, cluster.PrintableLine(i18n.Translate(fmt.Sprintf(format, args...), a.language()))+"\n")
+	_, _ = io.WriteString(a.err, cluster.PrintableLine(worded(a.language(), format, args...))+"\n")
 }
 
 // logBeside warns of a db that is named by itself although it lies in a data dir

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -75,7 +74,7 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 	for _, x := range r.Rungs {
 		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.words("rung."+string(x.State)), a.words("rung."+x.Name, x.What))
 		if x.Note != "" {
-			line += ": " + i18n.Translate(x.Note, a.language())
+			line += ": " + x.Note
 		}
 		if err := a.line("%s", line); err != nil {
 			return err
@@ -85,7 +84,7 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 			if d.Offset >= 0 {
 				at = a.words("rung.at", d.Offset)
 			}
-			if err := a.line("    %s: %s%s: %s", d.Kind, d.File, at, i18n.Translate(d.What, a.language())); err != nil {
+			if err := a.line("    %s: %s%s: %s", d.Kind, d.File, at, d.What); err != nil {
 				return err
 			}
 		}

@@ -2,11 +2,10 @@ package cli
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/diff"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
@@ -119,7 +118,7 @@ func (a *app) diffFiles(c *cobra.Command, pathA, pathB string, o diffOptions, vi
 	defer doneB()
 	sum, err := diff.Compare(c.Context(), left, right, visit)
 	if err != nil {
-		return sum, advise.With(err, "`salvor snapshot check` tells whether a file is whole")
+		return sum, i18n.WithHint(err, "`salvor snapshot check` tells whether a file is whole")
 	}
 	return sum, nil
 }
@@ -142,7 +141,7 @@ func (a *app) side(ctx context.Context, path, wal string, revision int64, scratc
 		return objectdiff.Side{}, nil, err
 	}
 	if revision < 0 {
-		return objectdiff.Side{}, nil, usageError{errors.New("a revision is not negative")}
+		return objectdiff.Side{}, nil, usageError{i18n.Errorf("a revision is not negative")}
 	}
 	db, done, err := a.image(ctx, s, scratch)
 	return objectdiff.Side{Path: db, Revision: revision}, done, err

@@ -3,14 +3,13 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
@@ -24,7 +23,7 @@ func isContainers(name string) bool {
 // ran there when a case was opened.
 func (a *app) diffContainers(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	if isContainers(nameA) || o.revB != 0 || o.walB != "" {
-		return objectdiff.Summary{}, advise.With(usageError{errors.New("containers come second, and have neither revisions nor a log")}, "as in `salvor snapshot diff vault:newest containers`")
+		return objectdiff.Summary{}, i18n.WithHint(usageError{i18n.Errorf("containers come second, and have neither revisions nor a log")}, "as in `salvor snapshot diff vault:newest containers`")
 	}
 	source, err := a.openSource(c, nameA, o.source(o.walA, o.revA))
 	if err != nil {
@@ -37,7 +36,7 @@ func (a *app) diffContainers(c *cobra.Command, nameA, nameB string, o diffOption
 	}
 	nodes := a.runningPods(facts)
 	if len(nodes) == 0 {
-		return objectdiff.Summary{}, advise.With(errors.New("no container runtime has answered"), "those of the machines under kubernetes.nodes in salvor.yaml are asked")
+		return objectdiff.Summary{}, i18n.WithHint(i18n.Errorf("no container runtime has answered"), "those of the machines under kubernetes.nodes in salvor.yaml are asked")
 	}
 	sum, err := objectdiff.CompareRunning(c.Context(), streamOf(source, objectdiff.Pods, false), nodes, visit)
 	sum.A.Revision = source.Moment().Revision

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -198,7 +198,7 @@ func (j *jsonList) end() error {
 	return err
 }
 
-var errFound = errors.New("found")
+var errFound = i18n.Errorf("found")
 
 func (a *app) snapshotGetCommand() *cobra.Command {
 	var o readOptions
@@ -234,7 +234,7 @@ Example:
 			return errFound
 		})
 		if err == nil {
-			return advise.With(fmt.Errorf("no key %q lives there", key), "`salvor snapshot ls %s` lists what does", list[0])
+			return i18n.WithHint(i18n.Errorf("no key %q lives there", key), "`salvor snapshot ls %s` lists what does", list[0])
 		}
 		if !errors.Is(err, errFound) {
 			return err

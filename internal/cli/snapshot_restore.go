@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -112,15 +111,15 @@ func (o *restoreOptions) check(c *cobra.Command) error {
 	given := c.Flags().Changed
 	switch {
 	case (o.bump > 0) != o.markCompacted:
-		return usageError{errors.New("--bump-revision and --mark-compacted need each other")}
+		return usageError{i18n.Errorf("--bump-revision and --mark-compacted need each other")}
 	case o.bump > 1<<62:
-		return usageError{fmt.Errorf("--bump-revision %d is too high", o.bump)}
+		return usageError{i18n.Errorf("--bump-revision %d is too high", o.bump)}
 	case o.allMembers != "" && (given("name") || given("data-dir") || given("wal-dir") || given("initial-advertise-peer-urls")):
-		return usageError{errors.New("--all-members names every member itself: leave --name, --data-dir, --wal-dir and --initial-advertise-peer-urls out")}
+		return usageError{i18n.Errorf("--all-members names every member itself: leave --name, --data-dir, --wal-dir and --initial-advertise-peer-urls out")}
 	case o.newToken && given("initial-cluster-token"):
-		return usageError{errors.New("--new-token and --initial-cluster-token exclude each other")}
+		return usageError{i18n.Errorf("--new-token and --initial-cluster-token exclude each other")}
 	case o.target != "" && !slices.Contains(datadir.Targets(), datadir.Target(o.target)):
-		return usageError{fmt.Errorf("--target-version %s is not known here: use one of %v", o.target, datadir.Targets())}
+		return usageError{i18n.Errorf("--target-version %s is not known here: use one of %v", o.target, datadir.Targets())}
 	}
 	if o.newToken {
 		var b [16]byte

@@ -2,14 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -75,10 +73,10 @@ Example:
 			return err
 		}
 		if out == "" {
-			return usageError{errors.New("--to is missing: name the snapshot file to write")}
+			return usageError{i18n.Errorf("--to is missing: name the snapshot file to write")}
 		}
 		if wal != "" && len(list) > 1 {
-			return usageError{errors.New("--wal-dir fits one data dir only")}
+			return usageError{i18n.Errorf("--wal-dir fits one data dir only")}
 		}
 		return a.salvage(c.Context(), list, wal, out, lastResort)
 	}
@@ -110,7 +108,7 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 	if lastResort {
 		return a.scavenge(ctx, pairs, out, rejected)
 	}
-	return advise.With(errors.New("no db and log of these data dirs belong together and hold"),
+	return i18n.WithHint(i18n.Errorf("no db and log of these data dirs belong together and hold"),
 		"give the data dirs of all members, also damaged ones, or a snapshot; only when there is nothing else: --last-resort")
 }
 

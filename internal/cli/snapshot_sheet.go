@@ -17,13 +17,13 @@ type sheet struct {
 }
 
 func (s *sheet) row(name, format string, args ...any) {
-	fmt.Fprintf(s, "%s %s\n", report.Pad(i18n.Line(name, s.lang), 18), cluster.PrintableLine(i18n.Translate(worded(s.lang, format, args...), s.lang)))
+	fmt.Fprintf(s, "%s %s\n", report.Pad(worded(s.lang, name), 18), cluster.PrintableLine(worded(s.lang, format, args...)))
 }
 
 // known writes a row for a fact, or why it is not known.
 func known[T any](s *sheet, name string, k cluster.Known[T], format string) {
 	if !k.OK {
-		s.row(name, "unknown: %s", k.Why)
+		s.row(name, "unknown: %s", k.Explain())
 		return
 	}
 	s.row(name, format, k.Value)
@@ -43,7 +43,7 @@ func (s *sheet) dataDir(d cluster.DataDir) {
 
 func (s *sheet) db(k cluster.Known[cluster.DB]) {
 	if !k.OK {
-		s.row("db", "unknown: %s", k.Why)
+		s.row("db", "unknown: %s", k.Explain())
 		return
 	}
 	db := k.Value
@@ -55,7 +55,7 @@ func (s *sheet) db(k cluster.Known[cluster.DB]) {
 	}
 	inUse := ""
 	if db.InUse > 0 {
-		inUse = i18n.Size(db.InUse) + i18n.Line(" in use, ", s.lang)
+		inUse = i18n.Size(db.InUse) + worded(s.lang, " in use, ")
 	}
 	s.row("db", "%s, %spages of %d bytes", i18n.Size(db.Size), inUse, db.PageSize)
 	s.row("versions", "cluster %s, storage %s", orNone(db.ClusterVersion), orNone(db.StorageVersion))
@@ -79,7 +79,7 @@ func (s *sheet) db(k cluster.Known[cluster.DB]) {
 
 func (s *sheet) log(d cluster.DataDir) {
 	if !d.Log.OK {
-		s.row("log", "unknown: %s", d.Log.Why)
+		s.row("log", "unknown: %s", d.Log.Explain())
 		return
 	}
 	l := d.Log.Value

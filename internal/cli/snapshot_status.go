@@ -9,7 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -39,7 +39,7 @@ Example:
 		}
 		write, ok := statusFormats()[format]
 		if !ok {
-			return usageError{fmt.Errorf("--write-out %s is not known here: use one of simple, table, json, fields", format)}
+			return usageError{i18n.Errorf("--write-out %s is not known here: use one of simple, table, json, fields", format)}
 		}
 		s, err := newSubject(list[0], "")
 		if err != nil {
@@ -47,7 +47,7 @@ Example:
 		}
 		st, err := datadir.StatusOf(c.Context(), s.db)
 		if err != nil {
-			return advise.With(err, "`salvor snapshot check %s` tells more", list[0])
+			return i18n.WithHint(err, "`salvor snapshot check %s` tells more", list[0])
 		}
 		return a.text("%s", write(st))
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -53,7 +53,7 @@ func (a *app) openSource(c *cobra.Command, name string, s *sourceFlags) (*object
 // sourceOptions turns the flags into what opens a source.
 func (a *app) sourceOptions(s *sourceFlags) (objects.Options, error) {
 	if s.options.Revision < 0 {
-		return objects.Options{}, usageError{errors.New("a revision is not negative")}
+		return objects.Options{}, usageError{i18n.Errorf("a revision is not negative")}
 	}
 	o := s.options
 	o.WALDir, o.Scratch, o.Fleet = s.wal, s.scratch.dir, a.workflow().Fleet
@@ -61,7 +61,7 @@ func (a *app) sourceOptions(s *sourceFlags) (objects.Options, error) {
 	o.Config = func() (cluster.Config, error) {
 		cfg, err := a.vaultConfig(&s.vault)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = advise.With(err, "`salvor init` writes salvor.yaml; a backup is found without it with --target and --identity")
+			err = i18n.WithHint(err, "`salvor init` writes salvor.yaml; a backup is found without it with --target and --identity")
 		}
 		return cfg, err
 	}

@@ -29,7 +29,7 @@ type reach struct {
 func (a *app) overSSH(h cluster.Host) (*ssh.Transport, error) {
 	home, err := os.UserHomeDir()
 	if err != nil {
-		return nil, fmt.Errorf("find the folder of known host keys: %w", err)
+		return nil, i18n.Errorf("find the folder of known host keys: %w", err)
 	}
 	if a.reach.keys == nil {
 		a.reach.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: a.asker()}
@@ -86,7 +86,7 @@ func (a *app) asker() func(string) ([]byte, error) {
 		return nil
 	}
 	return func(prompt string) ([]byte, error) {
-		fmt.Fprint(a.err, i18n.Translate(prompt, a.language()))
+		fmt.Fprint(a.err, prompt)
 		defer fmt.Fprintln(a.err)
 		return term.ReadPassword(int(terminal.Fd()))
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -96,12 +95,12 @@ plane, or switches it off by hooks.fence: silence is no proof. The second restor
 the copy into the standby, in quarantine, and sends the load balancer there.`,
 	}, func(ctx context.Context, s *workflow.Standby) error {
 		if f.acceptLoss != "" && f.acceptLoss != "unknown" {
-			return usageError{errors.New("nobody can count what a takeover loses: give --accept-loss unknown")}
+			return usageError{i18n.Errorf("nobody can count what a takeover loses: give --accept-loss unknown")}
 		}
 		for _, name := range gone {
 			i := slices.IndexFunc(s.First.Hosts, func(h cluster.Host) bool { return h.Name == name })
 			if i < 0 {
-				return usageError{fmt.Errorf("--gone %s: %s has no such host", name, s.Own.Standby.Of)}
+				return usageError{i18n.Errorf("--gone %s: %s has no such host", name, s.Own.Standby.Of)}
 			}
 			s.First.Hosts[i].Gone = true
 		}

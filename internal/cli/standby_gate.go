@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,7 +41,7 @@ it: systemctl stop salvor-gate.
 		Args: args(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if len(g.APIs) == 0 || g.KubeSystemUID == "" {
-				return usageError{errors.New("give --api and --kube-system-uid, as `salvor standby gate-unit` writes them")}
+				return usageError{i18n.Errorf("give --api and --kube-system-uid, as `salvor standby gate-unit` writes them")}
 			}
 			if err := a.formats("text"); err != nil {
 				return err

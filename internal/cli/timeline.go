@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/backup/timeline"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
@@ -58,7 +59,7 @@ the private key and no cluster. Each line has a revision from just before it:
 			return err
 		}
 		if !to.IsZero() && to.Before(from) {
-			return usageError{errors.New("--until lies before --since")}
+			return usageError{i18n.Errorf("--until lies before --since")}
 		}
 		return a.withVault(c.Context(), &o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			d, err := a.readTimeline(ctx, v, cfg.Cluster, from, to)

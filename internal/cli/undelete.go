@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -72,7 +71,7 @@ Examples:
 		}
 		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
 			if f.from+f.at+f.to != "" || f.dry || f.approval.given() {
-				return advise.With(usageError{errors.New("it is not said what is to come back")}, "name it (KIND/NAME), or take -l LABELS or --all-in NAMESPACE")
+				return i18n.WithHint(usageError{i18n.Errorf("it is not said what is to come back")}, "name it (KIND/NAME), or take -l LABELS or --all-in NAMESPACE")
 			}
 			return a.listDeleted(c.Context(), f)
 		}
@@ -83,16 +82,16 @@ Examples:
 
 func (f undeleteFlags) check() error {
 	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(f.conflict)) {
-		return usageError{fmt.Errorf("--conflict %s: use skip, merge or replace", f.conflict)}
+		return usageError{i18n.Errorf("--conflict %s: use skip, merge or replace", f.conflict)}
 	}
 	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
-		return usageError{errors.New("--all-in takes a whole namespace: leave out -n and names")}
+		return usageError{i18n.Errorf("--all-in takes a whole namespace: leave out -n and names")}
 	}
 	if o := f.source.options; f.from == "" && (o.Revision != 0 || o.EncryptionConfig+f.source.wal != "" || len(f.source.vault.targets) > 0) {
-		return usageError{errors.New("--revision, --target, --wal-dir and --encryption-config need --from SOURCE")}
+		return usageError{i18n.Errorf("--revision, --target, --wal-dir and --encryption-config need --from SOURCE")}
 	}
 	if f.at != "" && f.source.options.Revision != 0 {
-		return usageError{errors.New("--at and --revision both choose the moment: leave one out")}
+		return usageError{i18n.Errorf("--at and --revision both choose the moment: leave one out")}
 	}
 	return f.approval.check()
 }
@@ -152,7 +151,7 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 }
 
 // errNoChanges ends an undelete whose objects all exist already.
-var errNoChanges = errors.New("no object needs to be created")
+var errNoChanges = i18n.Errorf("no object needs to be created")
 
 // openPool opens what the objects are to be taken from.
 func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, error) {

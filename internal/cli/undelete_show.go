@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
@@ -187,7 +186,7 @@ func undeleteDocument(from undelete.Pool, p undelete.Preview) undeletePreview {
 // showPreview says what would be created and changed, what is left alone and why, and what
 // one has to know of it.
 func (a *app) showPreview(w io.Writer, from undelete.Pool, p undelete.Preview) error {
-	what := i18n.Translate(from.What, a.language())
+	what := from.What
 	source := a.words("undelete.source", what)
 	if !from.At.IsZero() {
 		source = a.words("undelete.source-at", what, from.At.Local().Format(time.DateTime))

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -72,7 +71,7 @@ func (a *app) vaultConfig(o *vaultFlags) (cluster.Config, error) {
 	if err != nil {
 		// A file that cannot be read does not stand in the way of flags.
 		if len(o.targets) == 0 && a.configPath == "" && errors.Is(err, fs.ErrNotExist) {
-			return cfg, advise.With(err, "on a machine that has none, say where the vault is: --target FOLDER, s3://… or sftp://…, with --identity KEY.txt to open its backups")
+			return cfg, i18n.WithHint(err, "on a machine that has none, say where the vault is: --target FOLDER, s3://… or sftp://…, with --identity KEY.txt to open its backups")
 		}
 		if len(o.targets) == 0 || (a.configPath != "" && !errors.Is(err, fs.ErrNotExist)) {
 			return cfg, err
@@ -137,6 +136,6 @@ func (a *app) warn(problems []vault.Problem) {
 		return
 	}
 	for _, p := range problems {
-		fmt.Fprintf(a.err, "%s\n", i18n.Translate(backup.ProblemText(p).In(a.language()), a.language()))
+		fmt.Fprintf(a.err, "%s\n", backup.ProblemText(p).In(a.language()))
 	}
 }

@@ -195,7 +195,7 @@ func (a *app) proveBackup(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", workflow.ErrUnproven, err)
+		return i18n.Errorf("%w: %w", workflow.ErrUnproven, err)
 	}
 	if len(log) > 0 && !slices.ContainsFunc(log, func(c backup.LogCheck) bool { return c.OK }) {
 		return errLogUnproven

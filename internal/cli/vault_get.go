@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -58,7 +57,7 @@ Example:
 	f.BoolVar(&g.any, "any-cluster", false, "take a backup of whatever cluster")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if g.snapshot == "" && g.bundle == "" && g.config == "" {
-			return usageError{errors.New("say what to fetch: --snapshot FILE, --bundle DIR, --salvor-yaml FILE")}
+			return usageError{i18n.Errorf("say what to fetch: --snapshot FILE, --bundle DIR, --salvor-yaml FILE")}
 		}
 		name := ""
 		if len(list) == 1 && list[0] != cluster.NewestBackup {
@@ -88,7 +87,7 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 	}
 	for _, path := range []string{g.snapshot, g.bundle, g.config} {
 		if _, err := os.Lstat(path); path != "" && err == nil {
-			return fmt.Errorf("%s exists, and nothing is overwritten: choose another name", path)
+			return i18n.Errorf("%s exists, and nothing is overwritten: choose another name", path)
 		}
 	}
 	result := fetchedDocument{Backup: c}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
-	"errors"
 	"slices"
 	"sort"
 	"strings"
@@ -13,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -90,7 +89,7 @@ func (a *app) vaultInit(ctx context.Context, cfg cluster.Config, i vaultInitOpti
 		}
 	}
 	if cfg.Vault.SigningKey == "" {
-		return advise.With(errors.New("no file for the signing key is named"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or give --signing-key")
+		return i18n.WithHint(i18n.Errorf("no file for the signing key is named"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or give --signing-key")
 	}
 	public, made, err := backup.SigningKey(cfg.Vault.SigningKey)
 	if err != nil {

@@ -1,14 +1,14 @@
 package cli
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var errLogUnproven = errors.New("the backup is intact, but the log after it cannot be replayed")
+var errLogUnproven = i18n.Errorf("the backup is intact, but the log after it cannot be replayed")
 
 func logFailed(c backup.LogCheck) bool { return !c.OK }
 

@@ -159,7 +159,7 @@ func (a *app) vaultHoldCommand(o *vaultFlags) *cobra.Command {
 	c.Flags().StringVar(&why, "why", "", "the reason, for whoever finds it in a year")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if why == "" {
-			return usageError{errors.New("--why is missing: say it for whoever finds the hold in a year")}
+			return usageError{i18n.Errorf("--why is missing: say it for whoever finds the hold in a year")}
 		}
 		return a.onBackup(c.Context(), o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
 			if err := v.Hold(ctx, catalog.Hold{Backup: e.Manifest.ID, Who: workflow.Operator(), When: time.Now().UTC(), Why: why}); err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -95,7 +94,7 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 	ours := len(cfg.Hosts) == 0
 	if ours {
 		if cfg, err = config.Parse("salvor.yaml of backup "+c.ID, b.Config); err != nil {
-			return advise.With(err, "write a salvor.yaml, for example with `salvor init --host …`, and run this again")
+			return i18n.WithHint(err, "write a salvor.yaml, for example with `salvor init --host …`, and run this again")
 		}
 	}
 	if err := workflow.PlaceAt(&cfg, p.at); err != nil {
@@ -136,7 +135,7 @@ func (a *app) putBackApprover(yes bool) workflow.Approver {
 		case yes:
 			return accepted, nil
 		case !a.answers():
-			return "", advise.With(errDeclined, "to write without being asked, add --yes")
+			return "", i18n.WithHint(errDeclined, "to write without being asked, add --yes")
 		}
 		return accepted, a.askFor(ctx, "yes", i18n.New("ask.type-files"))
 	}

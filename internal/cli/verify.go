@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -47,9 +47,9 @@ name and an Ingress, and what is in its way is restarted.
 	c.RunE = func(c *cobra.Command, list []string) error {
 		switch {
 		case f.long < 0 || f.every <= 0:
-			return usageError{errors.New("--for and --every take a time above 0, such as 24h")}
+			return usageError{i18n.Errorf("--for and --every take a time above 0, such as 24h")}
 		case f.canary && f.long > 0, len(list) > 0 && (f.canary || f.long > 0):
-			return usageError{errors.New("give only one of CASE, --for and --canary")}
+			return usageError{i18n.Errorf("give only one of CASE, --for and --canary")}
 		case f.canary:
 			return a.doTask(c.Context(), f.taskFlags, nil, planCanary)
 		case len(list) > 0:
@@ -106,7 +106,7 @@ func (a *app) verifyLiving(ctx context.Context, fleet *rpc.Fleet, f verifyFlags)
 		err = report.Verdict(a.out, v, a.style())
 	}
 	if err == nil && !v.Passed {
-		err = advise.With(workflow.ErrVerdict, "`salvor diagnose` says what is wrong")
+		err = i18n.WithHint(workflow.ErrVerdict, "`salvor diagnose` says what is wrong")
 	}
 	return err
 }

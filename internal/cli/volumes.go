@@ -87,7 +87,7 @@ on it. No pod may use the claim meanwhile. Both disks are retained, and
 		Args: args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, r *request) (plan.Plan, error) {
 		if to.Handle == "" {
-			return plan.Plan{}, usageError{errors.New("--to HANDLE is missing: the disk, as `salvor volumes` names others")}
+			return plan.Plan{}, usageError{i18n.Errorf("--to HANDLE is missing: the disk, as `salvor volumes` names others")}
 		}
 		return r.PlanRebind(ctx, r.fleet, r.args[0], to, r.name)
 	})

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // layout is a way to run etcd that this version does not handle.
@@ -40,7 +42,7 @@ func (d *discovery) refuse() error {
 		seen = append(seen, fmt.Sprintf("%s (%s)", l.name, l.mark))
 		for _, dir := range d.o.DataDirs {
 			if l.folder && (dir == l.mark || within(dir, l.mark)) || !l.folder && strings.Contains(string(b), dir) {
-				return fmt.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
+				return i18n.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
 			}
 		}
 	}
@@ -56,19 +58,19 @@ func (d *discovery) refuse() error {
 		}
 	}
 	if name := d.machine.managed(); name != "" {
-		return fmt.Errorf("this machine is a node of %s (%s): its control plane is not yours to recover; nothing was written", name, d.machine.loadBalancer)
+		return i18n.Errorf("this machine is a node of %s (%s): its control plane is not yours to recover; nothing was written", name, d.machine.loadBalancer)
 	}
 	if len(d.members) == 0 && d.o.Survey && d.machine.found && len(seen) == 0 {
 		return nil
 	}
 	if len(d.members) == 0 && len(seen) > 0 {
-		return fmt.Errorf("this machine has %s: %s", strings.Join(seen, " and "), handles)
+		return i18n.Errorf("this machine has %s: %s", strings.Join(seen, " and "), handles)
 	}
 	for _, s := range seen {
 		d.warn("this machine also has %s, which is left out: %s", s, "this version handles static pods, systemd units and processes")
 	}
 	if len(d.members) == 0 {
-		return fmt.Errorf("%w: no process, no systemd unit; name the data dirs with --data-dir, and run as root to see everybody's processes", ErrNothing)
+		return i18n.Errorf("%w: no process, no systemd unit; name the data dirs with --data-dir, and run as root to see everybody's processes", ErrNothing)
 	}
 	return nil
 }
@@ -105,7 +107,7 @@ func (d *discovery) choose() error {
 		for _, g := range groups {
 			each = append(each, "  "+describe(g))
 		}
-		return fmt.Errorf("the members on this machine belong to %d clusters, and one file describes one; choose with --data-dir:\n%s",
+		return i18n.Errorf("the members on this machine belong to %d clusters, and one file describes one; choose with --data-dir:\n%s",
 			len(groups), strings.Join(each, "\n"))
 	}
 	d.members = groups[0]

@@ -2,7 +2,6 @@ package config
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -186,7 +186,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 			return err
 		}
 		if disk.State != cluster.DirData {
-			return fmt.Errorf("%s is no data dir of an etcd member: it is %s", dir, disk.State)
+			return i18n.Errorf("%s is no data dir of an etcd member: it is %s", dir, disk.State)
 		}
 		m := &member{name: filepath.Base(dir), set: settings{}, dir: "/", dataDir: dir, disk: disk, source: "data dir"}
 		d.identify(m)
@@ -199,7 +199,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 // identify takes a member's name and URLs from its own db.
 func (d *discovery) identify(m *member) {
 	if !m.disk.DB.OK {
-		d.ask("%s: name, clientURLs and peerURLs: its db could not be read (%s)", m.dataDir, m.disk.DB.Why)
+		d.ask("%s: name, clientURLs and peerURLs: its db could not be read (%s)", m.dataDir, m.disk.DB.Explain())
 		return
 	}
 	list := m.disk.DB.Value.Members

@@ -2,7 +2,6 @@ package config
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -72,7 +72,7 @@ type FoundMember struct {
 }
 
 // ErrNothing is in the error of Discover when there is no member to be found.
-var ErrNothing = errors.New("no etcd member was found on this machine")
+var ErrNothing = i18n.Errorf("no etcd member was found on this machine")
 
 // member is one that was found, on its way into the configuration.
 type member struct {
@@ -121,23 +121,23 @@ func (d *discovery) warn(format string, args ...any) {
 func Discover(ctx context.Context, o Options) (Found, error) {
 	d := &discovery{o: o}
 	if err := d.defaults(); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	if err := d.collect(); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	d.kubernetes()
 	if err := d.namedDirs(ctx); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	if err := d.inspect(ctx); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	if err := d.refuse(); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	if err := d.choose(); err != nil {
-		return Found{}, fmt.Errorf("discover: %w", err)
+		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	d.strangers()
 	return d.found(), nil
@@ -146,7 +146,7 @@ func Discover(ctx context.Context, o Options) (Found, error) {
 func (d *discovery) defaults() error {
 	host, err := os.Hostname()
 	if err != nil {
-		return fmt.Errorf("read the host's name: %w", err)
+		return i18n.Errorf("read the host's name: %w", err)
 	}
 	d.host = host
 	if d.o.Proc == "" {
@@ -155,7 +155,7 @@ func (d *discovery) defaults() error {
 	if d.o.StateDir == "" && os.Geteuid() != 0 {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return fmt.Errorf("find a folder for Salvor's state: %w; name it with --state-dir", err)
+			return i18n.Errorf("find a folder for Salvor's state: %w; name it with --state-dir", err)
 		}
 		d.o.StateDir = filepath.Join(home, ".local", "state", "salvor")
 	}

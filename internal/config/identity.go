@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 const identityComment = "Which cluster this is, as `salvor init` saw it. `salvor init --new-cluster` records it again."
@@ -26,7 +27,7 @@ func SaveIdentity(path string, id cluster.RecordedIdentity) error {
 	}
 	want.Identity = id
 	if err := rewriteIdentity(path, want); err != nil {
-		return fmt.Errorf("write configuration %s: %w", path, err)
+		return i18n.Errorf("write configuration %s: %w", path, err)
 	}
 	return nil
 }
@@ -48,7 +49,7 @@ func rewriteIdentity(path string, want cluster.Config) error {
 		return err
 	}
 	if got, err := Parse(path, text); err != nil || !reflect.DeepEqual(got, want) {
-		return fmt.Errorf("cannot edit this YAML layout: set identity.kubeSystemUID to %s by hand, and remove identity.ca and identity.revision", want.Identity.KubeSystemUID)
+		return i18n.Errorf("cannot edit this YAML layout: set identity.kubeSystemUID to %s by hand, and remove identity.ca and identity.revision", want.Identity.KubeSystemUID)
 	}
 	return durable.WriteFile(path, text, info.Mode().Perm())
 }

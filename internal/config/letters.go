@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // strange finds what an editor, a web page or an input method has put into a file
@@ -26,7 +28,7 @@ func strange(path string, b []byte) error {
 			at += size
 		}
 		line, column := place(b, at)
-		return fmt.Errorf("%s:%d:%d: this file is written in %s, and has to be UTF-8: `iconv -f %s -t UTF-8 %s` makes it so", path, line, column, page, page, path)
+		return i18n.Errorf("%s:%d:%d: this file is written in %s, and has to be UTF-8: `iconv -f %s -t UTF-8 %s` makes it so", path, line, column, page, page, path)
 	}
 	var all []error
 	for n, line := range strings.Split(string(b), "\n") {
@@ -39,7 +41,7 @@ func strange(path string, b []byte) error {
 				continue
 			}
 			if what := letter(r, indent); what != "" {
-				all = append(all, fmt.Errorf("%s:%d:%d: %s", path, n+1, column, what))
+				all = append(all, i18n.Errorf("%s:%d:%d: %s", path, n+1, column, what))
 				break // the rest of the line is likely the same
 			}
 			indent = indent && (r == ' ' || r == '-')
@@ -56,7 +58,7 @@ func strange(path string, b []byte) error {
 func zeros(path string, b []byte, at int) error {
 	line, column := place(b, at)
 	n := len(b[at:]) - len(bytes.TrimLeft(b[at:], "\x00"))
-	return fmt.Errorf("%s:%d:%d: zero bytes stand here (%d), as a power cut leaves them, and text may be lost: put back an earlier copy of this file, or delete them and write what is missing",
+	return i18n.Errorf("%s:%d:%d: zero bytes stand here (%d), as a power cut leaves them, and text may be lost: put back an earlier copy of this file, or delete them and write what is missing",
 		path, line, column, n)
 }
 

@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"reflect"
@@ -12,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxFile bounds how much of a configuration file is read: one that was named
@@ -24,14 +24,14 @@ const maxFile = 1 << 20
 func Load(path string) (cluster.Config, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return cluster.Config{}, fmt.Errorf("read configuration: %w", err)
+		return cluster.Config{}, i18n.Errorf("read configuration: %w", err)
 	}
 	if info.IsDir() || info.Size() > maxFile {
-		return cluster.Config{}, fmt.Errorf("read configuration: %s is not a configuration file (a folder, or larger than 1 MiB)", path)
+		return cluster.Config{}, i18n.Errorf("read configuration: %s is not a configuration file (a folder, or larger than 1 MiB)", path)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return cluster.Config{}, fmt.Errorf("read configuration: %w", err)
+		return cluster.Config{}, i18n.Errorf("read configuration: %w", err)
 	}
 	return Parse(path, b)
 }
@@ -52,7 +52,7 @@ func parse(path string, b []byte) (cluster.Config, error) {
 		return cfg, located(path, err)
 	}
 	if len(doc.Content) == 0 || doc.Content[0].Tag == "!!null" {
-		return cfg, fmt.Errorf("%s:1: the file is empty: `salvor init` writes one", path)
+		return cfg, i18n.Errorf("%s:1: the file is empty: `salvor init` writes one", path)
 	}
 	root := doc.Content[0]
 	if err := oneDocument(path, b); err != nil {
@@ -78,7 +78,7 @@ func oneDocument(path string, b []byte) error {
 		return located(path, err)
 	}
 	if decoder.Decode(&second) == nil {
-		return fmt.Errorf("%s:%d: a second document begins here: one file describes one cluster", path, second.Line)
+		return i18n.Errorf("%s:%d: a second document begins here: one file describes one cluster", path, second.Line)
 	}
 	return nil
 }
@@ -95,9 +95,9 @@ func located(path string, err error) error {
 	var all []error
 	for _, l := range lines {
 		if m := numbered.FindStringSubmatch(l); m != nil {
-			all = append(all, fmt.Errorf("%s:%s: %s%s", path, m[1], hint, l[len(m[0]):]))
+			all = append(all, i18n.Errorf("%s:%s: %s%s", path, m[1], hint, l[len(m[0]):]))
 		} else {
-			all = append(all, fmt.Errorf("%s: %s%s", path, hint, l))
+			all = append(all, i18n.Errorf("%s: %s%s", path, hint, l))
 		}
 	}
 	return errors.Join(all...)
@@ -107,7 +107,7 @@ func located(path string, err error) error {
 func joined(path string, root *yaml.Node, list []problem) error {
 	var all []error
 	for _, p := range list {
-		all = append(all, fmt.Errorf("%s:%d: %w", path, lineOf(root, p), p))
+		all = append(all, i18n.Errorf("%s:%d: %w", path, lineOf(root, p), p))
 	}
 	return errors.Join(all...)
 }
@@ -118,7 +118,7 @@ func joined(path string, root *yaml.Node, list []problem) error {
 func Find() (string, error) {
 	if path := os.Getenv("SALVOR_CONFIG"); path != "" {
 		if _, err := os.Stat(path); err != nil {
-			return "", fmt.Errorf("find configuration: $SALVOR_CONFIG: %w", err)
+			return "", i18n.Errorf("find configuration: $SALVOR_CONFIG: %w", err)
 		}
 		return path, nil
 	}
@@ -129,9 +129,9 @@ func Find() (string, error) {
 			return path, nil
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			return "", fmt.Errorf("find configuration: %w", err)
+			return "", i18n.Errorf("find configuration: %w", err)
 		}
 	}
-	return "", fmt.Errorf("find configuration: neither ./%s nor %s: %w",
+	return "", i18n.Errorf("find configuration: neither ./%s nor %s: %w",
 		places[0], places[1], fs.ErrNotExist)
 }

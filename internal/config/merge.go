@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Surveyed is what one of several machines told of itself, or why it could not
@@ -32,10 +33,10 @@ func Merge(list []Surveyed, name string) (Found, error) {
 		}
 	}
 	if answered == 0 {
-		return Found{}, fmt.Errorf("discover: none of the %d machines could be reached", len(list))
+		return Found{}, i18n.Errorf("discover: none of the %d machines could be reached", len(list))
 	}
 	if len(m.out.Config.Members) == 0 {
-		return Found{}, fmt.Errorf("discover: %w: none of the machines that answered runs one; name the machines of the etcd members with --host", ErrNothing)
+		return Found{}, i18n.Errorf("discover: %w: none of the machines that answered runs one; name the machines of the etcd members with --host", ErrNothing)
 	}
 	m.clients()
 	m.absent(list)

@@ -1,18 +1,18 @@
 package config
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // SaveMoves replaces the old addresses in a configuration file, and keeps its comments. It
 // returns the name under which the old file is kept, or nothing if no address was in it.
 func SaveMoves(path string, moves cluster.Moves) (kept string, err error) {
-	fail := func(err error) (string, error) { return "", fmt.Errorf("write configuration %s: %w", path, err) }
+	fail := func(err error) (string, error) { return "", i18n.Errorf("write configuration %s: %w", path, err) }
 	file, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return fail(err)

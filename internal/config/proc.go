@@ -1,8 +1,6 @@
 package config
 
 import (
-	"errors"
-	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -12,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // process is what /proc (proc(5)) tells of one process.
@@ -39,7 +38,7 @@ type process struct {
 func processes(root string) ([]process, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
-		return nil, fmt.Errorf("read process table (salvor finds processes on Linux only): %w", err)
+		return nil, i18n.Errorf("read process table (salvor finds processes on Linux only): %w", err)
 	}
 	var all []process
 	for _, e := range entries {
@@ -145,7 +144,7 @@ func (p process) program() (string, error) {
 		if _, err := os.Stat(path); err == nil && filepath.IsAbs(path) {
 			return path, nil
 		}
-		return "", fmt.Errorf("its program %s is gone", name)
+		return "", i18n.Errorf("its program %s is gone", name)
 	}
 	for dir := range strings.SplitSeq(cmdline.Lookup(p.env, "PATH"), ":") {
 		path := filepath.Join(dir, name)
@@ -153,7 +152,7 @@ func (p process) program() (string, error) {
 			return path, nil
 		}
 	}
-	return "", errors.New("its program cannot be found")
+	return "", i18n.Errorf("its program cannot be found")
 }
 
 // log is the regular file that standard error or output goes to, "" when

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -42,7 +42,7 @@ const KubeletProgram = "kubelet"
 func Programs(root string) ([]Program, error) {
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("read the host's name: %w", err)
+		return nil, i18n.Errorf("read the host's name: %w", err)
 	}
 	d := &discovery{o: Options{Root: root}, host: host}
 	services, err := units(root, host)
@@ -66,7 +66,7 @@ func Programs(root string) ([]Program, error) {
 		flags := fromFlags(p.command[1:])
 		if name == "etcd" {
 			if flags, err = p.settings(root); err != nil {
-				wrong = append(wrong, fmt.Errorf("static pod %s: %w", p.file, err))
+				wrong = append(wrong, i18n.Errorf("static pod %s: %w", p.file, err))
 				flags = fromFlags(p.command[1:])
 			}
 		}
@@ -83,7 +83,7 @@ func Programs(root string) ([]Program, error) {
 		case u.isEtcd():
 			program = "etcd"
 			if flags, err = combine(flags, u.env, u.dir, d.file); err != nil {
-				wrong = append(wrong, fmt.Errorf("unit %s: %w", name, err))
+				wrong = append(wrong, i18n.Errorf("unit %s: %w", name, err))
 				flags = fromFlags(u.command[1:])
 			}
 		case !cluster.IsComponent(program):

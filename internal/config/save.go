@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // SaveOptions say how Save writes.
@@ -37,7 +37,7 @@ func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err erro
 	if err != nil {
 		return "", err
 	}
-	fail := func(err error) (string, error) { return "", fmt.Errorf("write configuration %s: %w", path, err) }
+	fail := func(err error) (string, error) { return "", i18n.Errorf("write configuration %s: %w", path, err) }
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fail(err)
@@ -57,7 +57,7 @@ func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err erro
 		err = os.Link(temp, path)
 	}
 	if errors.Is(err, fs.ErrExist) {
-		return "", fmt.Errorf("write configuration: %s: %w; --force replaces it and keeps the old one beside it", path, ErrExists)
+		return "", i18n.Errorf("write configuration: %s: %w; --force replaces it and keeps the old one beside it", path, ErrExists)
 	}
 	if err != nil {
 		return fail(err)
@@ -118,7 +118,7 @@ func Render(cfg cluster.Config, notes []string) ([]byte, error) {
 		}
 		b.WriteString("\n" + comment(s.comment, ""))
 		if err := writeField(&b, s.field, s.value); err != nil {
-			return nil, fmt.Errorf("write configuration: field %s: %w", s.field, err)
+			return nil, i18n.Errorf("write configuration: field %s: %w", s.field, err)
 		}
 	}
 	return b.Bytes(), nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -43,11 +44,11 @@ func combine(flags settings, env []string, dir string, read func(string) ([]byte
 	if file != "" {
 		b, err := read(absolute(dir, file))
 		if err != nil {
-			return nil, fmt.Errorf("read etcd's configuration: %w", err)
+			return nil, i18n.Errorf("read etcd's configuration: %w", err)
 		}
 		s, err := fromFile(b)
 		if err != nil {
-			return nil, fmt.Errorf("read etcd's configuration %s: %w", file, err)
+			return nil, i18n.Errorf("read etcd's configuration %s: %w", file, err)
 		}
 		return s, nil
 	}

@@ -1,12 +1,12 @@
 package config
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -37,7 +37,7 @@ func units(root, hostname string) (map[string]unit, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read unit files: %w", err)
+			return nil, i18n.Errorf("read unit files: %w", err)
 		}
 		for _, e := range entries {
 			name := e.Name()

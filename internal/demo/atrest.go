@@ -3,7 +3,6 @@ package demo
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -12,6 +11,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // AtRest is what a wreck checks about a stopped member's files. Salvor has its
@@ -32,12 +33,12 @@ func (c *Cluster) AtRest(name string) (AtRest, error) {
 	}
 	log, err := wal.OpenForRead(zap.NewNop(), c.walDir(name), &walpb.Snapshot{})
 	if err != nil {
-		return a, fmt.Errorf("read log of %s: %w", name, err)
+		return a, i18n.Errorf("read log of %s: %w", name, err)
 	}
 	defer log.Close()
 	_, _, entries, err := log.ReadAll()
 	if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) {
-		return a, fmt.Errorf("read log of %s: %w", name, err)
+		return a, i18n.Errorf("read log of %s: %w", name, err)
 	}
 	if n := len(entries); n > 0 {
 		a.LastTerm, a.LastIndex = entries[n-1].GetTerm(), entries[n-1].GetIndex()
@@ -58,7 +59,7 @@ func dbAtRest(path string) (AtRest, error) {
 	err := readDB(path, func(tx *bolt.Tx) error {
 		keys, meta := tx.Bucket([]byte("key")), tx.Bucket([]byte("meta"))
 		if keys == nil || meta == nil {
-			return errors.New("no key or meta bucket")
+			return i18n.Errorf("no key or meta bucket")
 		}
 		if last, _ := keys.Cursor().Last(); len(last) >= 8 {
 			a.Revision = int64(binary.BigEndian.Uint64(last))
@@ -74,11 +75,11 @@ func dbAtRest(path string) (AtRest, error) {
 func readDB(path string, do func(tx *bolt.Tx) error) error {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: time.Second})
 	if err != nil {
-		return fmt.Errorf("read db %s: %w", path, err)
+		return i18n.Errorf("read db %s: %w", path, err)
 	}
 	err = db.View(do)
 	if err := errors.Join(err, db.Close()); err != nil {
-		return fmt.Errorf("read db %s: %w", path, err)
+		return i18n.Errorf("read db %s: %w", path, err)
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ type Damaged struct {
 func invert(path string, offset int64, n int) (Damaged, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return Damaged{}, fmt.Errorf("damage file: %w", err)
+		return Damaged{}, i18n.Errorf("damage file: %w", err)
 	}
 	b := make([]byte, n)
 	if _, err = f.ReadAt(b, offset); err == nil {
@@ -104,7 +105,7 @@ func invert(path string, offset int64, n int) (Damaged, error) {
 		_, err = f.WriteAt(b, offset)
 	}
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return Damaged{}, fmt.Errorf("damage %s at %d: %w", path, offset, err)
+		return Damaged{}, i18n.Errorf("damage %s at %d: %w", path, offset, err)
 	}
 	return Damaged{File: path, Offset: offset, Bytes: n}, nil
 }
@@ -114,7 +115,7 @@ func invert(path string, offset int64, n int) (Damaged, error) {
 func (c *Cluster) damageWAL(name string) (Damaged, error) {
 	files, err := filepath.Glob(filepath.Join(c.walDir(name), "*.wal"))
 	if err != nil || len(files) == 0 {
-		return Damaged{}, fmt.Errorf("damage log of %s: no log file: %w", name, err)
+		return Damaged{}, i18n.Errorf("damage log of %s: no log file: %w", name, err)
 	}
 	path := files[len(files)-1] // names sort by age
 	frames, err := walFrames(path)
@@ -132,7 +133,7 @@ func (c *Cluster) damageWAL(name string) (Damaged, error) {
 			return invert(path, f.offset+8+f.size/2, 16)
 		}
 	}
-	return Damaged{}, fmt.Errorf("damage log of %s: %s holds no record to damage", name, path)
+	return Damaged{}, i18n.Errorf("damage log of %s: %s holds no record to damage", name, path)
 }
 
 // frame is one record of a log file: an 8-byte little-endian length field and
@@ -142,7 +143,7 @@ type frame struct{ offset, size int64 }
 func walFrames(path string) ([]frame, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read log: %w", err)
+		return nil, i18n.Errorf("read log: %w", err)
 	}
 	var frames []frame
 	for at := int64(0); at+8 <= int64(len(b)); {
@@ -180,7 +181,7 @@ func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 		return nil, err
 	}
 	if len(pages) == 0 {
-		return nil, fmt.Errorf("damage db of %s: the key bucket is a single page", name)
+		return nil, i18n.Errorf("damage db of %s: the key bucket is a single page", name)
 	}
 	var all []Damaged
 	for _, id := range pages {

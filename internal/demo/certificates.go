@@ -1,9 +1,9 @@
 package demo
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
@@ -36,7 +36,7 @@ func (c *Cluster) issueMembers(from, until time.Time) error {
 				NotBefore: from, NotAfter: until,
 			})
 			if err != nil {
-				return fmt.Errorf("issue %s certificate of %s: %w", use, m.name, err)
+				return i18n.Errorf("issue %s certificate of %s: %w", use, m.name, err)
 			}
 			if err := pair.Write(c.cert(m.name, string(use)), c.key(m.name, string(use))); err != nil {
 				return err

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -13,6 +12,8 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Client connects to the named members, or to all when none is named. It does
@@ -30,7 +31,7 @@ func (c *Cluster) Client(names ...string) (*clientv3.Client, error) {
 	for _, name := range names {
 		m, ok := c.member(name)
 		if !ok {
-			return nil, fmt.Errorf("connect: there is no member %q", name)
+			return nil, i18n.Errorf("connect: there is no member %q", name)
 		}
 		endpoints = append(endpoints, m.clientURL())
 	}
@@ -42,7 +43,7 @@ func (c *Cluster) Client(names ...string) (*clientv3.Client, error) {
 		})},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("connect to %v: %w", endpoints, err)
+		return nil, i18n.Errorf("connect to %v: %w", endpoints, err)
 	}
 	return client, nil
 }
@@ -51,15 +52,15 @@ func (c *Cluster) clientTLS() (*tls.Config, error) {
 	files := c.Config().Client
 	ca, err := os.ReadFile(files.CA)
 	if err != nil {
-		return nil, fmt.Errorf("read client certificates: %w", err)
+		return nil, i18n.Errorf("read client certificates: %w", err)
 	}
 	pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 	if err != nil {
-		return nil, fmt.Errorf("read client certificates: %w", err)
+		return nil, i18n.Errorf("read client certificates: %w", err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("read client certificates: %s holds no certificate", files.CA)
+		return nil, i18n.Errorf("read client certificates: %s holds no certificate", files.CA)
 	}
 	return &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}, nil
 }
@@ -69,7 +70,7 @@ func (c *Cluster) clientTLS() (*tls.Config, error) {
 func (c *Cluster) Ready(ctx context.Context) error {
 	for _, m := range c.members {
 		if err := c.readyThrough(ctx, m.name); err != nil {
-			return fmt.Errorf("wait for member %s (its log is %s): %w", m.name, c.LogPath(m.name), err)
+			return i18n.Errorf("wait for member %s (its log is %s): %w", m.name, c.LogPath(m.name), err)
 		}
 	}
 	return nil
@@ -124,7 +125,7 @@ func (c *Cluster) Leader(ctx context.Context) (string, error) {
 			answers <- answer{m.name, leads, err}
 		}()
 	}
-	errs := []error{errors.New("find leader: no member says that it leads")}
+	errs := []error{i18n.Errorf("find leader: no member says that it leads")}
 	for range c.members {
 		a := <-answers
 		if a.leads {
@@ -159,7 +160,7 @@ func (c *Cluster) MoveLeader(ctx context.Context, to string) error {
 			err = c.moveLeader(ctx, now, to)
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("make %s the leader: %w", to, errors.Join(err, ctx.Err()))
+			return i18n.Errorf("make %s the leader: %w", to, errors.Join(err, ctx.Err()))
 		}
 		pause(ctx, 50*time.Millisecond)
 	}
@@ -183,5 +184,5 @@ func (c *Cluster) moveLeader(ctx context.Context, from, to string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%s is no member of the cluster", to)
+	return i18n.Errorf("%s is no member of the cluster", to)
 }

@@ -6,7 +6,6 @@ package demo
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
@@ -83,14 +83,14 @@ func reservePorts() ([]memberPorts, *loopback.Reservation, error) {
 
 func layOut(dir string, command []string, members []memberPorts) (*Cluster, error) {
 	if len(command) == 0 {
-		return nil, errors.New("lay out demo cluster: no command to run a member with")
+		return nil, i18n.Errorf("lay out demo cluster: no command to run a member with")
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, fmt.Errorf("lay out demo cluster: %w", err)
+		return nil, i18n.Errorf("lay out demo cluster: %w", err)
 	}
 	if old, err := os.ReadDir(dir); err == nil && len(old) > 0 {
-		return nil, fmt.Errorf("lay out demo cluster: %s is not empty; give another folder", dir)
+		return nil, i18n.Errorf("lay out demo cluster: %s is not empty; give another folder", dir)
 	}
 	c := &Cluster{dir: dir, command: command, members: members}
 	if err := c.prepare(); err != nil {
@@ -106,7 +106,7 @@ func (c *Cluster) prepare() error {
 	}
 	for _, f := range folders {
 		if err := os.MkdirAll(f, 0o700); err != nil {
-			return fmt.Errorf("lay out demo cluster: %w", err)
+			return i18n.Errorf("lay out demo cluster: %w", err)
 		}
 	}
 	var err error
@@ -211,7 +211,7 @@ func (c *Cluster) portsFree() error {
 		for _, p := range []int{m.client, m.peer} {
 			l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
 			if err != nil {
-				return fmt.Errorf("check the ports of %s: %w", m.name, err)
+				return i18n.Errorf("check the ports of %s: %w", m.name, err)
 			}
 			_ = l.Close()
 		}

@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"maps"
 	"slices"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Result is what came back, measured against the ledger.
@@ -50,7 +51,7 @@ func Compare(ctx context.Context, client *clientv3.Client, ledgerPath string) (R
 	for keys := range slices.Chunk(slices.Sorted(maps.Keys(record.keys)), 100) {
 		found, err := digests(ctx, client, keys)
 		if err != nil {
-			return r, fmt.Errorf("compare with ledger: %w", err)
+			return r, i18n.Errorf("compare with ledger: %w", err)
 		}
 		for _, key := range keys {
 			r.judge(key, record.keys[key], found[key])

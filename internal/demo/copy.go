@@ -2,7 +2,6 @@ package demo
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // copyTree copies the folders and regular files of a stopped data dir. Spare
@@ -32,7 +33,7 @@ func copyTree(from, to string) error {
 		case d.Type().IsRegular():
 			return copyFile(path, target)
 		}
-		return fmt.Errorf("copy %s: neither file nor folder", path)
+		return i18n.Errorf("copy %s: neither file nor folder", path)
 	})
 }
 
@@ -41,23 +42,23 @@ func copyTree(from, to string) error {
 func copyFile(from, to string) error {
 	src, err := os.Open(from)
 	if err != nil {
-		return fmt.Errorf("copy file: %w", err)
+		return i18n.Errorf("copy file: %w", err)
 	}
 	defer src.Close()
 	info, err := src.Stat()
 	if err != nil {
-		return fmt.Errorf("copy file: %w", err)
+		return i18n.Errorf("copy file: %w", err)
 	}
 	dst, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("copy file: %w", err)
+		return i18n.Errorf("copy file: %w", err)
 	}
 	err = copyExtents(src, dst, info.Size())
 	if err == nil {
 		err = dst.Truncate(info.Size())
 	}
 	if err := errors.Join(err, dst.Close()); err != nil {
-		return fmt.Errorf("copy %s: %w", from, err)
+		return i18n.Errorf("copy %s: %w", from, err)
 	}
 	return nil
 }

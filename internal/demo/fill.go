@@ -3,12 +3,12 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -45,11 +45,11 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	}
 	all, err := population(codec, objects)
 	if err != nil {
-		return Filled{}, fmt.Errorf("fill cluster: %w", err)
+		return Filled{}, i18n.Errorf("fill cluster: %w", err)
 	}
 	leases, err := grant(ctx, client)
 	if err != nil {
-		return Filled{}, fmt.Errorf("fill cluster: %w", err)
+		return Filled{}, i18n.Errorf("fill cluster: %w", err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -72,7 +72,7 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 		total.Revision = max(total.Revision, r.Revision)
 	}
 	if err := errors.Join(errs...); err != nil {
-		return total, fmt.Errorf("fill cluster: %w", err)
+		return total, i18n.Errorf("fill cluster: %w", err)
 	}
 	return total, nil
 }
@@ -154,10 +154,10 @@ func (f filler) put(ctx context.Context, s stored, value []byte, known int64) (i
 		Then(clientv3.OpPut(s.key, string(value), options...)).
 		Else(clientv3.OpGet(s.key)).Commit()
 	if err != nil {
-		return known, fmt.Errorf("write %s: %w", s.key, err)
+		return known, i18n.Errorf("write %s: %w", s.key, err)
 	}
 	if !resp.Succeeded {
-		return known, fmt.Errorf("write %s: somebody else has changed it", s.key)
+		return known, i18n.Errorf("write %s: somebody else has changed it", s.key)
 	}
 	return resp.Header.Revision, nil
 }

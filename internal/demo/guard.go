@@ -2,9 +2,10 @@ package demo
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // guard is the held lock that keeps members alive.
@@ -15,11 +16,11 @@ type guard struct{ file *os.File }
 func holdGuard(path string) (*guard, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("hold guard: %w", err)
+		return nil, i18n.Errorf("hold guard: %w", err)
 	}
 	if err := flock(f, syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("hold guard %s: another demo works in this folder: %w", path, err)
+		return nil, i18n.Errorf("hold guard %s: another demo works in this folder: %w", path, err)
 	}
 	return &guard{file: f}, nil
 }
@@ -30,11 +31,11 @@ func (g *guard) release() error { return g.file.Close() }
 func awaitGuard(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("watch guard: %w", err)
+		return i18n.Errorf("watch guard: %w", err)
 	}
 	defer f.Close()
 	if err := flock(f, syscall.LOCK_SH); err != nil {
-		return fmt.Errorf("watch guard %s: %w", path, err)
+		return i18n.Errorf("watch guard %s: %w", path, err)
 	}
 	return nil
 }

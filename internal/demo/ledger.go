@@ -4,10 +4,11 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The operations that a ledger notes.
@@ -47,7 +48,7 @@ type ledger struct {
 func openLedger(path string) (*ledger, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open ledger: %w", err)
+		return nil, i18n.Errorf("open ledger: %w", err)
 	}
 	l := &ledger{file: f, done: make(chan struct{})}
 	l.changed = sync.NewCond(&l.mu)
@@ -82,7 +83,7 @@ func (l *ledger) durable(n line) error {
 		l.changed.Wait()
 	}
 	if l.err == nil && l.synced < number {
-		return errors.New("write ledger: it was closed")
+		return i18n.Errorf("write ledger: it was closed")
 	}
 	return l.err
 }
@@ -91,7 +92,7 @@ func (l *ledger) append(n line) (int64, error) {
 	n.At = time.Now().UTC()
 	b, err := json.Marshal(n)
 	if err != nil {
-		return 0, fmt.Errorf("write ledger: %w", err)
+		return 0, i18n.Errorf("write ledger: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -99,7 +100,7 @@ func (l *ledger) append(n line) (int64, error) {
 		return 0, l.err
 	}
 	if _, err := l.file.Write(append(b, '\n')); err != nil {
-		l.err = fmt.Errorf("write ledger: %w", err)
+		l.err = i18n.Errorf("write ledger: %w", err)
 		return 0, l.err
 	}
 	l.written++
@@ -121,7 +122,7 @@ func (l *ledger) sync() {
 		err := l.file.Sync()
 		l.mu.Lock()
 		if err != nil {
-			l.err = fmt.Errorf("sync ledger: %w", err)
+			l.err = i18n.Errorf("sync ledger: %w", err)
 			l.changed.Broadcast()
 			return
 		}
@@ -156,7 +157,7 @@ type Record struct {
 func ReadLedger(path string) (Record, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return Record{}, fmt.Errorf("read ledger: %w", err)
+		return Record{}, i18n.Errorf("read ledger: %w", err)
 	}
 	defer f.Close()
 	r := Record{keys: map[string]*history{}}
@@ -168,10 +169,10 @@ func ReadLedger(path string) (Record, error) {
 		}
 		var n line
 		if err := json.Unmarshal(b, &n); err != nil {
-			return r, fmt.Errorf("read ledger %s line %d: %w", path, number, err)
+			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
 		if err := r.take(n); err != nil {
-			return r, fmt.Errorf("read ledger %s line %d: %w", path, number, err)
+			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
 	}
 }
@@ -187,7 +188,7 @@ func (r *Record) take(n line) error {
 		h.try(n.SHA256)
 	case opAck:
 		if !h.ack(n.SHA256) {
-			return fmt.Errorf("%s: an acknowledgement of a write that was not tried", n.Key)
+			return i18n.Errorf("%s: an acknowledgement of a write that was not tried", n.Key)
 		}
 		r.Acknowledged++
 		r.MaxRevision = max(r.MaxRevision, n.Revision)
@@ -196,7 +197,7 @@ func (r *Record) take(n line) error {
 		r.Lost += n.Lost
 		h.fallBack(n.SHA256)
 	default:
-		return fmt.Errorf("operation %q is not known", n.Op)
+		return i18n.Errorf("operation %q is not known", n.Op)
 	}
 	return nil
 }

@@ -2,9 +2,7 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -12,6 +10,8 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/server/v3/embed"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // memberFlags is the command line of a member: a few of etcd's own flags,
@@ -36,13 +36,13 @@ func parseMember(args []string) (memberFlags, error) {
 	f.StringVar(&m.token, "initial-cluster-token", "", "as in etcd")
 	f.BoolVar(&m.forceNew, "force-new-cluster", false, "as in etcd")
 	if err := f.Parse(args); err != nil {
-		return memberFlags{}, fmt.Errorf("read the member's command line: %w", err)
+		return memberFlags{}, i18n.Errorf("read the member's command line: %w", err)
 	}
 	if f.NArg() > 0 {
-		return memberFlags{}, fmt.Errorf("read the member's command line: unexpected argument %q", f.Arg(0))
+		return memberFlags{}, i18n.Errorf("read the member's command line: unexpected argument %q", f.Arg(0))
 	}
 	if m.config == "" {
-		return memberFlags{}, errors.New("read the member's command line: --config-file is missing")
+		return memberFlags{}, i18n.Errorf("read the member's command line: --config-file is missing")
 	}
 	return m, nil
 }
@@ -50,7 +50,7 @@ func parseMember(args []string) (memberFlags, error) {
 func (m memberFlags) load() (*embed.Config, error) {
 	cfg, err := embed.ConfigFromFile(m.config)
 	if err != nil {
-		return nil, fmt.Errorf("read member configuration %s: %w", m.config, err)
+		return nil, i18n.Errorf("read member configuration %s: %w", m.config, err)
 	}
 	for _, o := range []struct {
 		to   *string
@@ -94,7 +94,7 @@ func RunMember(ctx context.Context, args []string) error {
 	}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
-		return fmt.Errorf("start etcd member %s: %w", cfg.Name, err)
+		return i18n.Errorf("start etcd member %s: %w", cfg.Name, err)
 	}
 	select {
 	case <-ctx.Done():
@@ -104,9 +104,9 @@ func RunMember(ctx context.Context, args []string) error {
 		e.Close()
 		return err
 	case err := <-e.Err():
-		return fmt.Errorf("run etcd member %s: %w", cfg.Name, err)
+		return i18n.Errorf("run etcd member %s: %w", cfg.Name, err)
 	case <-e.Server.StopNotify():
-		return fmt.Errorf("run etcd member %s: it stopped by itself", cfg.Name)
+		return i18n.Errorf("run etcd member %s: it stopped by itself", cfg.Name)
 	}
 }
 

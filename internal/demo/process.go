@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Start starts every member that does not run and waits until the cluster
@@ -43,7 +44,7 @@ func (c *Cluster) Launch() error {
 func (c *Cluster) launch(name string, extra ...string) error {
 	log, err := os.OpenFile(c.LogPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("start member %s: %w", name, err)
+		return i18n.Errorf("start member %s: %w", name, err)
 	}
 	defer log.Close()
 	line := append(c.memberCommand(name), extra...)
@@ -52,7 +53,7 @@ func (c *Cluster) launch(name string, extra ...string) error {
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start member %s: %w", name, err)
+		return i18n.Errorf("start member %s: %w", name, err)
 	}
 	go func() { _ = cmd.Wait() }() // only reaps: the exit shows in the log and in /proc
 	return nil
@@ -118,14 +119,14 @@ func (c *Cluster) signal(name string, sig syscall.Signal, patience time.Duration
 	}
 	for _, p := range found {
 		if err := p.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			return fmt.Errorf("signal member %s (pid %d): %w", name, p.Pid, err)
+			return i18n.Errorf("signal member %s (pid %d): %w", name, p.Pid, err)
 		}
 	}
 	deadline := time.Now().Add(patience)
 	for _, p := range found {
 		for !c.ended(name, p.Pid) {
 			if time.Now().After(deadline) {
-				return fmt.Errorf("stop member %s: pid %d still runs %s after %s", name, p.Pid, patience, sig)
+				return i18n.Errorf("stop member %s: pid %d still runs %s after %s", name, p.Pid, patience, sig)
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
@@ -157,7 +158,7 @@ func (c *Cluster) ended(name string, pid int) bool {
 func (c *Cluster) running(name string) ([]*os.Process, error) {
 	lines, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
-		return nil, fmt.Errorf("find member %s: %w", name, err)
+		return nil, i18n.Errorf("find member %s: %w", name, err)
 	}
 	var found []*os.Process
 	for _, path := range lines {

@@ -3,10 +3,10 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
@@ -34,7 +34,7 @@ func NewTemplate(ctx context.Context, dir string, command []string, objects, rev
 	c.ports = nil
 	t.Filled, err = fillOnce(ctx, c, objects, revisions)
 	if err != nil {
-		err = errors.Join(fmt.Errorf("make template: %w", err), c.KillAll())
+		err = errors.Join(i18n.Errorf("make template: %w", err), c.KillAll())
 	}
 	return t, errors.Join(err, c.Close())
 }
@@ -71,7 +71,7 @@ func (t *Template) Copy(dir string) (*Cluster, error) {
 		return nil, err
 	}
 	if err := t.copyData(c); err != nil {
-		return nil, errors.Join(fmt.Errorf("copy template: %w", err), c.Close())
+		return nil, errors.Join(i18n.Errorf("copy template: %w", err), c.Close())
 	}
 	return c, nil
 }

@@ -2,9 +2,9 @@ package demo
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
@@ -67,7 +67,7 @@ type securityFile struct {
 func (c *Cluster) Tune(name string, t Tuning) error {
 	m, ok := c.member(name)
 	if !ok {
-		return fmt.Errorf("tune member: there is no member %q", name)
+		return i18n.Errorf("tune member: there is no member %q", name)
 	}
 	security := func(use string) securityFile {
 		return securityFile{Cert: c.cert(name, use), Key: c.key(name, use), ClientCertAuth: true, CA: c.caPath()}
@@ -84,7 +84,7 @@ func (c *Cluster) Tune(name string, t Tuning) error {
 	}
 	b, err := json.MarshalIndent(file, "", "  ")
 	if err != nil {
-		return fmt.Errorf("tune member %s: %w", name, err)
+		return i18n.Errorf("tune member %s: %w", name, err)
 	}
 	return pki.WriteFile(c.configPath(name), append(b, '\n'))
 }

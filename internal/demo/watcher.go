@@ -3,13 +3,14 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/connectivity"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Watch is what a watcher has been told so far.
@@ -67,7 +68,7 @@ func (c *Cluster) StartWatcher(ctx context.Context) (*Watcher, error) {
 	}
 	resp, err := client.Get(ctx, namespaceKey, clientv3.WithCountOnly())
 	if err := errors.Join(err, client.Close()); err != nil {
-		return nil, fmt.Errorf("start watcher: %w", err)
+		return nil, i18n.Errorf("start watcher: %w", err)
 	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	w := &Watcher{cluster: c, stop: stop, done: make(chan struct{}), next: resp.Header.Revision + 1}

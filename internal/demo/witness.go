@@ -3,9 +3,10 @@ package demo
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // witnessEvery is how often the witness file may lag behind.
@@ -29,14 +30,14 @@ func (w *Writer) writeWitness() error {
 	defer w.mu.Unlock()
 	b, err := json.Marshal(map[string]any{"revision": w.stats.MaxRevision, "at": w.stats.LastAck.UTC()})
 	if err != nil {
-		return fmt.Errorf("write witness: %w", err)
+		return i18n.Errorf("write witness: %w", err)
 	}
 	next := w.witness + ".next"
 	if err := os.WriteFile(next, append(b, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write witness: %w", err)
+		return i18n.Errorf("write witness: %w", err)
 	}
 	if err := os.Rename(next, w.witness); err != nil {
-		return fmt.Errorf("write witness: %w", err)
+		return i18n.Errorf("write witness: %w", err)
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Wreck is one way to ruin a running cluster.
@@ -64,7 +66,7 @@ func FindWreck(name string) (Wreck, error) {
 		}
 		names = append(names, w.Name)
 	}
-	return Wreck{}, fmt.Errorf("find scenario: %q is none of %q", name, names)
+	return Wreck{}, i18n.Errorf("find scenario: %q is none of %q", name, names)
 }
 
 func (a *Aftermath) note(format string, args ...any) {
@@ -76,7 +78,7 @@ func (a Aftermath) account(w *Writer, err error) (Aftermath, error) {
 	s := w.Stats()
 	a.Acknowledged, a.Revision = s.Acked, s.MaxRevision
 	if err != nil {
-		return a, fmt.Errorf("wreck cluster (%s): %w", a.Scenario, err)
+		return a, i18n.Errorf("wreck cluster (%s): %w", a.Scenario, err)
 	}
 	return a, nil
 }
@@ -90,7 +92,7 @@ func (a *Aftermath) lose(c *Cluster, names ...string) error {
 	}
 	for _, name := range names {
 		if err := os.RemoveAll(c.DataDir(name)); err != nil {
-			return fmt.Errorf("lose data dir of %s: %w", name, err)
+			return i18n.Errorf("lose data dir of %s: %w", name, err)
 		}
 		a.Gone = append(a.Gone, name)
 	}
@@ -145,7 +147,7 @@ func majorityLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 func stillLeads(ctx context.Context, c *Cluster, name string) error {
 	now, err := c.Leader(ctx)
 	if err == nil && now != name {
-		err = fmt.Errorf("%s has become the leader instead of %s: try again", now, name)
+		err = i18n.Errorf("%s has become the leader instead of %s: try again", now, name)
 	}
 	return err
 }
@@ -177,13 +179,13 @@ func checkOtherCluster(ctx context.Context, c *Cluster, a *Aftermath) error {
 		}
 		list, err := client.MemberList(ctx)
 		if err := errors.Join(err, client.Close()); err != nil {
-			return fmt.Errorf("ask %s for its members: %w", name, err)
+			return i18n.Errorf("ask %s for its members: %w", name, err)
 		}
 		ids[name] = list.Header.ClusterId
 		a.note("%s is in cluster %x with %d members", name, list.Header.ClusterId, len(list.Members))
 	}
 	if ids["m1"] == ids["m3"] {
-		return fmt.Errorf("m3 is no impostor: it is in cluster %x like m1", ids["m1"])
+		return i18n.Errorf("m3 is no impostor: it is in cluster %x like m1", ids["m1"])
 	}
 	return nil
 }
@@ -213,10 +215,10 @@ func servesNothing(ctx context.Context, c *Cluster) error {
 	defer cancel()
 	return c.each(func(name string) error {
 		if c.readyThrough(ctx, name) == nil {
-			return fmt.Errorf("%s serves although its certificates have expired", name)
+			return i18n.Errorf("%s serves although its certificates have expired", name)
 		}
 		if pids, err := c.running(name); err != nil || len(pids) == 0 {
-			return errors.Join(fmt.Errorf("%s does not run; its log is %s", name, c.LogPath(name)), err)
+			return errors.Join(i18n.Errorf("%s does not run; its log is %s", name, c.LogPath(name)), err)
 		}
 		return nil
 	})

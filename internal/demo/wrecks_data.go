@@ -3,7 +3,6 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -84,13 +84,13 @@ func (a *Aftermath) checkPowerCut(c *Cluster) error {
 	}
 	m1, m2, m3 := at["m1"], at["m2"], at["m3"]
 	if m1.Revision <= m2.Revision || m1.Revision <= m3.Revision {
-		return fmt.Errorf("m1's db ought to be the newest: revisions %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
+		return i18n.Errorf("m1's db ought to be the newest: revisions %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
 	}
 	newer := func(x, y AtRest) bool {
 		return x.LastTerm > y.LastTerm || (x.LastTerm == y.LastTerm && x.LastIndex > y.LastIndex)
 	}
 	if !newer(m3, m1) || newer(m2, m3) {
-		return fmt.Errorf("m3's log ought to be the most advanced: %+v, %+v, %+v", m1, m2, m3)
+		return i18n.Errorf("m3's log ought to be the most advanced: %+v, %+v, %+v", m1, m2, m3)
 	}
 	return nil
 }
@@ -145,12 +145,12 @@ func (c *Cluster) SaveSnapshot(ctx context.Context, name string) (string, error)
 	defer client.Close()
 	resp, err := client.SnapshotWithVersion(ctx)
 	if err != nil {
-		return "", fmt.Errorf("save snapshot of %s: %w", name, err)
+		return "", i18n.Errorf("save snapshot of %s: %w", name, err)
 	}
 	defer resp.Snapshot.Close()
 	path := filepath.Join(c.SnapshotDir(), "etcd-"+time.Now().UTC().Format("20060102-150405.000")+".db")
 	if err := saveFile(path, resp.Snapshot); err != nil {
-		return "", fmt.Errorf("save snapshot of %s: %w", name, err)
+		return "", i18n.Errorf("save snapshot of %s: %w", name, err)
 	}
 	return path, nil
 }
@@ -216,7 +216,7 @@ func (a *Aftermath) useUp(ctx context.Context, c *Cluster) error {
 			return nil
 		}
 	}
-	return errors.New("etcd refuses writes, but there is no NOSPACE alarm")
+	return i18n.Errorf("etcd refuses writes, but there is no NOSPACE alarm")
 }
 
 // dbUsed gives the largest db of all members, in bytes.
@@ -229,7 +229,7 @@ func (c *Cluster) dbUsed(ctx context.Context) (int64, error) {
 		}
 		s, err := client.Status(ctx, m.clientURL())
 		if err := errors.Join(err, client.Close()); err != nil {
-			return 0, fmt.Errorf("ask %s for its size: %w", m.name, err)
+			return 0, i18n.Errorf("ask %s for its size: %w", m.name, err)
 		}
 		largest = max(largest, s.DbSize)
 	}
@@ -255,5 +255,5 @@ func writeUntilFull(ctx context.Context, client *clientv3.Client) error {
 			return errors.Join(err, ctx.Err())
 		}
 	}
-	return errors.New("the quota was not reached")
+	return i18n.Errorf("the quota was not reached")
 }

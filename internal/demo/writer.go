@@ -3,12 +3,12 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -75,7 +75,7 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	}
 	revision, err := ensureNamespace(ctx, client, codec)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start writer: %w", err), client.Close())
+		return nil, errors.Join(i18n.Errorf("start writer: %w", err), client.Close())
 	}
 	ledger, err := openLedger(c.LedgerPath())
 	if err != nil {
@@ -169,7 +169,7 @@ func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 		err := w.failed
 		w.mu.Unlock()
 		if err := errors.Join(err, ctx.Err()); err != nil {
-			return fmt.Errorf("wait for %d writes (%d came): %w", n, w.Stats().Acked-goal+n, err)
+			return i18n.Errorf("wait for %d writes (%d came): %w", n, w.Stats().Acked-goal+n, err)
 		}
 		pause(ctx, 10*time.Millisecond)
 	}

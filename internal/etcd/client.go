@@ -5,20 +5,19 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Client is a connection to one etcd member.
@@ -34,15 +33,15 @@ type Client struct {
 // The caller closes the client.
 func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, error) {
 	if len(endpoints) == 0 {
-		return nil, errors.New("dial etcd: no client URL is configured")
+		return nil, i18n.Errorf("dial etcd: no client URL is configured")
 	}
 	conf, err := tlsConfig(files)
 	if err != nil {
-		return nil, fmt.Errorf("dial etcd: %w", err)
+		return nil, i18n.Errorf("dial etcd: %w", err)
 	}
 	password, err := Password(files)
 	if err != nil {
-		return nil, fmt.Errorf("dial etcd: %w", err)
+		return nil, i18n.Errorf("dial etcd: %w", err)
 	}
 	heard, user := &heard{}, &session{user: files.User, password: password}
 	c, err := clientv3.New(clientv3.Config{
@@ -58,7 +57,7 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 			grpc.WithChainStreamInterceptor(failFastStream)),
 	})
 	if err != nil {
-		return nil, fmt.Errorf("dial etcd %s: %w", strings.Join(endpoints, ","), err)
+		return nil, i18n.Errorf("dial etcd %s: %w", strings.Join(endpoints, ","), err)
 	}
 	return &Client{c: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection()), user: user}, nil
 }
@@ -89,11 +88,11 @@ func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 	if files.CA != "" {
 		pem, err := os.ReadFile(files.CA)
 		if err != nil {
-			return nil, fmt.Errorf("read certificate authority: %w", err)
+			return nil, i18n.Errorf("read certificate authority: %w", err)
 		}
 		conf.RootCAs = x509.NewCertPool()
 		if !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("read certificate authority %s: it holds no PEM certificate", files.CA)
+			return nil, i18n.Errorf("read certificate authority %s: it holds no PEM certificate", files.CA)
 		}
 	}
 	if files.Cert == "" && files.Key == "" {
@@ -101,7 +100,7 @@ func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 	}
 	pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 	if err != nil {
-		return nil, fmt.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
+		return nil, i18n.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
 	}
 	conf.Certificates = []tls.Certificate{pair}
 	return conf, nil
@@ -139,5 +138,5 @@ func failed(what string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", what, plain{err})
+	return i18n.Errorf("%s: %w", what, plain{err})
 }

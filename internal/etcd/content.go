@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
@@ -27,7 +28,7 @@ func (c *Client) Content(ctx context.Context, rev int64) (cluster.Content, error
 		r, err := c.c.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(page),
 			clientv3.WithRev(rev), clientv3.WithSerializable())
 		if is(err, rpctypes.ErrGRPCCompacted) {
-			return cluster.Content{}, fmt.Errorf("read content at revision %d: %w", rev, ErrCompacted)
+			return cluster.Content{}, i18n.Errorf("read content at revision %d: %w", rev, ErrCompacted)
 		}
 		if err != nil {
 			return cluster.Content{}, failed(fmt.Sprintf("read content at revision %d", rev), err)

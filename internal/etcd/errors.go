@@ -8,16 +8,18 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Errors that callers have to tell apart, whatever wraps them.
 var (
 	// ErrCompacted: the revision is below the compacted one.
-	ErrCompacted = errors.New("the revision is compacted")
+	ErrCompacted = i18n.Errorf("the revision is compacted")
 	// ErrNotFound: the cluster has no such member.
-	ErrNotFound = errors.New("the cluster has no such member")
+	ErrNotFound = i18n.Errorf("the cluster has no such member")
 	// ErrRounded: the ID is a member's, rounded to a floating-point number.
-	ErrRounded = errors.New("the ID was rounded to a floating-point number, as jq does")
+	ErrRounded = i18n.Errorf("the ID was rounded to a floating-point number, as jq does")
 )
 
 // is tells whether err is one of etcd's own errors, by its text: a client call

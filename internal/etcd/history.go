@@ -8,6 +8,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Change is one write as a member's history shows it.
@@ -89,7 +91,7 @@ func (c *Client) replay(ctx context.Context, r Reach, useProgress bool, fn func(
 			return 0, nil
 		}
 	}
-	return 0, fmt.Errorf("%s: %w", what, errNoAnswer(ctx))
+	return 0, i18n.Errorf("%s: %w", what, errNoAnswer(ctx))
 }
 
 // ordersProgress reports whether an etcd version sends a progress notification only after all
@@ -141,7 +143,7 @@ func (c *Client) At(ctx context.Context, key string, rev int64) (Change, bool, e
 	r, err := c.c.Get(ctx, key, clientv3.WithRev(rev), clientv3.WithSerializable())
 	switch {
 	case is(err, rpctypes.ErrGRPCCompacted):
-		return Change{}, false, fmt.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)
+		return Change{}, false, i18n.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)
 	case err != nil:
 		return Change{}, false, failed(fmt.Sprintf("read %s at revision %d", key, rev), err)
 	case len(r.Kvs) == 0:

@@ -3,17 +3,18 @@ package etcd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ErrTaken says that another holds a turn.
-var ErrTaken = errors.New("another has the turn")
+var ErrTaken = i18n.Errorf("another has the turn")
 
 // ErrLost says that a turn was lost: it expired, or another has it now.
-var ErrLost = errors.New("the turn was lost")
+var ErrLost = i18n.Errorf("the turn was lost")
 
 // Turn is the exclusive right to do something, held by a lease: it ends by
 // itself when its holder dies or stands still. Who holds it asks Fence right
@@ -51,7 +52,7 @@ func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration)
 		if kvs := r.Responses[0].GetResponseRange().Kvs; len(kvs) > 0 {
 			holder = string(kvs[0].Value)
 		}
-		return nil, fmt.Errorf("%w: %s", ErrTaken, holder)
+		return nil, i18n.Errorf("%w: %s", ErrTaken, holder)
 	}
 	t := &Turn{c: c, key: key, owner: owner, lease: granted.ID, created: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -82,11 +83,11 @@ func (t *Turn) keep(ctx context.Context) {
 func (t *Turn) Fence(ctx context.Context) (time.Time, error) {
 	begin := time.Now()
 	if _, err := t.c.c.KeepAliveOnce(ctx, t.lease); err != nil {
-		return time.Time{}, fmt.Errorf("%w: %w", ErrLost, failed("renew the lease", err))
+		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, failed("renew the lease", err))
 	}
 	r, err := t.c.c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(t.key), "=", t.created)).Commit()
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w: %w", ErrLost, failed("ask for the turn", err))
+		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, failed("ask for the turn", err))
 	}
 	if !r.Succeeded {
 		return time.Time{}, ErrLost

@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Compact discards the history below rev, and returns when this member has
@@ -17,7 +18,7 @@ import (
 func (c *Client) Compact(ctx context.Context, rev int64) error {
 	_, err := c.c.Compact(ctx, rev, clientv3.WithCompactPhysical())
 	if is(err, rpctypes.ErrGRPCCompacted) {
-		return fmt.Errorf("compact at revision %d: %w", rev, ErrCompacted)
+		return i18n.Errorf("compact at revision %d: %w", rev, ErrCompacted)
 	}
 	return failed(fmt.Sprintf("compact at revision %d", rev), err)
 }
@@ -28,7 +29,7 @@ func (c *Client) Compact(ctx context.Context, rev int64) error {
 func (c *Client) Readable(ctx context.Context, rev int64) error {
 	_, err := c.c.Get(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if is(err, rpctypes.ErrGRPCCompacted) {
-		return fmt.Errorf("read at revision %d: %w", rev, ErrCompacted)
+		return i18n.Errorf("read at revision %d: %w", rev, ErrCompacted)
 	}
 	return failed(fmt.Sprintf("read at revision %d", rev), err)
 }
@@ -44,7 +45,7 @@ func (c *Client) Defragment(ctx context.Context) error {
 func (c *Client) Disarm(ctx context.Context, a cluster.Alarm) error {
 	kind, ok := pb.AlarmType_value[a.Type]
 	if !ok || kind == int32(pb.AlarmType_NONE) {
-		return fmt.Errorf("disarm alarm: etcd has no alarm %q", a.Type)
+		return i18n.Errorf("disarm alarm: etcd has no alarm %q", a.Type)
 	}
 	_, err := c.c.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: uint64(a.MemberID), Alarm: pb.AlarmType(kind)})
 	return failed(fmt.Sprintf("disarm alarm %s of member %s", a.Type, a.MemberID), err)

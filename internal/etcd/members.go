@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // changeLimit is how long a membership change is retried while the cluster
@@ -25,7 +25,7 @@ func (c *Client) RemoveMember(ctx context.Context, id cluster.ID) error {
 		return err
 	})
 	if is(err, rpctypes.ErrGRPCMemberNotFound) {
-		return fmt.Errorf("remove member %s: %w", id, c.notFound(ctx, id))
+		return i18n.Errorf("remove member %s: %w", id, c.notFound(ctx, id))
 	}
 	return failed(fmt.Sprintf("remove member %s", id), err)
 }
@@ -50,7 +50,7 @@ func (c *Client) notFound(ctx context.Context, id cluster.ID) error {
 		known = append(known, m.ID)
 	}
 	if real, ok := id.Unrounded(known); ok {
-		return fmt.Errorf("%w: member %s has the exact one", ErrRounded, real)
+		return i18n.Errorf("%w: member %s has the exact one", ErrRounded, real)
 	}
 	return ErrNotFound
 }
@@ -95,7 +95,7 @@ func ByPeerURLs(list []cluster.MemberEntry, urls []string) (cluster.MemberEntry,
 const promoteStall = 60 * time.Second
 
 // ErrLearnerStuck says that a learner did not catch up.
-var ErrLearnerStuck = errors.New("the learner does not catch up")
+var ErrLearnerStuck = i18n.Errorf("the learner does not catch up")
 
 // Promote gives a learner its vote and waits for that as long as the learner
 // makes progress. caught, which may be nil, tells the learner's applied index,
@@ -113,7 +113,7 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, caught func(context
 		case err == nil, is(err, rpctypes.ErrGRPCMemberNotLearner):
 			return nil
 		case is(err, rpctypes.ErrGRPCMemberNotFound):
-			return fmt.Errorf("promote learner %s: %w", id, c.notFound(ctx, id))
+			return i18n.Errorf("promote learner %s: %w", id, c.notFound(ctx, id))
 		case !is(err, rpctypes.ErrGRPCLearnerNotReady):
 			return failed(fmt.Sprintf("promote learner %s", id), err)
 		}
@@ -123,7 +123,7 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, caught func(context
 			}
 		}
 		if time.Since(moved) > promoteStall {
-			return fmt.Errorf("promote learner %s: %w: it stands at raft index %d for %s; look at its log and its way to the leader",
+			return i18n.Errorf("promote learner %s: %w: it stands at raft index %d for %s; look at its log and its way to the leader",
 				id, ErrLearnerStuck, seen, promoteStall)
 		}
 		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {

@@ -5,20 +5,19 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
 	"sync"
 	"time"
 	"unicode/utf16"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 const (
@@ -54,11 +53,11 @@ func Password(files cluster.TLS) (string, error) {
 	}
 	b, err := os.ReadFile(files.PasswordFile)
 	if err != nil {
-		return "", fmt.Errorf("read the password of etcd's user %s: %w", files.User, err)
+		return "", i18n.Errorf("read the password of etcd's user %s: %w", files.User, err)
 	}
 	password := strings.TrimRight(withoutMark(b), "\r\n")
 	if password == "" {
-		return "", fmt.Errorf("read the password of etcd's user %s: %s is empty", files.User, files.PasswordFile)
+		return "", i18n.Errorf("read the password of etcd's user %s: %s is empty", files.User, files.PasswordFile)
 	}
 	return password, nil
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"os"
@@ -16,6 +15,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Snapshot describes a snapshot file that was checked against its trailer.
@@ -30,7 +30,7 @@ type Snapshot struct {
 }
 
 // ErrNoTrailer says that a file does not end in the digest that etcd appends.
-var ErrNoTrailer = errors.New("the file does not end in the right sha256 digest")
+var ErrNoTrailer = i18n.Errorf("the file does not end in the right sha256 digest")
 
 // streamStall is how long a snapshot's stream may be silent.
 const streamStall = 60 * time.Second
@@ -42,13 +42,13 @@ const streamStall = 60 * time.Second
 func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(done, total int64)) (Snapshot, error) {
 	switch _, err := os.Lstat(out); {
 	case err == nil:
-		return Snapshot{}, fmt.Errorf("save snapshot: %s exists: choose another name", out)
+		return Snapshot{}, i18n.Errorf("save snapshot: %s exists: choose another name", out)
 	case !errors.Is(err, os.ErrNotExist):
-		return Snapshot{}, fmt.Errorf("save snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	part, err := os.OpenFile(out+".part", os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return Snapshot{}, fmt.Errorf("save snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	defer part.Close()
 	version, err := c.stream(ctx, part, progress)
@@ -56,14 +56,14 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 		return Snapshot{}, failed("save snapshot "+out, err)
 	}
 	if err := part.Sync(); err != nil {
-		return Snapshot{}, fmt.Errorf("save snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	s, err := CheckTrailer(ctx, part.Name())
 	if err != nil {
-		return Snapshot{}, fmt.Errorf("save snapshot: what the member sent is not whole (a learner sends no digest): %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: what the member sent is not whole (a learner sends no digest): %w", err)
 	}
 	if err := os.Rename(part.Name(), out); err != nil {
-		return Snapshot{}, fmt.Errorf("save snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	s.Path, s.Version = out, version
 	return s, durable.SyncDir(filepath.Dir(out))
@@ -73,7 +73,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, total int64)) (string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(streamStall, func() { cancel(fmt.Errorf("nothing came for %s", streamStall)) })
+	watchdog := time.AfterFunc(streamStall, func() { cancel(i18n.Errorf("nothing came for %s", streamStall)) })
 	defer watchdog.Stop()
 	in, err := c.maintenance.Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
@@ -109,27 +109,27 @@ func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, t
 func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return Snapshot{}, fmt.Errorf("check snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("check snapshot: %w", err)
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return Snapshot{}, fmt.Errorf("check snapshot: %w", err)
+		return Snapshot{}, i18n.Errorf("check snapshot: %w", err)
 	}
 	size := info.Size()
 	if size <= sha256.Size || size%512 != sha256.Size {
-		return Snapshot{}, fmt.Errorf("check snapshot %s: %d bytes: %w", path, size, ErrNoTrailer)
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %d bytes: %w", path, size, ErrNoTrailer)
 	}
 	sum := sha256.New()
 	if err := copyHash(ctx, sum, f, size-sha256.Size); err != nil {
-		return Snapshot{}, fmt.Errorf("check snapshot %s: %w", path, err)
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
 	}
 	want := make([]byte, sha256.Size)
 	if _, err := io.ReadFull(f, want); err != nil {
-		return Snapshot{}, fmt.Errorf("check snapshot %s: %w", path, err)
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
 	}
 	if !bytes.Equal(sum.Sum(nil), want) {
-		return Snapshot{}, fmt.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
 	}
 	sum.Write(want) // Sum above left the state as it was
 	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil

@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"hash"
 	"io"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // StreamSnapshot writes the member's db into out as it comes, in one pass, and
@@ -25,7 +26,7 @@ func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer, progress fun
 		return t.n, version, failed("stream snapshot", err)
 	}
 	if !t.good() {
-		return t.n, version, fmt.Errorf("stream snapshot: what the member sent is not whole (a learner sends no digest): %d bytes: %w", t.n, ErrNoTrailer)
+		return t.n, version, i18n.Errorf("stream snapshot: what the member sent is not whole (a learner sends no digest): %d bytes: %w", t.n, ErrNoTrailer)
 	}
 	return t.n, version, nil
 }
@@ -71,7 +72,7 @@ func (c *Client) EachAt(ctx context.Context, prefix string, rev int64, fn func(k
 	for {
 		r, err := c.c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(eachPage), clientv3.WithRev(rev), clientv3.WithSerializable())
 		if is(err, rpctypes.ErrGRPCCompacted) {
-			return rev, fmt.Errorf("read keys below %s at revision %d: %w", prefix, rev, ErrCompacted)
+			return rev, i18n.Errorf("read keys below %s at revision %d: %w", prefix, rev, ErrCompacted)
 		}
 		if err != nil {
 			return rev, failed("read keys below "+prefix, err)

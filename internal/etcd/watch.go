@@ -7,6 +7,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // WatchState is how a member answers a watch from an old revision.
@@ -38,7 +40,7 @@ func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, e
 		case r, ok := <-w:
 			switch {
 			case !ok:
-				return "", 0, fmt.Errorf("watch from revision %d: %w", rev, errNoAnswer(ctx))
+				return "", 0, i18n.Errorf("watch from revision %d: %w", rev, errNoAnswer(ctx))
 			case r.CompactRevision != 0:
 				return WatchCompacted, r.CompactRevision, nil
 			case r.Err() != nil:
@@ -60,7 +62,7 @@ func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, e
 				}
 			}
 		case <-ctx.Done():
-			return "", 0, fmt.Errorf("watch from revision %d: %w", rev, errNoAnswer(ctx))
+			return "", 0, i18n.Errorf("watch from revision %d: %w", rev, errNoAnswer(ctx))
 		}
 	}
 }
@@ -69,7 +71,7 @@ func errNoAnswer(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return plain{err}
 	}
-	return errors.New("the member ended the watch without a reason")
+	return i18n.Errorf("the member ended the watch without a reason")
 }
 
 // PutSeen writes a key that vanishes after ttl, and returns the write's
@@ -84,7 +86,7 @@ func (c *Client) PutSeen(ctx context.Context, key, value string, ttl time.Durati
 	}
 	w := c.c.Watch(ctx, key, clientv3.WithCreatedNotify())
 	if r, ok := <-w; !ok || r.Err() != nil {
-		return 0, fmt.Errorf("%s: %w", what, errors.Join(plain{errNoAnswer(ctx)}, r.Err()))
+		return 0, i18n.Errorf("%s: %w", what, errors.Join(plain{errNoAnswer(ctx)}, r.Err()))
 	}
 	put, err := c.c.Put(ctx, key, value, clientv3.WithLease(lease.ID))
 	if err != nil {
@@ -100,7 +102,7 @@ func (c *Client) PutSeen(ctx context.Context, key, value string, ttl time.Durati
 			}
 		}
 	}
-	return 0, fmt.Errorf("%s: the watch did not show the write: %w", what, errNoAnswer(ctx))
+	return 0, i18n.Errorf("%s: the watch did not show the write: %w", what, errNoAnswer(ctx))
 }
 
 // Read is a linearizable read of one key through this member.

@@ -19,6 +19,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Client asks one API server with the credentials of a kubeconfig. It speaks
@@ -38,11 +40,11 @@ type Client struct {
 func Open(kubeconfig, url string) (*Client, error) {
 	b, err := os.ReadFile(kubeconfig)
 	if err != nil {
-		return nil, fmt.Errorf("read kubeconfig: %w", err)
+		return nil, i18n.Errorf("read kubeconfig: %w", err)
 	}
 	c, err := open(kubeconfig, b, url)
 	if err != nil {
-		return nil, fmt.Errorf("read kubeconfig %s: %w", kubeconfig, err)
+		return nil, i18n.Errorf("read kubeconfig %s: %w", kubeconfig, err)
 	}
 	return c, nil
 }
@@ -92,7 +94,7 @@ func open(path string, b []byte, url string) (*Client, error) {
 		}
 	}
 	if cluster == "" {
-		return nil, errors.New("no context is current")
+		return nil, i18n.Errorf("no context is current")
 	}
 	c := &Client{url: strings.TrimSuffix(url, "/")}
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -105,12 +107,12 @@ func open(path string, b []byte, url string) (*Client, error) {
 		}
 		ca, err := embedded(path, x.Cluster.CAData, x.Cluster.CA)
 		if err != nil {
-			return nil, fmt.Errorf("its authority: %w", err)
+			return nil, i18n.Errorf("its authority: %w", err)
 		}
 		if c.trusted = ca; len(ca) > 0 {
 			conf.RootCAs = x509.NewCertPool()
 			if !conf.RootCAs.AppendCertsFromPEM(ca) {
-				return nil, errors.New("its authority is no PEM certificate")
+				return nil, i18n.Errorf("its authority is no PEM certificate")
 			}
 		}
 	}
@@ -120,11 +122,11 @@ func open(path string, b []byte, url string) (*Client, error) {
 		}
 		u := x.User
 		if u.Exec != nil {
-			return nil, errors.New("its user's credentials come from another program; name a file with a certificate, such as admin.conf")
+			return nil, i18n.Errorf("its user's credentials come from another program; name a file with a certificate, such as admin.conf")
 		}
 		token, err := embedded(path, "", u.TokenFile)
 		if err != nil {
-			return nil, fmt.Errorf("its token: %w", err)
+			return nil, i18n.Errorf("its token: %w", err)
 		}
 		if c.token = strings.TrimSpace(u.Token + string(token)); c.token != "" {
 			break
@@ -132,11 +134,11 @@ func open(path string, b []byte, url string) (*Client, error) {
 		cert, cerr := embedded(path, u.CertData, u.Cert)
 		key, kerr := embedded(path, u.KeyData, u.Key)
 		if err := errors.Join(cerr, kerr); err != nil {
-			return nil, fmt.Errorf("its client certificate: %w", err)
+			return nil, i18n.Errorf("its client certificate: %w", err)
 		}
 		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
-			return nil, fmt.Errorf("its client certificate: %w", err)
+			return nil, i18n.Errorf("its client certificate: %w", err)
 		}
 		conf.Certificates = []tls.Certificate{pair}
 	}
@@ -232,13 +234,13 @@ func (c *Client) sendOnce(ctx context.Context, method, path, accept, content str
 	if body != nil {
 		b, err := json.Marshal(body)
 		if err != nil {
-			return nil, fmt.Errorf("%s %s: %w", method, path, err)
+			return nil, i18n.Errorf("%s %s: %w", method, path, err)
 		}
 		in = bytes.NewReader(b)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.url+path, in)
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", method, path, err)
+		return nil, i18n.Errorf("%s %s: %w", method, path, err)
 	}
 	req.Header = c.header()
 	req.Header.Set("Accept", accept)
@@ -252,16 +254,16 @@ func (c *Client) sendOnce(ctx context.Context, method, path, accept, content str
 	defer res.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(res.Body, 64<<20))
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", method, path, err)
+		return nil, i18n.Errorf("%s %s: %w", method, path, err)
 	}
 	if res.StatusCode/100 != 2 {
-		return res.Header, fmt.Errorf("%s %s: %w", method, path, statusOf(res.StatusCode, b))
+		return res.Header, i18n.Errorf("%s %s: %w", method, path, statusOf(res.StatusCode, b))
 	}
 	if out == nil || len(b) == 0 {
 		return res.Header, nil
 	}
 	if err := decodeAnswer(b, out); err != nil {
-		return res.Header, fmt.Errorf("%s %s: read the answer: %w", method, path, err)
+		return res.Header, i18n.Errorf("%s %s: read the answer: %w", method, path, err)
 	}
 	return res.Header, nil
 }

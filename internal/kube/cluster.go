@@ -3,12 +3,13 @@ package kube
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 type objectMeta struct {
@@ -139,17 +140,17 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 		_, err = c.Do(ctx, http.MethodPut, folder+"/"+name, want, nil)
 	}
 	if err != nil {
-		return fmt.Errorf("write a ConfigMap: %w", err)
+		return i18n.Errorf("write a ConfigMap: %w", err)
 	}
 	var got configMap
 	if _, err := c.Do(ctx, http.MethodGet, folder+"/"+name, nil, &got); err != nil {
-		return fmt.Errorf("read the ConfigMap back: %w", err)
+		return i18n.Errorf("read the ConfigMap back: %w", err)
 	}
 	if got.Data["written"] != value {
-		return fmt.Errorf("read the ConfigMap back: it holds %q, not what was written", got.Data["written"])
+		return i18n.Errorf("read the ConfigMap back: it holds %q, not what was written", got.Data["written"])
 	}
 	if _, err := c.Do(ctx, http.MethodDelete, folder+"/"+name, nil, nil); err != nil {
-		return fmt.Errorf("remove the ConfigMap again: %w", err)
+		return i18n.Errorf("remove the ConfigMap again: %w", err)
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ package kube
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -15,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Codec encodes objects of the built-in groups core, apps, coordination,
@@ -31,7 +32,7 @@ func NewCodec() (*Codec, error) {
 		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, rbacv1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
-			return nil, fmt.Errorf("register Kubernetes types: %w", err)
+			return nil, i18n.Errorf("register Kubernetes types: %w", err)
 		}
 	}
 	return &Codec{scheme: s, proto: protobuf.NewSerializer(s, s)}, nil
@@ -50,7 +51,7 @@ func (c *Codec) Encode(obj runtime.Object) ([]byte, error) {
 	obj.GetObjectKind().SetGroupVersionKind(gvk)
 	var b bytes.Buffer
 	if err := c.proto.Encode(obj, &b); err != nil {
-		return nil, fmt.Errorf("encode %s: %w", gvk.Kind, err)
+		return nil, i18n.Errorf("encode %s: %w", gvk.Kind, err)
 	}
 	return b.Bytes(), nil
 }
@@ -61,12 +62,12 @@ func (c *Codec) Encode(obj runtime.Object) ([]byte, error) {
 func EncodeCustom(obj map[string]any) ([]byte, error) {
 	for _, field := range []string{"apiVersion", "kind"} {
 		if s, ok := obj[field].(string); !ok || s == "" {
-			return nil, fmt.Errorf("encode custom resource: it has no %s", field)
+			return nil, i18n.Errorf("encode custom resource: it has no %s", field)
 		}
 	}
 	b, err := json.Marshal(obj)
 	if err != nil {
-		return nil, fmt.Errorf("encode custom resource: %w", err)
+		return nil, i18n.Errorf("encode custom resource: %w", err)
 	}
 	return append(b, '\n'), nil
 }
@@ -77,14 +78,14 @@ func EncodeCustom(obj map[string]any) ([]byte, error) {
 func (c *Codec) DecodeInto(value []byte, into runtime.Object) error {
 	_, stored, err := c.proto.Decode(value, nil, into)
 	if err != nil {
-		return fmt.Errorf("decode stored object: %w", err)
+		return i18n.Errorf("decode stored object: %w", err)
 	}
 	want, err := c.kind(into)
 	if err != nil {
 		return err
 	}
 	if *stored != want {
-		return fmt.Errorf("decode stored object: it is a %s, not a %s", stored, want)
+		return i18n.Errorf("decode stored object: it is a %s, not a %s", stored, want)
 	}
 	return nil
 }
@@ -92,7 +93,7 @@ func (c *Codec) DecodeInto(value []byte, into runtime.Object) error {
 func (c *Codec) kind(obj runtime.Object) (schema.GroupVersionKind, error) {
 	kinds, _, err := c.scheme.ObjectKinds(obj)
 	if err != nil {
-		return schema.GroupVersionKind{}, fmt.Errorf("find the kind of %T: %w", obj, err)
+		return schema.GroupVersionKind{}, i18n.Errorf("find the kind of %T: %w", obj, err)
 	}
 	return kinds[0], nil
 }

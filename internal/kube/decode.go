@@ -3,12 +3,13 @@ package kube
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Encoding is how a stored value is written.
@@ -77,7 +78,7 @@ func Decode(key string, value []byte) (Object, error) {
 		}
 		return o, err
 	case strings.HasPrefix(key, Root):
-		return Object{}, fmt.Errorf("decode %s: %d bytes that are neither a Kubernetes object nor encrypted", key, len(value))
+		return Object{}, i18n.Errorf("decode %s: %d bytes that are neither a Kubernetes object nor encrypted", key, len(value))
 	}
 	return Object{Encoding: Plain}, nil
 }
@@ -88,14 +89,14 @@ func Decode(key string, value []byte) (Object, error) {
 func decodeProtobuf(key string, value []byte) (Object, error) {
 	var envelope runtime.Unknown
 	if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
-		return Object{}, fmt.Errorf("decode %s: protobuf envelope: %w", key, err)
+		return Object{}, i18n.Errorf("decode %s: protobuf envelope: %w", key, err)
 	}
 	if envelope.Kind == "" || envelope.APIVersion == "" {
-		return Object{}, fmt.Errorf("decode %s: the protobuf envelope names no kind", key)
+		return Object{}, i18n.Errorf("decode %s: the protobuf envelope names no kind", key)
 	}
 	var partial metav1.PartialObjectMetadata
 	if err := partial.Unmarshal(envelope.Raw); err != nil {
-		return Object{}, fmt.Errorf("decode %s: metadata of a %s: %w", key, envelope.Kind, err)
+		return Object{}, i18n.Errorf("decode %s: metadata of a %s: %w", key, envelope.Kind, err)
 	}
 	gvk := envelope.GroupVersionKind()
 	o := Object{Encoding: Protobuf, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
@@ -106,10 +107,10 @@ func decodeProtobuf(key string, value []byte) (Object, error) {
 func decodeJSON(key string, value []byte) (Object, error) {
 	var partial metav1.PartialObjectMetadata
 	if err := json.Unmarshal(value, &partial); err != nil {
-		return Object{}, fmt.Errorf("decode %s: JSON: %w", key, err)
+		return Object{}, i18n.Errorf("decode %s: JSON: %w", key, err)
 	}
 	if partial.Kind == "" || partial.APIVersion == "" {
-		return Object{}, fmt.Errorf("decode %s: the JSON names no kind and API version", key)
+		return Object{}, i18n.Errorf("decode %s: the JSON names no kind and API version", key)
 	}
 	gvk := partial.GroupVersionKind()
 	o := Object{Encoding: JSON, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
@@ -137,7 +138,7 @@ func (o *Object) take(m metav1.ObjectMeta) {
 func decodeEncrypted(key string, value []byte) (Object, error) {
 	parts := strings.SplitN(string(value[:min(len(value), 512)]), ":", 6)
 	if len(parts) < 6 || parts[2] == "" {
-		return Object{}, fmt.Errorf("decode %s: the prefix of the encrypted value is incomplete", key)
+		return Object{}, i18n.Errorf("decode %s: the prefix of the encrypted value is incomplete", key)
 	}
 	return Object{Encoding: Encrypted, Provider: parts[2], KeyName: parts[4]}, nil
 }

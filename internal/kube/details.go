@@ -3,11 +3,11 @@ package kube
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // into reads a stored value, protobuf or JSON, into a type of one of the
@@ -17,17 +17,17 @@ func into(value []byte, obj interface{ Unmarshal([]byte) error }) error {
 	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
 		var envelope runtime.Unknown
 		if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
-			return fmt.Errorf("read stored object: %w", err)
+			return i18n.Errorf("read stored object: %w", err)
 		}
 		if err := obj.Unmarshal(envelope.Raw); err != nil {
-			return fmt.Errorf("read stored %s: %w", envelope.Kind, err)
+			return i18n.Errorf("read stored %s: %w", envelope.Kind, err)
 		}
 		return nil
 	case bytes.HasPrefix(value, []byte(prefixEncrypted)):
-		return errors.New("read stored object: it is encrypted")
+		return i18n.Errorf("read stored object: it is encrypted")
 	}
 	if err := json.Unmarshal(value, obj); err != nil {
-		return fmt.Errorf("read stored object: %w", err)
+		return i18n.Errorf("read stored object: %w", err)
 	}
 	return nil
 }

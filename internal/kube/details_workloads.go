@@ -2,11 +2,12 @@ package kube
 
 import (
 	"bytes"
-	"fmt"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // JobRuns tells whether a stored Job would go on: neither finished nor
@@ -59,7 +60,7 @@ func PodNode(value []byte) (node string, runs bool, err error) {
 	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		node, phase, err := podNode(value)
 		if err != nil {
-			return "", false, fmt.Errorf("read stored pod: %w", err)
+			return "", false, i18n.Errorf("read stored pod: %w", err)
 		}
 		return node, !ended(phase), nil
 	}

@@ -6,13 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/crypto/nacl/secretbox"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Encryption is an API server's encryption configuration
@@ -48,10 +49,10 @@ type encryptionFile struct {
 func ReadEncryption(b []byte) (Encryption, error) {
 	var f encryptionFile
 	if err := yaml.Unmarshal(b, &f); err != nil {
-		return Encryption{}, errors.New("read encryption configuration: it is no YAML of that kind")
+		return Encryption{}, i18n.Errorf("read encryption configuration: it is no YAML of that kind")
 	}
 	if f.Kind != "EncryptionConfiguration" && f.Kind != "EncryptionConfig" {
-		return Encryption{}, fmt.Errorf("read encryption configuration: it is a %q", f.Kind)
+		return Encryption{}, i18n.Errorf("read encryption configuration: it is a %q", f.Kind)
 	}
 	var e Encryption
 	seen := map[string]bool{}
@@ -73,7 +74,7 @@ func ReadEncryption(b []byte) (Encryption, error) {
 				for _, k := range of.Keys {
 					secret, err := base64.StdEncoding.DecodeString(k.Secret)
 					if err != nil {
-						return e, fmt.Errorf("read encryption configuration: key %s of %s is no base64", k.Name, provider)
+						return e, i18n.Errorf("read encryption configuration: key %s of %s is no base64", k.Name, provider)
 					}
 					note(provider + "/" + k.Name)
 					e.keys = append(e.keys, encryptionKey{provider, k.Name, secret})
@@ -108,7 +109,7 @@ func (e Encryption) Digest() string {
 
 // ErrNoTrial is a value whose encryption Salvor cannot try: a KMS plugin holds
 // the key.
-var ErrNoTrial = errors.New("the key is held by a plugin")
+var ErrNoTrial = i18n.Errorf("the key is held by a plugin")
 
 // Open tries to decrypt a stored value and gives nothing away: nil means that it
 // opened.
@@ -130,19 +131,19 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 	}
 	parts := strings.SplitN(string(value), ":", 6)
 	body := []byte(parts[5])
-	last := fmt.Errorf("open %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
+	last := i18n.Errorf("open %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
 	for _, k := range e.keys {
 		if k.provider != o.Provider || k.name != o.KeyName {
 			continue
 		}
 		plain, err := k.open(key, body)
 		if err == nil && !looksStored(plain) {
-			err = errors.New("what comes out is no object")
+			err = i18n.Errorf("what comes out is no object")
 		}
 		if err == nil {
 			return plain, nil
 		}
-		last = fmt.Errorf("open %s with key %s/%s: %w", key, k.provider, k.name, err)
+		last = i18n.Errorf("open %s with key %s/%s: %w", key, k.provider, k.name, err)
 	}
 	return nil, last
 }
@@ -176,13 +177,13 @@ func (k encryptionKey) open(key string, body []byte) ([]byte, error) {
 			return nil, err
 		}
 		if len(body) < gcm.NonceSize() {
-			return nil, errors.New("the value is too short")
+			return nil, i18n.Errorf("the value is too short")
 		}
 		return gcm.Open(nil, body[:gcm.NonceSize()], body[gcm.NonceSize():], []byte(key))
 	case "secretbox":
 		return k.openBox(body)
 	}
-	return nil, fmt.Errorf("provider %q is not known", k.provider)
+	return nil, i18n.Errorf("provider %q is not known", k.provider)
 }
 
 // openCBC undoes AES-CBC with a leading IV and PKCS #7 padding.
@@ -192,17 +193,17 @@ func (k encryptionKey) openCBC(body []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(body) < 2*aes.BlockSize || len(body)%aes.BlockSize != 0 {
-		return nil, errors.New("the value's length fits no AES-CBC")
+		return nil, i18n.Errorf("the value's length fits no AES-CBC")
 	}
 	out := make([]byte, len(body)-aes.BlockSize)
 	cipher.NewCBCDecrypter(block, body[:aes.BlockSize]).CryptBlocks(out, body[aes.BlockSize:])
 	pad := int(out[len(out)-1])
 	if pad == 0 || pad > aes.BlockSize || pad > len(out) {
-		return nil, errors.New("invalid padding: the key is another one")
+		return nil, i18n.Errorf("invalid padding: the key is another one")
 	}
 	for _, b := range out[len(out)-pad:] {
 		if int(b) != pad {
-			return nil, errors.New("invalid padding: the key is another one")
+			return nil, i18n.Errorf("invalid padding: the key is another one")
 		}
 	}
 	return out[:len(out)-pad], nil
@@ -210,7 +211,7 @@ func (k encryptionKey) openCBC(body []byte) ([]byte, error) {
 
 func (k encryptionKey) openBox(body []byte) ([]byte, error) {
 	if len(k.secret) != 32 || len(body) < 24 {
-		return nil, errors.New("key or value has the wrong length")
+		return nil, i18n.Errorf("key or value has the wrong length")
 	}
 	var secret [32]byte
 	var nonce [24]byte
@@ -218,7 +219,7 @@ func (k encryptionKey) openBox(body []byte) ([]byte, error) {
 	copy(nonce[:], body[:24])
 	out, ok := secretbox.Open(nil, body[24:], &nonce, &secret)
 	if !ok {
-		return nil, errors.New("the key is another one")
+		return nil, i18n.Errorf("the key is another one")
 	}
 	return out, nil
 }

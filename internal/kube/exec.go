@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxOutput is how much is kept of what a pod says.
@@ -31,7 +32,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("exec: %w", err)
+		return "", i18n.Errorf("exec: %w", err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -41,7 +42,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		_, b, err := conn.ReadMessage()
 		switch {
 		case err != nil:
-			return string(out), fmt.Errorf("exec ended without a result: %w", cmp.Or(ctx.Err(), err))
+			return string(out), i18n.Errorf("exec ended without a result: %w", cmp.Or(ctx.Err(), err))
 		case len(b) < 2:
 		case b[0] == statusChannel:
 			var s struct{ Status, Message string }

@@ -3,9 +3,9 @@ package kube
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Backend is a service of the cluster behind something that an API server
@@ -20,10 +20,10 @@ type Backend struct {
 // codec of k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator).
 func fromJSON(value []byte, into any) error {
 	if !bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{")) {
-		return errors.New("read stored object: it is not JSON")
+		return i18n.Errorf("read stored object: it is not JSON")
 	}
 	if err := json.Unmarshal(value, into); err != nil {
-		return fmt.Errorf("read stored object: %w", err)
+		return i18n.Errorf("read stored object: %w", err)
 	}
 	return nil
 }

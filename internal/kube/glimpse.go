@@ -2,11 +2,11 @@ package kube
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Glimpse is Decode for who looks at very many objects: of a protobuf value it
@@ -28,7 +28,7 @@ func Glimpse(key string, value []byte, labels bool) (Object, error) {
 		return nil
 	})
 	if err == nil && (o.Kind == "" || o.Version == "") {
-		err = errors.New("the envelope names no kind")
+		err = i18n.Errorf("the envelope names no kind")
 	}
 	if err == nil {
 		err = fields(raw, func(number protowire.Number, v []byte) error {
@@ -39,12 +39,12 @@ func Glimpse(key string, value []byte, labels bool) (Object, error) {
 		})
 	}
 	if err != nil {
-		return Object{}, fmt.Errorf("decode %s: protobuf: %w", key, err)
+		return Object{}, i18n.Errorf("decode %s: protobuf: %w", key, err)
 	}
 	return o, nil
 }
 
-var errWire = errors.New("the bytes are no message")
+var errWire = i18n.Errorf("the bytes are no message")
 
 // fields visits the fields of a message that have a length; others are passed
 // over. What is visited is a part of b.

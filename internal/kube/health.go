@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Probed is what an API server answered, layer by layer.
@@ -51,7 +52,7 @@ func (h Health) OK() bool { return h.Status == http.StatusOK }
 func Probe(ctx context.Context, raw string) Probed {
 	e, err := endpoint.Parse(raw)
 	if err != nil || e.Network != "tcp" || !e.TLS {
-		return Probed{Err: fmt.Errorf("probe %q: it is no https URL", raw)}
+		return Probed{Err: i18n.Errorf("probe %q: it is no https URL", raw)}
 	}
 	var p Probed
 	client, err := p.connect(ctx, e.Address, e.Host)
@@ -79,7 +80,7 @@ func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, 
 	})
 	if err := client.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("shake hands: %w", err)
+		return nil, i18n.Errorf("shake hands: %w", err)
 	}
 	p.TLS = true
 	if certs := client.ConnectionState().PeerCertificates; len(certs) > 0 {

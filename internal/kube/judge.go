@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Collection is a resource as the API and as etcd name it.
@@ -148,7 +150,7 @@ func (c *Client) WatchTooOld(ctx context.Context, revision int64) (bool, error) 
 		}
 	}
 	if err := json.Unmarshal(in.Bytes(), &event); err != nil {
-		return false, fmt.Errorf("read watch: %w", err)
+		return false, i18n.Errorf("read watch: %w", err)
 	}
 	gone := event.Object.Code == http.StatusGone || strings.Contains(event.Object.Message, "too old resource version")
 	return event.Type == "ERROR" && gone, nil

@@ -1,12 +1,13 @@
 package kube
 
 import (
-	"fmt"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Root is where kube-apiserver keeps everything (--etcd-prefix), with the
@@ -66,14 +67,14 @@ func (c *Codec) Key(obj runtime.Object) (string, error) {
 	}
 	m, err := meta.Accessor(obj)
 	if err != nil {
-		return "", fmt.Errorf("make key of a %s: %w", gvk.Kind, err)
+		return "", i18n.Errorf("make key of a %s: %w", gvk.Kind, err)
 	}
 	path, namespaced, ok := resource(gvk.GroupKind())
 	if !ok {
-		return "", fmt.Errorf("make key of a %s: the kind is not known", gvk.Kind)
+		return "", i18n.Errorf("make key of a %s: the kind is not known", gvk.Kind)
 	}
 	if namespaced != (m.GetNamespace() != "") || m.GetName() == "" {
-		return "", fmt.Errorf("make key of %s %q in namespace %q: name or namespace does not fit the kind",
+		return "", i18n.Errorf("make key of %s %q in namespace %q: name or namespace does not fit the kind",
 			gvk.Kind, m.GetName(), m.GetNamespace())
 	}
 	return Place{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil

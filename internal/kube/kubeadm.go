@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"regexp"
 	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // CertificateValidity is what a kubeadm ClusterConfiguration says of how long the
@@ -80,7 +81,7 @@ func forcesNewCluster(text string) (bool, error) {
 		} `yaml:"etcd"`
 	}
 	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
-		return false, fmt.Errorf("read kubeadm-config: %w", err)
+		return false, i18n.Errorf("read kubeadm-config: %w", err)
 	}
 	// With a value that is no boolean etcd does not start at all.
 	flag, _ := strconv.ParseBool(c.Etcd.Local.Args["force-new-cluster"])

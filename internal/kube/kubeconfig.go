@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Access is what a kubeconfig's current context leads to. It never holds a
@@ -52,11 +53,11 @@ type kubeconfig struct {
 func ReadKubeconfig(path string, b []byte) (Access, error) {
 	var k kubeconfig
 	if err := yaml.Unmarshal(b, &k); err != nil {
-		return Access{}, fmt.Errorf("read kubeconfig %s: %w", path, err)
+		return Access{}, i18n.Errorf("read kubeconfig %s: %w", path, err)
 	}
 	cluster, user := k.current()
 	if cluster == "" {
-		return Access{}, fmt.Errorf("read kubeconfig %s: no context is current", path)
+		return Access{}, i18n.Errorf("read kubeconfig %s: no context is current", path)
 	}
 	a, found := Access{}, false
 	var err error
@@ -75,9 +76,9 @@ func ReadKubeconfig(path string, b []byte) (Access, error) {
 	}
 	switch {
 	case err != nil:
-		return a, fmt.Errorf("read kubeconfig %s: %w", path, err)
+		return a, i18n.Errorf("read kubeconfig %s: %w", path, err)
 	case !found || a.Server == "":
-		return a, fmt.Errorf("read kubeconfig %s: %w", path, errors.New("it names no server"))
+		return a, i18n.Errorf("read kubeconfig %s: %w", path, i18n.Errorf("it names no server"))
 	}
 	return a, nil
 }
@@ -98,7 +99,7 @@ func decodePEM(data string, before error) ([]byte, error) {
 	}
 	b, err := base64.StdEncoding.DecodeString(data)
 	if err != nil {
-		return nil, errors.Join(before, fmt.Errorf("its embedded certificate is no base64: %w", err))
+		return nil, errors.Join(before, i18n.Errorf("its embedded certificate is no base64: %w", err))
 	}
 	return b, before
 }
@@ -117,7 +118,7 @@ func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 	var k kubeconfig
 	var doc yaml.Node
 	if err := errors.Join(yaml.Unmarshal(b, &k), yaml.Unmarshal(b, &doc)); err != nil {
-		return nil, fmt.Errorf("read kubeconfig %s: %w", path, err)
+		return nil, i18n.Errorf("read kubeconfig %s: %w", path, err)
 	}
 	_, user := k.current()
 	var certAt, keyAt *yaml.Node
@@ -127,7 +128,7 @@ func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 		}
 	}
 	if certAt == nil || keyAt == nil {
-		return nil, fmt.Errorf("renew kubeconfig %s: its current user has no embedded certificate with a key", path)
+		return nil, i18n.Errorf("renew kubeconfig %s: its current user has no embedded certificate with a key", path)
 	}
 	out := b
 	for _, r := range []struct {
@@ -173,7 +174,7 @@ func entries(n *yaml.Node) []*yaml.Node {
 func Server(path string) (string, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return "", fmt.Errorf("read kubeconfig: %w", err)
+		return "", i18n.Errorf("read kubeconfig: %w", err)
 	}
 	a, err := ReadKubeconfig(path, b)
 	return a.Server, err

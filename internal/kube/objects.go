@@ -10,10 +10,12 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ErrMany tells a list that is longer than was asked for.
-var ErrMany = errors.New("there are too many to ask for all of them")
+var ErrMany = i18n.Errorf("there are too many to ask for all of them")
 
 // listLimit bounds what one question may bring.
 const listLimit = 1000
@@ -100,7 +102,7 @@ func few[T any](ctx context.Context, c *Client, path string, each func(T)) error
 	for _, raw := range items {
 		var o T
 		if err := json.Unmarshal(raw, &o); err != nil {
-			return fmt.Errorf("GET %s: read the answer: %w", path, err)
+			return i18n.Errorf("GET %s: read the answer: %w", path, err)
 		}
 		each(o)
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Pod is what a pod says of its readiness.
@@ -84,7 +86,7 @@ func (c *Client) Pods(ctx context.Context, node string) ([]Pod, error) {
 func StoredPod(value []byte) (p Pod, ok bool, err error) {
 	var o corev1.Pod
 	if err := stored(value, &o); err != nil {
-		return Pod{}, false, fmt.Errorf("read stored pod: %w", err)
+		return Pod{}, false, i18n.Errorf("read stored pod: %w", err)
 	}
 	p, ok = podOf(&o)
 	return p, ok, nil

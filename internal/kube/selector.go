@@ -1,16 +1,16 @@
 package kube
 
 import (
-	"fmt"
-
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Selector reads a label selector as kubectl takes it ("app=web,tier!=db").
 func Selector(s string) (func(map[string]string) bool, error) {
 	selector, err := labels.Parse(s)
 	if err != nil {
-		return nil, fmt.Errorf("read selector %q: %w", s, err)
+		return nil, i18n.Errorf("read selector %q: %w", s, err)
 	}
 	return func(set map[string]string) bool { return selector.Matches(labels.Set(set)) }, nil
 }

@@ -3,18 +3,18 @@ package kube
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ConfigMap gives the data of a stored ConfigMap.
 func ConfigMap(value []byte) (map[string]string, error) {
 	var c corev1.ConfigMap
 	if err := stored(value, &c); err != nil {
-		return nil, fmt.Errorf("read stored config map: %w", err)
+		return nil, i18n.Errorf("read stored config map: %w", err)
 	}
 	return c.Data, nil
 }
@@ -23,7 +23,7 @@ func ConfigMap(value []byte) (map[string]string, error) {
 func Secret(value []byte) (kind string, data map[string][]byte, err error) {
 	var s corev1.Secret
 	if err := stored(value, &s); err != nil {
-		return "", nil, fmt.Errorf("read stored secret: %w", err)
+		return "", nil, i18n.Errorf("read stored secret: %w", err)
 	}
 	return string(s.Type), s.Data, nil
 }
@@ -46,7 +46,7 @@ type NodeInfo struct {
 func StoredNode(value []byte) (NodeInfo, error) {
 	var n corev1.Node
 	if err := stored(value, &n); err != nil {
-		return NodeInfo{}, fmt.Errorf("read stored node: %w", err)
+		return NodeInfo{}, i18n.Errorf("read stored node: %w", err)
 	}
 	i := NodeInfo{Name: n.Name, Kubelet: n.Status.NodeInfo.KubeletVersion, Runtime: n.Status.NodeInfo.ContainerRuntimeVersion,
 		OS: n.Status.NodeInfo.OSImage, Kernel: n.Status.NodeInfo.KernelVersion}
@@ -67,7 +67,7 @@ func StoredNode(value []byte) (NodeInfo, error) {
 func stored(value []byte, into interface{ Unmarshal([]byte) error }) error {
 	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		if bytes.HasPrefix(value, []byte(prefixEncrypted)) {
-			return errors.New("it is encrypted")
+			return i18n.Errorf("it is encrypted")
 		}
 		return json.Unmarshal(value, into)
 	}

@@ -3,9 +3,10 @@ package kube
 import (
 	"bytes"
 	"errors"
-	"fmt"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // YAML writes an object as people do: the fields in the order of their names.
@@ -15,7 +16,7 @@ func YAML(object map[string]any) ([]byte, error) {
 	e.SetIndent(2)
 	e.CompactSeqIndent()
 	if err := errors.Join(e.Encode(object), e.Close()); err != nil {
-		return nil, fmt.Errorf("write YAML: %w", err)
+		return nil, i18n.Errorf("write YAML: %w", err)
 	}
 	return b.Bytes(), nil
 }

@@ -13,6 +13,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -44,10 +45,10 @@ type Result struct {
 // RetainUntil locks it where a target can; zero: it is not locked.
 func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil time.Time) (*Backup, error) {
 	if len(v.cfg.Recipients) == 0 && !v.cfg.Plain {
-		return nil, errors.New("begin backup: no recipient is configured, and plain backups were not asked for")
+		return nil, i18n.Errorf("begin backup: no recipient is configured, and plain backups were not asked for")
 	}
 	if v.cfg.Signer == nil {
-		return nil, errors.New("begin backup: no signing key")
+		return nil, i18n.Errorf("begin backup: no signing key")
 	}
 	now := v.cfg.Now().UTC()
 	var salt [4]byte
@@ -72,7 +73,7 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 	}
 	if err := b.lock(ctx); err != nil {
 		b.Abandon(ctx) // a full disk may hold the beginning of a lock
-		return nil, fmt.Errorf("begin backup: %w", err)
+		return nil, i18n.Errorf("begin backup: %w", err)
 	}
 	return b, nil
 }
@@ -109,7 +110,7 @@ func (b *Backup) lock(ctx context.Context) error {
 	}
 	b.renewed = now
 	if len(b.live) == 0 {
-		all := []error{errors.New("no target can be written to")}
+		all := []error{i18n.Errorf("no target can be written to")}
 		for _, err := range b.failed {
 			all = append(all, err)
 		}
@@ -144,11 +145,11 @@ func (b *Backup) fail(t target.Target, err error) {
 func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Part, error) {
 	part := catalog.Part{Name: name, Object: name + ".zst", Chunk: b.v.cfg.Chunk}
 	if err := catalog.CheckName(name); err != nil {
-		return part, fmt.Errorf("back up part: %w", err)
+		return part, i18n.Errorf("back up part: %w", err)
 	}
 	if b.v.cfg.Now().Sub(b.renewed) > b.v.cfg.LockFor/3 {
 		if err := b.lock(ctx); err != nil {
-			return part, fmt.Errorf("back up %s: %w", name, err)
+			return part, i18n.Errorf("back up %s: %w", name, err)
 		}
 	}
 	var recipients []crypt.Recipient
@@ -161,7 +162,7 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 	w, err := b.pump(ctx, f, recipients, r)
 	if err != nil {
 		f.abort(err)
-		return part, fmt.Errorf("back up %s: %w", name, err)
+		return part, i18n.Errorf("back up %s: %w", name, err)
 	}
 	for _, d := range f.feeds {
 		d.stop(nil)
@@ -219,11 +220,11 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	m.Members, m.Missing, m.Tools, m.Highest = facts.Members, facts.Missing, maps.Clone(facts.Tools), facts.Highest
 	m.Cluster = cmp.Or(facts.Cluster, m.Cluster)
 	if err := m.Check(); err != nil {
-		return Result{}, fmt.Errorf("commit backup: %w", err)
+		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
 	signed, err := catalog.Sign(catalog.KindManifest, m, b.v.cfg.Signer)
 	if err != nil {
-		return Result{}, fmt.Errorf("commit backup: %w", err)
+		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
 	type answer struct {
 		t       target.Target
@@ -250,16 +251,16 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		res.Receipts = append(res.Receipts, a.receipt)
 	}
 	if len(res.Receipts) == 0 {
-		all := []error{errors.New("no target holds a copy")}
+		all := []error{i18n.Errorf("no target holds a copy")}
 		for _, err := range b.failed {
 			all = append(all, err)
 		}
-		return res, fmt.Errorf("commit backup %s: %w", m.ID, errors.Join(all...))
+		return res, i18n.Errorf("commit backup %s: %w", m.ID, errors.Join(all...))
 	}
 	err = b.v.signAll(ctx, m.ID, receiptsName+b.v.stamp()+".json", catalog.KindReceipts, res.Receipts)
 	b.unlock(ctx)
 	if err != nil {
-		return res, fmt.Errorf("backup %s is committed, its receipts are not written: %w", m.ID, err)
+		return res, i18n.Errorf("backup %s is committed, its receipts are not written: %w", m.ID, err)
 	}
 	return res, nil
 }
@@ -337,16 +338,16 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 	for i, want := range p.Chunks {
 		n := min(p.Chunk, p.Sealed.Size-int64(i)*p.Chunk)
 		if _, err := io.ReadFull(beating{src, alive}, buf[:n]); err != nil {
-			return fmt.Errorf("read back %s from target %s: %w", p.Object, t.Name(), err)
+			return i18n.Errorf("read back %s from target %s: %w", p.Object, t.Name(), err)
 		}
 		sum := sha256.Sum256(buf[:n])
 		if hex.EncodeToString(sum[:]) != want {
-			return fmt.Errorf("read back %s from target %s: chunk %d: %w", p.Object, t.Name(), i, errReadBack)
+			return i18n.Errorf("read back %s from target %s: chunk %d: %w", p.Object, t.Name(), i, errReadBack)
 		}
 	}
 	// The chunks' digests, all in their places, are the whole's.
 	if n, _ := io.ReadFull(src, buf[:1]); n != 0 {
-		return fmt.Errorf("read back %s from target %s: %w", p.Object, t.Name(), errReadBack)
+		return i18n.Errorf("read back %s from target %s: %w", p.Object, t.Name(), errReadBack)
 	}
 	return nil
 }

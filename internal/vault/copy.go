@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -32,7 +32,7 @@ type Copied struct {
 // policy.Keep keeps, so that nothing is copied that is dropped next.
 func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target string) bool) ([]Copied, error) {
 	if v.cfg.Signer == nil {
-		return nil, errors.New("complete copies: no signing key")
+		return nil, i18n.Errorf("complete copies: no signing key")
 	}
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -81,7 +81,7 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 	id := e.Manifest.ID
 	done := Copied{Backup: id, Target: t.Name()}
 	fail := func(err error) Copied {
-		done.Err = fmt.Errorf("copy backup %s to target %s: %w", id, t.Name(), err)
+		done.Err = i18n.Errorf("copy backup %s to target %s: %w", id, t.Name(), err)
 		return done
 	}
 	signed, err := v.signedManifest(ctx, e)
@@ -143,14 +143,14 @@ func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, er
 			err = catalog.Verify(catalog.KindManifest, b, keys, &m)
 		}
 		if err == nil && !reflect.DeepEqual(m.Parts, e.Manifest.Parts) {
-			err = errors.New("it is not the manifest that was listed")
+			err = i18n.Errorf("it is not the manifest that was listed")
 		}
 		if err == nil {
 			return b, nil
 		}
 		failed = append(failed, err)
 	}
-	return nil, fmt.Errorf("read manifest: %w", errors.Join(append(failed, errors.New("no copy has it"))...))
+	return nil, i18n.Errorf("read manifest: %w", errors.Join(append(failed, i18n.Errorf("no copy has it"))...))
 }
 
 // replaceManifest removes a manifest that is not the signed one.

@@ -5,10 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -16,8 +16,8 @@ import (
 const ahead = 4
 
 var (
-	errSlow      = errors.New("too slow: it kept the others waiting, and is copied to later")
-	errAbandoned = errors.New("does not answer")
+	errSlow      = i18n.Errorf("too slow: it kept the others waiting, and is copied to later")
+	errAbandoned = i18n.Errorf("does not answer")
 )
 
 // fan gives one stream to several targets at once. A chunk is made once and
@@ -106,7 +106,7 @@ func (f *fan) living() int {
 }
 
 func (f *fan) failure() error {
-	all := []error{errors.New("no target is left")}
+	all := []error{i18n.Errorf("no target is left")}
 	for _, d := range f.feeds {
 		all = append(all, d.gone)
 	}
@@ -147,7 +147,7 @@ func (f *fan) give(d *feed, b []byte) {
 // early is the error of a Put that returned before its stream had ended.
 func (d *feed) early() error {
 	if d.err == nil {
-		return fmt.Errorf("target %s: put returned before the stream had ended", d.target.Name())
+		return i18n.Errorf("target %s: put returned before the stream had ended", d.target.Name())
 	}
 	return d.err
 }

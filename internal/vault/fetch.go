@@ -5,13 +5,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"sync"
 	"time"
 
 	"filippo.io/age"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -39,7 +39,7 @@ func (v *Vault) Open(e catalog.Entry, identities []age.Identity) (*Opened, error
 // OpenFrom is Open from some of the targets only; nil: all.
 func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []string) (*Opened, error) {
 	if err := e.Manifest.Check(); err != nil {
-		return nil, fmt.Errorf("open backup: %w", err)
+		return nil, i18n.Errorf("open backup: %w", err)
 	}
 	s := &sources{v: v, id: e.Manifest.ID}
 	for _, c := range e.Copies {
@@ -49,7 +49,7 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 		}
 	}
 	if len(s.all) == 0 {
-		return nil, fmt.Errorf("open backup %s: no target that answers holds a copy", e.Manifest.ID)
+		return nil, i18n.Errorf("open backup %s: no target that answers holds a copy", e.Manifest.ID)
 	}
 	return &Opened{Manifest: e.Manifest, v: v, identities: identities, sources: s}, nil
 }
@@ -104,7 +104,7 @@ func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, err
 func (o *Opened) part(ctx context.Context, name string) (catalog.Part, io.ReadCloser, error) {
 	p, ok := o.Manifest.Part(name)
 	if !ok {
-		return p, nil, fmt.Errorf("open backup %s: it has no part %q", o.Manifest.ID, name)
+		return p, nil, i18n.Errorf("open backup %s: it has no part %q", o.Manifest.ID, name)
 	}
 	return p, o.sources.stream(ctx, p, 0), nil
 }
@@ -217,7 +217,7 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 	for {
 		one := s.pick(tried)
 		if one == nil {
-			return nil, fmt.Errorf("fetch %s of backup %s: chunk %d is right on no target: %w", p.Object, s.id, i, errors.Join(failed...))
+			return nil, i18n.Errorf("fetch %s of backup %s: chunk %d is right on no target: %w", p.Object, s.id, i, errors.Join(failed...))
 		}
 		tried[one] = true
 		begin := time.Now()
@@ -236,7 +236,7 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 }
 
 // ErrChunk means that a copy holds a wrong byte.
-var ErrChunk = errors.New("digest is wrong")
+var ErrChunk = i18n.Errorf("digest is wrong")
 
 func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part, i int, b []byte) ([]byte, error) {
 	ctx, alive, end := s.v.watch(ctx)
@@ -249,10 +249,10 @@ func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part
 	}
 	defer r.Close()
 	if _, err := io.ReadFull(beating{r, alive}, b); err != nil {
-		return nil, fmt.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), err)
+		return nil, i18n.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), err)
 	}
 	if sum := sha256.Sum256(b); hex.EncodeToString(sum[:]) != p.Chunks[i] {
-		return nil, fmt.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), ErrChunk)
+		return nil, i18n.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), ErrChunk)
 	}
 	return b, nil
 }

@@ -5,13 +5,13 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
 	"strings"
 	"sync"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -109,7 +109,7 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 		return err
 	})
 	if err := ctx.Err(); err != nil {
-		return Catalogue{}, fmt.Errorf("list vault: %w", err)
+		return Catalogue{}, i18n.Errorf("list vault: %w", err)
 	}
 	mu.Lock()
 	defer mu.Unlock()
@@ -202,7 +202,7 @@ func (b *builder) problem(code ProblemCode, t, id, object string, err error) {
 
 func (b *builder) build() Catalogue {
 	if b.trust == catalog.TrustVault {
-		b.problem(KeysFromVault, "", "", "", errors.New("no verification key is configured: the vault's own are believed"))
+		b.problem(KeysFromVault, "", "", "", i18n.Errorf("no verification key is configured: the vault's own are believed"))
 	}
 	b.visit(b.manifest)
 	b.visit(b.copy)
@@ -249,7 +249,7 @@ func (b *builder) manifest(t, id string, l *listing) {
 	err := catalog.Verify(catalog.KindManifest, l.docs[manifestName], b.keys, &m)
 	if err == nil {
 		if err = m.Check(); err != nil {
-			err = fmt.Errorf("%w: %w", catalog.ErrDamaged, err)
+			err = i18n.Errorf("%w: %w", catalog.ErrDamaged, err)
 		}
 	}
 	switch {
@@ -260,14 +260,14 @@ func (b *builder) manifest(t, id string, l *listing) {
 		b.problem(ManifestForged, t, id, manifestName, err)
 		return
 	case m.ID != id:
-		b.problem(ManifestMisplaced, t, id, manifestName, fmt.Errorf("it is the manifest of backup %s", m.ID))
+		b.problem(ManifestMisplaced, t, id, manifestName, i18n.Errorf("it is the manifest of backup %s", m.ID))
 		return
 	}
 	if !known {
 		b.signed[id] = l.docs[manifestName]
 		b.rows[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
 	} else {
-		b.problem(ManifestDiffers, t, id, manifestName, errors.New("two manifests of one backup are signed well and differ"))
+		b.problem(ManifestDiffers, t, id, manifestName, i18n.Errorf("two manifests of one backup are signed well and differ"))
 	}
 }
 
@@ -277,7 +277,7 @@ func (b *builder) copy(t, id string, l *listing) {
 	if _, ok := l.objects[dropName]; ok {
 		b.cat.dropping[id] = append(b.cat.dropping[id], t)
 		if row != nil {
-			b.problem(Leftover, t, id, dropName, errors.New("a prune that was interrupted, or that a lock holds up; the next one decides again"))
+			b.problem(Leftover, t, id, dropName, i18n.Errorf("a prune that was interrupted, or that a lock holds up; the next one decides again"))
 		}
 	}
 	if row == nil || !bytes.Equal(l.docs[manifestName], b.signed[id]) {
@@ -299,7 +299,7 @@ func (b *builder) copy(t, id string, l *listing) {
 			b.problem(PartMissing, t, id, p.Object, target.ErrNotFound)
 		case o.Size != p.Sealed.Size:
 			c.State, c.Why = catalog.Damaged, p.Object+" has another size"
-			b.problem(PartSize, t, id, p.Object, fmt.Errorf("%d bytes, the manifest says %d", o.Size, p.Sealed.Size))
+			b.problem(PartSize, t, id, p.Object, i18n.Errorf("%d bytes, the manifest says %d", o.Size, p.Sealed.Size))
 		}
 	}
 	row.Copies = append(row.Copies, c)
@@ -312,11 +312,11 @@ func (b *builder) remains(t, id string, l *listing) {
 	}
 	for _, name := range append(slices.Collect(maps.Keys(l.objects)), slices.Collect(maps.Keys(l.partial))...) {
 		if isMark(name) {
-			b.problem(Leftover, t, id, "", errors.New("an upload or prune that is under way or was interrupted"))
+			b.problem(Leftover, t, id, "", i18n.Errorf("an upload or prune that is under way or was interrupted"))
 			return
 		}
 	}
 	if len(l.objects)+len(l.partial) > 0 {
-		b.problem(Orphan, t, id, "", errors.New("its manifest was removed by something other than salvor; it is left alone"))
+		b.problem(Orphan, t, id, "", i18n.Errorf("its manifest was removed by something other than salvor; it is left alone"))
 	}
 }

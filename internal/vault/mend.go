@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -69,7 +69,7 @@ func (v *Vault) mend(ctx context.Context, cat Catalogue, t target.Target) []Copi
 			}
 			err := v.mendOne(ctx, t, key(id, name), d.bytes, there)
 			if err != nil {
-				err = fmt.Errorf("copy %s of backup %s to target %s: %w", name, id, t.Name(), err)
+				err = i18n.Errorf("copy %s of backup %s to target %s: %w", name, id, t.Name(), err)
 			}
 			if err != nil || there {
 				done = append(done, Copied{Backup: id, Target: t.Name(), Object: name, Err: err})

@@ -4,9 +4,9 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -27,7 +27,7 @@ func (v *Vault) Init(ctx context.Context) map[string]error {
 // ErrUnprepared says that a target is not one of this vault, or not any more. A
 // mount point without its disk is an empty folder: what is written there fills
 // the disk below, and is counted as a copy.
-var ErrUnprepared = errors.New("it has no " + readmeKey + ": its folder or prefix is wrong, its disk is not mounted, or it is new and `salvor vault init` has to prepare it")
+var ErrUnprepared = i18n.Errorf("it has no " + readmeKey + ": its folder or prefix is wrong, its disk is not mounted, or it is new and `salvor vault init` has to prepare it")
 
 // prepared tells whether a target is one of the vault, where that is asked for.
 func (v *Vault) prepared(ctx context.Context, t target.Target) error {
@@ -36,7 +36,7 @@ func (v *Vault) prepared(ctx context.Context, t target.Target) error {
 	}
 	_, err := t.Stat(ctx, readmeKey)
 	if errors.Is(err, target.ErrNotFound) {
-		return fmt.Errorf("target %s: %w", t.Name(), ErrUnprepared)
+		return i18n.Errorf("target %s: %w", t.Name(), ErrUnprepared)
 	}
 	return err
 }

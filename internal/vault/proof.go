@@ -3,13 +3,13 @@ package vault
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
 
 	"filippo.io/age"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -42,7 +42,7 @@ func (v *Vault) Release(ctx context.Context, id string) error {
 		}
 	}
 	if err := errors.Join(failed...); err != nil {
-		return fmt.Errorf("release backup %s: %w", id, err)
+		return i18n.Errorf("release backup %s: %w", id, err)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (v *Vault) CheckKey(ctx context.Context, identities []age.Identity, n int) 
 		}
 	}
 	if len(all) == 0 {
-		return nil, errors.New("check key: the vault holds no backup that can be reached")
+		return nil, i18n.Errorf("check key: the vault holds no backup that can be reached")
 	}
 	return all, nil
 }
@@ -138,7 +138,7 @@ func (v *Vault) opens(ctx context.Context, e catalog.Entry, p catalog.Part, iden
 		return err
 	}
 	if len(p.Chunks) == 0 {
-		return fmt.Errorf("open %s: it is empty", p.Name)
+		return i18n.Errorf("open %s: it is empty", p.Name)
 	}
 	begin := p // the header and the first blocks of age and zstd
 	begin.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]
@@ -149,7 +149,7 @@ func (v *Vault) opens(ctx context.Context, e catalog.Entry, p catalog.Part, iden
 	}
 	defer closers{sealed, r}.Close() // in this order
 	if _, err := io.ReadFull(r, make([]byte, min(p.Plain.Size, 1))); err != nil {
-		return fmt.Errorf("open %s: %w", p.Name, err)
+		return i18n.Errorf("open %s: %w", p.Name, err)
 	}
 	return nil
 }

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -32,15 +32,15 @@ func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.De
 	}
 	for _, t := range cat.Targets {
 		if t.Err != nil && !t.Properties.Absent {
-			return d, nil, fmt.Errorf("prune: target %s does not answer, and a hold or proof may lie on it; nothing is dropped: %w", t.Name, t.Err)
+			return d, nil, i18n.Errorf("prune: target %s does not answer, and a hold or proof may lie on it; nothing is dropped: %w", t.Name, t.Err)
 		}
 	}
 	for _, p := range cat.Problems {
 		if p.Code == KeysFromVault {
-			return d, nil, errors.New("prune: only keys that lie in the vault itself speak for its backups, and who wrote them there may have written newer ones, for the true ones to be dropped; nothing is dropped: set vault.trusted")
+			return d, nil, i18n.Errorf("prune: only keys that lie in the vault itself speak for its backups, and who wrote them there may have written newer ones, for the true ones to be dropped; nothing is dropped: set vault.trusted")
 		}
 		if p.Code == DocumentBad {
-			return d, nil, fmt.Errorf("prune: %s of backup %s on target %s is not readable, and may be a hold or a proof; nothing is dropped until `salvor vault complete` has written it anew from another target, or somebody has looked at it and removed it: %w", p.Object, p.Backup, p.Target, p.Err)
+			return d, nil, i18n.Errorf("prune: %s of backup %s on target %s is not readable, and may be a hold or a proof; nothing is dropped until `salvor vault complete` has written it anew from another target, or somebody has looked at it and removed it: %w", p.Object, p.Backup, p.Target, p.Err)
 		}
 	}
 	for _, verdict := range d.Keep {
@@ -51,7 +51,7 @@ func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.De
 			// the parts beside it are.
 			if t, ok := v.target(name); ok && heldBy(e, name) {
 				if err := t.Delete(ctx, key(verdict.Backup, dropName)); err != nil {
-					return d, nil, fmt.Errorf("prune: %w", err)
+					return d, nil, i18n.Errorf("prune: %w", err)
 				}
 			}
 		}

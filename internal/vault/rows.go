@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -53,7 +54,7 @@ func (b *builder) receipts(row *catalog.Entry, doc []byte, id string) error {
 	}
 	for _, r := range list {
 		if r.Backup != id {
-			return fmt.Errorf("it is a receipt of backup %s", r.Backup)
+			return i18n.Errorf("it is a receipt of backup %s", r.Backup)
 		}
 		if !containsReceipt(row.Receipts, r) {
 			row.Receipts = append(row.Receipts, r)
@@ -78,7 +79,7 @@ func merge[T any](list []T, kind catalog.Kind, doc []byte, keys []ed25519.Public
 		return list, err
 	}
 	if of(one) != id {
-		return list, fmt.Errorf("it is a %s of backup %s", kind, of(one))
+		return list, i18n.Errorf("it is a %s of backup %s", kind, of(one))
 	}
 	for _, o := range list {
 		if fmt.Sprintf("%v", o) == fmt.Sprintf("%v", one) {
@@ -114,7 +115,7 @@ func (b *builder) away(row *catalog.Entry) {
 			}
 		}
 		if !there && len(b.cat.dropping[row.Manifest.ID]) == 0 {
-			b.problem(CopyLost, r.Target, row.Manifest.ID, "", fmt.Errorf("it was read back there on %s and is gone", r.When.Format(time.RFC3339)))
+			b.problem(CopyLost, r.Target, row.Manifest.ID, "", i18n.Errorf("it was read back there on %s and is gone", r.When.Format(time.RFC3339)))
 		}
 	}
 }

@@ -2,11 +2,11 @@ package vault
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
@@ -30,7 +30,7 @@ func (v *Vault) decide(ctx context.Context, cat Catalogue, p policy.Policy) (pol
 			read[k.Backup] = true
 			i := slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.Manifest.ID == k.Backup })
 			if err := v.sound(ctx, entries[i]); err != nil && ctx.Err() == nil {
-				unsound = fmt.Errorf("prune: the last proven backup cannot be read, and what is older is kept because of that; make a new one and prove it (`salvor backup --prove`): %w", err)
+				unsound = i18n.Errorf("prune: the last proven backup cannot be read, and what is older is kept because of that; make a new one and prove it (`salvor backup --prove`): %w", err)
 				entries[i].Copies = slices.Clone(entries[i].Copies)
 				for c := range entries[i].Copies {
 					entries[i].Copies[c].State = catalog.Damaged

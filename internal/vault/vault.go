@@ -27,6 +27,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -59,12 +60,12 @@ type Vault struct {
 // New checks a configuration; nothing is asked of a target yet.
 func New(cfg Config) (*Vault, error) {
 	if len(cfg.Targets) == 0 {
-		return nil, errors.New("open vault: it has no target")
+		return nil, i18n.Errorf("open vault: it has no target")
 	}
 	seen := map[string]bool{}
 	for _, t := range cfg.Targets {
 		if err := catalog.CheckName(t.Name()); err != nil || seen[t.Name()] {
-			return nil, fmt.Errorf("open vault: the target name %q is taken or no name", t.Name())
+			return nil, i18n.Errorf("open vault: the target name %q is taken or no name", t.Name())
 		}
 		seen[t.Name()] = true
 	}
@@ -97,7 +98,7 @@ func orDefault(d, otherwise time.Duration) time.Duration {
 func NewKey() (ed25519.PrivateKey, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, i18n.Errorf("make signing key: %w", err)
 	}
 	return key, nil
 }
@@ -159,7 +160,7 @@ func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx
 	answers := make(chan answer, len(v.cfg.Targets))
 	said := map[string]error{}
 	for _, t := range v.cfg.Targets {
-		said[t.Name()] = fmt.Errorf("target %s does not answer within %s", t.Name(), limit)
+		said[t.Name()] = i18n.Errorf("target %s does not answer within %s", t.Name(), limit)
 		go func() { answers <- answer{t.Name(), do(ctx, t)} }()
 	}
 	for range v.cfg.Targets {
@@ -185,7 +186,7 @@ func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time
 	}
 	got, readErr := target.ReadAll(ctx, t, k, maxDocument)
 	if readErr != nil {
-		return fmt.Errorf("read back: %w", errors.Join(err, readErr))
+		return i18n.Errorf("read back: %w", errors.Join(err, readErr))
 	}
 	if !bytes.Equal(got, b) {
 		return &target.Error{Target: t.Name(), Op: "put", Key: k, Err: errors.Join(errReadBack, err)}
@@ -193,7 +194,7 @@ func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time
 	return nil
 }
 
-var errReadBack = errors.New("what is read back is not what was written")
+var errReadBack = i18n.Errorf("what is read back is not what was written")
 
 // trusted gives the keys that count, and whether they come from the vault.
 func (v *Vault) trusted(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust) {
@@ -261,7 +262,7 @@ func (v *Vault) signAll(ctx context.Context, id, name string, kind catalog.Kind,
 		took++
 	}
 	if took == 0 {
-		return fmt.Errorf("write %s of backup %s: no target took it: %w", kind, id, errors.Join(failed...))
+		return i18n.Errorf("write %s of backup %s: no target took it: %w", kind, id, errors.Join(failed...))
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	}
 	store, err := v.Log(ctx, cfg.Cluster)
 	if err == nil && len(store.Targets) == 0 {
-		err = errors.New("vault.log needs a target that is not removable and holds the first tier")
+		err = i18n.Errorf("vault.log needs a target that is not removable and holds the first tier")
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, v.Close())

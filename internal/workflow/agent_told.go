@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
@@ -45,7 +46,7 @@ func writeTold(cfg cluster.Config) func(context.Context, agent.Told) error {
 func anyMember(ctx context.Context, cfg cluster.Config, do func(context.Context, *etcd.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, toldLimit)
 	defer cancel()
-	failed := []error{errors.New("no etcd member answers")}
+	failed := []error{i18n.Errorf("no etcd member answers")}
 	for _, m := range cfg.Members {
 		err := func() error {
 			c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)

@@ -3,11 +3,11 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
@@ -38,7 +38,7 @@ type turn struct {
 func (t turn) Fence(ctx context.Context) (time.Time, error) {
 	until, err := t.Turn.Fence(ctx)
 	if errors.Is(err, etcd.ErrLost) {
-		err = fmt.Errorf("%w: %w", agent.ErrLost, err)
+		err = i18n.Errorf("%w: %w", agent.ErrLost, err)
 	}
 	return until, err
 }
@@ -62,7 +62,7 @@ func takeTurn(ctx context.Context, cfg cluster.Config, key, owner string, ttl ti
 		}
 		_ = c.Close() // it was only asked
 		if errors.Is(err, etcd.ErrTaken) {
-			return nil, fmt.Errorf("%w: %w", agent.ErrTaken, err)
+			return nil, i18n.Errorf("%w: %w", agent.ErrTaken, err)
 		}
 		failed = append(failed, err)
 	}

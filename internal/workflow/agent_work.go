@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -141,7 +141,7 @@ func (w *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	}
 	e, ok := cat.Find(id)
 	if !ok {
-		return fmt.Errorf("backup %s was made and is not in the vault: a target has forgotten it", id)
+		return i18n.Errorf("backup %s was made and is not in the vault: a target has forgotten it", id)
 	}
 	proof, err := v.Prove(ctx, e, backup.Proving{Scratch: Scratch(w.cfg), Who: "agent on " + w.By, Say: w.log})
 	if errors.Is(err, backup.ErrProof) {
@@ -149,7 +149,7 @@ func (w *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 		for _, n := range proof.Notes {
 			why = append(why, backup.NoteText(n).String())
 		}
-		err = fmt.Errorf("%w: %s", err, strings.Join(why, " "))
+		err = i18n.Errorf("%w: %s", err, strings.Join(why, " "))
 	}
 	return err
 }

@@ -71,7 +71,7 @@ func auditHealers(ctx context.Context, fleet *rpc.Fleet) map[string]cluster.Know
 		switch h, _ := fleet.Config.Host(name); {
 		case h.Gone || !fleet.Config.IsControlPlane(name):
 		case !s.OK:
-			out[name] = cluster.Unknown[[]i18n.Text]("%s", s.Why)
+			out[name] = cluster.Unknown[[]i18n.Text]("%s", s.Explain())
 		case s.Value.Busy:
 		case s.Value.Off != "":
 			out[name] = cluster.Is([]i18n.Text{i18n.New("heal.is-off", name, s.Value.Off)})
@@ -132,7 +132,7 @@ func textsOf(notes []catalog.Note) (out []i18n.Text) {
 // Golden writes a control plane's images and programs into a new folder, whole or not at all.
 func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 	if _, err := os.Lstat(to); err == nil {
-		return fmt.Errorf("%s: %w: name a new folder", to, fs.ErrExist)
+		return i18n.Errorf("%s: %w: name a new folder", to, fs.ErrExist)
 	}
 	h, err := fleet.API(ctx)
 	if err != nil {

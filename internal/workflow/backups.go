@@ -2,8 +2,6 @@ package workflow
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -153,7 +150,7 @@ func whyEmpty(l backup.Listing) error {
 	if len(others) == 0 {
 		return nil
 	}
-	return fmt.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
+	return i18n.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 }
 
 // unbelieved names what lies in a vault and would be a backup, were it right.
@@ -168,7 +165,7 @@ func unbelieved(problems []vault.Problem) error {
 	if len(all) == 0 {
 		return nil
 	}
-	return fmt.Errorf("no backup in it is believed: %s", strings.Join(all, " "))
+	return i18n.Errorf("no backup in it is believed: %s", strings.Join(all, " "))
 }
 
 func factsOf(all []backup.Candidate) (out []cluster.BackupFacts) {
@@ -208,7 +205,7 @@ func landing(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host,
 			return host, nil
 		}
 	}
-	return cluster.Host{}, advise.With(errors.New("no member's machine can be reached to put a backup on"), "bring one up, then again")
+	return cluster.Host{}, i18n.WithHint(i18n.Errorf("no member's machine can be reached to put a backup on"), "bring one up, then again")
 }
 
 // bring puts a backup's snapshot on a machine and gives its path and time. It goes
@@ -254,7 +251,7 @@ func (w *Workflow) bring(ctx context.Context, fleet *rpc.Fleet, to cluster.Host,
 			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", created, AdviseFetch(fmt.Errorf("put backup %s on %s: %w", id, to.Name, err))
+		return "", created, AdviseFetch(i18n.Errorf("put backup %s on %s: %w", id, to.Name, err))
 	}
 	return path, c.Created, nil
 }

@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
@@ -38,7 +36,7 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 		want = append(want, server)
 	}
 	if len(want) == 0 {
-		return nil, errors.New("salvor.yaml has no API server")
+		return nil, i18n.Errorf("salvor.yaml has no API server")
 	}
 	for _, h := range fleet.Hosts() {
 		if h.Gone || !slices.Contains(cfg.Balancer.Hosts, h.Name) {
@@ -46,7 +44,7 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 		}
 		now, err := poolOn(ctx, h, cfg)
 		if err != nil {
-			return nil, fmt.Errorf("read the load balancer's pool: %w", err)
+			return nil, i18n.Errorf("read the load balancer's pool: %w", err)
 		}
 		if next := haproxy.For(now.Servers, want); !slices.Equal(now.Servers, next) {
 			pools[h.Name] = action.SetPool{From: now.Servers, To: next}
@@ -59,7 +57,7 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 func serverOf(n cluster.Node, distant bool) (haproxy.Server, error) {
 	u, err := url.Parse(n.API)
 	if err != nil || u.Host == "" || distant && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
-		return haproxy.Server{}, fmt.Errorf("the api of %s in salvor.yaml, %q, is no address that another machine reaches", n.Host, n.API)
+		return haproxy.Server{}, i18n.Errorf("the api of %s in salvor.yaml, %q, is no address that another machine reaches", n.Host, n.API)
 	}
 	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
 }
@@ -73,7 +71,7 @@ func poolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.
 // ownWayBack refuses the rollback of plans that have another.
 func ownWayBack(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	refuse := func(hint string) error {
-		return advise.With(fmt.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
+		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
 	}
 	if back := p.Task.WayBack(); back != "" {
 		return refuse(back)

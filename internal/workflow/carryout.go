@@ -3,11 +3,10 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -34,27 +33,27 @@ func interrupted(ctx context.Context, folder casefile.Folder, p plan.Plan, err e
 		return err
 	}
 	if back := p.Task.WayBack(); back != "" {
-		return advise.With(fmt.Errorf("interrupted (%w)", context.Canceled), "%s", back)
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", back)
 	}
 	if entries, rerr := casefile.ReadJournal(folder.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {
 		case p.Undoes != "":
-			return advise.With(fmt.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with the same command")
+			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with the same command")
 		case p.Task != "":
-			return advise.With(fmt.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: `salvor apply %s` carries the plan out", folder.Dir)
+			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: `salvor apply %s` carries the plan out", folder.Dir)
 		}
-		return advise.With(fmt.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with `salvor recover`, or `salvor apply %s`", folder.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with `salvor recover`, or `salvor apply %s`", folder.Dir)
 	}
 	var stopped *run.Stopped
 	switch {
 	case errors.As(err, &stopped) && stopped.Undo:
-		return advise.With(fmt.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: `salvor resume %s` goes on", folder.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: `salvor resume %s` goes on", folder.Dir)
 	case errors.As(err, &stopped):
-		err = fmt.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)
+		err = i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)
 	default:
-		err = fmt.Errorf("interrupted (%w)", context.Canceled)
+		err = i18n.Errorf("interrupted (%w)", context.Canceled)
 	}
-	return advise.With(err, "nothing is lost: `salvor resume %s` goes on, `salvor rollback %s` goes back", folder.Dir, folder.Dir)
+	return i18n.WithHint(err, "nothing is lost: `salvor resume %s` goes on, `salvor rollback %s` goes back", folder.Dir, folder.Dir)
 }
 
 // freshness is how old an observation may be when its plan begins, if the locks

@@ -3,13 +3,12 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -21,7 +20,7 @@ import (
 const RenewWithin = 30 * 24 * time.Hour
 
 // ErrNoneDue tells that every certificate of every machine is valid for longer.
-var ErrNoneDue = errors.New("no certificate is due")
+var ErrNoneDue = i18n.Errorf("no certificate is due")
 
 // PlanRenewal makes the plan of a renewal. It looks at the whole control plane: a renewal
 // starts programs, and what Salvor or a lost disk holds back must stay down.
@@ -50,7 +49,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 		}
 	}
 	if len(seen) == 0 {
-		return plan.Plan{}, fmt.Errorf("%w: no machine could be asked for its certificates", ErrUnseen)
+		return plan.Plan{}, i18n.Errorf("%w: no machine could be asked for its certificates", ErrUnseen)
 	}
 	fleet.Validity(ctx, machines)
 	d := certs.Decide(machines, within)
@@ -79,11 +78,11 @@ func (w *Workflow) refusal(d certs.Decision, now diagnose.Diagnosis) error {
 		why = append(why, errors.New(r.Text().In(w.Lang)))
 	}
 	if len(why) > 0 {
-		return fmt.Errorf("%w: %w", plan.ErrRefused, errors.Join(why...))
+		return i18n.Errorf("%w: %w", plan.ErrRefused, errors.Join(why...))
 	}
 	for _, f := range now.Findings {
 		if f.Code == diagnose.LeftDisabled && len(d.Tasks) > 0 {
-			return advise.With(fmt.Errorf("%w: %s", plan.ErrRefused, f.Text.In(w.Lang)), "`salvor cases` names the case: resume it or roll it back, then renew")
+			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text.In(w.Lang)), "`salvor cases` names the case: resume it or roll it back, then renew")
 		}
 	}
 	return nil
@@ -93,11 +92,11 @@ func (w *Workflow) refusal(d certs.Decision, now diagnose.Diagnosis) error {
 func noneDue(unseen, left int) error {
 	switch {
 	case unseen > 0:
-		return advise.With(fmt.Errorf("%w: on the machines that were seen, no certificate is due", ErrUnseen), "`salvor certs` lists them all")
+		return i18n.WithHint(i18n.Errorf("%w: on the machines that were seen, no certificate is due", ErrUnseen), "`salvor certs` lists them all")
 	case left > 0:
-		return advise.With(fmt.Errorf("%w: what is due is left alone, for the reasons above", plan.ErrRefused), "`salvor certs` lists them all")
+		return i18n.WithHint(i18n.Errorf("%w: what is due is left alone, for the reasons above", plan.ErrRefused), "`salvor certs` lists them all")
 	}
-	return advise.With(ErrNoneDue, "`salvor certs` lists them all")
+	return i18n.WithHint(ErrNoneDue, "`salvor certs` lists them all")
 }
 
 // restarts decides what a renewal may start.

@@ -2,20 +2,17 @@ package workflow
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // ErrNoBackup tells that a vault lacks the backup that was asked for.
-var ErrNoBackup = errors.New("there is no backup")
+var ErrNoBackup = i18n.Errorf("there is no backup")
 
 // PickBackup gives the backup that was named, "newest", or the newest one.
 func PickBackup(cat vault.Catalogue, name string) (catalog.Entry, error) {
@@ -25,12 +22,12 @@ func PickBackup(cat vault.Catalogue, name string) (catalog.Entry, error) {
 				return e, nil
 			}
 		}
-		return catalog.Entry{}, advise.With(fmt.Errorf("%w in the vault that can be reached", ErrNoBackup), "`salvor vault ls` lists what there is and what is wrong")
+		return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w in the vault that can be reached", ErrNoBackup), "`salvor vault ls` lists what there is and what is wrong")
 	}
 	if e, ok := cat.Find(name); ok {
 		return e, nil
 	}
-	return catalog.Entry{}, advise.With(fmt.Errorf("%w %q", ErrNoBackup, name), "`salvor vault ls` lists what there is")
+	return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w %q", ErrNoBackup, name), "`salvor vault ls` lists what there is")
 }
 
 // Choice says which backup of a vault is meant.
@@ -50,7 +47,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 	}
 	for _, f := range foreign {
 		if f.ID == want.Name && !want.Any {
-			return backup.Candidate{}, advise.With(fmt.Errorf("backup %s is refused: %w", want.Name, f.Err), "--any-cluster takes it nevertheless")
+			return backup.Candidate{}, i18n.WithHint(i18n.Errorf("backup %s is refused: %w", want.Name, f.Err), "--any-cluster takes it nevertheless")
 		}
 	}
 	if want.Name == "" {
@@ -63,7 +60,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		clusters[c.Cluster.Key()] = true
 	}
 	if want.Name == "" && len(clusters) > 1 && !want.Any {
-		return backup.Candidate{}, advise.With(errors.New("the vault holds backups of several clusters"), "say which with --of, or name the backup; `salvor vault ls -o json` tells their identities")
+		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("the vault holds backups of several clusters"), "say which with --of, or name the backup; `salvor vault ls -o json` tells their identities")
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Here) > 0 {
@@ -74,15 +71,15 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		}
 	}
 	for _, p := range cat.Problems {
-		w.remark("%s", i18n.Translate(backup.ProblemText(p).In(w.Lang), w.Lang))
+		w.remark("%s", backup.ProblemText(p))
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Away) > 0 {
-			return c, advise.With(fmt.Errorf("backup %s lies on media that are not in: %v", c.ID, c.Away), "put one in")
+			return c, i18n.WithHint(i18n.Errorf("backup %s lies on media that are not in: %v", c.ID, c.Away), "put one in")
 		}
 	}
 	if down, _ := backup.Down(cat); len(down) > 0 && want.Name != "" {
-		return backup.Candidate{}, advise.With(fmt.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists what there is and what is wrong")
+		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists what there is and what is wrong")
 	}
 	_, err = PickBackup(vault.Catalogue{}, want.Name)
 	return backup.Candidate{}, err
@@ -110,9 +107,9 @@ func (w *Workflow) noteFurther(chosen backup.Candidate, all []backup.Candidate) 
 	if best.ID == chosen.ID {
 		return
 	}
-	why := "is not proven"
+	why := i18n.Textf("is not proven")
 	if best.Proven != nil {
-		why = "is proven and bears an older time: a clock was set back"
+		why = i18n.Textf("is proven and bears an older time: a clock was set back")
 	}
-	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, i18n.Line(why, w.Lang))
+	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, why)
 }

@@ -32,7 +32,7 @@ func TestGetNamesWhatHoldsMore(t *testing.T) {
 		"clock":           {[]backup.Candidate{of("late", "e1", 12, true)}, "a clock was set back"},
 	} {
 		said := ""
-		w := Workflow{Tell: func(line string, args ...any) { said += fmt.Sprintf(line, args...) }}
+		w := Workflow{Tell: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
 		w.noteFurther(chosen, append([]backup.Candidate{chosen}, k.others...))
 		if (k.want == "") != (said == "") || !strings.Contains(said, k.want) {
 			t.Errorf("%s: %q", name, said)

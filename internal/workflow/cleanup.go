@@ -3,14 +3,13 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -22,7 +21,7 @@ import (
 func (w *Workflow) PlanCleanup(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
 	var v casefile.Verdict
 	if err := folder.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
-		return plan.Plan{}, advise.With(fmt.Errorf("case %s has no passed verdict: nothing is deleted", folder.Name()), "`salvor verify %s` looks again", folder.Dir)
+		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has no passed verdict: nothing is deleted", folder.Name()), "`salvor verify %s` looks again", folder.Dir)
 	}
 	if err := stillProven(ctx, fleet, folder, p); err != nil {
 		return plan.Plan{}, err
@@ -46,7 +45,7 @@ func stillProven(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, 
 	case err != nil:
 		return err
 	case !v.Passed && !nothingElse(v, "nodes", "endpoints", "load-balancer"):
-		return advise.With(fmt.Errorf("%w any more: nothing is deleted", ErrVerdict), "`salvor verify %s` says what differs; `salvor diagnose` says what the cluster needs now", folder.Dir)
+		return i18n.WithHint(i18n.Errorf("%w any more: nothing is deleted", ErrVerdict), "`salvor verify %s` says what differs; `salvor diagnose` says what the cluster needs now", folder.Dir)
 	}
 	return nil
 }
@@ -97,7 +96,7 @@ func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c Idle) (pl
 	if len(at) == 0 {
 		err := c.missing
 		if err == nil {
-			err = advise.With(fmt.Errorf("case %s has done nothing, and nothing was fetched for it: there is nothing to clean up", c.Name()), "`salvor cases` lists all cases")
+			err = i18n.WithHint(i18n.Errorf("case %s has done nothing, and nothing was fetched for it: there is nothing to clean up", c.Name()), "`salvor cases` lists all cases")
 		}
 		for _, name := range slices.Sorted(maps.Keys(away)) {
 			w.tell("host %s is not reached, and may hold something: %v", name, away[name])
@@ -131,10 +130,10 @@ func notBegun(ctx context.Context, fleet *rpc.Fleet, name string, at map[string]
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("look whether case %s was begun: %w", name, err)
+			return i18n.Errorf("look whether case %s was begun: %w", name, err)
 		}
 		if entries, err := casefile.ParseJournal(b); err != nil || casefile.Begun(entries) {
-			return advise.With(errors.Join(fmt.Errorf("case %s was begun from another machine, as the mirror on %s says: nothing is deleted", name, host), err),
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s was begun from another machine, as the mirror on %s says: nothing is deleted", name, host), err),
 				"`salvor resume %s` goes on with it", name)
 		}
 	}

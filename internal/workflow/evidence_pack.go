@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 )
@@ -43,7 +44,7 @@ func Pack(folder casefile.Folder, to string) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("pack evidence: %w", err)
+		return i18n.Errorf("pack evidence: %w", err)
 	}
 	sort.Strings(names)
 	var out bytes.Buffer
@@ -68,20 +69,20 @@ func Pack(folder casefile.Folder, to string) error {
 			err = put(filepath.ToSlash(n), b)
 		}
 		if err != nil {
-			return fmt.Errorf("pack evidence: %w", err)
+			return i18n.Errorf("pack evidence: %w", err)
 		}
 	}
 	if err := put(digestList, []byte(sums.String())); err != nil {
-		return fmt.Errorf("pack evidence: %w", err)
+		return i18n.Errorf("pack evidence: %w", err)
 	}
 	if err := t.Close(); err != nil {
-		return fmt.Errorf("pack evidence: %w", err)
+		return i18n.Errorf("pack evidence: %w", err)
 	}
 	if err := z.Close(); err != nil {
-		return fmt.Errorf("pack evidence: %w", err)
+		return i18n.Errorf("pack evidence: %w", err)
 	}
 	if err := durable.WriteFile(to, out.Bytes(), 0o600); err != nil {
-		return fmt.Errorf("pack evidence: %w", err)
+		return i18n.Errorf("pack evidence: %w", err)
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ func clean(name string, b []byte) ([]byte, error) {
 		return b, nil
 	}
 	if b = observe.Redact(b); filepath.Ext(name) == ".json" && !json.Valid(b) {
-		return nil, fmt.Errorf("%s cannot be cleaned of secrets", name)
+		return nil, i18n.Errorf("%s cannot be cleaned of secrets", name)
 	}
 	return b, nil
 }

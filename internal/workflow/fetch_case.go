@@ -3,12 +3,11 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
@@ -43,7 +42,7 @@ func (w *Workflow) copyMirror(ctx context.Context, h *rpc.Host, name string) err
 			continue // a task's case holds no facts
 		}
 		if err != nil {
-			return advise.With(err, "`salvor cases` lists the mirrors that each host keeps")
+			return i18n.WithHint(err, "`salvor cases` lists the mirrors that each host keeps")
 		}
 		docs[doc] = b
 	}
@@ -55,7 +54,7 @@ func (w *Workflow) copyMirror(ctx context.Context, h *rpc.Host, name string) err
 func (w *Workflow) keepMirror(name string, docs map[string][]byte) error {
 	final := filepath.Join(w.Cases, name)
 	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
-		return advise.With(errors.Join(fmt.Errorf("case folder %s: %w", final, fs.ErrExist), err), "that case is here already: `salvor resume %s` without --from", name)
+		return i18n.WithHint(errors.Join(i18n.Errorf("case folder %s: %w", final, fs.ErrExist), err), "that case is here already: `salvor resume %s` without --from", name)
 	}
 	random, err := randomHex(4)
 	if err != nil {
@@ -71,11 +70,11 @@ func (w *Workflow) keepMirror(name string, docs map[string][]byte) error {
 		}
 	}
 	if err := os.Rename(folder.Dir, final); err != nil {
-		return fmt.Errorf("keep the mirror of case %s: %w", name, err)
+		return i18n.Errorf("keep the mirror of case %s: %w", name, err)
 	}
 	parent, err := os.Open(w.Cases)
 	if err != nil {
-		return fmt.Errorf("keep the mirror of case %s: %w", name, err)
+		return i18n.Errorf("keep the mirror of case %s: %w", name, err)
 	}
 	return errors.Join(parent.Sync(), parent.Close())
 }

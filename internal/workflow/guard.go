@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"time"
 
@@ -21,7 +20,7 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 		}
 	}
 	if _, err := v.Identities(); err != nil {
-		return fmt.Errorf("a backup could not be proven here: %w", err) // before one is made
+		return i18n.Errorf("a backup could not be proven here: %w", err) // before one is made
 	}
 	done, err := w.BackUp(ctx, v, cfg, nil)
 	if err != nil {
@@ -36,7 +35,7 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	}
 	proof, err := v.Prove(ctx, e, backup.Proving{Scratch: Scratch(cfg), Who: w.By, Say: w.remark})
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrUnproven, err)
+		return i18n.Errorf("%w: %w", ErrUnproven, err)
 	}
 	w.tell("backup %s is proven up to L%d", proof.Backup, proof.Level)
 	return nil
@@ -82,7 +81,7 @@ func FindBackup(ctx context.Context, v *backup.Vault, done backup.Done) (catalog
 	}
 	e, ok := cat.Find(done.Manifest.ID)
 	if !ok {
-		return e, fmt.Errorf("%w: backup %s was made and is not in the vault", ErrUnproven, done.Manifest.ID)
+		return e, i18n.Errorf("%w: backup %s was made and is not in the vault", ErrUnproven, done.Manifest.ID)
 	}
 	return e, nil
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/heal"
@@ -72,12 +72,12 @@ func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error)
 		if at := slices.IndexFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.me && len(x.Files) > 0 }); at >= 0 {
 			n, _ := h.cfg.Node(h.me)
 			if changed := outdated(b.Hosts[at].Command(n.APIServer), newest, seen.Facts); len(changed) > 0 {
-				return b, fmt.Errorf("backup %s is the last with files of %s, and the other API servers have another %s", c.ID, h.me, strings.Join(changed, ", "))
+				return b, i18n.Errorf("backup %s is the last with files of %s, and the other API servers have another %s", c.ID, h.me, strings.Join(changed, ", "))
 			}
 			return b, nil
 		}
 	}
-	return bundle.Bundle{}, fmt.Errorf("no backup of this etcd cluster with files of %s is within reach", h.me)
+	return bundle.Bundle{}, i18n.Errorf("no backup of this etcd cluster with files of %s is within reach", h.me)
 }
 
 // outdated names what a machine's API server would have to share with the newest backup's, and with
@@ -114,9 +114,9 @@ func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, fol
 		return plan.HoldBack(h.cfg, h.me, name)
 	}, nil)
 	if failed != nil {
-		return folder, fmt.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
+		return folder, i18n.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
 	}
-	return folder, fmt.Errorf("%w; the control plane of %s is disabled until `salvor recover`", err, h.me)
+	return folder, i18n.Errorf("%w; the control plane of %s is disabled until `salvor recover`", err, h.me)
 }
 
 // cameToAStart tells that a case has started a member, which may vote by now.

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-var errChanged = errors.New("it looks different now")
+var errChanged = i18n.Errorf("it looks different now")
 
 func (h *healer) repair(ctx context.Context, need heal.Need) {
 	folder, err := h.attempt(ctx, need)
@@ -110,7 +110,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 	after := Observe(ctx, fleet, h.budget(), observe.HashNone)
 	for _, m := range after.Diagnosis.Members {
 		if m.State != diagnose.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
-			return fmt.Errorf("member %s is %s afterwards", m.Name, m.State)
+			return i18n.Errorf("member %s is %s afterwards", m.Name, m.State)
 		}
 	}
 	if now, err := h.folder.Status(); err != nil || now.Off != heal.Repairing { // a person has thrown it meanwhile

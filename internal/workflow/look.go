@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup/pitr"
@@ -68,7 +67,7 @@ func (w *Workflow) lookAfter(ctx context.Context, f *rpc.Fleet, before Seen) See
 	}
 	facts.Identity = w.identityIn(listed)
 	s := Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
-	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && before.Diagnosis.ClusterID == s.Diagnosis.ClusterID {
+	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 		return s
@@ -106,7 +105,7 @@ func (w *Workflow) learn(ctx context.Context, f *rpc.Fleet, seen cluster.Facts) 
 		cancel()
 		next, known := config.Correct(cfg, h.Name, found)
 		if err == nil && !known {
-			err = errors.New("no member with its peer URLs is found there")
+			err = i18n.Errorf("no member with its peer URLs is found there")
 		}
 		if err != nil {
 			w.tell("%s answers, but what salvor.yaml assumes of it stands: %s", h.Name, err)

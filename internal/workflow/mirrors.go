@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -124,7 +122,7 @@ func (w *Workflow) mirroredCase(ctx context.Context, name string) (found, from s
 		return "", "", err
 	}
 	if found == "" {
-		return "", "", advise.With(errors.New("no interrupted case is known, neither here nor on a host"), "`salvor cases` lists all of them; `salvor recover` begins a new one")
+		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case is known, neither here nor on a host"), "`salvor cases` lists all of them; `salvor recover` begins a new one")
 	}
 	i := slices.IndexFunc(lines, func(l CaseLine) bool { return l.Name == found })
 	from, _, _ = strings.Cut(strings.TrimPrefix(lines[i].Where, "mirror on "), ",")
@@ -145,5 +143,5 @@ func only(lines []CaseLine) (string, error) {
 	case 1:
 		return names[0], nil
 	}
-	return "", advise.With(UsageError{fmt.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))}, "say which: `salvor resume %s`", names[len(names)-1])
+	return "", i18n.WithHint(UsageError{i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))}, "say which: `salvor resume %s`", names[len(names)-1])
 }

@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,8 +11,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -128,7 +127,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *rpc.Fleet, to cluster
 		w.tell("it lies in %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", fmt.Errorf("put the replayed data on %s: %w", to.Name, err)
+		return "", i18n.Errorf("put the replayed data on %s: %w", to.Name, err)
 	}
 	return path, nil
 }
@@ -161,7 +160,7 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	if best.ID == "" || d.Level.Data == diagnose.D0 {
 		return err
 	}
-	return advise.With(err, "--revision N stops earlier in the log; --source %s does without it", best.ID)
+	return i18n.WithHint(err, "--revision N stops earlier in the log; --source %s does without it", best.ID)
 }
 
 // noCandidate is plan.ErrNoCandidate in other words.

@@ -3,7 +3,6 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
 	"net/url"
 	"slices"
@@ -110,7 +109,7 @@ func (w *Workflow) Down(ctx context.Context, fleet *rpc.Fleet, name string) (pla
 	}
 	i := slices.IndexFunc(all.Nodes, func(m nodehealth.Machine) bool { return m.Name == name })
 	if i < 0 {
-		return plan.Down{}, all, UsageError{fmt.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
+		return plan.Down{}, all, UsageError{i18n.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
 	}
 	d := plan.Down{Machine: all.Nodes[i], Kubelet: all.in.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
 	for _, n := range fleet.Config.Kubernetes.Nodes {
@@ -170,7 +169,7 @@ func lastMember(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
 		}
 	}
 	if others <= len(members)/2 {
-		return fmt.Errorf("%w: without node %s only %d of %d members of etcd serve; `salvor diagnose` comes first", plan.ErrRefused, d.Name, others, len(members))
+		return i18n.Errorf("%w: without node %s only %d of %d members of etcd serve; `salvor diagnose` comes first", plan.ErrRefused, d.Name, others, len(members))
 	}
 	return nil
 }
@@ -187,9 +186,9 @@ func (w *Workflow) PlanHold(ctx context.Context, fleet *rpc.Fleet, caseName stri
 	case err != nil:
 		return plan.Plan{}, err
 	case !quarantine.HasPolicies(in):
-		return plan.Plan{}, fmt.Errorf("%w: to hold evictions takes the admission policies of Kubernetes 1.30", plan.ErrRefused)
+		return plan.Plan{}, i18n.Errorf("%w: to hold evictions takes the admission policies of Kubernetes 1.30", plan.ErrRefused)
 	case held(in, quarantine.Evictions) != nil:
-		return plan.Plan{}, fmt.Errorf("evictions are held already: %w", plan.ErrNothingToDo)
+		return plan.Plan{}, i18n.Errorf("evictions are held already: %w", plan.ErrNothingToDo)
 	}
 	return plan.Hold(fleet.Config, h.Name, quarantine.HoldEvictions(caseName, time.Now()), caseName)
 }

@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -72,7 +71,7 @@ func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event
 // TryWebhook sends a test.
 func (w *Workflow) TryWebhook(ctx context.Context, cfg cluster.Config) error {
 	if webhook(cfg) == nil {
-		return errors.New("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
+		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
 	}
 	return w.post(ctx, cfg, agent.Event{Event: "test"}, i18n.New("watch.test"))
 }

@@ -1,12 +1,11 @@
 package workflow
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -24,7 +23,7 @@ func (w *Workflow) OpenCase(arg string) (casefile.Folder, error) {
 	if info, err := os.Stat(filepath.Join(w.Cases, arg)); err == nil && info.IsDir() {
 		return casefile.Open(filepath.Join(w.Cases, arg))
 	}
-	return casefile.Folder{}, advise.With(fmt.Errorf("case %s: %w, neither as a path nor below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists them, also those that hosts keep a mirror of")
+	return casefile.Folder{}, i18n.WithHint(i18n.Errorf("case %s: %w, neither as a path nor below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists them, also those that hosts keep a mirror of")
 }
 
 func absolute(path string) string {
@@ -43,7 +42,7 @@ func (w *Workflow) OpenPlan(arg string) (casefile.Folder, plan.Plan, error) {
 		return folder, p, err
 	}
 	if err := folder.Read(casefile.PlanFile, &p); err != nil {
-		return folder, p, advise.With(err, "this case has no plan: it holds only what was seen")
+		return folder, p, i18n.WithHint(err, "this case has no plan: it holds only what was seen")
 	}
 	if err := p.Intact(); err != nil {
 		return folder, p, err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -16,11 +17,11 @@ func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {
 		"hash-equal": "salvor diagnose, salvor rollback", "cluster-id": "salvor diagnose, salvor rollback", "content": "salvor diagnose, salvor rollback",
 	} {
 		err := Outcome(casefile.Folder{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
-		var advised interface{ Hint() string }
+		var advised interface{ Hint() i18n.Text }
 		if !errors.As(err, &advised) {
 			t.Fatalf("%s failed: no advice in %v", check, err)
 		}
-		if got := strings.Join(regexp.MustCompile(`salvor \w+`).FindAllString(advised.Hint(), -1), ", "); got != want {
+		if got := strings.Join(regexp.MustCompile(`salvor \w+`).FindAllString(advised.Hint().String(), -1), ", "); got != want {
 			t.Errorf("%s failed: offered are %s, want %s", check, got, want)
 		}
 	}

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -154,7 +152,7 @@ func (w *Workflow) refuse(against []i18n.Text) error {
 	for _, t := range against {
 		lines = append(lines, t.In(w.Lang))
 	}
-	return fmt.Errorf("%w: %s", plan.ErrRefused, strings.Join(lines, "\n"))
+	return i18n.Errorf("%w: %s", plan.ErrRefused, strings.Join(lines, "\n"))
 }
 
 // PlanPowerOff makes the plan that stops the cluster.
@@ -171,9 +169,9 @@ func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stoppin
 	}
 	switch {
 	case len(s.Lives) == 0:
-		return plan.Plan{}, fmt.Errorf("%w: no machine answers", ErrUnseen)
+		return plan.Plan{}, i18n.Errorf("%w: no machine answers", ErrUnseen)
 	case len(against) > 0 && !o.Force:
-		return plan.Plan{}, advise.With(w.refuse(against), "--force stops it all the same")
+		return plan.Plan{}, i18n.WithHint(w.refuse(against), "--force stops it all the same")
 	case len(cfg.Hooks.PowerOn) == 0:
 		against = append(against, i18n.New("warning.power-no-hook"))
 	}
@@ -188,11 +186,11 @@ func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.
 		others := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool { return m.Host == h })
 		switch {
 		case !slices.Contains(cfg.Machines(), h):
-			return plan.Plan{}, UsageError{fmt.Errorf("%q is none of the cluster's machines: %s", h, strings.Join(cfg.Machines(), ", "))}
+			return plan.Plan{}, UsageError{i18n.Errorf("%q is none of the cluster's machines: %s", h, strings.Join(cfg.Machines(), ", "))}
 		case !cfg.Distant(h):
-			return plan.Plan{}, fmt.Errorf("%w: %s is this machine; run the command on another", plan.ErrRefused, h)
+			return plan.Plan{}, i18n.Errorf("%w: %s is this machine; run the command on another", plan.ErrRefused, h)
 		case len(others) <= len(cfg.Members)/2:
-			return plan.Plan{}, fmt.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
+			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
 		}
 	}
 	s, _, against := w.lookForStop(ctx, fleet, Stopping{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
@@ -253,7 +251,7 @@ func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, folder casefi
 			w.tell("%s", i18n.New("power.off").In(w.Lang))
 			break
 		} else if time.Now().After(end) {
-			return fmt.Errorf("%w: still on: %s", ErrVerdict, strings.Join(up, ", "))
+			return i18n.Errorf("%w: still on: %s", ErrVerdict, strings.Join(up, ", "))
 		}
 	}
 	return cmp.Or(err, ctx.Err())

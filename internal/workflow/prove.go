@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -79,22 +79,22 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 	_, omits := p.Omitted()
 	switch {
 	case v.Passed && omits:
-		return advise.With(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
+		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:
 		return nil
 	case p.Task.WayBack() != "":
-		return advise.With(ErrVerdict, "%s", p.Task.WayBack())
+		return i18n.WithHint(ErrVerdict, "%s", p.Task.WayBack())
 	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only its leader knows that a disk went back
-		return advise.With(ErrVerdict, "see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", report)
+		return i18n.WithHint(ErrVerdict, "see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", report)
 	case lacksSteps(v), p.Task != "":
-		return advise.With(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
+		return i18n.WithHint(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
 	case v.DataDiffers():
-		return advise.With(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
+		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
 			report, folder.Dir)
 	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
-		return advise.With(ErrVerdict, "see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", report, folder.Dir)
+		return i18n.WithHint(ErrVerdict, "see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", report, folder.Dir)
 	}
-	return advise.With(ErrVerdict, "see %s; some checks only need time: `salvor verify %s` looks again\nonly if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back",
+	return i18n.WithHint(ErrVerdict, "see %s; some checks only need time: `salvor verify %s` looks again\nonly if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back",
 		report, folder.Dir, folder.Dir)
 }
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -91,17 +91,17 @@ func PutBackLines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*PutBackL
 		}
 		machine, err := fleet.Host(h.Name)
 		if err != nil {
-			return nil, advise.With(fmt.Errorf("the backup has files of %s: %w", h.Name, err), "name it there as the backup does, or leave it out with --host")
+			return nil, i18n.WithHint(i18n.Errorf("the backup has files of %s: %w", h.Name, err), "name it there as the backup does, or leave it out with --host")
 		}
 		lines = append(lines, &PutBackLine{Host: h.Name, Files: []hostfiles.State{}, machine: machine, bundle: h})
 	}
 	for _, name := range only {
 		if !slices.ContainsFunc(lines, func(l *PutBackLine) bool { return l.Host == name }) {
-			return nil, UsageError{fmt.Errorf("--host %s: the backup has no files of it", name)}
+			return nil, UsageError{i18n.Errorf("--host %s: the backup has no files of it", name)}
 		}
 	}
 	if len(lines) == 0 {
-		return nil, errors.New("the backup holds no files of any machine: only etcd is in it")
+		return nil, i18n.Errorf("the backup holds no files of any machine: only etcd is in it")
 	}
 	return lines, nil
 }
@@ -227,11 +227,11 @@ func PlaceAt(cfg *cluster.Config, at []string) error {
 		name, address, ok := strings.Cut(text, "=")
 		i := slices.IndexFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Name == name })
 		if !ok || i < 0 {
-			return UsageError{fmt.Errorf("--at %q: write NAME=root@10.0.0.11, with the name of a host of salvor.yaml", text)}
+			return UsageError{i18n.Errorf("--at %q: write NAME=root@10.0.0.11, with the name of a host of salvor.yaml", text)}
 		}
 		to, err := cluster.ParseSSHAddress(address)
 		if err != nil {
-			return UsageError{fmt.Errorf("--at %s: %w", name, err)}
+			return UsageError{i18n.Errorf("--at %s: %w", name, err)}
 		}
 		h := &cfg.Hosts[i]
 		if h.Via != cluster.ViaSSH {

@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -97,7 +96,7 @@ func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []strin
 	case err != nil:
 		return plan.Plan{}, UsageError{err}
 	case len(all) == 0 && len(notes) > 0:
-		return plan.Plan{}, fmt.Errorf("%w: %s", plan.ErrRefused, notes[0].In(w.Lang))
+		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0].In(w.Lang))
 	}
 	return plan.Lift(fleet.Config, h.Name, all, leading(fleet.Config, in), caseName, Few(notes))
 }

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -59,10 +58,10 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.Machine) bool { return m.ChecksKubelets })
 	r.Change, err = prepare(all, time.Now())
 	if left := patience - time.Since(r.Since); err == nil && left > 0 && !o.Early {
-		err = fmt.Errorf("programs may need %s more to take up what was prepared; --now does not wait", left.Round(time.Second))
+		err = i18n.Errorf("programs may need %s more to take up what was prepared; --now does not wait", left.Round(time.Second))
 	}
 	if err = cmp.Or(err, whole(ctx, fleet, in, !o.SAKey)); err != nil {
-		return p, r, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); o.SAKey {
 		r.Warnings = append(r.Warnings, rotate.Dead(in)[0])
@@ -77,13 +76,13 @@ func whole(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubel
 	for _, n := range in.Nodes {
 		_, plane := n.Labels["node-role.kubernetes.io/control-plane"]
 		if (kubelets || plane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
-			return fmt.Errorf("node %s is not in salvor.yaml and would be locked out: add it (`salvor init --host`), or delete the node", n.Name)
+			return i18n.Errorf("node %s is not in salvor.yaml and would be locked out: add it (`salvor init --host`), or delete the node", n.Name)
 		}
 	}
 	for _, h := range fleet.Hosts() {
 		if n, _ := fleet.Config.Node(h.Name); n.API != "" && !h.Gone {
 			if _, err := h.Get(ctx, fleet.Config, "/api/v1/namespaces/kube-system"); err != nil {
-				return fmt.Errorf("the API server of %s: %w", h.Name, err)
+				return i18n.Errorf("the API server of %s: %w", h.Name, err)
 			}
 		}
 	}
@@ -94,7 +93,7 @@ func whole(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubel
 func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.Machine, error) {
 	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
 	if len(hosts) == 0 {
-		return nil, errors.New("all hosts of salvor.yaml are gone")
+		return nil, i18n.Errorf("all hosts of salvor.yaml are gone")
 	}
 	all, errs, began := make([]*rotate.Machine, len(hosts)), make([]error, len(hosts)), time.Now()
 	var wg sync.WaitGroup
@@ -102,16 +101,16 @@ func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm s
 		wg.Go(func() {
 			m, err := h.Keys(ctx, fleet.Config, map[bool]string{true: kubeadm}[slices.Contains(bare, h.Name)])
 			if err == nil && (began.Sub(m.At) > certs.ClocksApart || time.Until(m.At) > certs.ClocksApart) {
-				err = fmt.Errorf("its clock says %s: set the clocks first", m.At.UTC().Format(time.RFC3339))
+				err = i18n.Errorf("its clock says %s: set the clocks first", m.At.UTC().Format(time.RFC3339))
 			}
 			if all[i] = m; err != nil {
-				errs[i] = fmt.Errorf("%s: %w", h.Name, err)
+				errs[i] = i18n.Errorf("%s: %w", h.Name, err)
 			}
 		})
 	}
 	wg.Wait()
 	if err := errors.Join(errs...); err != nil {
-		return nil, advise.With(err, "every machine needs the new files; mark one that will not come back with gone: true in salvor.yaml")
+		return nil, i18n.WithHint(err, "every machine needs the new files; mark one that will not come back with gone: true in salvor.yaml")
 	}
 	return all, nil
 }
@@ -125,7 +124,7 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 		return p, r, err
 	}
 	if r.Bare, err = barePlanes(ctx, fleet, all, from != nil); err != nil {
-		return p, r, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	in := inventory.New()
 	if from != nil {
@@ -136,12 +135,12 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 	if len(r.Bare) == 0 {
 		r.Restarts = restarts(nil, Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis)
 	} else if len(in.Kubeadm) < 2 {
-		return p, r, errors.New("this data has no readable ConfigMaps kubeadm-config and kubelet-config, from which a control plane's files are made")
+		return p, r, i18n.Errorf("this data has no readable ConfigMaps kubeadm-config and kubelet-config, from which a control plane's files are made")
 	} else if all, err = collectKeys(ctx, fleet, r.Bare, strings.Join(in.Kubeadm, "\n---\n")); err != nil {
 		return p, r, err
 	}
 	if r.Change, err = rotate.Replace(all, r.Bare, time.Now()); err != nil {
-		return p, r, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); len(r.Bare) > 0 {
 		r.Warnings = append(r.Warnings, rotate.Dead(in)...)
@@ -153,7 +152,7 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 // barePlanes names the control planes without a CA: all or none.
 func barePlanes(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, data bool) (bare []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
-		return nil, fmt.Errorf("the API server of %s works: `salvor certs rotate-ca prepare` changes the CA without an outage", h.Name)
+		return nil, i18n.Errorf("the API server of %s works: `salvor certs rotate-ca prepare` changes the CA without an outage", h.Name)
 	}
 	has := ""
 	for _, m := range all {
@@ -165,11 +164,11 @@ func barePlanes(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, da
 	}
 	switch {
 	case len(bare) > 0 && has != "":
-		return nil, fmt.Errorf("%s has lost its keys, but %s has not: recover with that one, and join the others again", bare[0], has)
+		return nil, i18n.Errorf("%s has lost its keys, but %s has not: recover with that one, and join the others again", bare[0], has)
 	case len(bare) > 0 && slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" }):
-		return nil, errors.New("the control planes have no keys, and kubeadm makes none for an etcd that is not its own; a backup of Salvor has the old ones: `salvor vault put-back`")
+		return nil, i18n.Errorf("the control planes have no keys, and kubeadm makes none for an etcd that is not its own; a backup of Salvor has the old ones: `salvor vault put-back`")
 	case len(bare) > 0 && !data:
-		return nil, errors.New("the control planes have no keys. A backup of Salvor has the old ones: `salvor vault put-back`. Without one, name a snapshot with --from")
+		return nil, i18n.Errorf("the control planes have no keys. A backup of Salvor has the old ones: `salvor vault put-back`. Without one, name a snapshot with --from")
 	}
 	return bare, nil
 }
@@ -183,7 +182,7 @@ func Bring(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
 				err = run.Bring(ctx, h, r.Brought(i), files)
 			}
 			if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
+				return i18n.Errorf("%s: %w", name, err)
 			}
 		}
 	}
@@ -202,7 +201,7 @@ func stillAsRekeyed(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal 
 			return err
 		}
 		if state, _, err := h.Done(ctx, p.Config, p.Case, s.Action); state != action.Yes {
-			return fmt.Errorf("case %s %w: %s: %w", p.Case, plan.ErrNoWayBack, s.Host, cmp.Or(err, errors.New("its files have changed since; roll the later case back first")))
+			return i18n.Errorf("case %s %w: %s: %w", p.Case, plan.ErrNoWayBack, s.Host, cmp.Or(err, i18n.Errorf("its files have changed since; roll the later case back first")))
 		}
 	}
 	return nil

@@ -3,13 +3,12 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
@@ -27,7 +26,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, c
 	}
 	id, _, ok := kubeadmNode(fleet.Config, name)
 	if !ok {
-		return p, r, advise.With(fmt.Errorf("%w: %s is not a control plane node with etcd as a static pod", plan.ErrRefused, name),
+		return p, r, i18n.WithHint(i18n.Errorf("%w: %s is not a control plane node with etcd as a static pod", plan.ErrRefused, name),
 			"`salvor vault put-back --host %s` restores its files from a backup", name)
 	}
 	var why []error
@@ -37,7 +36,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, c
 		}
 		files, err := missingFiles(ctx, fleet.Config, source, host)
 		if err != nil {
-			why = append(why, fmt.Errorf("%s: %w", source.Name, err))
+			why = append(why, i18n.Errorf("%s: %w", source.Name, err))
 			continue
 		}
 		seen := w.Look(ctx, fleet)
@@ -48,7 +47,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, c
 		p, err = plan.RepairNode(r, seen.Facts, seen.Diagnosis, name, source.Name)
 		return p, r, err
 	}
-	return p, r, advise.With(errors.Join(fmt.Errorf("%w: no other node can provide the files of %s", plan.ErrRefused, name), errors.Join(why...)),
+	return p, r, i18n.WithHint(errors.Join(i18n.Errorf("%w: no other node can provide the files of %s", plan.ErrRefused, name), errors.Join(why...)),
 		"`salvor vault put-back --host %s` restores its files from a backup", name)
 }
 
@@ -86,7 +85,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 	all := slices.Concat(groups...)
 	look, err := host.LookBare(ctx, cfg, all)
 	if err != nil {
-		return nil, fmt.Errorf("look at %s: %w", host.Name, err)
+		return nil, i18n.Errorf("look at %s: %w", host.Name, err)
 	}
 	standing := map[string]hostfiles.State{}
 	for _, s := range look.Files {
@@ -94,11 +93,11 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 	}
 	for _, path := range append(c.Manifests, "/etc/kubernetes/pki/ca.key", "/etc/kubernetes/pki/etcd/ca.key") {
 		if _, ok := standing[path]; !ok {
-			return nil, fmt.Errorf("it lacks %s", path)
+			return nil, i18n.Errorf("it lacks %s", path)
 		}
 	}
 	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && standing[f.Path].Why == "content" }); i >= 0 {
-		return nil, fmt.Errorf("its %s differs from that of %s", all[i].Path, host.Name)
+		return nil, i18n.Errorf("its %s differs from that of %s", all[i].Path, host.Name)
 	}
 	for _, group := range groups {
 		last := group[len(group)-1] // the target of a link has another name on each host
@@ -129,7 +128,7 @@ func keepEmptyMemberDown(ctx context.Context, seen Seen, host *rpc.Host, member 
 	manifest := own.Files[i]
 	manifest.Modified = time.Time{}
 	if manifest.Data, err = rotate.RequireData(manifest.Data, m); err != nil {
-		return nil, fmt.Errorf("%s: %s: %w", host.Name, manifest.Path, err)
+		return nil, i18n.Errorf("%s: %s: %w", host.Name, manifest.Path, err)
 	}
 	return slices.Insert(files, 0, manifest), nil
 }

@@ -3,16 +3,14 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -23,13 +21,13 @@ import (
 )
 
 // ErrOver tells that a case must not go on: it was taken back, or its cluster lives without it.
-var ErrOver = errors.New("this case is over")
+var ErrOver = i18n.Errorf("this case is over")
 
 // Resumable refuses a case that was rolled back, and one whose cluster was brought back
 // without it: its old plan would stop living members and replace their data.
 func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
 	if by := rolledBack(ctx, fleet, folder); by != "" {
-		return advise.With(fmt.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` says what the cluster needs now")
+		return i18n.WithHint(i18n.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` says what the cluster needs now")
 	}
 	if err := w.Later(p); err != nil {
 		return err
@@ -45,7 +43,7 @@ func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, folder casef
 	_ = folder.Read(casefile.DiagnosisFile, &was) // a mirror may lack it
 	now := Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis
 	if lives(now) && now.ClusterID.Value != built(p, entries) && (!lives(was) || was.ClusterID.Value != now.ClusterID.Value) {
-		return advise.With(fmt.Errorf("%w: cluster %s serves, and this case has not brought it back", ErrOver, now.ClusterID.Value), "`salvor diagnose` says what it needs now")
+		return i18n.WithHint(i18n.Errorf("%w: cluster %s serves, and this case has not brought it back", ErrOver, now.ClusterID.Value), "`salvor diagnose` says what it needs now")
 	}
 	return nil
 }
@@ -126,7 +124,7 @@ func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
 // whose fence was lifted, and tasks that have to look anew.
 func (w *Workflow) Later(p plan.Plan) error {
 	if back := p.Task.WayBack(); back != "" {
-		return advise.With(ErrOver, "%s", back)
+		return i18n.WithHint(ErrOver, "%s", back)
 	}
 	if !p.TakesOver() {
 		return nil
@@ -136,7 +134,7 @@ func (w *Workflow) Later(p plan.Plan) error {
 		return err
 	}
 	if state, err := standby.FolderOf(p.Config.Own(), first.Cluster).Read(); err != nil || state.Case != p.Case {
-		return cmp.Or(err, advise.With(fmt.Errorf("%w: this machine knows of no fence for it", ErrOver), "`salvor standby`, where the copy is kept"))
+		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this machine knows of no fence for it", ErrOver), "`salvor standby`, where the copy is kept"))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -19,7 +20,7 @@ func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string,
 	var err error
 	switch _, missing := w.OpenCase(name); {
 	case name == "" && from != "":
-		return "", UsageError{errors.New("--from needs the name of a case: `salvor cases` lists them")}
+		return "", UsageError{i18n.Errorf("--from needs the name of a case: `salvor cases` lists them")}
 	case name == "":
 		name, from, err = w.interruptedCase(ctx)
 	case from == "" && errors.Is(missing, fs.ErrNotExist) && filepath.Base(name) == name:

@@ -4,13 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -63,7 +62,7 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, folder ca
 	}
 	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: name})
 	if errors.Is(err, plan.ErrNoWayBack) {
-		err = advise.With(err, "the cluster is alive: `salvor resume %s` goes on, and lets go what the case still holds back; `salvor diagnose` says what the cluster needs now", folder.Dir)
+		err = i18n.WithHint(err, "the cluster is alive: `salvor resume %s` goes on, and lets go what the case still holds back; `salvor diagnose` says what the cluster needs now", folder.Dir)
 	}
 	return made, err
 }
@@ -108,12 +107,12 @@ func stillAside(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[
 		for _, path := range []string{a.To, a.To + ".undone"} {
 			state, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: path, Case: p.Case})
 			if err != nil {
-				return fmt.Errorf("look for %s: %w", path, err)
+				return i18n.Errorf("look for %s: %w", path, err)
 			}
 			gone = gone && state == action.Yes
 		}
 		if gone {
-			return advise.With(fmt.Errorf("case %s %w: %s on %s is not there any more", p.Case, plan.ErrNoWayBack, a.To, s.Host),
+			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s is not there any more", p.Case, plan.ErrNoWayBack, a.To, s.Host),
 				"`salvor cleanup` deletes it; `salvor diagnose` says what the cluster needs now")
 		}
 	}
@@ -134,10 +133,10 @@ func logsWhole(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[stri
 		}
 		gone, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: a.Unfinished(), Case: p.Case})
 		if err != nil {
-			return fmt.Errorf("look for %s: %w", a.Unfinished(), err)
+			return i18n.Errorf("look for %s: %w", a.Unfinished(), err)
 		}
 		if gone != action.Yes {
-			return advise.With(fmt.Errorf("case %s %w: only a part of the log in %s on %s is set aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
+			return i18n.WithHint(i18n.Errorf("case %s %w: only a part of the log in %s on %s is set aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
 				"`salvor resume` finishes that; the case can be rolled back afterwards")
 		}
 	}
@@ -166,7 +165,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		}
 		if why := away[s.Host]; why != nil {
 			if s.Action.Risk() == action.RiskHigh {
-				return nil, fmt.Errorf("ask whether step %s was done: %w", s.ID, why)
+				return nil, i18n.Errorf("ask whether step %s was done: %w", s.ID, why)
 			}
 			continue
 		}
@@ -176,7 +175,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		}
 		state, result, err := h.Done(ctx, p.Config, p.Case, s.Action)
 		if err != nil {
-			return nil, fmt.Errorf("ask whether step %s was done: %w", s.ID, err)
+			return nil, i18n.Errorf("ask whether step %s was done: %w", s.ID, err)
 		}
 		switch {
 		case state != action.No:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,8 +12,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -41,7 +40,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 	switch {
 	case source.Kind == cluster.SourceSnapshot && !listed:
 		if _, ok := fleet.Config.Host(source.Host); !ok {
-			return s, source, UsageError{fmt.Errorf("%s: salvor.yaml has no host %s", source, source.Host)}
+			return s, source, UsageError{i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host)}
 		}
 		return w.lookWith(ctx, fleet, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
@@ -68,7 +67,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.Moment) error {
 	if source.Kind == cluster.SourceFile {
 		if _, err := os.Stat(source.Name); err != nil {
-			return advise.With(fmt.Errorf("read the source: %w", err), "name a snapshot file, or a candidate that `salvor diagnose` lists")
+			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "name a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}
 	if source.Kind != cluster.SourceVault {
@@ -104,7 +103,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
-			return staged, at, advise.With(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
+			return staged, at, i18n.WithHint(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
@@ -130,19 +129,19 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 func fileContent(path string) (c transport.Content, modified time.Time, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return c, modified, fmt.Errorf("read the source: %w", err)
+		return c, modified, i18n.Errorf("read the source: %w", err)
 	}
 	if !info.Mode().IsRegular() {
-		return c, modified, fmt.Errorf("read the source: %s is not a regular file", path)
+		return c, modified, i18n.Errorf("read the source: %s is not a regular file", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return c, modified, fmt.Errorf("read the source: %w", err)
+		return c, modified, i18n.Errorf("read the source: %w", err)
 	}
 	defer f.Close()
 	sum := sha256.New()
 	if c.Size, err = io.Copy(sum, f); err != nil {
-		return c, modified, fmt.Errorf("read the source: %w", err)
+		return c, modified, i18n.Errorf("read the source: %w", err)
 	}
 	c.SHA256 = hex.EncodeToString(sum.Sum(nil))
 	c.Open = func(context.Context) (io.ReadCloser, error) { return os.Open(path) }

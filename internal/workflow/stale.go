@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -37,12 +36,12 @@ func stale(was, is Seen, command string, l i18n.Language) error {
 		c.lines = c.lines[:changesTold]
 		c.add(i18n.New("changed.more", more))
 	}
-	err := fmt.Errorf("%w\n%s", ErrStale, strings.Join(c.lines, "\n"))
+	err := i18n.Errorf("%w\n%s", ErrStale, strings.Join(c.lines, "\n"))
 	next := fmt.Sprintf("`%s` looks again and makes a new plan", command)
 	if len(looping) > 0 {
 		next = "`salvor diagnose` says why it ends: mend that first, or the next plan goes stale too\n" + next
 	}
-	return advise.With(err, "%s", next)
+	return i18n.WithHint(err, "%s", next)
 }
 
 // changes are the differences between two looks, as they are put into words.

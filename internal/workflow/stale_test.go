@@ -19,11 +19,11 @@ func seenIn(w *stories.World) Seen {
 func refusalOf(t *testing.T, was, is *stories.World, l i18n.Language) string {
 	t.Helper()
 	err := stale(seenIn(was), seenIn(is), "salvor recover", l)
-	var advice interface{ Hint() string }
+	var advice interface{ Hint() i18n.Text }
 	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
 		t.Fatalf("no stale plan with advice: %v", err)
 	}
-	return i18n.Translate(err.Error()+"\n"+advice.Hint(), l)
+	return i18n.ErrorText(err).In(l) + "\n" + advice.Hint().In(l)
 }
 
 // TestWhatChanged: a stale plan names what is different, each thing once.

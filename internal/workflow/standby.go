@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
@@ -34,7 +32,7 @@ type Standby struct {
 // OpenStandby reads the first one's salvor.yaml.
 func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
 	if own.Standby.Of == "" {
-		return nil, errors.New("salvor.yaml has no standby.of: give the standby's own (docs/STANDBY.md)")
+		return nil, i18n.Errorf("salvor.yaml has no standby.of: give the standby's own (docs/STANDBY.md)")
 	}
 	first, err := config.Load(backup.Expand(own.Standby.Of))
 	if err != nil {
@@ -43,7 +41,7 @@ func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
 	for _, name := range first.Machines() {
 		h, _ := first.Host(name)
 		if !first.Distant(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
-			return nil, fmt.Errorf("%s: %s has to be reached by SSH, and share neither name nor address with a host of the standby", own.Standby.Of, name)
+			return nil, i18n.Errorf("%s: %s has to be reached by SSH, and share neither name nor address with a host of the standby", own.Standby.Of, name)
 		}
 	}
 	dir := standby.FolderOf(own.Own(), first.Cluster)
@@ -70,7 +68,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return c.Proven == nil || c.Failed || len(c.Here) == 0 || c.Entry().Manifest.OfOtherCluster()
 	})
 	if len(all) == 0 {
-		return cmp.Or(err, fmt.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
+		return cmp.Or(err, i18n.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
 	dir, done, err := tempdir.Make(string(s.folder), "salvor-next-")
@@ -143,12 +141,12 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 	out.Behind, out.Stale = age.Seconds(), age > s.First.Objectives.RPO.Or(24*time.Hour)+s.every()
 	is, err := backup.Identity(ctx, fleet)
 	if err != nil || is.KubeSystemUID == "" {
-		return out, advise.With(errors.Join(errors.New("the standby does not tell whose data it has"), err), "`salvor diagnose`; `salvor cases` shows a takeover that has stopped")
+		return out, i18n.WithHint(errors.Join(i18n.Errorf("the standby does not tell whose data it has"), err), "`salvor diagnose`; `salvor cases` shows a takeover that has stopped")
 	}
 	out.looked = true
 	if out.Serves = is.KubeSystemUID == out.KubeSystemUID; out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
-			return out, advise.With(err, "the standby has the first one's data; if its takeover has stopped: `salvor resume %s`", out.Case)
+			return out, i18n.WithHint(err, "the standby has the first one's data; if its takeover has stopped: `salvor resume %s`", out.Case)
 		}
 		return out, nil
 	}

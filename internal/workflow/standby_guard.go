@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -50,7 +49,7 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 	defer fleet.Close()
 	_, err = s.unattended(ctx, fleet, "approved with the takeover of "+state.Fenced.Format(time.RFC3339), func(name string) (plan.Plan, error) {
 		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
-			return plan.Plan{}, fmt.Errorf("%w: %w", ErrUnseen, err)
+			return plan.Plan{}, i18n.Errorf("%w: %w", ErrUnseen, err)
 		}
 		if err := s.stillTheFirsts(ctx, fleet, h.Name, state.ClusterID); err != nil {
 			return plan.Plan{}, err
@@ -75,13 +74,13 @@ func (s *Standby) stillTheFirsts(ctx context.Context, fleet *rpc.Fleet, name, id
 	}
 	if members, known := s.members(ctx); known {
 		if _, is := etcd.ByPeerURLs(members, s.First.Members[i].PeerURLs); is {
-			return errors.New("it has joined the standby, and is left alone")
+			return i18n.Errorf("it has joined the standby, and is left alone")
 		}
 		return nil
 	}
 	m, _ := Observe(ctx, fleet, s.budget(), observe.HashNone).Facts.Member(s.First.Members[i].Name)
 	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != id {
-		return errors.New("the standby does not answer, and the machine's data is not the first one's: it may have joined")
+		return i18n.Errorf("the standby does not answer, and the machine's data is not the first one's: it may have joined")
 	}
 	return nil
 }
@@ -134,7 +133,7 @@ func (s *Standby) GateUnit() (string, error) {
 		units = append(units, m.Run.Systemd)
 	}
 	if g.Kubeconfig == "" || len(g.APIs) == 0 {
-		return "", errors.New("the gate needs an API server in the standby's salvor.yaml, and one with a kubeconfig in the first one's")
+		return "", i18n.Errorf("the gate needs an API server in the standby's salvor.yaml, and one with a kubeconfig in the first one's")
 	}
 	units = slices.DeleteFunc(units, func(u string) bool { return u == "" })
 	for i, u := range units {

@@ -3,7 +3,6 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
@@ -45,7 +43,7 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	}
 	pools, err := Pools(ctx, fleet)
 	if err != nil {
-		return now, advise.With(err, "name a machine that is lost with --gone")
+		return now, i18n.WithHint(err, "name a machine that is lost with --gone")
 	}
 	for _, h := range fleet.Hosts() {
 		if _, changes := pools[h.Name]; !changes {
@@ -143,7 +141,7 @@ func (s *Standby) mark(fenced time.Time, pending []string) error {
 func (s *Standby) MarkRestoring(caseName string) error {
 	return s.folder.Change(func(x *standby.State) error {
 		if x.Case = caseName; x.Fenced.IsZero() {
-			return fmt.Errorf("%w: the fence was lifted meanwhile", ErrStale)
+			return i18n.Errorf("%w: the fence was lifted meanwhile", ErrStale)
 		}
 		return nil
 	})
@@ -189,7 +187,7 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 	case !now.looked:
 		return plan.Plan{}, s.refuse(now.Obstacles)
 	case now.Serves:
-		return plan.Plan{}, advise.With(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
+		return plan.Plan{}, i18n.WithHint(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
 	}
 	return plan.Unfence(s.First, caseName)
 }

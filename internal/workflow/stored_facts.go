@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
@@ -29,7 +29,7 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 				return w.SeenBefore(known) // the name of a case
 			}
 		}
-		return Seen{}, fmt.Errorf("read what was observed: %w", err)
+		return Seen{}, i18n.Errorf("read what was observed: %w", err)
 	} else if info.IsDir() {
 		if _, err := casefile.Open(from); errors.Is(err, casefile.ErrFormat) {
 			return Seen{}, err
@@ -38,7 +38,7 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 	}
 	f, err := os.Open(from)
 	if err != nil {
-		return Seen{}, fmt.Errorf("read what was observed: %w", err)
+		return Seen{}, i18n.Errorf("read what was observed: %w", err)
 	}
 	defer f.Close()
 	var facts cluster.Facts
@@ -48,10 +48,10 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 		err = json.NewDecoder(io.LimitReader(f, maxFacts)).Decode(&facts)
 	}
 	if err != nil {
-		return Seen{}, fmt.Errorf("read facts of %s: %w", from, err)
+		return Seen{}, i18n.Errorf("read facts of %s: %w", from, err)
 	}
 	if len(facts.Config.Hosts) == 0 {
-		return Seen{}, fmt.Errorf("read facts of %s: these are no facts of Salvor", from)
+		return Seen{}, i18n.Errorf("read facts of %s: these are no facts of Salvor", from)
 	}
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}, nil
 }
@@ -67,7 +67,7 @@ func factsInside(f io.Reader, into *cluster.Facts) error {
 	for {
 		h, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			return errors.New("there is no " + casefile.FactsFile + " in it")
+			return i18n.Errorf("there is no " + casefile.FactsFile + " in it")
 		}
 		if err != nil {
 			return err

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // OpenVault opens the vault of a configuration.
@@ -24,5 +24,5 @@ func AdviseFetch(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return advise.With(err, "`salvor vault ls` lists other backups, older ones too; `salvor vault key check` tries the key")
+	return i18n.WithHint(err, "`salvor vault ls` lists other backups, older ones too; `salvor vault key check` tries the key")
 }

@@ -3,10 +3,10 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
@@ -22,7 +22,7 @@ func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, 
 	}
 	c, v, err := volumes.Bound(in, id, to)
 	if err = cmp.Or(err, held(in, quarantine.Storage)); err != nil {
-		return plan.Plan{}, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	claim, err := h.Get(ctx, fleet.Config, c.Path())
 	volume, failed := h.Get(ctx, fleet.Config, v.Path())
@@ -40,7 +40,7 @@ func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, 
 func held(in *inventory.Inventory, waves ...quarantine.Wave) error {
 	for _, h := range quarantine.Look(in, time.Now()).Waves {
 		if slices.Contains(waves, h.Wave) {
-			return fmt.Errorf("%s is in quarantine: `salvor quarantine lift %[1]s` comes first", h.Wave)
+			return i18n.Errorf("%s is in quarantine: `salvor quarantine lift %[1]s` comes first", h.Wave)
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ func (w *Workflow) PlanVelero(ctx context.Context, fleet *rpc.Fleet, namespaces 
 	}
 	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
 	if err = cmp.Or(err, held(in, quarantine.Storage, quarantine.Operators)); err != nil {
-		return plan.Plan{}, fmt.Errorf("%w: %w", plan.ErrRefused, err)
+		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	return plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)
 }

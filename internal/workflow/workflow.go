@@ -5,7 +5,6 @@
 package workflow
 
 import (
-	"errors"
 	"os"
 	"os/user"
 	"time"
@@ -23,15 +22,15 @@ import (
 // Errors by which a caller decides.
 var (
 	// ErrUnseen tells that too little could be observed.
-	ErrUnseen = errors.New("too little could be observed to say")
+	ErrUnseen = i18n.Errorf("too little could be observed to say")
 	// ErrVerdict tells that what was recovered is not proven.
-	ErrVerdict = errors.New("verification failed: the cluster is not proven to be well")
+	ErrVerdict = i18n.Errorf("verification failed: the cluster is not proven to be well")
 	// ErrIncomplete reports a verified plan that did only part of what was requested.
-	ErrIncomplete = errors.New("not all requested objects were restored")
+	ErrIncomplete = i18n.Errorf("not all requested objects were restored")
 	// ErrUnproven tells that a backup is not proven.
-	ErrUnproven = errors.New("the backup is not proven")
+	ErrUnproven = i18n.Errorf("the backup is not proven")
 	// ErrStale tells that a cluster has changed since its plan was made.
-	ErrStale = errors.New("the plan is stale: what it answers is no longer what is there")
+	ErrStale = i18n.Errorf("the plan is stale: what it answers is no longer what is there")
 )
 
 // UsageError is a wish that makes no sense.
@@ -55,7 +54,7 @@ type Workflow struct {
 	Lang    i18n.Language
 	Reports report.Options
 	// Tell gets a line about what takes time and what was passed over.
-	Tell func(line string, args ...any)
+	Tell func(format string, args ...any)
 	// Quiet leaves remarks out: a program reads the output.
 	Quiet bool
 	// Fetching begins to show how a backup comes; it may be nil, and so may what it gives.
@@ -99,15 +98,15 @@ func Operator() string {
 }
 
 // tell gives the caller a line that an operator needs to see.
-func (w *Workflow) tell(line string, args ...any) {
+func (w *Workflow) tell(format string, args ...any) {
 	if w.Tell != nil {
-		w.Tell(line, args...)
+		w.Tell(format, args...)
 	}
 }
 
 // remark is tell for what a program does not need to read.
-func (w *Workflow) remark(line string, args ...any) {
+func (w *Workflow) remark(format string, args ...any) {
 	if !w.Quiet {
-		w.tell(line, args...)
+		w.tell(format, args...)
 	}
 }

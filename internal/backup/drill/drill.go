@@ -109,7 +109,7 @@ func (r Record) Whole() bool {
 	return !slices.ContainsFunc(r.Phases, func(p Phase) bool { return p.Error != "" })
 }
 
-var errSkipped = errors.New("skipped")
+var errSkipped = i18n.Errorf("skipped")
 
 // Try times a phase, and tells whether it went well.
 func (r *Record) Try(name string, do func() error) bool {

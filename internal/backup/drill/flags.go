@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -25,11 +26,11 @@ func Flags(c bundle.Command, dir string) (out []string, err error) {
 		case "service-account-key-file", "service-account-signing-key-file", "encryption-provider-config":
 			data := c.File(value)
 			if data == nil {
-				return nil, fmt.Errorf("the backup lacks %s, which --%s names", value, name)
+				return nil, i18n.Errorf("the backup lacks %s, which --%s names", value, name)
 			}
 			// A plugin's socket is a file, which no network namespace hides.
 			if e, err := kube.ReadEncryption(data); err == nil && slices.ContainsFunc(e.Names, func(n string) bool { return strings.HasPrefix(n, "kms/") }) {
-				return nil, errors.New("the data is encrypted through a KMS plugin, which a drill must not call; `salvor vault prove` goes as far as etcd")
+				return nil, i18n.Errorf("the data is encrypted through a KMS plugin, which a drill must not call; `salvor vault prove` goes as far as etcd")
 			}
 			value = filepath.Join(dir, fmt.Sprint(name, "-", i))
 			err = errors.Join(err, os.WriteFile(value, data, 0o600))

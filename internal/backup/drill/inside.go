@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -103,7 +103,7 @@ func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...s
 		if cmd.ProcessState != nil {
 			p.memory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
 		}
-		p.end(fmt.Errorf("the %s has ended: %w: %s", name, err, node.LastWords(log.Name(), 0)))
+		p.end(i18n.Errorf("the %s has ended: %w: %s", name, err, node.LastWords(log.Name(), 0)))
 	})
 }
 
@@ -162,7 +162,7 @@ func until(ctx context.Context, try func() error) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w; last: %w", context.Cause(ctx), err)
+			return i18n.Errorf("%w; last: %w", context.Cause(ctx), err)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

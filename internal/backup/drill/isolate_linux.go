@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // isolations are the ways into new namespaces: root's, and everybody's.
@@ -22,7 +24,7 @@ func isolations() []*syscall.SysProcAttr {
 func loopbackOnly() error {
 	all, err := net.Interfaces()
 	if err != nil || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&net.FlagUp != 0 }) {
-		return cmp.Or(err, errors.New("this process has a network: use `salvor drill`"))
+		return cmp.Or(err, i18n.Errorf("this process has a network: use `salvor drill`"))
 	}
 	lo, err := unix.NewIfreq("lo")
 	if err != nil {

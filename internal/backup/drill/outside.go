@@ -47,7 +47,7 @@ func Programs(folder string, here cluster.Node) (paths []string, err error) {
 		}
 		path, err := exec.LookPath(name)
 		if err != nil {
-			return nil, fmt.Errorf("find %s: %w; drill on a control plane, or name a folder with your version of it (--programs)", role, err)
+			return nil, i18n.Errorf("find %s: %w; drill on a control plane, or name a folder with your version of it (--programs)", role, err)
 		}
 		paths = append(paths, path)
 	}
@@ -69,7 +69,7 @@ func running(here cluster.Node, role cluster.Role) string {
 // Room refuses a snapshot for whose control plane this machine lacks the memory.
 func Room(snapshot int64) error {
 	if free, need := kilobytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot; free < need {
-		return fmt.Errorf("the drill needs about %s of memory, and %s are available: use another machine", i18n.Size(need), i18n.Size(free))
+		return i18n.Errorf("the drill needs about %s of memory, and %s are available: use another machine", i18n.Size(need), i18n.Size(free))
 	}
 	return nil
 }
@@ -115,5 +115,5 @@ func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
 		r.Phases, r.Objects, r.Version, r.Memory = append(r.Phases, found.Phases...), found.Objects, found.Version, found.Memory
 		return err
 	}
-	return errors.Join(errors.New("a drill needs a network namespace of its own: run it on Linux as root (for the agent: docs/DRILL.md)"), refused)
+	return errors.Join(i18n.Errorf("a drill needs a network namespace of its own: run it on Linux as root (for the agent: docs/DRILL.md)"), refused)
 }

@@ -3,10 +3,10 @@ package pitr
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -60,7 +60,7 @@ func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err err
 		}
 		revisions = append(revisions, one.Revision)
 	}
-	return p, false, fmt.Errorf("%s came %d times, since a clock was set back: name one of the revisions %v instead", stamp(t), len(passed), revisions)
+	return p, false, i18n.Errorf("%s came %d times, since a clock was set back: name one of the revisions %v instead", stamp(t), len(passed), revisions)
 }
 
 // passing gives the marks behind which the clock went past a time.

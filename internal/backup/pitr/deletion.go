@@ -2,13 +2,13 @@ package pitr
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -42,10 +42,10 @@ func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error
 			}
 		}
 		if tried <= s.Last {
-			return Image{}, fmt.Errorf("the deletion of %s began earlier: %w", key, l.outOfReach())
+			return Image{}, i18n.Errorf("the deletion of %s began earlier: %w", key, l.outOfReach())
 		}
 	}
-	return Image{}, fmt.Errorf("no deletion of %s is in the log: %w", key, l.outOfReach())
+	return Image{}, i18n.Errorf("no deletion of %s is in the log: %w", key, l.outOfReach())
 }
 
 // deletions lists the entries with which deletions of a key seem to begin.
@@ -74,7 +74,7 @@ func untouched(ctx context.Context, image, key string) (ok bool, err error) {
 		}
 		simple := strings.HasPrefix(key, kube.Root+"secrets/") || strings.HasPrefix(key, kube.Root+"configmaps/")
 		if kube.IsEncrypted(kv.Value) && !simple {
-			return fmt.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
+			return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
 		}
 		ok = !Change{Write: datadir.Write{Key: kv.Key, Value: kv.Value}}.Deletes()
 		return nil

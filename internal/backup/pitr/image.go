@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -45,7 +46,7 @@ func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 		return Image{}, err
 	}
 	if len(l.backups) == 0 {
-		return Image{}, fmt.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
+		return Image{}, i18n.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
 	}
 	return l.imageDespiteDamage(ctx, m, dir)
 }
@@ -96,11 +97,11 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 	case reach == 0:
 		return Image{}, l.outOfReach()
 	case len(holding) > 1:
-		return Image{}, fmt.Errorf("revision %d came again after a restore: name the source, of which the first is the newest: %s", revision, strings.Join(holding, ", "))
+		return Image{}, i18n.Errorf("revision %d came again after a restore: name the source, of which the first is the newest: %s", revision, strings.Join(holding, ", "))
 	}
 	img, err := l.build(ctx, goal{in: best, index: best.Last, revision: revision}, dir)
 	if err == nil && img.Revision < revision {
-		err = fmt.Errorf("%w: the nearest revision before %d is %d, of %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
+		err = i18n.Errorf("%w: the nearest revision before %d is %d, of %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
 	}
 	return img, err
 }
@@ -115,7 +116,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	alone := l.backupBefore(t)
 	switch {
 	case !exact && time.Until(t) > skew:
-		return img, fmt.Errorf("%w: %s lies in the future", ErrOutOfReach, stamp(t))
+		return img, i18n.Errorf("%w: %s lies in the future", ErrOutOfReach, stamp(t))
 	case alone.Created.Sub(p.At) > raftlog.Slack:
 		img, err = l.onto(ctx, alone, goal{}, dir)
 	case p.Index > 0:
@@ -176,9 +177,9 @@ func (g goal) passed(index uint64, revision int64) bool {
 }
 
 // errLater says that a backup holds more than its manifest tells, and than is wanted.
-var errLater = errors.New("the backup is of a later moment")
+var errLater = i18n.Errorf("the backup is of a later moment")
 
-var errOtherHistory = errors.New("backup and log are not of one history")
+var errOtherHistory = i18n.Errorf("backup and log are not of one history")
 
 // build replays on the newest backup before a goal, and on an older one if that is unfit.
 func (l *Log) build(ctx context.Context, g goal, dir string) (Image, error) {
@@ -227,13 +228,13 @@ func (l *Log) onto(ctx context.Context, base backup.Candidate, g goal, dir strin
 		return Image{}, err
 	}
 	if img.At = end.At; img.Revision < end.Revision || g.revision == 0 && img.LastIndex < g.index {
-		return Image{}, fmt.Errorf("%w: the log leads %s to revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
+		return Image{}, i18n.Errorf("%w: the log leads %s to revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
 	}
 	return img, nil
 }
 
 // errEnough ends the reading of a log.
-var errEnough = errors.New("enough was read")
+var errEnough = i18n.Errorf("enough was read")
 
 // fetchLog writes the entries from a db's last to a goal into a folder. It gives the
 // time of the goal, and the revision that the cluster had at least there.
@@ -248,7 +249,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 	}
 	err = g.in.Read(ctx, opener, raftlog.Span{First: db.ConsistentIndex, Last: g.index}, func(h raftlog.Header, entries []raftlog.Entry) error {
 		if e := entries[0]; e.Index == db.ConsistentIndex && db.Term > 0 && e.Term != db.Term {
-			return fmt.Errorf("%w: they have entry %d from the terms %d and %d", errOtherHistory, e.Index, db.Term, e.Term)
+			return i18n.Errorf("%w: they have entry %d from the terms %d and %d", errOtherHistory, e.Index, db.Term, e.Term)
 		}
 		all := make([]datadir.Entry, len(entries))
 		for i, e := range entries {
@@ -271,7 +272,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 		err = nil
 	}
 	if err != nil && end.Revision > 0 && ctx.Err() == nil {
-		err = fmt.Errorf("the log can be read up to revision %d, of %s, and no further: %w", end.Revision, stamp(end.At), err)
+		err = i18n.Errorf("the log can be read up to revision %d, of %s, and no further: %w", end.Revision, stamp(end.At), err)
 	}
 	return end, errors.Join(err, w.Close())
 }

@@ -5,21 +5,20 @@ package pitr
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // ErrOutOfReach says that the vault does not hold a moment.
-var ErrOutOfReach = errors.New("the vault does not reach that moment")
+var ErrOutOfReach = i18n.Errorf("the vault does not reach that moment")
 
 // Log is what a vault holds of one cluster: its backups, and the log between them.
 type Log struct {
@@ -53,11 +52,11 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	list := strings.Join(slices.Sorted(maps.Keys(names)), ", ")
 	switch {
 	case len(names) == 0:
-		return nil, fmt.Errorf("%w: it holds no backup; `salvor vault ls` says what is wrong", ErrOutOfReach)
+		return nil, i18n.Errorf("%w: it holds no backup; `salvor vault ls` says what is wrong", ErrOutOfReach)
 	case cluster == "" && len(names) == 1:
 		cluster = list
 	case !names[cluster]:
-		return nil, fmt.Errorf("the vault holds backups of %s: name one of them as cluster in salvor.yaml", list)
+		return nil, i18n.Errorf("the vault holds backups of %s: name one of them as cluster in salvor.yaml", list)
 	}
 	listing, err := v.WithLog(ctx, cat, cluster)
 	if err != nil {
@@ -209,9 +208,9 @@ func (l *Log) outOfReach() error {
 		times = append(times, stamp(r.From)+" to "+stamp(r.To))
 	}
 	if len(times) == 0 {
-		return fmt.Errorf("%w: it holds no log that goes on from a backup; `salvor agent` ships one where vault.log.every is set", ErrOutOfReach)
+		return i18n.Errorf("%w: it holds no log that goes on from a backup; `salvor agent` ships one where vault.log.every is set", ErrOutOfReach)
 	}
-	return fmt.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfReach, strings.Join(times, ", "))
+	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfReach, strings.Join(times, ", "))
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

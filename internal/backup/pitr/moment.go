@@ -1,12 +1,12 @@
 package pitr
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
@@ -47,7 +47,7 @@ func Parse(name string, now time.Time) (m Moment, err error) {
 		m.Revision = revision
 	default:
 		if m.At, _ = ParseTime(when, now); m.At.IsZero() {
-			err = fmt.Errorf("%q is no moment: write a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
+			err = i18n.Errorf("%q is no moment: write a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
 		}
 	}
 	return m, err
@@ -57,7 +57,7 @@ func Parse(name string, now time.Time) (m Moment, err error) {
 func ParseDeletion(text string) (string, error) {
 	parts := strings.Split(text, "/")
 	if len(parts) < 3 || len(parts) > 4 || parts[0] != "delete" || slices.Contains(parts, "") {
-		return "", fmt.Errorf("%q names no deletion: write delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as `salvor timeline` does", text)
+		return "", i18n.Errorf("%q names no deletion: write delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as `salvor timeline` does", text)
 	}
 	resource, group, _ := strings.Cut(strings.ToLower(parts[1]), ".")
 	if resource == "ns" {
@@ -67,13 +67,13 @@ func ParseDeletion(text string) (string, error) {
 		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} {
 			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) {
 				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
-					return "", fmt.Errorf("%q: write delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
+					return "", i18n.Errorf("%q: write delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
 				}
 				return kube.Root + r.Path + "/" + strings.Join(parts[2:], "/"), nil
 			}
 		}
 	}
-	return "", fmt.Errorf("%q: no resource is called %s; write it in full (deployments), a custom one with its group (widgets.example.com)", text, parts[1])
+	return "", i18n.Errorf("%q: no resource is called %s; write it in full (deployments), a custom one with its group (widgets.example.com)", text, parts[1])
 }
 
 // ResourceName is how ParseDeletion and kubectl call what is stored below a path.
@@ -109,7 +109,7 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 			}
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
+	return time.Time{}, i18n.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
 }
 
 // parseLocal parses a time in now's location. A time of day is its latest occurrence.

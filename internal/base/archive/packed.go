@@ -14,7 +14,6 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -22,6 +21,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // HeadSize is how much of a file the visitor of Walk can peek at.
@@ -37,11 +38,11 @@ const (
 
 var (
 	// ErrStop ends a Walk from its visitor; Walk gives nil then.
-	ErrStop = errors.New("enough was seen")
+	ErrStop = i18n.Errorf("enough was seen")
 	// ErrSealed is for what is encrypted.
-	ErrSealed = errors.New("it is encrypted")
+	ErrSealed = i18n.Errorf("it is encrypted")
 	// errLong is for what is too long to be looked through.
-	errLong = errors.New("it holds too much to look through")
+	errLong = i18n.Errorf("it holds too much to look through")
 )
 
 // File is a file in a packed one.
@@ -175,11 +176,11 @@ func (w *walk) next(r io.Reader, f File, deep int) error {
 
 func (w *walk) byProgram(r io.Reader, f File, k way, deep int) error {
 	if len(k.out) == 0 {
-		return fmt.Errorf("%s cannot be looked into", k.name)
+		return i18n.Errorf("%s cannot be looked into", k.name)
 	}
 	program, err := exec.LookPath(k.out[0])
 	if err != nil {
-		return fmt.Errorf("%s is not installed here", k.out[0])
+		return i18n.Errorf("%s is not installed here", k.out[0])
 	}
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
@@ -207,7 +208,7 @@ func (w *walk) each(r io.Reader, f File, deep int) error {
 		return err
 	}
 	if err != nil && w.unseen == nil {
-		w.unseen = fmt.Errorf("%s: %w", path.Base(f.Name), err)
+		w.unseen = i18n.Errorf("%s: %w", path.Base(f.Name), err)
 	}
 	return nil
 }

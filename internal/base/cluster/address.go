@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"errors"
-	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // SSHAddress is an address of the configuration, taken apart.
@@ -21,7 +21,7 @@ type SSHAddress struct {
 func ParseSSHAddress(s string) (SSHAddress, error) {
 	a := SSHAddress{Host: s, Port: 22}
 	fail := func(why string) (SSHAddress, error) {
-		return SSHAddress{}, fmt.Errorf("%q is no address: %s; write it like root@10.0.0.11 or admin@cp-1.example:2222", s, why)
+		return SSHAddress{}, i18n.Errorf("%q is no address: %s; write it like root@10.0.0.11 or admin@cp-1.example:2222", s, why)
 	}
 	if strings.Contains(s, "://") {
 		return fail("it is a URL")
@@ -52,7 +52,7 @@ func splitPort(s string) (host, port string, err error) {
 	if rest, ok := strings.CutPrefix(s, "["); ok {
 		host, rest, ok = strings.Cut(rest, "]")
 		if !ok || (rest != "" && rest[0] != ':') || rest == ":" {
-			return "", "", errors.New("the brackets are not closed, or something else than a port follows")
+			return "", "", i18n.Errorf("the brackets are not closed, or something else than a port follows")
 		}
 		return host, strings.TrimPrefix(rest, ":"), nil
 	}
@@ -61,7 +61,7 @@ func splitPort(s string) (host, port string, err error) {
 	}
 	host, port, _ = strings.Cut(s, ":")
 	if port == "" {
-		return "", "", errors.New("the port behind the colon is missing")
+		return "", "", i18n.Errorf("the port behind the colon is missing")
 	}
 	return host, port, nil
 }

@@ -1,11 +1,12 @@
 package cluster
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Config is what salvor.yaml says: the machines and etcd members of one
@@ -220,7 +221,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d)
 func (d *Duration) UnmarshalText(b []byte) error {
 	v, err := time.ParseDuration(string(b))
 	if err != nil {
-		return fmt.Errorf("read duration %q: write it like 15m or 1h30m", b)
+		return i18n.Errorf("read duration %q: write it like 15m or 1h30m", b)
 	}
 	*d = Duration(v)
 	return nil

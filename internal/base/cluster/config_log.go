@@ -2,8 +2,9 @@ package cluster
 
 import (
 	"cmp"
-	"fmt"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // VaultLog says how etcd's raft log is shipped to the vault between backups.
@@ -32,7 +33,7 @@ func (s Size) MarshalText() ([]byte, error) { return Bandwidth(s).MarshalText() 
 // UnmarshalText reads a number with a unit.
 func (s *Size) UnmarshalText(b []byte) error {
 	if (*Bandwidth)(s).UnmarshalText(b) != nil {
-		return fmt.Errorf("read size %q: write it like 500MiB or 1GiB", b)
+		return i18n.Errorf("read size %q: write it like 500MiB or 1GiB", b)
 	}
 	return nil
 }

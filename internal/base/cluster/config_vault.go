@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Vault says where backups of this control plane lie and how they are sealed.
@@ -165,7 +167,7 @@ func (s Span) MarshalText() ([]byte, error) {
 // UnmarshalText reads both forms, and one after the other.
 func (s *Span) UnmarshalText(b []byte) error {
 	rest, total := string(b), 0.0
-	wrong := fmt.Errorf("read time span %q: write it like 7d, 12h, 1d12h or 5y", b)
+	wrong := i18n.Errorf("read time span %q: write it like 7d, 12h, 1d12h or 5y", b)
 	if rest == "" {
 		return wrong
 	}
@@ -227,7 +229,7 @@ func (w *Bandwidth) UnmarshalText(b []byte) error {
 		*w = Bandwidth(n * u.size)
 		return nil
 	}
-	return fmt.Errorf("read bandwidth %q: write it like 500KiB or 20MiB, bytes per second", b)
+	return i18n.Errorf("read bandwidth %q: write it like 500KiB or 20MiB, bytes per second", b)
 }
 
 type bandwidthUnit struct {

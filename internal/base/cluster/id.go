@@ -1,8 +1,9 @@
 package cluster
 
 import (
-	"fmt"
 	"strconv"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ID is an etcd cluster or member ID. In text and JSON it is lower-case
@@ -21,9 +22,9 @@ func (id *ID) UnmarshalText(b []byte) error {
 	v, err := strconv.ParseUint(string(b), 16, 64)
 	if err != nil {
 		if d, derr := strconv.ParseUint(string(b), 10, 64); derr == nil {
-			return fmt.Errorf("read ID %q: it is decimal, %w", b, ID(d).decimal())
+			return i18n.Errorf("read ID %q: it is decimal, %w", b, ID(d).decimal())
 		}
-		return fmt.Errorf("read ID %q: not a hexadecimal 64-bit number", b)
+		return i18n.Errorf("read ID %q: not a hexadecimal 64-bit number", b)
 	}
 	*id = ID(v)
 	return nil
@@ -32,9 +33,9 @@ func (id *ID) UnmarshalText(b []byte) error {
 // decimal says what a decimal number stands for, and whether it may be none.
 func (id ID) decimal() error {
 	if id >= 1<<53 && id%1000 == 0 {
-		return fmt.Errorf("and ends as jq and others end what they round to floating point: no member may have it; take the hexadecimal one of etcdctl's table")
+		return i18n.Errorf("and ends as jq and others end what they round to floating point: no member may have it; take the hexadecimal one of etcdctl's table")
 	}
-	return fmt.Errorf("and IDs are hexadecimal: %s", id)
+	return i18n.Errorf("and IDs are hexadecimal: %s", id)
 }
 
 // ReadDecimalID reads an ID that was written as a decimal number, as etcdctl's

@@ -2,11 +2,12 @@ package cluster
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Move is an IP address or DNS name that has been replaced by another.
@@ -31,11 +32,11 @@ func ParseMoves(pairs []string) (Moves, error) {
 		m := Move{canonical(from), canonical(to)}
 		kind := addressKind(m.From)
 		if kind == "" || kind != addressKind(m.To) {
-			return nil, fmt.Errorf("%q: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
+			return nil, i18n.Errorf("%q: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
 		}
 		for _, address := range []string{m.From, m.To} {
 			if seen[address] {
-				return nil, fmt.Errorf("%s is named twice: to give a host the address of another, move it to a free address first", address)
+				return nil, i18n.Errorf("%s is named twice: to give a host the address of another, move it to a free address first", address)
 			}
 			seen[address] = true
 		}
@@ -145,7 +146,7 @@ func (c Config) Moved(ms Moves) (Config, error) {
 	for _, m := range c.Members {
 		for _, path := range []string{m.DataDir, m.WALDir} {
 			if ms.Mentioned(path) {
-				return c, fmt.Errorf("the path %s contains an old address: rename the directory, and update etcd's flags and salvor.yaml first", path)
+				return c, i18n.Errorf("the path %s contains an old address: rename the directory, and update etcd's flags and salvor.yaml first", path)
 			}
 		}
 	}
@@ -155,7 +156,7 @@ func (c Config) Moved(ms Moves) (Config, error) {
 		err = json.Unmarshal([]byte(ms.Replace(string(b))), &out)
 	}
 	if err != nil {
-		return c, fmt.Errorf("change the addresses in the configuration: %w", err)
+		return c, i18n.Errorf("change the addresses in the configuration: %w", err)
 	}
 	out.Moves = ms
 	return out, nil

@@ -2,12 +2,13 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ErrReverted is the warning about the source that RankReplays reports as reverted.
-var ErrReverted = errors.New("it lacks writes that another source has applied, so sources are ranked by revision")
+var ErrReverted = i18n.Errorf("it lacks writes that another source has applied, so sources are ranked by revision")
 
 // Replay is a db and the WAL that would be replayed on it. They can come from different members,
 // because all members of a cluster log the same entries. Either may be missing or unreadable.

@@ -4,10 +4,11 @@ package cron
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Schedule is when something is due, to the minute, in UTC.
@@ -33,7 +34,7 @@ func Parse(text string) (Schedule, error) {
 	}
 	fields := strings.Fields(text)
 	if len(fields) != 5 {
-		return s, fmt.Errorf("read schedule %q: it has %d fields, and five are needed: minute hour day month weekday", text, len(fields))
+		return s, i18n.Errorf("read schedule %q: it has %d fields, and five are needed: minute hour day month weekday", text, len(fields))
 	}
 	for i, f := range []struct {
 		name     string
@@ -47,14 +48,14 @@ func Parse(text string) (Schedule, error) {
 	} {
 		bits, err := parseField(fields[i], f.low, f.top, strings.Fields(f.names))
 		if err != nil {
-			return s, fmt.Errorf("read schedule %q: %s: %w", text, f.name, err)
+			return s, i18n.Errorf("read schedule %q: %s: %w", text, f.name, err)
 		}
 		*f.into = bits
 	}
 	s.weekday |= s.weekday >> 7 & 1 // 7 is Sunday too
 	s.anyDay, s.anyWeekday = strings.HasPrefix(fields[2], "*"), strings.HasPrefix(fields[4], "*")
 	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
-		return s, fmt.Errorf("read schedule %q: no such day ever comes", text)
+		return s, i18n.Errorf("read schedule %q: no such day ever comes", text)
 	}
 	return s, nil
 }
@@ -67,7 +68,7 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 		if stepped {
 			var err error
 			if step, err = strconv.Atoi(stepText); err != nil || step < 1 || step > top {
-				return 0, fmt.Errorf("%q is no step", stepText)
+				return 0, i18n.Errorf("%q is no step", stepText)
 			}
 		}
 		from, to := low, top
@@ -87,7 +88,7 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 			}
 		}
 		if from > to {
-			return 0, fmt.Errorf("the range %q goes backwards", span)
+			return 0, i18n.Errorf("the range %q goes backwards", span)
 		}
 		for v := from; v <= to; v += step {
 			bits |= 1 << v
@@ -104,7 +105,7 @@ func value(text string, low, top int, names []string) (int, error) {
 	}
 	v, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no number", text)
+		return 0, i18n.Errorf("%q is no number", text)
 	}
 	if v < low || v > top {
 		return 0, errors.New(strconv.Itoa(v) + " is not from " + strconv.Itoa(low) + " to " + strconv.Itoa(top))

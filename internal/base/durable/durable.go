@@ -5,10 +5,11 @@ package durable
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // WriteFile replaces path with data, whole or not at all. The folder must
@@ -33,7 +34,7 @@ func write(path string, data []byte, mode fs.FileMode, place func(from, to strin
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return i18n.Errorf("write %s: %w", path, err)
 	}
 	_, err = f.Write(data)
 	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
@@ -41,7 +42,7 @@ func write(path string, data []byte, mode fs.FileMode, place func(from, to strin
 		err = place(f.Name(), path)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(f.Name()))
+		return errors.Join(i18n.Errorf("write %s: %w", path, err), os.Remove(f.Name()))
 	}
 	return SyncDir(dir)
 }
@@ -54,9 +55,9 @@ func MakeDir(dir string) error {
 	case err == nil && st.IsDir():
 		return nil
 	case err == nil:
-		return fmt.Errorf("make folder %s: a file has that name", dir)
+		return i18n.Errorf("make folder %s: a file has that name", dir)
 	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("make folder: %w", err)
+		return i18n.Errorf("make folder: %w", err)
 	}
 	parent := filepath.Dir(dir)
 	if parent != dir {
@@ -65,7 +66,7 @@ func MakeDir(dir string) error {
 		}
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("make folder: %w", err)
+		return i18n.Errorf("make folder: %w", err)
 	}
 	return SyncDir(parent)
 }
@@ -74,10 +75,10 @@ func MakeDir(dir string) error {
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
-		return fmt.Errorf("make folder durable: %w", err)
+		return i18n.Errorf("make folder durable: %w", err)
 	}
 	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("make folder %s durable: %w", dir, err)
+		return i18n.Errorf("make folder %s durable: %w", dir, err)
 	}
 	return nil
 }

@@ -1,9 +1,9 @@
 package durable
 
 import (
-	"fmt"
-
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // FileID tells a file in one state from every other file, and from the same one
@@ -23,7 +23,7 @@ type FileID struct {
 func Identify(path string) (FileID, error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
-		return FileID{}, fmt.Errorf("look at %s: %w", path, err)
+		return FileID{}, i18n.Errorf("look at %s: %w", path, err)
 	}
 	return FileID{Device: uint64(st.Dev), Inode: st.Ino, Size: st.Size, Modified: st.Mtim.Nano(), Changed: st.Ctim.Nano()}, nil
 }

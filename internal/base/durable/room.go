@@ -2,10 +2,11 @@ package durable
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Room checks that the file system of a folder, or of the nearest one above it
@@ -19,10 +20,10 @@ func Room(dir string, need int64) error {
 		err = syscall.Statfs(dir, &s)
 	}
 	if err != nil {
-		return fmt.Errorf("ask for the room in %s: %w", dir, err)
+		return i18n.Errorf("ask for the room in %s: %w", dir, err)
 	}
 	if free := int64(s.Bavail) * int64(s.Bsize); free < need {
-		return fmt.Errorf("%s has %d bytes free and %d are needed: free some, or choose another folder", dir, free, need)
+		return i18n.Errorf("%s has %d bytes free and %d are needed: free some, or choose another folder", dir, free, need)
 	}
 	return nil
 }

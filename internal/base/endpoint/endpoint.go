@@ -4,11 +4,12 @@ package endpoint
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Endpoint is what a URL of etcd or of an API server leads to.
@@ -36,7 +37,7 @@ func Parse(raw string) (Endpoint, error) {
 		usual = "443"
 	case "http":
 	default:
-		return Endpoint{}, fmt.Errorf("%q is no URL that begins with http:// or https://", raw)
+		return Endpoint{}, i18n.Errorf("%q is no URL that begins with http:// or https://", raw)
 	}
 	if e.Host == "" {
 		return Endpoint{}, errors.New("the URL names no host: " + raw)

@@ -219,7 +219,7 @@ func (s *source) calls(f function, visit func(*ast.CallExpr, string)) {
 			visit(call, fun.Name)
 		case *ast.SelectorExpr:
 			x, isID := fun.X.(*ast.Ident)
-			if fun.Sel.Name != "New" || isID && x.Name == "say" {
+			if fun.Sel.Name != "New" || isID && x.Name == "i18n" {
 				visit(call, fun.Sel.Name)
 			}
 		}

@@ -7,10 +7,11 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
 	"math/big"
 	"net"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Authority is a certificate authority with an ECDSA P-256 key that is held
@@ -51,7 +52,7 @@ type Pair struct{ Cert, Key []byte }
 func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make authority key: %w", err)
+		return nil, i18n.Errorf("make authority key: %w", err)
 	}
 	serial, err := newSerial()
 	if err != nil {
@@ -65,11 +66,11 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("make authority %q: %w", commonName, err)
+		return nil, i18n.Errorf("make authority %q: %w", commonName, err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("make authority %q: %w", commonName, err)
+		return nil, i18n.Errorf("make authority %q: %w", commonName, err)
 	}
 	return &Authority{cert: cert, key: key, pem: encode("CERTIFICATE", der)}, nil
 }
@@ -81,7 +82,7 @@ func (a *Authority) Certificate() []byte { return a.pem }
 func (a *Authority) Issue(r Request) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make key for %q: %w", r.CommonName, err)
+		return Pair{}, i18n.Errorf("make key for %q: %w", r.CommonName, err)
 	}
 	template, err := r.template()
 	if err != nil {
@@ -89,18 +90,18 @@ func (a *Authority) Issue(r Request) (Pair, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("issue certificate for %q: %w", r.CommonName, err)
+		return Pair{}, i18n.Errorf("issue certificate for %q: %w", r.CommonName, err)
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("write key for %q: %w", r.CommonName, err)
+		return Pair{}, i18n.Errorf("write key for %q: %w", r.CommonName, err)
 	}
 	return Pair{Cert: encode("CERTIFICATE", der), Key: encode("PRIVATE KEY", private)}, nil
 }
 
 func (r Request) template() (*x509.Certificate, error) {
 	if !r.NotAfter.After(r.NotBefore) {
-		return nil, fmt.Errorf("issue certificate for %q: it would end (%s) before it begins (%s)",
+		return nil, i18n.Errorf("issue certificate for %q: it would end (%s) before it begins (%s)",
 			r.CommonName, r.NotAfter.Format(time.RFC3339), r.NotBefore.Format(time.RFC3339))
 	}
 	serial, err := newSerial()
@@ -117,7 +118,7 @@ func (r Request) template() (*x509.Certificate, error) {
 	case Client:
 		t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	default:
-		return nil, fmt.Errorf("issue certificate for %q: use %q is not known", r.CommonName, r.Use)
+		return nil, i18n.Errorf("issue certificate for %q: use %q is not known", r.CommonName, r.Use)
 	}
 	for _, h := range r.Hosts {
 		if ip := net.ParseIP(h); ip != nil {
@@ -132,7 +133,7 @@ func (r Request) template() (*x509.Certificate, error) {
 func newSerial() (*big.Int, error) {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		return nil, fmt.Errorf("make serial number: %w", err)
+		return nil, i18n.Errorf("make serial number: %w", err)
 	}
 	return n, nil
 }

@@ -6,11 +6,10 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Parse gives every certificate of PEM data, like Read; source is noted in
@@ -18,7 +17,7 @@ import (
 func Parse(data []byte, source, use string) ([]cluster.Certificate, error) {
 	certs, err := ParsePEM(data)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate %s: %w", source, err)
+		return nil, i18n.Errorf("read certificate %s: %w", source, err)
 	}
 	var out []cluster.Certificate
 	for _, c := range certs {
@@ -41,12 +40,12 @@ func ParsePEM(data []byte) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("certificate %d: %w", len(out)+1, err)
+			return nil, i18n.Errorf("certificate %d: %w", len(out)+1, err)
 		}
 		out = append(out, c)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("no PEM certificate in it (%d bytes)", len(data))
+		return nil, i18n.Errorf("no PEM certificate in it (%d bytes)", len(data))
 	}
 	return out, nil
 }
@@ -57,11 +56,11 @@ func ParsePEM(data []byte) ([]*x509.Certificate, error) {
 func Issued(leafPEM, caPEM []byte) (bool, error) {
 	leaf, err := ParsePEM(leafPEM)
 	if err != nil {
-		return false, fmt.Errorf("compare with the authority: %w", err)
+		return false, i18n.Errorf("compare with the authority: %w", err)
 	}
 	authorities, err := ParsePEM(caPEM)
 	if err != nil {
-		return false, fmt.Errorf("read the authority: %w", err)
+		return false, i18n.Errorf("read the authority: %w", err)
 	}
 	return SignedBy(leaf, authorities), nil
 }
@@ -93,7 +92,7 @@ func MadeFor(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 func KeyFits(certPEM, keyPEM []byte) (bool, error) {
 	certs, err := ParsePEM(certPEM)
 	if err != nil {
-		return false, fmt.Errorf("compare with the key: %w", err)
+		return false, i18n.Errorf("compare with the key: %w", err)
 	}
 	own, err := publicOf(keyPEM)
 	if err != nil {
@@ -101,7 +100,7 @@ func KeyFits(certPEM, keyPEM []byte) (bool, error) {
 	}
 	theirs, err := x509.MarshalPKIXPublicKey(certs[0].PublicKey)
 	if err != nil {
-		return false, fmt.Errorf("compare with the key: %w", err)
+		return false, i18n.Errorf("compare with the key: %w", err)
 	}
 	return string(own) == string(theirs), nil
 }
@@ -142,15 +141,15 @@ func publicOf(data []byte) ([]byte, error) {
 			continue // EC PARAMETERS and the like
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read %s: it cannot be parsed", block.Type) // err could quote the key
+			return nil, i18n.Errorf("read %s: it cannot be parsed", block.Type) // err could quote the key
 		}
 		der, err := x509.MarshalPKIXPublicKey(pub)
 		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", block.Type, err)
+			return nil, i18n.Errorf("read %s: %w", block.Type, err)
 		}
 		return der, nil
 	}
-	return nil, errors.New("read key: there is no PEM key in it")
+	return nil, i18n.Errorf("read key: there is no PEM key in it")
 }
 
 func publicPart[K any](key K, err error) (any, error) {
@@ -159,7 +158,7 @@ func publicPart[K any](key K, err error) (any, error) {
 	}
 	s, ok := any(key).(interface{ Public() crypto.PublicKey })
 	if !ok {
-		return nil, errors.New("the key has no public part")
+		return nil, i18n.Errorf("the key has no public part")
 	}
 	return s.Public(), nil
 }

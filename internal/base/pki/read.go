@@ -7,11 +7,11 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
-	"fmt"
 	"io"
 	"os"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxPEM bounds how much of a certificate file is read: a folder full of
@@ -25,7 +25,7 @@ const maxPEM = 4 << 20
 func Read(path, use string) ([]cluster.Certificate, error) {
 	data, err := readBounded(path)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate: %w", err)
+		return nil, i18n.Errorf("read certificate: %w", err)
 	}
 	var found []cluster.Certificate
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
@@ -34,12 +34,12 @@ func Read(path, use string) ([]cluster.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("read certificate %d of %s: %w", len(found)+1, path, err)
+			return nil, i18n.Errorf("read certificate %d of %s: %w", len(found)+1, path, err)
 		}
 		found = append(found, describe(c, path, use))
 	}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("read certificate %s: no PEM certificate in the file (%d bytes)", path, len(data))
+		return nil, i18n.Errorf("read certificate %s: no PEM certificate in the file (%d bytes)", path, len(data))
 	}
 	return found, nil
 }
@@ -51,14 +51,14 @@ func readBounded(path string) ([]byte, error) {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is no regular file", path)
+		return nil, i18n.Errorf("%s is no regular file", path)
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxPEM+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(data) > maxPEM {
-		return nil, fmt.Errorf("%s is larger than %d MiB: that is no certificate file", path, maxPEM>>20)
+		return nil, i18n.Errorf("%s is larger than %d MiB: that is no certificate file", path, maxPEM>>20)
 	}
 	return data, nil
 }

@@ -4,13 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
-	"fmt"
 	"net"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // servedTimeout bounds a handshake when ctx has no nearer deadline.
@@ -23,18 +22,18 @@ const servedTimeout = 5 * time.Second
 func Served(ctx context.Context, rawURL, use string) (cluster.Certificate, error) {
 	e, err := endpoint.Parse(rawURL)
 	if err != nil || e.Network != "tcp" || !e.TLS {
-		return cluster.Certificate{}, fmt.Errorf("read served certificate of %s: not an https URL, so no certificate is served", rawURL)
+		return cluster.Certificate{}, i18n.Errorf("read served certificate of %s: not an https URL, so no certificate is served", rawURL)
 	}
 	ctx, cancel := context.WithTimeout(ctx, servedTimeout)
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, e.Network, e.Address)
 	if err != nil {
-		return cluster.Certificate{}, fmt.Errorf("read served certificate of %s: %w", rawURL, err)
+		return cluster.Certificate{}, i18n.Errorf("read served certificate of %s: %w", rawURL, err)
 	}
 	defer conn.Close()
 	leaf, err := presented(ctx, conn, e.Host)
 	if err != nil {
-		return cluster.Certificate{}, fmt.Errorf("read served certificate of %s: %w", rawURL, err)
+		return cluster.Certificate{}, i18n.Errorf("read served certificate of %s: %w", rawURL, err)
 	}
 	return describe(leaf, "served:"+rawURL, use), nil
 }
@@ -64,5 +63,5 @@ func presented(ctx context.Context, conn net.Conn, name string) (*x509.Certifica
 	case err != nil:
 		return nil, err
 	}
-	return nil, errors.New("the server presented no certificate")
+	return nil, i18n.Errorf("the server presented no certificate")
 }

@@ -10,14 +10,14 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"math/big"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ErrSignature is a token that was signed with another key.
-var ErrSignature = errors.New("the token was signed with another key")
+var ErrSignature = i18n.Errorf("the token was signed with another key")
 
 // TokenSigned checks the signature of a service account's token (a JWT with
 // RS256 or one of ES256, ES384 and ES512, RFC 7519 and 7518) with a public key, certificate or private
@@ -30,25 +30,25 @@ func TokenSigned(token string, keyPEM []byte) error {
 	}
 	pub, err := x509.ParsePKIXPublicKey(der)
 	if err != nil {
-		return fmt.Errorf("check token: %w", err)
+		return i18n.Errorf("check token: %w", err)
 	}
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
-		return errors.New("check token: it is no JWT")
+		return i18n.Errorf("check token: it is no JWT")
 	}
 	head, err := base64.RawURLEncoding.DecodeString(parts[0])
 	if err != nil {
-		return errors.New("check token: its head is no base64")
+		return i18n.Errorf("check token: its head is no base64")
 	}
 	signature, err := base64.RawURLEncoding.DecodeString(parts[2])
 	if err != nil {
-		return errors.New("check token: its signature is no base64")
+		return i18n.Errorf("check token: its signature is no base64")
 	}
 	var h struct {
 		Alg string `json:"alg"`
 	}
 	if err := json.Unmarshal(head, &h); err != nil {
-		return errors.New("check token: its head is no JSON")
+		return i18n.Errorf("check token: its head is no JSON")
 	}
 	signed := []byte(parts[0] + "." + parts[1])
 	switch k := pub.(type) {
@@ -61,14 +61,14 @@ func TokenSigned(token string, keyPEM []byte) error {
 		alg, sum := curveHash(k, signed)
 		half := (k.Curve.Params().BitSize + 7) / 8
 		if alg == "" {
-			return fmt.Errorf("check token: keys on the curve %s are not known", k.Curve.Params().Name)
+			return i18n.Errorf("check token: keys on the curve %s are not known", k.Curve.Params().Name)
 		}
 		if h.Alg != alg || len(signature) != 2*half ||
 			!ecdsa.Verify(k, sum, new(big.Int).SetBytes(signature[:half]), new(big.Int).SetBytes(signature[half:])) {
 			return ErrSignature
 		}
 	default:
-		return fmt.Errorf("check token: keys of type %T are not known", pub)
+		return i18n.Errorf("check token: keys of type %T are not known", pub)
 	}
 	return nil
 }

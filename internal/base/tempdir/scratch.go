@@ -5,12 +5,13 @@ package tempdir
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 const lockName = ".salvor-scratch"
@@ -35,14 +36,14 @@ func Make(dir, prefix string) (path string, done func() error, err error) {
 func makeLocked(dir, prefix string) (path string, done func() error, err error) {
 	path, err = os.MkdirTemp(dir, prefix)
 	if err != nil {
-		return "", nil, fmt.Errorf("make a folder for copies: %w", err)
+		return "", nil, i18n.Errorf("make a folder for copies: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
 		err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	}
 	if err != nil {
-		return "", nil, errors.Join(fmt.Errorf("make a folder for copies: %w", err), os.RemoveAll(path))
+		return "", nil, errors.Join(i18n.Errorf("make a folder for copies: %w", err), os.RemoveAll(path))
 	}
 	return path, func() error { return errors.Join(remove(path), lock.Close()) }, nil
 }

@@ -7,12 +7,12 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Work is what an agent does.
@@ -31,7 +31,7 @@ type Work interface {
 
 // ErrLost is in the error of Turn.Fence when the turn is not held any more: the
 // agent has stood still, and another may have taken over.
-var ErrLost = errors.New("the turn to back up was lost")
+var ErrLost = i18n.Errorf("the turn to back up was lost")
 
 // Turn is the exclusive right to make a backup.
 type Turn interface {
@@ -40,7 +40,7 @@ type Turn interface {
 }
 
 // ErrTaken is in the error of Config.Take when another agent has the turn.
-var ErrTaken = errors.New("another agent is at it")
+var ErrTaken = i18n.Errorf("another agent is at it")
 
 // Config is what an agent is made of.
 type Config struct {
@@ -125,7 +125,7 @@ type Seen struct {
 // New makes an agent; what is left out gets its default.
 func New(c Config) (*Agent, error) {
 	if c.Work == nil || c.State == nil {
-		return nil, errors.New("make agent: work and state are needed")
+		return nil, i18n.Errorf("make agent: work and state are needed")
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -319,7 +319,7 @@ func (a *Agent) taken(ctx context.Context, due time.Time, err error) error {
 	if due.IsZero() || now.Sub(since) <= a.c.Limit {
 		return err
 	}
-	err = fmt.Errorf("no backup came of it for %s: %w", now.Sub(since).Round(time.Minute), err)
+	err = i18n.Errorf("no backup came of it for %s: %w", now.Sub(since).Round(time.Minute), err)
 	a.note(func(s *Seen) { s.LastTry = now })
 	a.failed(ctx, "", err)
 	return err

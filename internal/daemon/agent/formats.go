@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Over tells an event that ends a trouble.
@@ -96,7 +97,7 @@ func refusal(format cluster.WebhookFormat, answer io.Reader) error {
 	}
 	chat := format == cluster.DingTalk || format == cluster.Feishu || format == cluster.WeCom
 	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&said) == nil && cmp.Or(said.ErrCode, said.Code) != 0 {
-		return fmt.Errorf("call webhook: it answered %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
+		return i18n.Errorf("call webhook: it answered %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
 	}
 	return nil
 }

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Healthy says whether backups work, and why not.
@@ -15,9 +17,9 @@ func (a *Agent) Healthy(now time.Time) error {
 	s := a.Seen()
 	switch {
 	case s.Failures > 0:
-		return fmt.Errorf("%d failures in a row, the last at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
+		return i18n.Errorf("%d failures in a row, the last at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
 	case !s.Looked.IsZero() && s.Newest.Before(s.Due) && !s.Working && now.Sub(s.Due) > 2*(a.c.Jitter+a.c.Apart*time.Duration(a.c.Rank+1)):
-		return fmt.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
+		return i18n.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -85,13 +87,13 @@ func unix(t time.Time) int64 {
 func Serve(ctx context.Context, address string, h http.Handler) error {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		return fmt.Errorf("answer health and metrics: %w", err)
+		return i18n.Errorf("answer health and metrics: %w", err)
 	}
 	s := &http.Server{Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second}
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	defer stop()
 	if err := s.Serve(l); err != nil && ctx.Err() == nil {
-		return fmt.Errorf("answer health and metrics: %w", err)
+		return i18n.Errorf("answer health and metrics: %w", err)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package agent
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Remembered is what an agent knows after its restart.
@@ -47,14 +47,14 @@ type Folder struct {
 // end.
 func OpenFolder(path string) (*Folder, error) {
 	if err := durable.MakeDir(path); err != nil {
-		return nil, fmt.Errorf("open agent's folder: %w", err)
+		return nil, i18n.Errorf("open agent's folder: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(path, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open agent's folder: %w", err)
+		return nil, i18n.Errorf("open agent's folder: %w", err)
 	}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("another agent of this machine works in %s", path), lock.Close())
+		return nil, errors.Join(i18n.Errorf("another agent of this machine works in %s", path), lock.Close())
 	}
 	return &Folder{path: path, lock: lock}, nil
 }
@@ -73,7 +73,7 @@ func (f *Folder) Load() (Remembered, error) {
 		return r, nil
 	}
 	if err != nil {
-		return r, fmt.Errorf("read agent's memory: %w", err)
+		return r, i18n.Errorf("read agent's memory: %w", err)
 	}
 	if json.Unmarshal(b, &r) != nil {
 		return Remembered{}, nil
@@ -85,7 +85,7 @@ func (f *Folder) Load() (Remembered, error) {
 func (f *Folder) Save(r Remembered) error {
 	b, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write agent's memory: %w", err)
+		return i18n.Errorf("write agent's memory: %w", err)
 	}
 	return durable.WriteFile(f.file(), append(b, '\n'), 0o600)
 }

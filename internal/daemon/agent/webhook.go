@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Webhook gives a Notify that posts an event to the URL in a file, up to three times. A
@@ -27,13 +27,13 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 	return func(ctx context.Context, e Event) error {
 		b, err := os.ReadFile(file)
 		if err != nil {
-			return fmt.Errorf("read webhook: %w", err)
+			return i18n.Errorf("read webhook: %w", err)
 		}
 		to, secret, _ := strings.Cut(strings.Trim(string(b), "\ufeff \t\r\n"), "\n")
 		to, message := e.request(format, strings.TrimSpace(to), strings.TrimSpace(secret), time.Now())
 		body, err := json.Marshal(message)
 		if err != nil {
-			return fmt.Errorf("write webhook: %w", err)
+			return i18n.Errorf("write webhook: %w", err)
 		}
 		for try := range 3 {
 			if err = sleep(ctx, time.Duration(try)*time.Second); err != nil {
@@ -50,7 +50,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat, to string, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("call webhook: the file holds no URL")
+		return i18n.Errorf("call webhook: the file holds no URL")
 	}
 	req.Header.Set("Content-Type", "application/json")
 	res, err := client.Do(req)
@@ -59,11 +59,11 @@ func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat
 		err = failed.Err
 	}
 	if err != nil {
-		return fmt.Errorf("call webhook: %w", err)
+		return i18n.Errorf("call webhook: %w", err)
 	}
 	defer res.Body.Close()
 	if res.StatusCode >= 300 {
-		return fmt.Errorf("call webhook: it answered %s", res.Status)
+		return i18n.Errorf("call webhook: it answered %s", res.Status)
 	}
 	return refusal(format, res.Body)
 }

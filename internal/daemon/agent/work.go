@@ -3,15 +3,16 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // grace is how long work may go on after its time is over, to end by itself.
 const grace = time.Minute
 
 // errHangs says that work does not end although its time is over.
-var errHangs = errors.New("a backup does not end: a target or a host hangs")
+var errHangs = i18n.Errorf("a backup does not end: a target or a host hangs")
 
 // result is how work went.
 type result struct {
@@ -45,12 +46,12 @@ func (a *Agent) within(ctx context.Context, due time.Time, fence func(context.Co
 	select {
 	case r := <-ended:
 		if r.err != nil && ctx.Err() == nil && limited.Err() != nil {
-			r.err = fmt.Errorf("not done within %s: %w", a.c.Limit, r.err)
+			r.err = i18n.Errorf("not done within %s: %w", a.c.Limit, r.err)
 		}
 		return r.made, r.err
 	case <-late.C:
 		a.hanging = over
-		return Made{}, fmt.Errorf("not done within %s: %w", a.c.Limit, errHangs)
+		return Made{}, i18n.Errorf("not done within %s: %w", a.c.Limit, errHangs)
 	}
 }
 
@@ -79,7 +80,7 @@ func (a *Agent) work(ctx context.Context, due time.Time, turn Turn) error {
 	default:
 		a.failed(ctx, id, err)
 	}
-	return fmt.Errorf("backup failed %d times in a row: %w", a.Seen().Failures, err)
+	return i18n.Errorf("backup failed %d times in a row: %w", a.Seen().Failures, err)
 }
 
 // lost gives way to the agent that has taken over: its backup is in the vault, or

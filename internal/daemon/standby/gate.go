@@ -4,12 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/advise"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -63,7 +61,7 @@ func (g Gate) Wait(ctx context.Context, tell func(i18n.Text)) error {
 }
 
 func blind(err error) error {
-	return advise.With(fmt.Errorf("the gate protects nothing, and this machine's control plane starts: %w", err),
+	return i18n.WithHint(i18n.Errorf("the gate protects nothing, and this machine's control plane starts: %w", err),
 		"if the standby has taken over, switch this machine off now: `salvor standby` tells, at the standby's site\n"+
 			"else give --kubeconfig a file that the standby accepts, and `systemctl restart salvor-gate`")
 }
@@ -96,7 +94,7 @@ func (g Gate) whose(ctx context.Context, api string) (uid string, err error) {
 	defer cancel()
 	var namespace struct{ Metadata struct{ UID string } }
 	if _, err = c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system", nil, &namespace); err == nil && namespace.Metadata.UID == "" {
-		err = fmt.Errorf("%s is no API server", api)
+		err = i18n.Errorf("%s is no API server", api)
 	}
 	return namespace.Metadata.UID, err
 }

@@ -84,7 +84,7 @@ func (f Folder) Read() (s State, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	} else if err = cmp.Or(err, json.Unmarshal(b, &s)); err != nil {
-		return s, fmt.Errorf("read %s: %w", f.file(), err)
+		return s, i18n.Errorf("read %s: %w", f.file(), err)
 	}
 	return s, nil
 }

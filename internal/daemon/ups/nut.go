@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Reading is what a UPS says.
@@ -39,14 +41,14 @@ func Read(ctx context.Context, ups string) (r Reading, err error) {
 		fmt.Fprintf(c, "GET VAR %s %s\n", name, variable)
 		lines.Scan()
 		if _, err := fmt.Sscanf(lines.Text(), "VAR "+name+" "+variable+" %q", &value); err != nil {
-			return "", cmp.Or(lines.Err(), fmt.Errorf("upsd answers %.80q", lines.Text()))
+			return "", cmp.Or(lines.Err(), i18n.Errorf("upsd answers %.80q", lines.Text()))
 		}
 		return value, nil
 	}
 	status, err := get("ups.status")
 	has := func(word string) bool { return slices.Contains(strings.Fields(status), word) }
 	if !has("OL") && !has("OB") && !has("FSD") {
-		return r, cmp.Or(err, fmt.Errorf("its status is %.80q", status))
+		return r, cmp.Or(err, i18n.Errorf("its status is %.80q", status))
 	}
 	r = Reading{OnBattery: has("OB") && !has("CAL") || has("FSD"), Low: has("LB") || has("FSD"), Runtime: -1} // CAL is its own test
 	seconds, _ := get("battery.runtime")

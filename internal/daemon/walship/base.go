@@ -2,10 +2,10 @@ package walship
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -71,7 +71,7 @@ func (s *Shipper) ensureBase(ctx context.Context, t raftlog.Timeline, need uint6
 		return err
 	}
 	if lacking() {
-		return fmt.Errorf("no backup has entry %d of timeline %s", need, t)
+		return i18n.Errorf("no backup has entry %d of timeline %s", need, t)
 	}
 	return lookErr
 }

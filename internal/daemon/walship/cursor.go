@@ -2,10 +2,10 @@ package walship
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -15,7 +15,7 @@ const blockBytes = 2 << 20
 
 // errOtherHistory says that the member's entry is not the one that was shipped under its
 // index: the cluster was restored with its old ID, or its disks were put back in time.
-var errOtherHistory = errors.New("the member's log is of another history than the target's")
+var errOtherHistory = i18n.Errorf("the member's log is of another history than the target's")
 
 // cursor carries the member's log on from where a block on a target ends.
 type cursor struct {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -50,7 +51,7 @@ type spool struct {
 	bound, reserve int64
 }
 
-var errSpoolFull = errors.New("vault.log.spool is used up, or the disk nearly: the oldest files are given up, which may leave a gap")
+var errSpoolFull = i18n.Errorf("vault.log.spool is used up, or the disk nearly: the oldest files are given up, which may leave a gap")
 
 // keep makes the folder hold the files from an entry on, the newest as far as they fit.
 func (s spool) keep(from uint64) error {

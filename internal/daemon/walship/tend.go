@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -105,7 +106,7 @@ func (l *lane) round(ctx context.Context, v view, state *tending) error {
 // behind it: by that one a reader sees that both sides are of one history.
 func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
 	if v.applied.Index <= gap.Last {
-		return false, errors.New("the member has not got as far as a gap yet")
+		return false, i18n.Errorf("the member has not got as far as a gap yet")
 	}
 	c, err := l.behind(ctx, v, all.Where(func(s raftlog.Segment) bool { return s.Last < gap.First }))
 	if err != nil {

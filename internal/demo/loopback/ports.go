@@ -3,10 +3,11 @@
 package loopback
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"net"
 	"strconv"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Ports are taken from below the range that Linux gives to outgoing connections
@@ -30,7 +31,7 @@ func Reserve(n int) (*Reservation, error) {
 	}
 	if len(r.Ports) < n {
 		r.Release()
-		return nil, fmt.Errorf("find free ports: only %d of %d between %d and %d", len(r.Ports), n, firstPort, lastPort)
+		return nil, i18n.Errorf("find free ports: only %d of %d between %d and %d", len(r.Ports), n, firstPort, lastPort)
 	}
 	return r, nil
 }

@@ -61,7 +61,7 @@ func (s Seen) backups(i *Item) {
 	case s.Facts.Config.Vault == nil:
 		i.note(Fail, i18n.New("audit.no-vault"))
 	case !b.OK:
-		i.note(Fail, i18n.New("verify.unknown", b.Why))
+		i.note(Fail, i18n.New("verify.unknown", b.Explain()))
 	case !b.Value.Proven:
 		i.note(Fail, i18n.New("audit.unproven"))
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -98,7 +98,7 @@ func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Wri
 		}
 	}
 	if len(s.Absent) > 0 {
-		return s, fmt.Errorf("%s lacks %s", name, strings.Join(s.Absent, ", "))
+		return s, i18n.Errorf("%s lacks %s", name, strings.Join(s.Absent, ", "))
 	}
 	cmd := exec.CommandContext(ctx, "tar", append([]string{"-chf", "-", "--"}, s.Programs...)...)
 	if file == ImagesFile {
@@ -107,7 +107,7 @@ func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Wri
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = w, &said
 	if err := cmd.Run(); err != nil {
-		return s, fmt.Errorf("%s on %s: %w: %s", cmd.Args[0], name, err, said.Bytes())
+		return s, i18n.Errorf("%s on %s: %w: %s", cmd.Args[0], name, err, said.Bytes())
 	}
 	return s, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -57,14 +58,14 @@ func plain(s string) string {
 // Create makes a new case folder below parent; it must not exist.
 func Create(parent, name string) (Folder, error) {
 	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return Folder{}, fmt.Errorf("create case folder: %w (choose another place with --cases)", err)
+		return Folder{}, i18n.Errorf("create case folder: %w (choose another place with --cases)", err)
 	}
 	dir := filepath.Join(parent, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return Folder{}, fmt.Errorf("create case folder: %w", err)
+		return Folder{}, i18n.Errorf("create case folder: %w", err)
 	}
 	if err := writeFormat(dir); err != nil {
-		return Folder{}, fmt.Errorf("create case folder: %w", err)
+		return Folder{}, i18n.Errorf("create case folder: %w", err)
 	}
 	return Folder{dir}, durable.SyncDir(parent)
 }
@@ -76,7 +77,7 @@ func Open(dir string) (Folder, error) {
 			return Folder{filepath.Clean(dir)}, checkFormat(dir)
 		}
 	}
-	return Folder{}, fmt.Errorf("open case %s: neither %s nor %s is there, so it is no case folder", dir, PlanFile, FactsFile)
+	return Folder{}, i18n.Errorf("open case %s: neither %s nor %s is there, so it is no case folder", dir, PlanFile, FactsFile)
 }
 
 // Path gives a file of the folder.
@@ -86,7 +87,7 @@ func (f Folder) Path(name string) string { return filepath.Join(f.Dir, name) }
 func (f Folder) Write(name string, doc any) error {
 	b, err := json.MarshalIndent(doc, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return i18n.Errorf("write %s: %w", name, err)
 	}
 	return f.WriteBytes(name, append(b, '\n'))
 }
@@ -95,7 +96,7 @@ func (f Folder) Write(name string, doc any) error {
 func (f Folder) WriteBytes(name string, b []byte) error {
 	path := f.Path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return i18n.Errorf("write %s: %w", name, err)
 	}
 	return durable.WriteFile(path, b, 0o600)
 }
@@ -104,10 +105,10 @@ func (f Folder) WriteBytes(name string, b []byte) error {
 func (f Folder) Read(name string, into any) error {
 	b, err := os.ReadFile(f.Path(name))
 	if err != nil {
-		return fmt.Errorf("read case: %w", err)
+		return i18n.Errorf("read case: %w", err)
 	}
 	if err := json.Unmarshal(b, into); err != nil {
-		return fmt.Errorf("read case: %s: %w", f.Path(name), err)
+		return i18n.Errorf("read case: %s: %w", f.Path(name), err)
 	}
 	return nil
 }

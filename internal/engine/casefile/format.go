@@ -3,12 +3,12 @@ package casefile
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Format is the format of the case folders that this Salvor writes. It is counted
@@ -20,7 +20,7 @@ const Format = 1
 const FormatFile = "format.json"
 
 // ErrFormat is returned for a case folder whose format is not known here.
-var ErrFormat = errors.New("its format is not known here")
+var ErrFormat = i18n.Errorf("its format is not known here")
 
 type formatDocument struct {
 	Format int `json:"format"`
@@ -30,7 +30,7 @@ type formatDocument struct {
 func writeFormat(dir string) error {
 	b, err := json.Marshal(formatDocument{Format})
 	if err != nil {
-		return fmt.Errorf("write %s: %w", FormatFile, err)
+		return i18n.Errorf("write %s: %w", FormatFile, err)
 	}
 	return durable.WriteFile(filepath.Join(dir, FormatFile), append(b, '\n'), 0o600)
 }
@@ -44,14 +44,14 @@ func checkFormat(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("open case: %w", err)
+		return i18n.Errorf("open case: %w", err)
 	}
 	var doc formatDocument
 	if err := json.Unmarshal(b, &doc); err != nil || doc.Format < 1 {
-		return fmt.Errorf("open case: %w: %s does not say which one it is: want {\"format\":%d}", ErrFormat, path, Format)
+		return i18n.Errorf("open case: %w: %s does not say which one it is: want {\"format\":%d}", ErrFormat, path, Format)
 	}
 	if doc.Format > Format {
-		return fmt.Errorf("open case %s: %w: a newer Salvor wrote it (format %d, this one reads up to %d): go on with that Salvor", dir, ErrFormat, doc.Format, Format)
+		return i18n.Errorf("open case %s: %w: a newer Salvor wrote it (format %d, this one reads up to %d): go on with that Salvor", dir, ErrFormat, doc.Format, Format)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -77,13 +77,13 @@ func OpenJournal(path string) (*Journal, []Entry, error) {
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, nil, fmt.Errorf("open journal: %w", err)
+		return nil, nil, i18n.Errorf("open journal: %w", err)
 	}
 	if err := f.Truncate(size); err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("open journal: %w", err), f.Close())
+		return nil, nil, errors.Join(i18n.Errorf("open journal: %w", err), f.Close())
 	}
 	if _, err := f.Seek(0, io.SeekEnd); err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("open journal: %w", err), f.Close())
+		return nil, nil, errors.Join(i18n.Errorf("open journal: %w", err), f.Close())
 	}
 	j := &Journal{file: f, size: size}
 	if n := len(entries); n > 0 {
@@ -100,7 +100,7 @@ func (j *Journal) Append(e Entry) (Entry, []byte, error) {
 	e.Seq = j.seq + 1
 	line, err := json.Marshal(e)
 	if err != nil {
-		return e, nil, fmt.Errorf("write journal: %w", err)
+		return e, nil, i18n.Errorf("write journal: %w", err)
 	}
 	_, err = j.file.Write(append(line, '\n'))
 	if err == nil {
@@ -110,7 +110,7 @@ func (j *Journal) Append(e Entry) (Entry, []byte, error) {
 		// Half a line would spoil the next one: a full disk must not make the
 		// journal unreadable.
 		_, serr := j.file.Seek(j.size, io.SeekStart)
-		return e, nil, errors.Join(fmt.Errorf("write journal: %w", err), j.file.Truncate(j.size), serr)
+		return e, nil, errors.Join(i18n.Errorf("write journal: %w", err), j.file.Truncate(j.size), serr)
 	}
 	j.seq = e.Seq
 	j.size += int64(len(line)) + 1
@@ -139,7 +139,7 @@ func readJournal(path string) ([]Entry, int64, error) {
 		return nil, 0, nil
 	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("read journal: %w", err)
+		return nil, 0, i18n.Errorf("read journal: %w", err)
 	}
 	return parseJournal(path, b)
 }
@@ -154,7 +154,7 @@ func parseJournal(path string, b []byte) ([]Entry, int64, error) {
 		}
 		var e Entry
 		if err := json.Unmarshal(b[size:size+int64(i)], &e); err != nil {
-			return nil, 0, fmt.Errorf("read journal: %s line %d: %w", path, n, err)
+			return nil, 0, i18n.Errorf("read journal: %s line %d: %w", path, n, err)
 		}
 		out = append(out, e)
 		size += int64(i) + 1
@@ -181,10 +181,10 @@ func Result(entries []Entry, step plan.StepID, into any) error {
 	for _, e := range entries {
 		if e.Step == step && e.Event == EventDone {
 			if err := json.Unmarshal(e.Result, into); err != nil {
-				return fmt.Errorf("read the result of step %s: %w", step, err)
+				return i18n.Errorf("read the result of step %s: %w", step, err)
 			}
 			return nil
 		}
 	}
-	return fmt.Errorf("step %s has no result in the journal", step)
+	return i18n.Errorf("step %s has no result in the journal", step)
 }

@@ -27,7 +27,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 	d := f.Disk.Value
 	c := Candidate{ID: cluster.Source{Kind: cluster.SourceCopy, Host: host, Name: f.Path}.String(), Kind: FromCopy, Host: host, Path: f.Path, At: d.Modified, Integrity: Partial}
 	if !f.Disk.OK {
-		return c.refuse(i18n.New("candidate.unread", f.Disk.Why))
+		return c.refuse(i18n.New("candidate.unread", f.Disk.Explain()))
 	}
 	for _, x := range d.Damage {
 		switch x.Kind {
@@ -37,7 +37,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 		}
 	}
 	if !d.DB.OK {
-		return c.refuse(i18n.New("candidate.copy-broken", d.DB.Why))
+		return c.refuse(i18n.New("candidate.copy-broken", d.DB.Explain()))
 	}
 	if !v.ofThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members) {
 		return c.refuse(i18n.New("candidate.other-cluster"))
@@ -49,7 +49,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 		c.LastTerm, c.LastIndex = d.Log.Value.ReachTerm, d.Log.Value.ReachIndex
 	}
 	c.Revision = cluster.Is(revision)
-	c.Loss = Loss{Since: d.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Why), Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
+	c.Loss = Loss{Since: d.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Explain()), Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
 	if highest.OK {
 		c.Loss.Revisions = cluster.Is(max(0, highest.Value-revision))
 	}

@@ -47,9 +47,9 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	case s.Packed != "" && unreadSnapshot(s):
 		return c.refuse(i18n.New("candidate.packed-somehow", s.Packed))
 	case unreadSnapshot(s):
-		return c.refuse(i18n.New("candidate.unread", s.DB.Why))
+		return c.refuse(i18n.New("candidate.unread", s.DB.Explain()))
 	case !s.DB.OK:
-		return c.refuse(i18n.New("candidate.no-snapshot", s.DB.Why))
+		return c.refuse(i18n.New("candidate.no-snapshot", s.DB.Explain()))
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
 	c.Loss = v.snapshotLoss(s, highest)
@@ -204,7 +204,7 @@ func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 	}
 	for _, e := range list {
 		for _, m := range v.members {
-			if e.Name == m.cfg.Name || memberID(m) == cluster.Is(e.ID) && len(list) > 1 || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
+			if e.Name == m.cfg.Name || cluster.Equal(memberID(m), cluster.Is(e.ID)) && len(list) > 1 || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
 				return true
 			}
 		}
@@ -213,7 +213,7 @@ func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 }
 
 func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]) Loss {
-	l := Loss{Since: s.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Why),
+	l := Loss{Since: s.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Explain()),
 		Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
 	if highest.OK {
 		l.Revisions = cluster.Is(max(0, highest.Value-s.DB.Value.Revision))

@@ -19,7 +19,7 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 	for _, b := range v.facts.Backups.Value {
 		c := Candidate{ID: vaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
-			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Why),
+			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Explain()),
 				Objects: cluster.Unknown[int64]("it was not fetched")}}
 		if highest.OK {
 			c.Loss.Revisions = cluster.Is(max(0, highest.Value-b.Revision))
@@ -243,7 +243,7 @@ func (v view) caution(c *Candidate, b cluster.BackupFacts, earlier bool) {
 func (v view) silence() (i18n.Text, bool) {
 	switch b := v.facts.Backups; {
 	case v.vaultSilent():
-		return i18n.New("candidate.vault-silent", b.Why), true
+		return i18n.New("candidate.vault-silent", b.Explain()), true
 	case len(v.facts.BackupsDown) > 0:
 		return i18n.New("candidate.vault-partly", strings.Join(v.facts.BackupsDown, ", ")), true
 	}

@@ -60,7 +60,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range v.facts.Hosts {
 		if !h.Reached.OK {
-			out = append(out, i18n.New("unknown.host", h.Name, h.Reached.Why))
+			out = append(out, i18n.New("unknown.host", h.Name, h.Reached.Explain()))
 		}
 	}
 	for _, h := range v.facts.Hosts {
@@ -69,7 +69,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 		}
 	}
 	if v.vaultSilent() {
-		out = append(out, i18n.New("unknown.vault", v.facts.Backups.Why))
+		out = append(out, i18n.New("unknown.vault", v.facts.Backups.Explain()))
 	}
 	for _, t := range v.facts.BackupsDown {
 		out = append(out, i18n.New("unknown.target", t))
@@ -77,7 +77,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 	for _, h := range v.facts.Hosts {
 		for _, p := range h.Node.Places {
 			if h.Reached.OK && !v.alive && !p.Files.OK {
-				out = append(out, i18n.New("unknown.place", h.Name, p.Path, p.Files.Why))
+				out = append(out, i18n.New("unknown.place", h.Name, p.Path, p.Files.Explain()))
 			}
 		}
 	}
@@ -103,10 +103,10 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 			continue
 		}
 		if !m.facts.Process.OK {
-			out = append(out, i18n.New("unknown.process"+forWantOf(m.facts.Process.Reason), m.cfg.Name, m.facts.Process.Why))
+			out = append(out, i18n.New("unknown.process"+forWantOf(m.facts.Process.Reason), m.cfg.Name, m.facts.Process.Explain()))
 		}
 		if !m.facts.Disk.OK && !m.facts.Live.OK {
-			out = append(out, i18n.New("unknown.disk"+forWantOf(m.facts.Disk.Reason), m.cfg.Name, m.facts.Disk.Why))
+			out = append(out, i18n.New("unknown.disk"+forWantOf(m.facts.Disk.Reason), m.cfg.Name, m.facts.Disk.Explain()))
 		}
 	}
 	return out

@@ -71,7 +71,7 @@ func (v view) hazardTexts(c Candidate) (texts []i18n.Text, unknown *i18n.Text) {
 	}
 	h := v.hazardsOf(c)
 	if !h.OK {
-		why := i18n.New("candidate.hazards-unread", h.Why)
+		why := i18n.New("candidate.hazards-unread", h.Explain())
 		switch {
 		case c.Kind == FromVault:
 			why = i18n.New("candidate.hazards-fetch")

@@ -27,7 +27,7 @@ func (v view) oldPeerURLs(m memberView) []string {
 // copy of its data dir would.
 func (v view) isOnlyHolder(m memberView) bool {
 	return v.sameLineage(m) && !slices.ContainsFunc(v.members, func(o memberView) bool {
-		return o.cfg.Name != m.cfg.Name && v.sameLineage(o) && memberID(o) == memberID(m)
+		return o.cfg.Name != m.cfg.Name && v.sameLineage(o) && cluster.Equal(memberID(o), memberID(m))
 	})
 }
 

@@ -179,7 +179,7 @@ func (v view) findLacking() (short []memberView, why []string) {
 func (v view) isDouble(m memberView) bool {
 	id := memberID(m)
 	return v.borrowed(m).code != "" && slices.ContainsFunc(v.members, func(o memberView) bool {
-		return o.cfg.Name != m.cfg.Name && memberID(o) == id && v.borrowed(o).code == ""
+		return o.cfg.Name != m.cfg.Name && cluster.Equal(memberID(o), id) && v.borrowed(o).code == ""
 	})
 }
 

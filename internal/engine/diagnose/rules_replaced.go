@@ -128,7 +128,7 @@ func (v view) quorumIsEmpty(m memberView) bool {
 	}
 	list, empty := m.facts.Disk.Value.DB.Value.Members, 0
 	for _, e := range list {
-		if slices.ContainsFunc(v.members, func(o memberView) bool { return memberID(o) == cluster.Is(e.ID) && isEmpty(o) }) {
+		if slices.ContainsFunc(v.members, func(o memberView) bool { return cluster.Equal(memberID(o), cluster.Is(e.ID)) && isEmpty(o) }) {
 			empty++
 		}
 	}

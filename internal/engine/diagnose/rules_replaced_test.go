@@ -128,7 +128,7 @@ func TestRecordedRevisionCountsUnlessSalvorRestored(t *testing.T) {
 	}
 	w := allGone().Snapshot(70).Witness(100)
 	w.Facts.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: "uid", Revision: 900}
-	if _, c := chosen(w); c.Loss.Revisions != cluster.Is[int64](830) {
+	if _, c := chosen(w); !cluster.Equal(c.Loss.Revisions, cluster.Is[int64](830)) {
 		t.Errorf("the snapshot loses %+v revisions, want 830", c.Loss.Revisions)
 	}
 }

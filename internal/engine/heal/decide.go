@@ -2,8 +2,6 @@ package heal
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -105,12 +103,12 @@ func Replay(c cluster.Heal, all []Sight) []Decision {
 // peer allows.
 func Permits(c cluster.Heal, p plan.Plan, me string) error {
 	if !p.Loss.None() || !p.Loss.Proven {
-		return errors.New("it is not proven that the plan loses nothing")
+		return i18n.Errorf("it is not proven that the plan loses nothing")
 	}
 	for _, s := range p.Steps {
 		// One that runs is only asked.
 		if s.Host != me && s.Action.Kind() != action.KindEnableComponent && !action.ForPeers(s.Action, c.May) {
-			return fmt.Errorf("step %s would change another machine", s.ID)
+			return i18n.Errorf("step %s would change another machine", s.ID)
 		}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Folder holds what the healer of a machine keeps.
@@ -78,7 +78,7 @@ func (f Folder) Status() (s Status, err error) {
 	}
 	b, err := os.ReadFile(f.at("state.json"))
 	if err == nil && json.Unmarshal(b, &s.State) != nil {
-		err = fmt.Errorf("%s is damaged: move it away", f.at("state.json"))
+		err = i18n.Errorf("%s is damaged: move it away", f.at("state.json"))
 	}
 	return s, unlessAbsent(err)
 }

@@ -4,13 +4,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
@@ -39,11 +38,11 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	if files.Cert != "" || files.Key != "" {
 		pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 		if err != nil {
-			return fmt.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
+			return i18n.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
 		}
 		own = &pair
 		if leaf := pair.Leaf; now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
-			return fmt.Errorf("the client certificate %s is valid from %s to %s, and it is %s", files.Cert,
+			return i18n.Errorf("the client certificate %s is valid from %s to %s, and it is %s", files.Cert,
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 		}
 	}
@@ -64,12 +63,12 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 func mismatch(files cluster.TLS, own *tls.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
 	if theirs, err := authorities(m.Certificates.CA); err == nil && own != nil {
 		if err := verify(own.Certificate, theirs, x509.ExtKeyUsageClientAuth); err != nil {
-			return fmt.Errorf("%s trusts %s, which did not issue the client certificate %s: %w", m.Name, m.Certificates.CA, files.Cert, err)
+			return i18n.Errorf("%s trusts %s, which did not issue the client certificate %s: %w", m.Name, m.Certificates.CA, files.Cert, err)
 		}
 	}
 	if chain, err := chainOf(m.Certificates.Server); err == nil && trusted != nil {
 		if err := verify(chain, trusted, x509.ExtKeyUsageServerAuth); err != nil {
-			return fmt.Errorf("the client authority %s did not issue the server certificate %s of %s: %w", files.CA, m.Certificates.Server, m.Name, err)
+			return i18n.Errorf("the client authority %s did not issue the server certificate %s of %s: %w", files.CA, m.Certificates.Server, m.Name, err)
 		}
 	}
 	return nil
@@ -88,9 +87,9 @@ func verify(chain [][]byte, roots []*x509.Certificate, use x509.ExtKeyUsage) err
 	}
 	switch {
 	case !pki.SignedBy(all, roots):
-		return errors.New("it did not sign it")
+		return i18n.Errorf("it did not sign it")
 	case !pki.MadeFor(leaf, use):
-		return errors.New("it is not made for that use")
+		return i18n.Errorf("it is not made for that use")
 	}
 	return nil
 }
@@ -98,11 +97,11 @@ func verify(chain [][]byte, roots []*x509.Certificate, use x509.ExtKeyUsage) err
 func authorities(path string) ([]*x509.Certificate, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority: %w", err)
+		return nil, i18n.Errorf("read certificate authority: %w", err)
 	}
 	all, err := pki.ParsePEM(b)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority %s: %w", path, err)
+		return nil, i18n.Errorf("read certificate authority %s: %w", path, err)
 	}
 	return all, nil
 }
@@ -110,11 +109,11 @@ func authorities(path string) ([]*x509.Certificate, error) {
 func pool(path string) (*x509.CertPool, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority: %w", err)
+		return nil, i18n.Errorf("read certificate authority: %w", err)
 	}
 	p := x509.NewCertPool()
 	if !p.AppendCertsFromPEM(b) {
-		return nil, fmt.Errorf("read certificate authority %s: it holds no PEM certificate", path)
+		return nil, i18n.Errorf("read certificate authority %s: it holds no PEM certificate", path)
 	}
 	return p, nil
 }
@@ -131,7 +130,7 @@ func chainOf(path string) ([][]byte, error) {
 		}
 	}
 	if len(chain) == 0 {
-		return nil, fmt.Errorf("%s holds no PEM certificate", path)
+		return nil, i18n.Errorf("%s holds no PEM certificate", path)
 	}
 	return chain, nil
 }

@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // staUnsync is STA_UNSYNC of adjtimex(2): nobody keeps the clock right.
@@ -48,7 +48,7 @@ func rtc() (time.Time, error) {
 	}
 	t, err := time.Parse("2006-01-02 15:04:05", strings.TrimSpace(string(date))+" "+strings.TrimSpace(string(clock)))
 	if err != nil {
-		return t, fmt.Errorf("read hardware clock: %w", err)
+		return t, i18n.Errorf("read hardware clock: %w", err)
 	}
 	return t.UTC(), nil
 }

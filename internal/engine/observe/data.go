@@ -140,10 +140,10 @@ func (m machine) dataInUse(ctx context.Context, c cluster.Member, state *running
 			s.hazards = tooLate[cluster.Hazards]()
 		case l.disk.OK:
 			l.close()
-			s.hazards = cluster.Unknown[cluster.Hazards]("%s", l.disk.Value.DB.Why)
+			s.hazards = cluster.Unknown[cluster.Hazards]("%s", l.disk.Value.DB.Explain())
 		default:
 			l.close()
-			s = scanned{cluster.Unknown[cluster.Hazards]("%s", l.disk.Why), l.err}
+			s = scanned{cluster.Unknown[cluster.Hazards]("%s", l.disk.Explain()), l.err}
 		}
 		if hazards = s.hazards; !errors.Is(s.err, datadir.ErrCommits) {
 			break

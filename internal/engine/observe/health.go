@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // healthBudget bounds what one member's health endpoints are asked, all at the
@@ -115,7 +115,7 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 	wg.Go(func() {
 		h.Live = got(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
 		if !h.Live.OK {
-			h.Health = cluster.Unknown[cluster.HealthAnswer]("not asked, because /livez is not served: %s", h.Live.Why)
+			h.Health = cluster.Unknown[cluster.HealthAnswer]("not asked, because /livez is not served: %s", h.Live.Explain())
 			return
 		}
 		h.Health = got(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
@@ -155,7 +155,7 @@ func healthAnswer(status int, body []byte, err error) (cluster.HealthAnswer, err
 		Health, Reason string
 	}
 	if err := json.Unmarshal(body, &said); err != nil || said.Health == "" {
-		return cluster.HealthAnswer{}, fmt.Errorf("it answers with status %d and does not say", status)
+		return cluster.HealthAnswer{}, i18n.Errorf("it answers with status %d and does not say", status)
 	}
 	return cluster.HealthAnswer{OK: status == http.StatusOK && said.Health == "true", Status: status, Reason: said.Reason}, nil
 }
@@ -167,7 +167,7 @@ func healthChecks(status int, body []byte, err error) (cluster.APIHealth, error)
 		return cluster.APIHealth{}, err
 	}
 	if status != http.StatusOK && status != http.StatusServiceUnavailable {
-		return cluster.APIHealth{}, fmt.Errorf("it answers with status %d and does not say", status)
+		return cluster.APIHealth{}, i18n.Errorf("it answers with status %d and does not say", status)
 	}
 	h := cluster.APIHealth{Status: status}
 	for line := range strings.Lines(string(body)) {

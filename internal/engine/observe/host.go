@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -323,7 +324,7 @@ func witness(path string) cluster.WitnessFacts {
 		err = json.Unmarshal(b, &w)
 	}
 	if err == nil && w.Revision <= 0 {
-		err = fmt.Errorf("it names no revision")
+		err = i18n.Errorf("it names no revision")
 	}
 	if err != nil {
 		f.Revision = cluster.Unknown[int64]("read witness: %v", err)

@@ -8,7 +8,7 @@ import (
 // kubeadmForces uploads kubeadm's configuration as a repair by hand leaves it.
 func (c *control) kubeadmForces() {
 	c.t.Helper()
-	if got := c.node(c.t.Context()).Objects.Value.KubeadmForces; got != cluster.Is(false) {
+	if got := c.node(c.t.Context()).Objects.Value.KubeadmForces; !cluster.Equal(got, cluster.Is(false)) {
 		c.t.Errorf("without a kubeadm-config: %+v", got)
 	}
 	const config = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"kubeadm-config"},"data":{"ClusterConfiguration":

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
@@ -105,12 +105,12 @@ func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 	out, err := cmd.Output()
 	if err != nil {
 		if said := strings.TrimSpace(errs.String()); said != "" {
-			return nil, fmt.Errorf("journalctl: %s", said)
+			return nil, i18n.Errorf("journalctl: %s", said)
 		}
-		return nil, fmt.Errorf("journalctl: %w", err)
+		return nil, i18n.Errorf("journalctl: %w", err)
 	}
 	if len(bytes.TrimSpace(out)) == 0 {
-		return nil, fmt.Errorf("journalctl: the journal holds nothing for %s", strings.Join(args, " "))
+		return nil, i18n.Errorf("journalctl: the journal holds nothing for %s", strings.Join(args, " "))
 	}
 	return out[max(0, len(out)-journalTail):], nil
 }

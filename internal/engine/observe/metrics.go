@@ -4,8 +4,6 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"io"
 	"math"
 	"net/http"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // metricsBudget bounds the reading of one member's metrics.
@@ -23,7 +22,7 @@ const metricsBudget = 2 * time.Second
 // to know how fast its disk is.
 func metrics(ctx context.Context, m cluster.Member, files cluster.TLS) (cluster.EtcdMetrics, error) {
 	if len(m.ClientURLs) == 0 {
-		return cluster.EtcdMetrics{}, errors.New("the member has no client URL")
+		return cluster.EtcdMetrics{}, i18n.Errorf("the member has no client URL")
 	}
 	ctx, cancel := context.WithTimeout(ctx, metricsBudget)
 	defer cancel()
@@ -42,7 +41,7 @@ func metrics(ctx context.Context, m cluster.Member, files cluster.TLS) (cluster.
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		return cluster.EtcdMetrics{}, fmt.Errorf("ask metrics: status %d", res.StatusCode)
+		return cluster.EtcdMetrics{}, i18n.Errorf("ask metrics: status %d", res.StatusCode)
 	}
 	return parseMetrics(io.LimitReader(res.Body, 8<<20))
 }
@@ -60,7 +59,7 @@ func transportWith(files cluster.TLS) (*http.Transport, error) {
 	if files.Cert != "" {
 		pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 		if err != nil {
-			return nil, fmt.Errorf("read client certificate %s: %w", files.Cert, err)
+			return nil, i18n.Errorf("read client certificate %s: %w", files.Cert, err)
 		}
 		conf.Certificates = []tls.Certificate{pair}
 	}
@@ -137,10 +136,10 @@ func parseMetrics(r io.Reader) (cluster.EtcdMetrics, error) {
 		}
 	}
 	if err := in.Err(); err != nil {
-		return m, fmt.Errorf("read metrics: %w", err)
+		return m, i18n.Errorf("read metrics: %w", err)
 	}
 	if !seen {
-		return m, errors.New("read metrics: these are not an etcd's")
+		return m, i18n.Errorf("read metrics: these are not an etcd's")
 	}
 	m.FsyncP99 = hists["etcd_disk_wal_fsync_duration_seconds_bucket"].p99()
 	m.CommitP99 = hists["etcd_disk_backend_commit_duration_seconds_bucket"].p99()

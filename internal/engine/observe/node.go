@@ -2,13 +2,13 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // nodeBudget bounds what is asked of the machine itself.
@@ -29,7 +29,7 @@ type machine struct {
 }
 
 // errContainer is the reason for facts that a container hides.
-var errContainer = errors.New("it is not visible from Salvor's container: reach this host over SSH")
+var errContainer = i18n.Errorf("it is not visible from Salvor's container: reach this host over SSH")
 
 // at gives a path of the machine.
 func (m machine) at(path string) string {

@@ -3,7 +3,6 @@ package observe
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
@@ -34,7 +34,7 @@ func readLimited(r io.Reader, path string) ([]byte, error) {
 		return nil, err
 	}
 	if len(b) > maxSmallFile {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxSmallFile>>20)
+		return nil, i18n.Errorf("%s is larger than %d MiB", path, maxSmallFile>>20)
 	}
 	return b, nil
 }
@@ -43,7 +43,7 @@ func (m machine) kubernetes(ctx context.Context) cluster.Known[cluster.Kubernete
 	var k cluster.KubernetesFacts
 	present := got(ctx, m.present)
 	if !present.OK {
-		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Why)
+		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Explain())
 	}
 	if k.Present = present.Value; !k.Present {
 		return cluster.Is(k)
@@ -394,7 +394,7 @@ func (m machine) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 
 func (m machine) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
 	if !ms.OK {
-		return cluster.Unknown[cluster.EncryptionFacts]("%s", ms.Why)
+		return cluster.Unknown[cluster.EncryptionFacts]("%s", ms.Explain())
 	}
 	path := m.encryptionPath(ms)
 	if path == "" {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -145,7 +146,7 @@ func known(name string) bool {
 // running finds the processes of a control plane in /proc.
 func (m machine) running() (map[string]cluster.Seen, error) {
 	if !m.real() {
-		return nil, errors.New("these are the files of a machine that does not run")
+		return nil, i18n.Errorf("these are the files of a machine that does not run")
 	}
 	if m.container {
 		return nil, errContainer

@@ -177,7 +177,7 @@ func namespaces(ctx context.Context, c *kube.Client) (cluster.Known[[]string], c
 	})
 	switch {
 	case !a.OK:
-		return cluster.Unknown[[]string]("%s", a.Why).For(a.Reason), cluster.Unknown[string]("%s", a.Why).For(a.Reason)
+		return cluster.Unknown[[]string]("%s", a.Explain()).For(a.Reason), cluster.Unknown[string]("%s", a.Explain()).For(a.Reason)
 	case a.Value.system == "":
 		return cluster.Is(a.Value.names), cluster.Unknown[string]("it has no namespace kube-system")
 	}

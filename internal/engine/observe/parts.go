@@ -6,7 +6,6 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The bounds of the look into a place of snapshots: how deep, how many entries,
@@ -27,7 +27,7 @@ const (
 )
 
 // errDeep ends a look that has become too long.
-var errDeep = errors.New("it holds too much to look through")
+var errDeep = i18n.Errorf("it holds too much to look through")
 
 // partSearch is one look into a place: what was found, and how much of archives
 // may still be read.
@@ -63,7 +63,7 @@ func (m machine) parts(ctx context.Context, place string) ([]string, error) {
 			return nil
 		}
 		if err := s.lookAt(p); err != nil && unread == nil {
-			unread = fmt.Errorf("%s: %w", rel, err)
+			unread = i18n.Errorf("%s: %w", rel, err)
 		}
 		return nil
 	})
@@ -88,7 +88,7 @@ func (s *partSearch) lookAt(file string) error {
 	configures, archive, sealed := kindOf(name)
 	switch {
 	case sealed:
-		return errors.New("this archive cannot be looked into")
+		return i18n.Errorf("this archive cannot be looked into")
 	case !configures && archive == "":
 		return nil
 	}

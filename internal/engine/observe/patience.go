@@ -2,9 +2,10 @@ package observe
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // A machine that accepts connections and then says no word must not hold up
@@ -52,7 +53,7 @@ func (p *patience) reach(ctx context.Context, a Asker) error {
 		select {
 		case err = <-done: // at the last moment
 		default:
-			cancel(fmt.Errorf("it was silent for %s, while all others had answered", time.Since(p.began).Round(100*time.Millisecond)))
+			cancel(i18n.Errorf("it was silent for %s, while all others had answered", time.Since(p.began).Round(100*time.Millisecond)))
 			err = <-done
 			if err == nil {
 				err = context.Cause(ctx)

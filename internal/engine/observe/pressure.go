@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // stealWindow is how long the CPUs' time is watched to see what of it goes to
@@ -74,7 +75,7 @@ func parsePressure(text string) (cluster.Pressure, error) {
 		}
 	}
 	if !seen {
-		return p, errors.New("it has no line of the last minute")
+		return p, i18n.Errorf("it has no line of the last minute")
 	}
 	return p, nil
 }
@@ -82,7 +83,7 @@ func parsePressure(text string) (cluster.Pressure, error) {
 // steal watches the first line of /proc/stat for a moment.
 func (m machine) steal(ctx context.Context) (float64, error) {
 	if !m.real() {
-		return 0, errors.New("these are the files of a machine that does not run")
+		return 0, i18n.Errorf("these are the files of a machine that does not run")
 	}
 	all, stolen, err := m.cpuTimes()
 	if err != nil {
@@ -98,7 +99,7 @@ func (m machine) steal(ctx context.Context) (float64, error) {
 		return 0, err
 	}
 	if allThen <= all || stolenThen < stolen {
-		return 0, errors.New("the CPUs' time did not pass")
+		return 0, i18n.Errorf("the CPUs' time did not pass")
 	}
 	return 100 * (stolenThen - stolen) / (allThen - all), nil
 }
@@ -113,12 +114,12 @@ func (m machine) cpuTimes() (all, stolen float64, err error) {
 	line, _, _ := strings.Cut(string(b), "\n")
 	words := strings.Fields(line)
 	if len(words) < 9 || words[0] != "cpu" {
-		return 0, 0, fmt.Errorf("read /proc/stat: its first line is %q", line)
+		return 0, 0, i18n.Errorf("read /proc/stat: its first line is %q", line)
 	}
 	for i, w := range words[1:9] { // guest time is in user time already
 		ticks, err := strconv.ParseFloat(w, 64)
 		if err != nil {
-			return 0, 0, fmt.Errorf("read /proc/stat: %w", err)
+			return 0, 0, i18n.Errorf("read /proc/stat: %w", err)
 		}
 		all += ticks
 		if i == 7 {
@@ -148,7 +149,7 @@ func (m machine) throttled(pid int) (float64, error) {
 		}
 	}
 	if !seen {
-		return 0, errors.New("no control group of it tells of its CPU quota")
+		return 0, i18n.Errorf("no control group of it tells of its CPU quota")
 	}
 	return worst, nil
 }

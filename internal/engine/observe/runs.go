@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
@@ -79,7 +79,7 @@ func showUnits(ctx context.Context, units []asked) (string, error) {
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=C")
 	out, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("systemctl show: %w", err)
+		return "", i18n.Errorf("systemctl show: %w", err)
 	}
 	return string(out), nil
 }

@@ -3,12 +3,12 @@
 package observe
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // space measures the file system that holds path or, where path is gone, the
@@ -23,7 +23,7 @@ func space(path string) (cluster.Space, error) {
 	}
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(dir, &st); err != nil {
-		return cluster.Space{}, fmt.Errorf("measure the file system of %s: %w", dir, err)
+		return cluster.Space{}, i18n.Errorf("measure the file system of %s: %w", dir, err)
 	}
 	size := uint64(st.Bsize)
 	return cluster.Space{Path: dir, TotalBytes: uint64(st.Blocks) * size, FreeBytes: uint64(st.Bavail) * size,

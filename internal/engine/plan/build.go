@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -15,19 +14,19 @@ import (
 // Reasons why there is no plan. Each maps to an exit code.
 var (
 	// ErrHealthy is returned when nothing needs to be done.
-	ErrHealthy = errors.New("nothing to recover: the cluster serves with all its members")
+	ErrHealthy = i18n.Errorf("nothing to recover: the cluster serves with all its members")
 	// ErrRefused is returned when a recovery would not help or would harm.
-	ErrRefused = errors.New("salvor refuses to act")
+	ErrRefused = i18n.Errorf("salvor refuses to act")
 	// ErrUnseen is returned when too little was observed to decide.
-	ErrUnseen = errors.New("too little could be observed to decide")
+	ErrUnseen = i18n.Errorf("too little could be observed to decide")
 	// ErrNoCandidate is returned when there is nothing to recover from.
-	ErrNoCandidate = errors.New("no usable candidate: neither a data dir nor a snapshot can be recovered from")
+	ErrNoCandidate = i18n.Errorf("no usable candidate: neither a data dir nor a snapshot can be recovered from")
 )
 
 // Build makes the plan that answers a diagnosis.
 func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if c.Case == "" || c.Token == "" {
-		return Plan{}, errors.New("build plan: a case name and a fresh token are needed")
+		return Plan{}, i18n.Errorf("build plan: a case name and a fresh token are needed")
 	}
 	if c.Bump == 0 {
 		c.Bump = DefaultBump
@@ -61,13 +60,13 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	case source.Kind == diagnose.FromSurvivor || source.Kind == diagnose.FromSnapshot || source.Kind == diagnose.FromCopy || source.Kind == diagnose.FromPages:
 		b.rebuild()
 	case source.Kind == diagnose.FromVault:
-		return Plan{}, fmt.Errorf("%w: %s has not been fetched; `salvor recover` and `salvor plan` fetch it first", ErrNoCandidate, source.ID)
+		return Plan{}, i18n.Errorf("%w: %s has not been fetched; `salvor recover` and `salvor plan` fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
 		b.living()
 	case d.Scenario == diagnose.NoSpace:
 		b.makeRoom()
 	default:
-		return Plan{}, fmt.Errorf("%w: no plan repairs %q", ErrRefused, d.Scenario)
+		return Plan{}, i18n.Errorf("%w: no plan repairs %q", ErrRefused, d.Scenario)
 	}
 	if err := cmp.Or(b.err, b.checkAddresses()); err != nil {
 		return Plan{}, err
@@ -107,20 +106,20 @@ func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		if waiting(d) || forceLeft(d) || c.Source == "quorum" && (len(strays(d)) > 0 || outvoted(d) != "") {
 			return nil
 		}
-		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
+		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Rewound:
 		whole := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
 		if c.Source == "quorum" && whole {
-			return fmt.Errorf("%w: all members serve, so there is nothing to replace; if the other history does not count, move its files elsewhere", ErrRefused)
+			return i18n.Errorf("%w: all members serve, so there is nothing to replace; if the other history does not count, move its files elsewhere", ErrRefused)
 		}
 		if c.Source == "" || alive(d) && c.Source != "quorum" {
-			return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
+			return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 		}
 		return nil // the operator has said which history counts
 	case diagnose.CertsExpired, diagnose.Blocked:
-		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
+		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Unreachable:
-		return fmt.Errorf("%w: %s", ErrUnseen, d.Summary)
+		return i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
 	}
 	return nil
 }
@@ -175,13 +174,13 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 			return s, nil
 		}
 		if d.Level.Data == diagnose.DUnknown {
-			return diagnose.Candidate{}, fmt.Errorf("%w: %s", ErrUnseen, d.Summary)
+			return diagnose.Candidate{}, i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
 		}
 		if s, ok := d.Waiting(); ok {
-			return diagnose.Candidate{}, fmt.Errorf("%w: %s: %s", ErrUnseen, s.ID, s.Why)
+			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrUnseen, s.ID, s.Why)
 		}
 		if r, ok := d.PageRecovery(); ok {
-			return diagnose.Candidate{}, fmt.Errorf("%w; look for a backup, and only where there is none: --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
+			return diagnose.Candidate{}, i18n.Errorf("%w; look for a backup, and only where there is none: --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
 		}
 		return diagnose.Candidate{}, ErrNoCandidate
 	}
@@ -196,11 +195,11 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 			s.Integrity, s.Why = diagnose.Partial, i18n.New("candidate.named")
 		}
 		if s.Integrity == diagnose.Unusable {
-			return diagnose.Candidate{}, fmt.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
+			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
 		}
 		return s, nil
 	}
-	return diagnose.Candidate{}, fmt.Errorf("no candidate is called %q: `salvor diagnose` lists them", c.Source)
+	return diagnose.Candidate{}, i18n.Errorf("no candidate is called %q: `salvor diagnose` lists them", c.Source)
 }
 
 // builder collects the steps of one plan.

@@ -2,12 +2,12 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -56,7 +56,7 @@ func (b *builder) living() {
 func (b *builder) checkCanAddMember() error {
 	for _, m := range b.within(diagnose.StateServing) {
 		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
-			return fmt.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; all members have to be rebuilt: run `%s`",
+			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; all members have to be rebuilt: run `%s`",
 				ErrRefused, m.Name, diagnose.RebuildCommand(b.facts, b.diag))
 		}
 	}
@@ -168,7 +168,7 @@ func (b *builder) startAll(needs []StepID) []StepID {
 		return started
 	}
 	if b.alive() && b.answering < b.voters/2+1 {
-		b.err = fmt.Errorf("%w: a quorum serves, but only %d of its %d voters answer Salvor: the others may be well and only out of reach (check clientURLs and firewalls)",
+		b.err = i18n.Errorf("%w: a quorum serves, but only %d of its %d voters answer Salvor: the others may be well and only out of reach (check clientURLs and firewalls)",
 			ErrUnseen, b.answering, b.voters)
 		return nil
 	}
@@ -199,7 +199,7 @@ const patience = 3 * time.Minute
 func (b *builder) patient(m cluster.Member) error {
 	for _, x := range b.diag.Findings {
 		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.alive() {
-			return fmt.Errorf("%w: %s does not answer, and %s", ErrUnseen, m.Name, strings.Join(x.Against, "; "))
+			return i18n.Errorf("%w: %s does not answer, and %s", ErrUnseen, m.Name, strings.Join(x.Against, "; "))
 		}
 	}
 	f, _ := b.facts.Member(m.Name)
@@ -207,7 +207,7 @@ func (b *builder) patient(m cluster.Member) error {
 	if since.IsZero() || b.facts.At.Sub(since) >= patience {
 		return nil
 	}
-	return fmt.Errorf("%w: %s was started %s ago and does not answer yet; it may be reading its files: diagnose again in a few minutes",
+	return i18n.Errorf("%w: %s was started %s ago and does not answer yet; it may be reading its files: diagnose again in a few minutes",
 		ErrUnseen, m.Name, b.facts.At.Sub(since).Round(time.Second))
 }
 
@@ -308,13 +308,13 @@ func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
 		b.answering--
 	}
 	if b.answering < b.voters/2+1 {
-		b.err = fmt.Errorf("%w: replacing %s would leave %d of %d voters, which is no quorum; bring another member back first", ErrRefused, m.Name, b.answering, b.voters)
+		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d voters, which is no quorum; bring another member back first", ErrRefused, m.Name, b.answering, b.voters)
 		return nil
 	}
 	for _, e := range b.memberList() {
 		// Its own, from an attempt that did not come to its end, is replaced.
 		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) && !slices.ContainsFunc(b.failedJoins(), func(j cluster.MemberEntry) bool { return j.ID == e.ID }) {
-			b.err = fmt.Errorf("%w: member %s is a learner already, and etcd takes one at a time: `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
+			b.err = i18n.Errorf("%w: member %s is a learner already, and etcd takes one at a time: `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}
 	}

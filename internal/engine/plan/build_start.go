@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -66,7 +66,7 @@ func (b *builder) correctStartups() []StepID {
 			continue
 		}
 		if b.voters > 1 && b.answering-1 < b.voters/2+1 {
-			b.err = fmt.Errorf("%w: taking --force-new-cluster out of %s starts %s anew, which would leave %d of %d voters meanwhile; bring another member back first",
+			b.err = i18n.Errorf("%w: taking --force-new-cluster out of %s starts %s anew, which would leave %d of %d voters meanwhile; bring another member back first",
 				ErrRefused, files[0], m.Name, b.answering-1, b.voters)
 			return nil
 		}
@@ -90,7 +90,7 @@ func (b *builder) start(m cluster.Member, list string) action.StartMember {
 func (p Plan) unstartable(f cluster.Facts) error {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && slices.Contains(a.Files, cluster.OwnCommand) {
-			return fmt.Errorf("%w: the command of %s in salvor.yaml sets --force-new-cluster, which would throw all other members out: take it out there", ErrRefused, a.Member)
+			return i18n.Errorf("%w: the command of %s in salvor.yaml sets --force-new-cluster, which would throw all other members out: take it out there", ErrRefused, a.Member)
 		}
 		a, ok := s.Action.(action.StartMember)
 		if !ok {
@@ -99,18 +99,18 @@ func (p Plan) unstartable(f cluster.Facts) error {
 		m, _ := f.Member(a.Member)
 		switch start := m.Start.Value; {
 		case start.Unmounted:
-			return fmt.Errorf("%w: no mount of %s's static pod carries its --data-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.DataDir, diagnose.DataNotMounted)
+			return i18n.Errorf("%w: no mount of %s's static pod carries its --data-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.DataDir, diagnose.DataNotMounted)
 		case start.WALUnmounted != "":
-			return fmt.Errorf("%w: no mount of %s's static pod carries its --wal-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, diagnose.DataNotMounted)
+			return i18n.Errorf("%w: no mount of %s's static pod carries its --wal-dir %s: etcd would write into its container; `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, diagnose.DataNotMounted)
 		case start.Other != "":
-			return fmt.Errorf("%w: %s would be started on %s, which is not what salvor.yaml says: `salvor explain %s`", ErrRefused, a.Member, start.Other, diagnose.StartsElsewhere)
+			return i18n.Errorf("%w: %s would be started on %s, which is not what salvor.yaml says: `salvor explain %s`", ErrRefused, a.Member, start.Other, diagnose.StartsElsewhere)
 		case len(start.Deletes) > 0:
-			return fmt.Errorf("%w: each start of %s would take its data away: `%s`; `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], diagnose.StartDeletes)
+			return i18n.Errorf("%w: each start of %s would take its data away: `%s`; `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], diagnose.StartDeletes)
 		case len(start.Gone) > 0 && len(a.Clients) > 0:
-			return fmt.Errorf("%w: %s would have to join the living cluster, and nothing is there to start it: put %s back first, from a backup (`salvor vault put-back`) or from another machine with its names and addresses changed",
+			return i18n.Errorf("%w: %s would have to join the living cluster, and nothing is there to start it: put %s back first, from a backup (`salvor vault put-back`) or from another machine with its names and addresses changed",
 				ErrRefused, a.Member, start.Gone[0])
 		case start.Refuses != "" && len(a.Clients) > 0:
-			return fmt.Errorf("%w: %s would have to join the living cluster, and cannot be told to: %s", ErrRefused, a.Member, start.Refuses)
+			return i18n.Errorf("%w: %s would have to join the living cluster, and cannot be told to: %s", ErrRefused, a.Member, start.Refuses)
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -34,7 +33,7 @@ const (
 // Machines that were not seen are not waited for.
 func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, how Restarts, caseName string) (Plan, error) {
 	if len(tasks) == 0 {
-		return Plan{}, fmt.Errorf("%s: %w", TaskCertificates, ErrNothingToDo)
+		return Plan{}, i18n.Errorf("%s: %w", TaskCertificates, ErrNothingToDo)
 	}
 	r := renewal{cfg: cfg, name: caseName, how: how, seen: seen}
 	restart := map[string][]string{}

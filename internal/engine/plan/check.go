@@ -1,8 +1,7 @@
 package plan
 
 import (
-	"fmt"
-
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -14,16 +13,16 @@ func (p Plan) Check() error {
 	before := map[StepID]map[StepID]bool{}
 	for _, s := range p.Steps {
 		if _, twice := before[s.ID]; twice {
-			return fmt.Errorf("check plan: two steps are called %s", s.ID)
+			return i18n.Errorf("check plan: two steps are called %s", s.ID)
 		}
 		if _, ok := p.Config.Host(s.Host); !ok {
-			return fmt.Errorf("check plan: step %s works on host %q, which salvor.yaml does not name", s.ID, s.Host)
+			return i18n.Errorf("check plan: step %s works on host %q, which salvor.yaml does not name", s.ID, s.Host)
 		}
 		all := map[StepID]bool{}
 		for _, n := range s.Needs {
 			done, ok := before[n]
 			if !ok {
-				return fmt.Errorf("check plan: step %s needs %s, which does not come before it", s.ID, n)
+				return i18n.Errorf("check plan: step %s needs %s, which does not come before it", s.ID, n)
 			}
 			all[n] = true
 			for d := range done {
@@ -49,7 +48,7 @@ func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
 		}
 		for _, b := range p.Steps {
 			if _, ok := b.Action.(action.BuildMember); ok && !before[s.ID][b.ID] {
-				return fmt.Errorf("check plan: %s would move data before %s is done", s.ID, b.ID)
+				return i18n.Errorf("check plan: %s would move data before %s is done", s.ID, b.ID)
 			}
 		}
 	}
@@ -64,7 +63,7 @@ func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
 			continue
 		}
 		if last != nil && !before[s.ID][last.ID] {
-			return fmt.Errorf("check plan: %s and %s would change a living cluster at the same time", last.ID, s.ID)
+			return i18n.Errorf("check plan: %s and %s would change a living cluster at the same time", last.ID, s.ID)
 		}
 		last = &p.Steps[i]
 	}
@@ -87,7 +86,7 @@ func (p Plan) checkStopped(before map[StepID]map[StepID]bool) error {
 			}
 		}
 		if !stopped {
-			return fmt.Errorf("check plan: %s works on files of members that were not stopped before", s.ID)
+			return i18n.Errorf("check plan: %s works on files of members that were not stopped before", s.ID)
 		}
 	}
 	return nil
@@ -104,12 +103,12 @@ func (p Plan) checkNames() error {
 		}
 		key := s.Host + ":" + a.To
 		if other, twice := to[key]; twice {
-			return fmt.Errorf("check plan: %s and %s set two folders aside as %s", other, s.ID, a.To)
+			return i18n.Errorf("check plan: %s and %s set two folders aside as %s", other, s.ID, a.To)
 		}
 		to[key] = s.ID
 	}
 	if p.Source.Kind == diagnose.FromSnapshot && p.Loss.None() && !p.Source.Loss.None() {
-		return fmt.Errorf("check plan: the plan hides the loss of its source %s", p.Source.ID)
+		return i18n.Errorf("check plan: the plan hides the loss of its source %s", p.Source.ID)
 	}
 	return nil
 }

@@ -1,9 +1,8 @@
 package plan
 
 import (
-	"fmt"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -31,14 +30,14 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 			}
 			fence, ok := fences[string(r)+"@"+n.Host]
 			if !ok {
-				return fmt.Errorf("check plan: the %s on %s runs on while etcd is replaced", r, n.Host)
+				return i18n.Errorf("check plan: the %s on %s runs on while etcd is replaced", r, n.Host)
 			}
 			for _, s := range p.Steps {
 				if r == cluster.RoleAPIServer && onEtcd(s.Action) && !before[s.ID][fence] {
-					return fmt.Errorf("check plan: %s does not wait for %s", s.ID, fence)
+					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, fence)
 				}
 				if a, ok := s.Action.(action.EnableComponent); ok && a.Role == cluster.RoleAPIServer && !before[s.ID][fence] {
-					return fmt.Errorf("check plan: %s does not wait for %s", s.ID, fence)
+					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, fence)
 				}
 			}
 		}
@@ -77,7 +76,7 @@ func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
 		switch a := s.Action.(type) {
 		case action.DisableComponent:
 			if !p.releases(s.Host, a.Role) {
-				return fmt.Errorf("check plan: %s is never undone", s.ID)
+				return i18n.Errorf("check plan: %s is never undone", s.ID)
 			}
 		case action.EnableComponent:
 			want := action.KindCanary
@@ -86,7 +85,7 @@ func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
 			}
 			// A rollback and a node's repair bring no new data that would have to be verified first.
 			if p.Undoes == "" && p.Task != TaskRepairNode && !p.after(before[s.ID], want) {
-				return fmt.Errorf("check plan: %s comes before any %s", s.ID, want)
+				return i18n.Errorf("check plan: %s comes before any %s", s.ID, want)
 			}
 		default:
 		}

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -95,7 +95,7 @@ func Forget(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[str
 			Loss: lossless()}}
 	for _, host := range slices.Sorted(maps.Keys(at)) {
 		if !brought(filepath.Join(at[host], "file"), caseName) {
-			return Plan{}, fmt.Errorf("forget what was fetched: %s on %s was not fetched for case %s", at[host], host, caseName)
+			return Plan{}, i18n.Errorf("forget what was fetched: %s on %s was not fetched for case %s", at[host], host, caseName)
 		}
 		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
 	}

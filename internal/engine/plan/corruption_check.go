@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -23,7 +23,7 @@ func (b *builder) isCondemned(m cluster.Member) bool {
 // member is the damaged one, or if the comparison that would show this did not finish.
 func (b *builder) checkCanStart() error {
 	if name, ok := diagnose.TieBreaker(b.facts); ok {
-		return fmt.Errorf("%w: %s cannot start while %s serves different data; all members have to be rebuilt: run `%s`",
+		return i18n.Errorf("%w: %s cannot start while %s serves different data; all members have to be rebuilt: run `%s`",
 			ErrRefused, name, b.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(b.facts, b.diag))
 	}
 	var serving []string
@@ -32,7 +32,7 @@ func (b *builder) checkCanStart() error {
 	}
 	for _, m := range b.within(diagnose.StateStopped, diagnose.StateStuck) {
 		if c := b.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && b.alive() {
-			return fmt.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
+			return i18n.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
 				ErrUnseen, m.Name, c.Error, diagnose.RebuildChoices(serving))
 		}
 	}
@@ -46,6 +46,6 @@ func (b *builder) checkNoTie() error {
 	if len(tied) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s serve different data, and a new member could give the damaged data a majority",
+	return i18n.Errorf("%w: %s serve different data, and a new member could give the damaged data a majority",
 		ErrRefused, strings.Join(tied, " and "))
 }

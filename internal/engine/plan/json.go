@@ -2,8 +2,8 @@ package plan
 
 import (
 	"encoding/json"
-	"fmt"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -25,11 +25,11 @@ type stepJSON struct {
 func (s Step) MarshalJSON() ([]byte, error) {
 	do, err := json.Marshal(s.Action)
 	if err != nil {
-		return nil, fmt.Errorf("write step %s: %w", s.ID, err)
+		return nil, i18n.Errorf("write step %s: %w", s.ID, err)
 	}
 	text, err := json.Marshal(s.Action.Text())
 	if err != nil {
-		return nil, fmt.Errorf("write step %s: %w", s.ID, err)
+		return nil, i18n.Errorf("write step %s: %w", s.ID, err)
 	}
 	return json.Marshal(stepJSON{s.ID, s.Host, s.Action.Kind(), do, text, s.Action.Risk(), s.Needs, s.Spare, s.Why})
 }
@@ -38,11 +38,11 @@ func (s Step) MarshalJSON() ([]byte, error) {
 func (s *Step) UnmarshalJSON(b []byte) error {
 	var w stepJSON
 	if err := json.Unmarshal(b, &w); err != nil {
-		return fmt.Errorf("read step: %w", err)
+		return i18n.Errorf("read step: %w", err)
 	}
 	a, err := action.Decode(w.Kind, w.Do)
 	if err != nil {
-		return fmt.Errorf("read step %s: %w", w.ID, err)
+		return i18n.Errorf("read step %s: %w", w.ID, err)
 	}
 	*s = Step{ID: w.ID, Host: w.Host, Action: a, Needs: w.Needs, Spare: w.Spare, Why: w.Why}
 	return nil

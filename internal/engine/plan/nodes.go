@@ -2,8 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -47,7 +45,7 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 	release := action.ReleaseNode{Node: n.Name, Silent: []string{n.Kubelet, n.SSH}}
 	switch quiet := n.State == nodehealth.Silent || n.State == nodehealth.Dead; {
 	case n.State == nodehealth.Ready:
-		return Plan{}, fmt.Errorf("%w: node %s is Ready; `kubectl drain` empties a node that lives", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is Ready; `kubectl drain` empties a node that lives", ErrRefused, n.Name)
 	case n.Gone && quiet:
 		notes = append(notes, i18n.New("warning.node-gone", n.Name))
 	case len(cfg.Hooks.Fence) > 0:
@@ -61,9 +59,9 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 		s.then(n.Host, n.Name, action.ProveIdle{})
 		release.Silent = nil
 	case quiet:
-		return Plan{}, fmt.Errorf("%w: node %s is silent, which does not prove that it is off. Set hooks.fence in salvor.yaml, or switch it off and add --gone", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is silent, which does not prove that it is off. Set hooks.fence in salvor.yaml, or switch it off and add --gone", ErrRefused, n.Name)
 	default:
-		return Plan{}, fmt.Errorf("%w: node %s still runs, and its pods may write. Switch it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s still runs, and its pods may write. Switch it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
 	}
 	s.then(n.Through, n.Name, release)
 	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, i18n.New("warning.release", n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
@@ -73,11 +71,11 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	switch {
 	case !n.Released:
-		return Plan{}, fmt.Errorf("node %s is in service: %w", n.Name, ErrNothingToDo)
+		return Plan{}, i18n.Errorf("node %s is in service: %w", n.Name, ErrNothingToDo)
 	case n.State != nodehealth.Ready:
-		return Plan{}, fmt.Errorf("%w: node %s is %s, not ready", ErrRefused, n.Name, n.State)
+		return Plan{}, i18n.Errorf("%w: node %s is %s, not ready", ErrRefused, n.Name, n.State)
 	case len(n.Strays) > 0:
-		return Plan{}, fmt.Errorf("%w: node %s still runs pods from before: %s", ErrRefused, n.Name, strings.Join(n.Strays, ", "))
+		return Plan{}, i18n.Errorf("%w: node %s still runs pods from before: %s", ErrRefused, n.Name, strings.Join(n.Strays, ", "))
 	}
 	var notes []i18n.Text
 	if !n.Asked {
@@ -90,9 +88,9 @@ func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 func Replace(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	switch {
 	case len(cfg.Hooks.Replace) == 0:
-		return Plan{}, errors.New("salvor.yaml has no hooks.replace (docs/CONFIG.md)")
+		return Plan{}, i18n.Errorf("salvor.yaml has no hooks.replace (docs/CONFIG.md)")
 	case !n.Released || n.State == nodehealth.Ready:
-		return Plan{}, fmt.Errorf("%w: node %s is Ready or in service; `salvor nodes release %[2]s` comes first", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; `salvor nodes release %[2]s` comes first", ErrRefused, n.Name)
 	}
 	command, err := n.Fill(cfg.Hooks.Replace)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -121,10 +120,10 @@ func (p Plan) seal() (Plan, error) {
 	p.ID = ""
 	b, err := json.Marshal(p)
 	if err != nil {
-		return Plan{}, fmt.Errorf("seal plan: %w", err)
+		return Plan{}, i18n.Errorf("seal plan: %w", err)
 	}
 	if b, err = wordless(b); err != nil {
-		return Plan{}, fmt.Errorf("seal plan: %w", err)
+		return Plan{}, i18n.Errorf("seal plan: %w", err)
 	}
 	sum := sha256.Sum256(b)
 	p.ID = hex.EncodeToString(sum[:8])
@@ -194,7 +193,7 @@ func (p Plan) Intact() error {
 		return err
 	}
 	if sealed.ID != p.ID {
-		return fmt.Errorf("plan %s was changed after it was made (its content now hashes to %s): what was reviewed is not what would run", p.ID, sealed.ID)
+		return i18n.Errorf("plan %s was changed after it was made (its content now hashes to %s): what was reviewed is not what would run", p.ID, sealed.ID)
 	}
 	return nil
 }

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -135,7 +135,7 @@ func (b *builder) checkAddresses() error {
 		return start && slices.ContainsFunc(b.diag.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.AddressNotHere && f.Subject == s.Host })
 	})
 	if len(b.diag.Moves) > 0 && (starts || len(moves) > 0) {
-		return fmt.Errorf("%w: a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", ErrRefused, b.diag.Moves)
+		return i18n.Errorf("%w: a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", ErrRefused, b.diag.Moves)
 	}
 	for _, h := range b.facts.Hosts {
 		use := h.Node.AddressUse
@@ -143,9 +143,9 @@ func (b *builder) checkAddresses() error {
 		case len(moves) > 0 && !h.Reached.OK:
 			b.warn("readdress-unreached", h.Name, moves)
 		case len(moves) > 0 && use.Why != "":
-			return fmt.Errorf("%w: %s: %s", ErrUnseen, h.Name, use.Why)
+			return i18n.Errorf("%w: %s: %s", ErrUnseen, h.Name, use.Explain())
 		case len(use.Value.Unsignable) > 0:
-			return fmt.Errorf("%w: %s on %s lacks the new address, and its CA's key is not there: copy the key next to the CA, or have the certificate issued again, and repeat this command",
+			return i18n.Errorf("%w: %s on %s lacks the new address, and its CA's key is not there: copy the key next to the CA, or have the certificate issued again, and repeat this command",
 				ErrRefused, use.Value.Unsignable[0], h.Name)
 		}
 		if len(use.Value.Unmanaged) > 0 {

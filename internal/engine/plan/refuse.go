@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -16,20 +16,20 @@ import (
 func blind(f cluster.Facts) error {
 	for _, h := range f.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" {
-			return fmt.Errorf("%w: the members on %s cannot be asked: %s: mend `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
+			return i18n.Errorf("%w: the members on %s cannot be asked: %s: mend `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
 		}
 		for _, m := range h.Members {
 			if as := f.Config.On(h.Name).Client; diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
-				return fmt.Errorf("%w: %s runs and may be serving, and its etcd refuses the user %s: check that name, its role, and what %s holds on %s",
+				return i18n.Errorf("%w: %s runs and may be serving, and its etcd refuses the user %s: check that name, its role, and what %s holds on %s",
 					ErrUnseen, m.Name, as.User, as.PasswordFile, h.Name)
 			}
 			if diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin {
-				return fmt.Errorf("%w: %s runs and may be serving, and its etcd wants a user: %s: give salvor.yaml one with the role root (`client.user`, `client.passwordFile`)",
-					ErrUnseen, m.Name, m.Live.Why)
+				return i18n.Errorf("%w: %s runs and may be serving, and its etcd wants a user: %s: give salvor.yaml one with the role root (`client.user`, `client.passwordFile`)",
+					ErrUnseen, m.Name, m.Live.Explain())
 			}
 			if diagnose.Unasked(m) && !outdated(m, h) {
-				return fmt.Errorf("%w: %s runs and may be serving, but it could not be asked: %s: mend `client` in salvor.yaml, or stop %s yourself",
-					ErrUnseen, m.Name, m.Live.Why, m.Name)
+				return i18n.Errorf("%w: %s runs and may be serving, but it could not be asked: %s: mend `client` in salvor.yaml, or stop %s yourself",
+					ErrUnseen, m.Name, m.Live.Explain(), m.Name)
 			}
 		}
 	}
@@ -60,11 +60,11 @@ func (p Plan) foreign(f cluster.Facts) error {
 		for _, m := range p.Config.Members {
 			mf, seen := f.Member(m.Name)
 			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.WALFixed && a.From == m.WALDir && !a.LogFiles {
-				return fmt.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, and etcd deletes that folder when it joins a cluster: mount it one level higher, so that the WAL dir is a folder in it",
+				return i18n.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, and etcd deletes that folder when it joins a cluster: mount it one level higher, so that the WAL dir is a folder in it",
 					ErrRefused, m.WALDir, m.Name)
 			}
 			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || namedTooHigh(f, m)) {
-				return fmt.Errorf("%w: %s, the data dir of %s, holds files that are not etcd's: correct dataDir in salvor.yaml, mount the volume that belongs there, or move the files away yourself",
+				return i18n.Errorf("%w: %s, the data dir of %s, holds files that are not etcd's: correct dataDir in salvor.yaml, mount the volume that belongs there, or move the files away yourself",
 					ErrRefused, m.DataDir, m.Name)
 			}
 		}
@@ -95,7 +95,7 @@ func (p Plan) unwritable(d diagnose.Diagnosis) error {
 		for _, f := range d.Findings {
 			m, ok := p.Config.Member(f.Subject)
 			if ok && m.Host == s.Host && (f.Code == diagnose.DiskFull || f.Code == diagnose.DiskReadOnly) {
-				return fmt.Errorf("%w: %s", ErrRefused, f.Text)
+				return i18n.Errorf("%w: %s", ErrRefused, f.Text)
 			}
 		}
 	}

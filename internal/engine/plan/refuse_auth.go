@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -21,7 +21,7 @@ func (p Plan) lockedOut(f cluster.Facts, d diagnose.Diagnosis) error {
 		h, _ := f.Host(m.Host)
 		mf, _ := f.Member(m.Name)
 		if h.Reached.OK && f.Config.On(m.Host).Client.User == "" && !certified(mf, db) {
-			return fmt.Errorf("%w: etcd's authentication is enabled in %s, and would refuse Salvor: give salvor.yaml a user with the role root (`client.user`, `client.passwordFile`)",
+			return i18n.Errorf("%w: etcd's authentication is enabled in %s, and would refuse Salvor: give salvor.yaml a user with the role root (`client.user`, `client.passwordFile`)",
 				ErrRefused, p.Source.ID)
 		}
 	}

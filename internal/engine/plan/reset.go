@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -69,7 +69,7 @@ func (b *builder) unlist(members []cluster.Member, needs []StepID) []StepID {
 func (b *builder) refuseReset() error {
 	for _, f := range b.diag.Findings {
 		if f.Code == diagnose.NodeReset {
-			return fmt.Errorf("%w: %s Nothing is left to do here: `salvor explain %s`", ErrRefused, f.Text, f.Code)
+			return i18n.Errorf("%w: %s Nothing is left to do here: `salvor explain %s`", ErrRefused, f.Text, f.Code)
 		}
 	}
 	return ErrHealthy

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,19 +26,19 @@ func (c Choices) goesBack(d diagnose.Diagnosis) bool {
 // go on serving the old data, or the new data dirs would not start either.
 func restoreRefusal(f cluster.Facts, d diagnose.Diagnosis) error {
 	if d.Scenario == diagnose.CertsExpired || d.Scenario == diagnose.Blocked && !curedByRestore(d) {
-		return fmt.Errorf("%w: %s", ErrRefused, d.Summary)
+		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	}
 	if noQuorumLeft(d) {
 		return nil
 	}
 	for _, m := range d.Members {
 		if m.State == diagnose.StateUnknown && !f.GivenUp(m.Host) {
-			return fmt.Errorf("%w: member %s cannot be seen, and would keep today's data: reach %s, or switch it off and name it with --gone", ErrUnseen, m.Name, m.Host)
+			return i18n.Errorf("%w: member %s cannot be seen, and would keep today's data: reach %s, or switch it off and name it with --gone", ErrUnseen, m.Name, m.Host)
 		}
 	}
 	unlisted := slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.VoterNotConfigured })
 	if unlisted || d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !alive(d) {
-		return fmt.Errorf("%w: %s", ErrUnseen, d.Summary)
+		return i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
 	}
 	return nil
 }

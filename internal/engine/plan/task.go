@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -39,13 +37,13 @@ func (t Task) WayBack() string {
 }
 
 // ErrNothingToDo is returned for a task without a step.
-var ErrNothingToDo = errors.New("there is nothing to do")
+var ErrNothingToDo = i18n.Errorf("there is nothing to do")
 
 // Compose makes the plan of a task from its steps, in their order.
 // The warnings are what the operator has to know before he agrees.
 func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings ...i18n.Text) (Plan, error) {
 	if len(steps) == 0 {
-		return Plan{}, fmt.Errorf("%s: %w", t, ErrNothingToDo)
+		return Plan{}, i18n.Errorf("%s: %w", t, ErrNothingToDo)
 	}
 	p := Plan{Task: t, Case: caseName, Config: cfg, Steps: steps, Loss: lossless(), Warnings: warnings}
 	for _, m := range cfg.Members {
@@ -112,7 +110,7 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		steps, again, warnings = unrotate(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate")}
 	}
 	if len(steps) == 0 {
-		return Plan{}, fmt.Errorf("case %s %w: it has changed nothing", p.Case, ErrNoWayBack)
+		return Plan{}, i18n.Errorf("case %s %w: it has changed nothing", p.Case, ErrNoWayBack)
 	}
 	for _, do := range slices.Backward(again) {
 		do()

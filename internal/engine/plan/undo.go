@@ -1,20 +1,19 @@
 package plan
 
 import (
-	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // ErrNoWayBack is returned when a plan has changed a living cluster: its
 // members have agreed on that, and putting files back would not undo it.
-var ErrNoWayBack = errors.New("cannot be rolled back")
+var ErrNoWayBack = i18n.Errorf("cannot be rolled back")
 
 // Effect is what a step of a case has brought about.
 type Effect string
@@ -39,7 +38,7 @@ const (
 func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, s := range p.Steps {
 		if effects[s.ID] != EffectNone && s.Action.Risk() == action.RiskHigh {
-			return Plan{}, fmt.Errorf("case %s %w: step %s has changed the living cluster", p.Case, ErrNoWayBack, s.ID)
+			return Plan{}, i18n.Errorf("case %s %w: step %s has changed the living cluster", p.Case, ErrNoWayBack, s.ID)
 		}
 	}
 	if p.Task != "" {
@@ -51,11 +50,11 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		b.plan.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
 	if b.only = p.disturbed(); len(b.only) == 0 && !p.readdresses() {
-		return Plan{}, fmt.Errorf("case %s %w: it stops, moves and holds back nothing", p.Case, ErrNoWayBack)
+		return Plan{}, i18n.Errorf("case %s %w: it stops, moves and holds back nothing", p.Case, ErrNoWayBack)
 	}
 	members := b.undoable(p)
 	if len(members) == 0 && len(b.only) > 0 {
-		return Plan{}, fmt.Errorf("roll %s back: none of the machines that it has worked on can be reached", p.Case)
+		return Plan{}, i18n.Errorf("roll %s back: none of the machines that it has worked on can be reached", p.Case)
 	}
 	stops := b.stopAll(members, b.fence(b.undoInCluster(p, effects)...)...)
 	back := slices.Concat(stops, b.undoFiles(p, effects, stops))

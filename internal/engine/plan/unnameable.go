@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -25,7 +26,7 @@ func unnameable(f cluster.Facts, source diagnose.Candidate) error {
 	// The name begins as before: what lies beside a data dir is found by that.
 	name := strings.ToValidUTF8(filepath.Base(string(path)), "_")
 	to := filepath.Join(dir, fmt.Sprintf("%s-%.4x", name, sha256.Sum256(path)))
-	return fmt.Errorf("%w: the path of the source is not UTF-8: rename it on %s with `mv -n %s %s` and try again",
+	return i18n.Errorf("%w: the path of the source is not UTF-8: rename it on %s with `mv -n %s %s` and try again",
 		ErrRefused, source.Host, cluster.ShellBytes(string(path)), cluster.ShellBytes(to))
 }
 

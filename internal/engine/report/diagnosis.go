@@ -1,12 +1,12 @@
 package report
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -31,7 +31,7 @@ func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) er
 		s.line("    " + s.paint("1", d.Next))
 	}
 	if s.err != nil {
-		return fmt.Errorf("write diagnosis: %w", s.err)
+		return i18n.Errorf("write diagnosis: %w", s.err)
 	}
 	return nil
 }

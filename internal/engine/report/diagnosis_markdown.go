@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -66,7 +67,7 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 		fmt.Fprintf(&b, "\n## %s\n\n`%s`\n", o.say("screen.next"), d.Next)
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
-		return fmt.Errorf("write diagnosis: %w", err)
+		return i18n.Errorf("write diagnosis: %w", err)
 	}
 	return nil
 }

@@ -2,11 +2,12 @@ package report
 
 import (
 	_ "embed"
-	"fmt"
 	"html/template"
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // page is the template of the HTML report: one file with its style in it, and
@@ -26,10 +27,10 @@ func (d Page) HTML(w io.Writer) error {
 		"tag":  d.Lang.Tag,
 	}).Parse(page)
 	if err != nil {
-		return fmt.Errorf("write report: %w", err)
+		return i18n.Errorf("write report: %w", err)
 	}
 	if err := t.Execute(w, d); err != nil {
-		return fmt.Errorf("write report: %w", err)
+		return i18n.Errorf("write report: %w", err)
 	}
 	return nil
 }

@@ -3,10 +3,10 @@ package report
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // JSON writes a document as docs/JSON.md describes it: one indented object
@@ -15,18 +15,18 @@ import (
 func JSON(w io.Writer, kind string, doc any) error {
 	b, err := json.Marshal(doc)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", kind, err)
+		return i18n.Errorf("write %s: %w", kind, err)
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(b, &fields); err != nil || fields == nil {
-		return fmt.Errorf("write %s: %T does not become a JSON object", kind, doc)
+		return i18n.Errorf("write %s: %T does not become a JSON object", kind, doc)
 	}
 	if _, twice := fields["kind"]; twice {
-		return fmt.Errorf("write %s: %T has a field kind of its own", kind, doc)
+		return i18n.Errorf("write %s: %T has a field kind of its own", kind, doc)
 	}
 	head, err := json.Marshal(map[string]string{"kind": kind})
 	if err != nil {
-		return fmt.Errorf("write %s: %w", kind, err)
+		return i18n.Errorf("write %s: %w", kind, err)
 	}
 	if len(fields) > 0 {
 		head = append(head[:len(head)-1], ',')
@@ -34,11 +34,11 @@ func JSON(w io.Writer, kind string, doc any) error {
 	}
 	var out bytes.Buffer
 	if err := json.Indent(&out, head, "", "  "); err != nil {
-		return fmt.Errorf("write %s: %w", kind, err)
+		return i18n.Errorf("write %s: %w", kind, err)
 	}
 	out.WriteByte('\n')
 	if _, err := w.Write(cluster.PrintableJSON(out.Bytes())); err != nil {
-		return fmt.Errorf("write %s: %w", kind, err)
+		return i18n.Errorf("write %s: %w", kind, err)
 	}
 	return nil
 }

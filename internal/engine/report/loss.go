@@ -26,7 +26,7 @@ func (o Options) lossText(l diagnose.Loss) string {
 	var parts []string
 	switch {
 	case !l.Revisions.OK:
-		parts = append(parts, o.say("loss.unknown", l.Revisions.Why))
+		parts = append(parts, o.say("loss.unknown", l.Revisions.Explain()))
 	case l.None() && l.Separate > 0:
 		parts = append(parts, o.say("loss.none-of-cluster"))
 	case l.None():

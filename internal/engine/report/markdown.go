@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"unicode"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Markdown writes it as GitHub-flavoured Markdown, which also reads
@@ -21,7 +23,7 @@ func (d Page) Markdown(w io.Writer) error {
 	}
 	fmt.Fprintf(&b, "---\n\n%s\n", escapeMarkdown(d.Foot))
 	if _, err := io.WriteString(w, b.String()); err != nil {
-		return fmt.Errorf("write report: %w", err)
+		return i18n.Errorf("write report: %w", err)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s.steps(p, paths)
 	s.texts("screen.asked", MarkNone, o.all(Asks(p)))
 	if s.err != nil {
-		return fmt.Errorf("write plan: %w", s.err)
+		return i18n.Errorf("write plan: %w", s.err)
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func standing(m cluster.MemberFacts) (revision, position string, id cluster.Know
 		return fmt.Sprint(l.Revision), fmt.Sprintf("%d/%d", l.Term, l.Index), cluster.Is(l.ClusterID)
 	}
 	if !m.Disk.OK {
-		return unseen, unseen, cluster.Unknown[cluster.ID]("%s", m.Disk.Why)
+		return unseen, unseen, cluster.Unknown[cluster.ID]("%s", m.Disk.Explain())
 	}
 	if m.Disk.Value.State != cluster.DirData {
 		return "", "", cluster.Unknown[cluster.ID]("no data dir")

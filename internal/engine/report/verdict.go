@@ -1,9 +1,9 @@
 package report
 
 import (
-	"fmt"
 	"io"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
@@ -19,7 +19,7 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 		s.item(checkMark(c.Result), o.labelled(o.word("check", c.Name), o.text(c.Text)))
 	}
 	if s.err != nil {
-		return fmt.Errorf("write verdict: %w", s.err)
+		return i18n.Errorf("write verdict: %w", s.err)
 	}
 	return nil
 }

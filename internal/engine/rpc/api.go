@@ -3,12 +3,12 @@ package rpc
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
@@ -40,7 +40,7 @@ func ask[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method stri
 func (q question) api() (*kube.Client, error) {
 	n, ok := q.Config.Node(q.Host)
 	if !ok || n.API == "" || n.Kubeconfig == "" {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("host %s has no API server with a kubeconfig in the configuration", q.Host)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server with a kubeconfig in the configuration", q.Host)}
 	}
 	return kube.Open(n.Kubeconfig, n.API)
 }
@@ -58,13 +58,13 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 				_, err = h.Get(ctx, f.Config, "/api/v1/namespaces/kube-system")
 			}
 			if err != nil {
-				failed <- fmt.Errorf("%s: %w", n.Host, err)
+				failed <- i18n.Errorf("%s: %w", n.Host, err)
 				return
 			}
 			found <- h
 		}()
 	}
-	err := fmt.Errorf("none of the %d API servers of salvor.yaml answers; `salvor diagnose` says why", len(servers))
+	err := i18n.Errorf("none of the %d API servers of salvor.yaml answers; `salvor diagnose` says why", len(servers))
 	for range servers {
 		select {
 		case h := <-found:

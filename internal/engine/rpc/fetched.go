@@ -2,11 +2,11 @@ package rpc
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -54,7 +54,7 @@ func land(ctx context.Context, p landParams, _ func(transport.Progress)) (any, e
 		return nil, err
 	}
 	if in, err := filepath.Rel(h.Fetched(), p.Path); err != nil || !filepath.IsLocal(in) {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("%s is not where backups are fetched to on host %q", p.Path, p.Host)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is not where backups are fetched to on host %q", p.Path, p.Host)}
 	}
 	return nil, observe.Land(ctx, p.Config, p.Host, p.Path, p.Arrived)
 }

@@ -3,11 +3,11 @@ package rpc
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -26,7 +26,7 @@ func NewFleet(cfg cluster.Config, version string, dial func(cluster.Host) (trans
 	for _, h := range cfg.Hosts {
 		t, err := dial(h)
 		if err != nil {
-			return nil, fmt.Errorf("host %s: %w", h.Name, err)
+			return nil, i18n.Errorf("host %s: %w", h.Name, err)
 		}
 		r := New(h, t, version)
 		f.hosts = append(f.hosts, r)
@@ -40,7 +40,7 @@ func (f *Fleet) Host(name string) (*Host, error) {
 	if h, ok := f.byName[name]; ok {
 		return h, nil
 	}
-	return nil, fmt.Errorf("host %q is not in the configuration", name)
+	return nil, i18n.Errorf("host %q is not in the configuration", name)
 }
 
 // Hosts gives all hosts in the configuration's order.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -176,7 +176,7 @@ func (h *Host) HashAt(ctx context.Context, cfg cluster.Config, member string, re
 		return cluster.HashKV{}, err
 	}
 	if !a.Hash.OK {
-		return cluster.HashKV{}, errors.New(a.Hash.Why)
+		return cluster.HashKV{}, a.Hash.Explain().Err()
 	}
 	return a.Hash.Value, nil
 }
@@ -224,7 +224,7 @@ func (h *Host) Done(ctx context.Context, cfg cluster.Config, caseName string, a 
 func NewActionParams(cfg cluster.Config, hostName, caseName string, a action.Action) (ActionParams, error) {
 	b, err := json.Marshal(a)
 	if err != nil {
-		return ActionParams{}, fmt.Errorf("encode action %s: %w", a.Kind(), err)
+		return ActionParams{}, i18n.Errorf("encode action %s: %w", a.Kind(), err)
 	}
 	return ActionParams{question{Config: cfg, Host: hostName}, caseName, a.Kind(), b}, nil
 }

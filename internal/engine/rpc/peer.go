@@ -3,13 +3,13 @@ package rpc
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/heal"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -90,7 +90,7 @@ func allowed(raw json.RawMessage, acts bool) error {
 	save, saves := a.(action.SaveSnapshot)
 	if !filepath.IsLocal(p.Case) || saves && save.Out != filepath.Join(env.CaseDir, "before.db") ||
 		!action.ForPeers(a, p.Config.Heal.May) && (acts || a.Kind() != action.KindEnableComponent) {
-		return fmt.Errorf("%s does not do this %s for a healer", p.Host, a.Kind())
+		return i18n.Errorf("%s does not do this %s for a healer", p.Host, a.Kind())
 	}
 	return nil
 }

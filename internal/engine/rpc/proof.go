@@ -2,10 +2,10 @@ package rpc
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -41,7 +41,7 @@ func (h *Host) Proof(ctx context.Context, cfg cluster.Config, r apiprobe.Request
 func proofs(ctx context.Context, p proofParams, _ func(transport.Progress)) (any, error) {
 	n, ok := p.Config.Node(p.Host)
 	if !ok || n.API == "" {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("host %s has no API server in the configuration", p.Host)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server in the configuration", p.Host)}
 	}
 	p.Before = byThisClock(p.Before, p.Asked)
 	return apiprobe.Ask(ctx, n, p.Request)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -69,7 +69,7 @@ func method[P any](f func(context.Context, P, func(transport.Progress)) (any, er
 	return func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 		var p P
 		if err := json.Unmarshal(raw, &p); err != nil {
-			return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("decode parameters: %w", err)}
+			return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("decode parameters: %w", err)}
 		}
 		return f(ctx, p, progress)
 	}
@@ -103,7 +103,7 @@ func done(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any,
 func probe(ctx context.Context, p probeParams, _ func(transport.Progress)) (any, error) {
 	m, ok := p.Config.Member(p.Member)
 	if !ok || len(m.ClientURLs) == 0 {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("member %q has no client URL in the configuration", p.Member)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("member %q has no client URL in the configuration", p.Member)}
 	}
 	if p.Files {
 		return ProbeAnswer{Files: cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir))}, nil

@@ -3,9 +3,9 @@ package rpc
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -30,7 +30,7 @@ func (h *Host) Try(ctx context.Context, cfg cluster.Config, q recreate.Question)
 		for n < len(all) && (n == 0 || size < trySize) {
 			b, err := json.Marshal(all[n].Body)
 			if err != nil {
-				return out, fmt.Errorf("try %s: %w", all[n].Ref, err)
+				return out, i18n.Errorf("try %s: %w", all[n].Ref, err)
 			}
 			size += len(b)
 			n++

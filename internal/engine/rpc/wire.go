@@ -2,11 +2,11 @@ package rpc
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -34,7 +34,7 @@ type question struct {
 func (q question) host() (cluster.Host, error) {
 	h, ok := q.Config.Host(q.Host)
 	if !ok {
-		return h, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("host %q is not in the configuration", q.Host)}
+		return h, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %q is not in the configuration", q.Host)}
 	}
 	return h, nil
 }

@@ -2,18 +2,18 @@ package run
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // errRanAgain is returned on a resume that finds a member running whose files
 // were read already: an older image must not replace what it has taken since.
-var errRanAgain = errors.New("the member ran again after its files were read, and may have taken writes that the image lacks")
+var errRanAgain = i18n.Errorf("the member ran again after its files were read, and may have taken writes that the image lacks")
 
 // stopAgain asks again whether what was stopped or held back is so still: a machine
 // that was started anew since may have brought it back. What came back is
@@ -28,7 +28,7 @@ func (r *Runner) stopAgain(ctx context.Context, begun, done map[plan.StepID]bool
 		state, _, err := r.done(ctx, s)
 		switch {
 		case err != nil:
-			return r.stopped(s, fmt.Errorf("ask whether %s still holds: %w", s.ID, err))
+			return r.stopped(s, i18n.Errorf("ask whether %s still holds: %w", s.ID, err))
 		case state == action.Yes:
 			continue
 		}
@@ -42,7 +42,7 @@ func (r *Runner) stopAgain(ctx context.Context, begun, done map[plan.StepID]bool
 	if len(risky) > 0 && (!r.started(begun) || len(risky) > len(r.plan.Config.Members)/2) {
 		s := risky[0]
 		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, Undo: r.plan.Undoes != "",
-			Err: fmt.Errorf("%w (%s has read them)", errRanAgain, r.readAfter(s.ID, done)),
+			Err: i18n.Errorf("%w (%s has read them)", errRanAgain, r.readAfter(s.ID, done)),
 			advice: fmt.Sprintf("its files were not replaced: `salvor rollback %s` goes back to what there was, then `salvor recover` looks again at what there is now",
 				r.Case.Dir)}
 	}

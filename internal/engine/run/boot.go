@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -34,5 +35,5 @@ func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 			return err
 		}
 	}
-	return errors.New(fmt.Sprint("the machine has not started within ", action.BootLimit, ": ", cmp.Or(err, errors.New("it never went down")))) // not wrapped: no broken connection to try again
+	return errors.New(fmt.Sprint("the machine has not started within ", action.BootLimit, ": ", cmp.Or(err, i18n.Errorf("it never went down")))) // not wrapped: no broken connection to try again
 }

@@ -96,7 +96,7 @@ func TestAStoppedTaskNamesItsOwnWayBack(t *testing.T) {
 	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor power on", "": "salvor rollback"} {
 		r := &Runner{plan: plan.Plan{Task: task}}
 		var s *Stopped
-		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint(), want) {
+		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint().String(), want) {
 			t.Errorf("%q: %+v", task, s)
 		}
 	}

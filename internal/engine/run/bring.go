@@ -3,9 +3,9 @@ package run
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
@@ -57,7 +57,7 @@ func bring(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (
 		err = transport.ValidName(p.Case)
 	}
 	if err != nil {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: fmt.Errorf("case %q: %w", p.Case, err)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("case %q: %w", p.Case, err)}
 	}
 	return nil, install.Keep(p.Files, plan.BroughtTo(p.Host, p.Case))
 }

@@ -56,7 +56,7 @@ func TestAdviceWhenAStartedMemberExits(t *testing.T) {
 			if err := r.Run(t.Context(), x.p); !errors.As(err, &stopped) {
 				t.Fatalf("Run returned %v, want it to stop at a step", err)
 			}
-			if hint := stopped.Hint(); strings.Contains(hint, "salvor recover") != tc.wantRecover {
+			if hint := stopped.Hint().String(); strings.Contains(hint, "salvor recover") != tc.wantRecover {
 				t.Errorf("advice: %s; want salvor recover: %t", hint, tc.wantRecover)
 			}
 		})

@@ -56,7 +56,7 @@ func TestARunGoesOnPastASpareStep(t *testing.T) {
 		r := x.runner()
 		err := r.Run(t.Context(), x.p)
 		var stopped *Stopped
-		if x.moved() != "b" || (err == nil) != (c.undoes == "") || errors.As(err, &stopped) && (stopped.Host != "a" || strings.Contains(stopped.Hint(), "rollback")) {
+		if x.moved() != "b" || (err == nil) != (c.undoes == "") || errors.As(err, &stopped) && (stopped.Host != "a" || strings.Contains(stopped.Hint().String(), "rollback")) {
 			t.Errorf("%+v: moved %q, %v", c, x.moved(), err)
 		}
 		if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || !casefile.Accepted(entries) {

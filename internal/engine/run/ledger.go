@@ -3,12 +3,12 @@ package run
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -59,7 +59,7 @@ func (r *Runner) openLedger() (l *ledger, done, begun map[plan.StepID]bool, err 
 	done, begun = map[plan.StepID]bool{}, map[plan.StepID]bool{}
 	for _, e := range entries {
 		if e.Plan != p.ID {
-			return nil, nil, nil, errors.Join(fmt.Errorf("the journal of case %s belongs to plan %s, not to %s: it was mixed up", folder.Name(), e.Plan, p.ID), j.Close())
+			return nil, nil, nil, errors.Join(i18n.Errorf("the journal of case %s belongs to plan %s, not to %s: it was mixed up", folder.Name(), e.Plan, p.ID), j.Close())
 		}
 		switch e.Event {
 		case casefile.EventStarted:
@@ -84,7 +84,7 @@ func (l *ledger) mirrorDocuments(ctx context.Context) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("mirror the case: %w", err)
+			return i18n.Errorf("mirror the case: %w", err)
 		}
 		if err := l.each(ctx, func(ctx context.Context, m *mirror) error {
 			c, err := m.Client(ctx)
@@ -93,7 +93,7 @@ func (l *ledger) mirrorDocuments(ctx context.Context) error {
 			}
 			return c.PutCase(ctx, l.folder.Name(), name, b)
 		}); err != nil {
-			return fmt.Errorf("mirror the case: %w", err)
+			return i18n.Errorf("mirror the case: %w", err)
 		}
 	}
 	return nil

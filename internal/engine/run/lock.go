@@ -3,10 +3,10 @@ package run
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -36,7 +36,7 @@ func (r *Runner) lock(ctx context.Context) error {
 			r.away[name] = err
 		case r.plan.DespiteFullDisks() && !Unreachable(err) && !errors.Is(err, transport.ErrLocked):
 		default:
-			return fmt.Errorf("lock %s: %w", name, err)
+			return i18n.Errorf("lock %s: %w", name, err)
 		}
 	}
 	return nil

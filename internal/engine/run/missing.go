@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -32,15 +33,15 @@ func (r *Runner) blocked(s plan.Step) error {
 		return awayError{t.From, err}
 	}
 	if t.Asks != "" && !r.any(t.Asks) {
-		return fmt.Errorf("no %s is ready, so that there is nobody to ask", t.Asks)
+		return i18n.Errorf("no %s is ready, so that there is nobody to ask", t.Asks)
 	}
 	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Spare {
-		return fmt.Errorf("member %s on its machine was not started", name)
+		return i18n.Errorf("member %s on its machine was not started", name)
 	}
 	for _, id := range s.Needs {
 		n, ok := r.plan.Step(id)
 		if why := r.gone[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
-			return fmt.Errorf("step %s was not carried out: %w", id, why)
+			return i18n.Errorf("step %s was not carried out: %w", id, why)
 		}
 	}
 	return nil
@@ -81,26 +82,26 @@ func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why erro
 			return why
 		}
 	case away.host != s.Host:
-		return fmt.Errorf("%w; what it holds is needed", why)
+		return i18n.Errorf("%w; what it holds is needed", why)
 	}
 	switch s.Action.Traits().Spare {
 	case action.Dispensable:
 		return nil
 	case action.Needed:
-		return fmt.Errorf("%w; the plan cannot do without this step", why)
+		return i18n.Errorf("%w; the plan cannot do without this step", why)
 	case action.NeededForQuorum:
 		if t := s.Action.Traits(); r.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
 			return nil // a task changes each machine for itself
 		}
 	}
 	if once := s.Action.Traits().Once; once != (action.Process{}) && !r.stoppedBefore(s.Host, once, done) {
-		return fmt.Errorf("%w; %s may start there by itself, and has to be seen to first", why, cmp.Or(once.Member, string(once.Role)))
+		return i18n.Errorf("%w; %s may start there by itself, and has to be seen to first", why, cmp.Or(once.Member, string(once.Role)))
 	}
 	if r.plan.Undoes != "" {
 		return nil
 	}
 	if r.plan.Expect.BuiltBy == "" && !s.Spare {
-		return fmt.Errorf("%w; replacing a member needs its machine", why)
+		return i18n.Errorf("%w; replacing a member needs its machine", why)
 	}
 	return r.quorumWithout(s, done, why)
 }
@@ -122,7 +123,7 @@ func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error
 	}
 	missing := r.missing(s)
 	if left := len(r.plan.Expect.Members) - len(missing); left < voters/2+1 {
-		return fmt.Errorf("%w; without %s only %d of %d members would be left, which is no quorum", why, strings.Join(missing, ", "), left, voters)
+		return i18n.Errorf("%w; without %s only %d of %d members would be left, which is no quorum", why, strings.Join(missing, ", "), left, voters)
 	}
 	if s.Action.Traits().Stops.Member == "" {
 		return nil
@@ -135,7 +136,7 @@ func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error
 		}
 	}
 	if all := len(r.plan.Config.Members); len(unseen) >= all/2+1 {
-		return fmt.Errorf("%w; nobody saw %s stop, and %d of %d members could serve the old data on", why, strings.Join(unseen, ", "), len(unseen), all)
+		return i18n.Errorf("%w; nobody saw %s stop, and %d of %d members could serve the old data on", why, strings.Join(unseen, ", "), len(unseen), all)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -84,21 +85,21 @@ func (s *Stopped) Error() string {
 func (s *Stopped) Unwrap() error { return s.Err }
 
 // Hint is the command that goes on.
-func (s *Stopped) Hint() string {
+func (s *Stopped) Hint() i18n.Text {
 	if s.advice != "" {
-		return s.advice
+		return i18n.Verbatim(s.advice)
 	}
 	if s.Undo {
-		return fmt.Sprintf("nothing is lost: mend the cause, then `salvor resume %s`", s.Case)
+		return i18n.Textf("nothing is lost: mend the cause, then `salvor resume %s`", s.Case)
 	}
-	return fmt.Sprintf("nothing is lost: mend the cause, then `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
+	return i18n.Textf("nothing is lost: mend the cause, then `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
 }
 
 // ErrUnsure is returned when a step's state cannot be told without a person.
-var ErrUnsure = errors.New("cannot tell whether this step was done; look at the host before you go on")
+var ErrUnsure = i18n.Errorf("cannot tell whether this step was done; look at the host before you go on")
 
 // ErrNotAccepted is returned for a plan that no operator has agreed to.
-var ErrNotAccepted = errors.New("nobody has agreed to this plan")
+var ErrNotAccepted = i18n.Errorf("nobody has agreed to this plan")
 
 // Run locks the plan's hosts, mirrors the case to them, and carries out every
 // step that the journal does not show as done, independent steps at the same
@@ -172,7 +173,7 @@ func (r *Runner) steps(ctx context.Context, done map[plan.StepID]bool) error {
 		}
 		if running == 0 {
 			if failure == nil && ctx.Err() != nil {
-				failure = fmt.Errorf("interrupted: %w", ctx.Err())
+				failure = i18n.Errorf("interrupted: %w", ctx.Err())
 			}
 			return errors.Join(failure, r.undone(failure))
 		}
@@ -238,7 +239,7 @@ func (r *Runner) undone(failure error) error {
 	}
 	for _, s := range r.plan.Steps {
 		if why := r.gone[s.ID]; why != nil {
-			return r.stopped(s, fmt.Errorf("everything else was done, but not this: %w", why))
+			return r.stopped(s, i18n.Errorf("everything else was done, but not this: %w", why))
 		}
 	}
 	return nil

@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -32,7 +32,7 @@ func (r *Runner) step(ctx context.Context, s plan.Step) error {
 		}
 	}
 	if err != nil && ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = fmt.Errorf("interrupted: %w", ctx.Err()) // nothing is wrong with the step
+		err = i18n.Errorf("interrupted: %w", ctx.Err()) // nothing is wrong with the step
 	}
 	if err != nil {
 		r.tell(Update{Step: s, Event: casefile.EventFailed, Elapsed: time.Since(begin), Err: err})
@@ -77,7 +77,7 @@ func unsure(result json.RawMessage) error {
 	if err := json.Unmarshal(result, &n); err != nil || n.Note == "" {
 		return ErrUnsure
 	}
-	return fmt.Errorf("%w: %s", ErrUnsure, n.Note)
+	return i18n.Errorf("%w: %s", ErrUnsure, n.Note)
 }
 
 func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage, found bool, begin time.Time) error {

@@ -75,7 +75,7 @@ func apiReady(all []judged) casefile.Check {
 		case !j.Ready.OK:
 			return unknown("api-ready", j.node.Host+": "+j.Ready.Why)
 		case !j.Ready.Value:
-			return failed("api-ready", "api-not-ready", j.node.API, j.Ready.Why)
+			return failed("api-ready", "api-not-ready", j.node.API, j.Ready.Explain())
 		}
 		good = append(good, j.node.Host)
 	}

@@ -97,7 +97,7 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	b := s.Balancer.Value
 	switch {
 	case !s.Balancer.OK:
-		return failed("load-balancer", "balancer-not-ready", url, s.Balancer.Why)
+		return failed("load-balancer", "balancer-not-ready", url, s.Balancer.Explain())
 	case b.EndsTLS && b.Seen < b.Of:
 		return passed("load-balancer", "balancer-ends-tls", url)
 	case b.Seen < b.Of:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"maps"
 	"math"
 	"os"
@@ -17,6 +16,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // appender applies the requests that fill a log (puts, deletions of single
@@ -90,7 +91,7 @@ func newAppender(ctx context.Context, f *os.File, p *pageFile, db examined) (*ap
 		a.compacted, a.pending = int64(bigEndian(v)), true
 	}
 	if a.rev >= math.MaxInt64/2 {
-		return nil, fmt.Errorf("the revision %d is too high to go on from", a.rev)
+		return nil, i18n.Errorf("the revision %d is too high to go on from", a.rev)
 	}
 	a.tree, err = resumeTree(a.w, p, all[string(schema.Key.Name())])
 	return a, err
@@ -163,7 +164,7 @@ func (a *appender) apply(e rawEntry, index, term uint64) (k kind, ok bool, err e
 }
 
 // errOthers ends an appender's work: the rest is for etcd's own applier.
-var errOthers = errors.New("the request is for etcd's own applier")
+var errOthers = i18n.Errorf("the request is for etcd's own applier")
 
 // all applies entries up to the first that is not for an appender.
 func (a *appender) all(ctx context.Context, t tail, r *Report, m *meter) error {
@@ -173,7 +174,7 @@ func (a *appender) all(ctx context.Context, t tail, r *Report, m *meter) error {
 		}
 		k, ok, err := a.apply(raw, ref.index, ref.term)
 		if err != nil {
-			return fmt.Errorf("apply entry %d: %w", ref.index, err)
+			return i18n.Errorf("apply entry %d: %w", ref.index, err)
 		}
 		if !ok {
 			return errOthers

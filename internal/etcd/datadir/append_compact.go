@@ -3,11 +3,12 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // compactTo writes a db to f without what a compaction at a revision removes
@@ -52,7 +53,7 @@ func compactTo(ctx context.Context, f *os.File, p *pageFile, at int64) error {
 			continue
 		}
 		if names[name], err = copyBucket(ctx, w, p, b); err != nil {
-			return fmt.Errorf("bucket %q: %w", name, err)
+			return i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
 	return finishDB(w, names, own, p.meta.txid)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Arrival is a snapshot file that comes as a stream, such as one that is being
@@ -106,7 +106,7 @@ func (w *restorer) land(ctx context.Context, db *os.File, m *meter) (*pageFile, 
 	}
 	p, err := openPages(to.Name())
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", w.arrival.Name, err)
+		return nil, i18n.Errorf("%s: %w", w.arrival.Name, err)
 	}
 	return p, nil
 }
@@ -129,7 +129,7 @@ func (w *restorer) drain(ctx context.Context, f *feed) (err error) {
 	}
 	s.end()
 	if s.at != a.Size || f.sum != strings.ToLower(a.SHA256) {
-		return fmt.Errorf("%s: %d bytes with SHA-256 %s came, and not %d with %s: %w", a.Name, s.at, f.sum, a.Size, a.SHA256, ErrArrival)
+		return i18n.Errorf("%s: %d bytes with SHA-256 %s came, and not %d with %s: %w", a.Name, s.at, f.sum, a.Size, a.SHA256, ErrArrival)
 	}
 	if !w.o.SkipHashCheck {
 		if f.trailer != cluster.TrailerGood {
@@ -141,7 +141,7 @@ func (w *restorer) drain(ctx context.Context, f *feed) (err error) {
 }
 
 // ErrArrival means that a stream was not what it was said to be.
-var ErrArrival = errors.New("it is not the file that was announced")
+var ErrArrival = i18n.Errorf("it is not the file that was announced")
 
 // sink takes in a stream: a block is digested while it is written.
 type sink struct {
@@ -167,7 +167,7 @@ func (s *sink) take(b []byte) error {
 		return err
 	}
 	if s.at+int64(len(b)) > s.size {
-		return fmt.Errorf("%s: more than %d bytes came: %w", s.path, s.size, ErrArrival)
+		return i18n.Errorf("%s: more than %d bytes came: %w", s.path, s.size, ErrArrival)
 	}
 	done := make(chan struct{})
 	go func() {

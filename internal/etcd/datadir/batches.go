@@ -2,11 +2,12 @@ package datadir
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // A batch is read at once: so many bytes of a segment, and entries.
@@ -131,7 +132,7 @@ func (r *tailReader) read(from *run, index uint64, buf []byte) batch {
 		ref.off -= first.off
 		e, err := r.log.entry(b.buf, ref)
 		if err != nil {
-			b.err = fmt.Errorf("read entry %d: %w", ref.index, err)
+			b.err = i18n.Errorf("read entry %d: %w", ref.index, err)
 			return b
 		}
 		b.list = append(b.list, e)

@@ -4,15 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Build says which data dir to write.
@@ -64,15 +65,15 @@ type Built struct {
 func Identity(name, initialCluster, token string) (clusterID, memberID cluster.ID, err error) {
 	urls, err := types.NewURLsMap(initialCluster)
 	if err != nil {
-		return 0, 0, fmt.Errorf("read initial cluster %q: %w", initialCluster, err)
+		return 0, 0, i18n.Errorf("read initial cluster %q: %w", initialCluster, err)
 	}
 	group, err := membership.NewClusterFromURLsMap(quiet(), token, urls)
 	if err != nil {
-		return 0, 0, fmt.Errorf("compute cluster ID: %w", err)
+		return 0, 0, i18n.Errorf("compute cluster ID: %w", err)
 	}
 	m := group.MemberByName(name)
 	if m == nil {
-		return 0, 0, fmt.Errorf("compute member ID: %q is not in the initial cluster %q", name, initialCluster)
+		return 0, 0, i18n.Errorf("compute member ID: %q is not in the initial cluster %q", name, initialCluster)
 	}
 	return cluster.ID(group.ID()), cluster.ID(m.ID), nil
 }
@@ -126,7 +127,7 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	if known {
 		built.ImageSHA256 = landed.Snapshot.SHA256
 		if again, ok := LandedAt(b.Image); !ok || again.File != landed.File {
-			return Built{}, fmt.Errorf("the image %s changed while it was read", b.Image)
+			return Built{}, i18n.Errorf("the image %s changed while it was read", b.Image)
 		}
 	}
 	if built.Revision, err = finish(ctx, s, built); err != nil {
@@ -172,7 +173,7 @@ func builtBefore(ctx context.Context, s staging, want Built) (Built, bool, error
 			return Built{}, false, err
 		}
 		if c, m, err := l.ids(); err != nil || c != want.ClusterID || m != want.MemberID {
-			return Built{}, false, errors.New("the data dir is not the one that its note describes: set it aside first")
+			return Built{}, false, i18n.Errorf("the data dir is not the one that its note describes: set it aside first")
 		}
 		before.Dir, before.Build = want.Dir, want.Build
 		return before, true, nil
@@ -196,7 +197,7 @@ func finish(ctx context.Context, s staging, want Built) (int64, error) {
 		return 0, err
 	}
 	if len(d.Damage) > 0 || !d.DB.OK || !d.Log.OK || d.ClusterID.Value != want.ClusterID || d.MemberID.Value != want.MemberID {
-		return 0, fmt.Errorf("the data dir that was written does not hold: %+v", d.Damage)
+		return 0, i18n.Errorf("the data dir that was written does not hold: %+v", d.Damage)
 	}
 	return d.DB.Value.Revision, nil
 }

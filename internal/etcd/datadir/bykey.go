@@ -7,12 +7,13 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // keysInMemory is how many bytes of keys and their places are sorted at once.
@@ -63,7 +64,7 @@ func (s *keySorter) sort() {
 func (s *keySorter) flush() (err error) {
 	if s.spill == nil {
 		if s.spill, err = nameless(s.dir); err != nil {
-			return fmt.Errorf("sort keys: %w", err)
+			return i18n.Errorf("sort keys: %w", err)
 		}
 	}
 	s.sort()
@@ -82,7 +83,7 @@ func (s *keySorter) flush() (err error) {
 		end += keyRowHead + int64(p.size)
 	}
 	if err := w.Flush(); err != nil {
-		return fmt.Errorf("sort keys: %w", err)
+		return i18n.Errorf("sort keys: %w", err)
 	}
 	s.rows = append(s.rows, end)
 	s.arena, s.places = s.arena[:0], s.places[:0]
@@ -157,7 +158,7 @@ func (s *keySorter) merge(visit func(at place) error) error {
 		r := &keyRow{r: bufio.NewReaderSize(io.NewSectionReader(s.spill, from, end-from), 64<<10)}
 		from = end
 		if err := r.step(); err != nil {
-			return fmt.Errorf("sort keys: %w", err)
+			return i18n.Errorf("sort keys: %w", err)
 		}
 		rows = append(rows, r)
 	}
@@ -172,7 +173,7 @@ func (s *keySorter) merge(visit func(at place) error) error {
 		case errors.Is(err, io.EOF):
 			heap.Pop(&rows)
 		default:
-			return fmt.Errorf("sort keys: %w", err)
+			return i18n.Errorf("sort keys: %w", err)
 		}
 	}
 	return nil

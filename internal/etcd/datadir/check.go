@@ -3,13 +3,14 @@ package datadir
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/bits"
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxDefects bounds the list of one file's damage.
@@ -127,15 +128,15 @@ func check(ctx context.Context, p *pageFile, compacted int64, o checking) (check
 func plausible(kv record, r revision) error {
 	switch {
 	case len(kv.key) == 0:
-		return errors.New("the record has no key")
+		return i18n.Errorf("the record has no key")
 	case kv.unknown:
-		return errors.New("the record has fields that etcd does not know")
+		return i18n.Errorf("the record has fields that etcd does not know")
 	case r.tombstone && (kv.mod != 0 || kv.create != 0 || kv.version != 0):
-		return fmt.Errorf("the deletion of %q carries revisions", bytes.ToValidUTF8(kv.key, nil))
+		return i18n.Errorf("the deletion of %q carries revisions", bytes.ToValidUTF8(kv.key, nil))
 	case r.tombstone:
 		return nil
 	case kv.mod != r.main || kv.create < 1 || kv.create > kv.mod || kv.version < 1:
-		return fmt.Errorf("the record of %q contradicts its place (create %d, mod %d, version %d)",
+		return i18n.Errorf("the record of %q contradicts its place (create %d, mod %d, version %d)",
 			bytes.ToValidUTF8(kv.key, nil), kv.create, kv.mod, kv.version)
 	}
 	return nil

@@ -2,21 +2,22 @@ package datadir
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
 // ErrInUse is the error of work that needs a stopped member while its etcd
 // runs.
-var ErrInUse error = inUseError{errors.New("in use by a running etcd: stop the member first, or ask it over its API")}
+var ErrInUse error = inUseError{i18n.Errorf("in use by a running etcd: stop the member first, or ask it over its API")}
 
 // inUseError has a reason, so that a caller on another host can recognize it.
 type inUseError struct{ error }
@@ -30,19 +31,19 @@ func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
 func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Content, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
-		return cluster.Content{}, fmt.Errorf("read content of %s: %w", dbPath, err)
+		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
 	defer p.close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return cluster.Content{}, fmt.Errorf("read content of %s: it holds the revisions %d to %d, not %d",
+		return cluster.Content{}, i18n.Errorf("read content of %s: it holds the revisions %d to %d, not %d",
 			dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
 	c, err := hashContent(ctx, p, atRevision)
 	if err != nil {
-		return cluster.Content{}, fmt.Errorf("read content of %s: %w", dbPath, err)
+		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
 	return c, nil
 }
@@ -119,7 +120,7 @@ type revisionOf struct {
 func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after int64, visit func(at place, r revisionOf) error) error {
 	keys, ok := all[string(schema.Key.Name())]
 	if !ok {
-		return errors.New("the db has no bucket \"key\"")
+		return i18n.Errorf("the db has no bucket \"key\"")
 	}
 	var kv mvccpb.KeyValue
 	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), p.watching(func(at place, key, value []byte) error {
@@ -148,14 +149,14 @@ func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after
 func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) (cluster.Changes, error) {
 	p, db, err := openAtRest(ctx, dbPath)
 	if err != nil {
-		return cluster.Changes{}, fmt.Errorf("count changes in %s: %w", dbPath, err)
+		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	defer p.close()
 	p.unlock() // an etcd that starts meanwhile does not have to wait
 	p.ahead.on = true
 	all, err := p.buckets(ctx)
 	if err != nil {
-		return cluster.Changes{}, fmt.Errorf("count changes in %s: %w", dbPath, err)
+		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	seen := map[string]fate{}
 	err = recordsAbove(ctx, p, all, revision, func(at place, r revisionOf) error {
@@ -173,7 +174,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 		err = ErrCommits
 	}
 	if err != nil {
-		return cluster.Changes{}, fmt.Errorf("count changes in %s: %w", dbPath, err)
+		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	c := cluster.Changes{Since: revision, Revisions: max(0, db.Revision-revision)}
 	maps.DeleteFunc(seen, func(_ string, f fate) bool { return f.change() == "" })

@@ -4,17 +4,18 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // dbFacts reads the small buckets of a db and the end of the key bucket: a few
@@ -187,11 +188,11 @@ type revision struct {
 // of etcd's own reader (server/storage/mvcc/revision.go, BytesToBucketKey).
 func parseRevision(b []byte) (revision, error) {
 	if (len(b) != 17 && len(b) != 18) || b[8] != '_' || (len(b) == 18 && b[17] != 't') {
-		return revision{}, fmt.Errorf("%x is no revision", b)
+		return revision{}, i18n.Errorf("%x is no revision", b)
 	}
 	r := revision{int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[9:])), len(b) == 18}
 	if r.main < 1 || r.sub < 0 {
-		return revision{}, fmt.Errorf("%x is no revision", b)
+		return revision{}, i18n.Errorf("%x is no revision", b)
 	}
 	return r, nil
 }
@@ -210,5 +211,5 @@ func factsOf(ctx context.Context, p *pageFile) (cluster.DB, error) {
 			return db, err
 		}
 	}
-	return db, errors.New("a running etcd commits faster than its db can be read")
+	return db, i18n.Errorf("a running etcd commits faster than its db can be read")
 }

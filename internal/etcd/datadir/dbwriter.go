@@ -3,12 +3,13 @@ package datadir
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ownOf reads the buckets that a restore writes anew; one that does not exist
@@ -18,7 +19,7 @@ func ownOf(ctx context.Context, p *pageFile, all map[string]bucket) (map[string]
 	for _, name := range ownBuckets() {
 		m, err := values(ctx, p, all, name)
 		if err != nil {
-			return nil, fmt.Errorf("bucket %q: %w", name, err)
+			return nil, i18n.Errorf("bucket %q: %w", name, err)
 		}
 		own[string(name)] = m
 	}
@@ -45,7 +46,7 @@ func writeCompact(ctx context.Context, f *os.File, s *survey, own map[string]sma
 			continue
 		}
 		if names[name], err = copyBucket(ctx, w, s.p, s.all[name]); err != nil {
-			return fmt.Errorf("bucket %q: %w", name, err)
+			return i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
 	return finishDB(w, names, own, 1)

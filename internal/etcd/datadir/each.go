@@ -2,11 +2,12 @@ package datadir
 
 import (
 	"context"
-	"fmt"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Head reads what a stopped member's db or a snapshot file says of itself: the
@@ -16,15 +17,15 @@ import (
 func Head(ctx context.Context, dbPath string) (cluster.DB, error) {
 	p, err := openPages(dbPath)
 	if err != nil {
-		return cluster.DB{}, fmt.Errorf("read %s: %w", dbPath, err)
+		return cluster.DB{}, i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	defer p.close()
 	if p.inUse {
-		return cluster.DB{}, fmt.Errorf("read %s: %w", dbPath, ErrInUse)
+		return cluster.DB{}, i18n.Errorf("read %s: %w", dbPath, ErrInUse)
 	}
 	db, err := dbFacts(ctx, p)
 	if err != nil {
-		return db, fmt.Errorf("read %s: %w", dbPath, err)
+		return db, i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	return db, nil
 }
@@ -39,18 +40,18 @@ func Head(ctx context.Context, dbPath string) (cluster.DB, error) {
 func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvccpb.KeyValue) error) error {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
-		return fmt.Errorf("read %s: %w", dbPath, err)
+		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	defer p.close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return fmt.Errorf("read %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
+		return i18n.Errorf("read %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
 	live, err := takeSurvey(ctx, p, atRevision, false, "")
 	if err != nil {
-		return fmt.Errorf("read %s: %w", dbPath, err)
+		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	var kv mvccpb.KeyValue
 	var stopped error
@@ -63,7 +64,7 @@ func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvcc
 		return stopped
 	})
 	if err != nil && stopped == nil && ctx.Err() == nil {
-		return fmt.Errorf("read %s: %w", dbPath, err)
+		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	return err
 }

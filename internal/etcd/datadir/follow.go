@@ -3,18 +3,19 @@ package datadir
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"os"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Entry is one entry of raft's log.
@@ -28,7 +29,7 @@ type Entry struct {
 type Applied struct{ Index, Term uint64 }
 
 // ErrReplaced says that the log which was followed is no longer the member's.
-var ErrReplaced = errors.New("the member's log was replaced")
+var ErrReplaced = i18n.Errorf("the member's log was replaced")
 
 // followChunk is how much of a file is read at once, unless a record is longer.
 const followChunk = 128 << 10
@@ -77,7 +78,7 @@ func (f *Follower) Read(applied Applied, limit int) ([]Entry, error) {
 	for more := true; more && f.readyBytes < limit; {
 		var err error
 		if more, err = f.advance(); err != nil {
-			return nil, fmt.Errorf("read etcd's log: %w", err)
+			return nil, i18n.Errorf("read etcd's log: %w", err)
 		}
 	}
 	// An entry of the applied one's term came from the same leader, and so did all before it.
@@ -205,7 +206,7 @@ func (f *Follower) take(r frame) error {
 	case wal.MetadataType:
 		var m etcdserverpb.Metadata
 		if proto.Unmarshal(r.data, &m) != nil || cluster.ID(m.GetClusterID()) != f.of {
-			return fmt.Errorf("%s is not of cluster %s", f.at.Path, f.of)
+			return i18n.Errorf("%s is not of cluster %s", f.at.Path, f.of)
 		}
 	case wal.StateType:
 		var s raftpb.HardState

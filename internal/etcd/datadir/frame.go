@@ -3,11 +3,12 @@ package datadir
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // castagnoli is the table of the log's checksums (server/storage/wal/wal.go).
@@ -25,9 +26,9 @@ type frame struct {
 // Errors of parseFrame. errEnd is the ordinary end: nothing, or the zeros of
 // preallocated space.
 var (
-	errEnd     = errors.New("end of the segment")
-	errOverrun = errors.New("the record is longer than the rest of the file")
-	errRecord  = errors.New("the record cannot be decoded")
+	errEnd     = i18n.Errorf("end of the segment")
+	errOverrun = i18n.Errorf("the record is longer than the rest of the file")
+	errRecord  = i18n.Errorf("the record cannot be decoded")
 )
 
 // parseFrame reads the frame at off. With errRecord, off and end are set.
@@ -65,7 +66,7 @@ func parseFrame(buf []byte, off int64) (frame, error) {
 }
 
 // errTooLong says that a file goes on where no etcd writes.
-var errTooLong = errors.New("the file is longer than any that etcd writes")
+var errTooLong = i18n.Errorf("the file is longer than any that etcd writes")
 
 // typed tells whether a record can be of the type that it says. The checksum
 // does not cover the type, and the messages resemble each other: an entry that

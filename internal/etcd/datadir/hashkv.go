@@ -2,10 +2,11 @@ package datadir
 
 import (
 	"context"
-	"fmt"
 	"hash/crc32"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // KVHash is what etcd's HashKV answers, computed from a file.
@@ -29,14 +30,14 @@ type KVHash struct {
 func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
-		return KVHash{}, fmt.Errorf("hash %s: %w", dbPath, err)
+		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
 	}
 	defer p.close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return KVHash{}, fmt.Errorf("hash %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
+		return KVHash{}, i18n.Errorf("hash %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
 	k := KVHash{Revision: atRevision, CompactRevision: db.CompactRevision}
 	if k.CompactRevision == 0 {
@@ -47,7 +48,7 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 		err = k.sum(ctx, s)
 	}
 	if err != nil {
-		return KVHash{}, fmt.Errorf("hash %s: %w", dbPath, err)
+		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
 	}
 	return k, nil
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // identify gives a digest of a source's paths, sizes and times. It changes when
@@ -31,7 +32,7 @@ func identify(s Source) (string, error) {
 	if s.WALDir != "" {
 		names, err := segmentNames(s.WALDir)
 		if err != nil {
-			return "", fmt.Errorf("read the log: %w", err)
+			return "", i18n.Errorf("read the log: %w", err)
 		}
 		for _, n := range names {
 			if err := note(filepath.Join(s.WALDir, n.name)); err != nil {
@@ -62,14 +63,14 @@ func madeBefore(ctx context.Context, out string, report any, same func() bool, s
 		err = json.Unmarshal(b, report)
 	}
 	if err != nil || !same() {
-		return false, fmt.Errorf("%s exists and was not made from this source: choose another name", out)
+		return false, i18n.Errorf("%s exists and was not made from this source: choose another name", out)
 	}
 	sum, trailer, err := digest(ctx, out)
 	if err != nil {
 		return false, err
 	}
 	if sum != *sha256 || trailer != cluster.TrailerGood {
-		return false, fmt.Errorf("%s exists but is not what its report says: choose another name", out)
+		return false, i18n.Errorf("%s exists but is not what its report says: choose another name", out)
 	}
 	return true, nil
 }
@@ -86,7 +87,7 @@ func seal(ctx context.Context, part string, r *Report, m *meter) error {
 	defer p.close()
 	facts, err := dbFacts(ctx, p)
 	if err != nil {
-		return fmt.Errorf("the image that was written does not hold: %w", err)
+		return i18n.Errorf("the image that was written does not hold: %w", err)
 	}
 	f := feed{path: part, body: p.size, hash: true, seal: true, seen: m.addInt}
 	var db examined
@@ -105,10 +106,10 @@ func seal(ctx context.Context, part string, r *Report, m *meter) error {
 		return ctx.Err()
 	}
 	if err := errors.Join(feedErr, err); err != nil {
-		return fmt.Errorf("the image that was written does not hold: %w", err)
+		return i18n.Errorf("the image that was written does not hold: %w", err)
 	}
 	if len(damage) > 0 {
-		return fmt.Errorf("the image that was written does not hold: %d damages, first at byte %d (%s): either the disk does not keep what is written to it, or this is a mistake of salvor's; the source is untouched, so try another disk, or another member's db and log", len(damage), damage[0].Offset, damage[0].What)
+		return i18n.Errorf("the image that was written does not hold: %d damages, first at byte %d (%s): either the disk does not keep what is written to it, or this is a mistake of salvor's; the source is untouched, so try another disk, or another member's db and log", len(damage), damage[0].Offset, damage[0].What)
 	}
 	s.all = db.walked.all
 	if r.Content, err = s.content(ctx, facts.Revision); err != nil {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Inspect reads a member's files and writes nothing. An empty walDir means
@@ -65,14 +66,14 @@ func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (clus
 	d := cluster.DataDir{Path: dataDir, WALDir: walDir}
 	state, err := dirState(ctx, dataDir, walDir)
 	if err != nil {
-		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
+		return d, unread(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
 	if d.State = state; how.bare && state == cluster.DirForeign {
 		d.State = cluster.DirData
 	}
 	d.MountPoint = MountPoint(dataDir)
 	if d.Bytes, err = bytesBelow(ctx, dataDir, walDir); err != nil {
-		return d, unread(err), fmt.Errorf("inspect %s: %w", dataDir, err)
+		return d, unread(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
 	if d.State != cluster.DirData {
 		why := "the data dir is " + string(d.State)
@@ -135,13 +136,13 @@ type examined struct {
 func examine(ctx context.Context, p *pageFile, path string, o checking) (db examined, damage []cluster.Damage, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("the reader gave up: %v", r)
+			err = i18n.Errorf("the reader gave up: %v", r)
 			damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: path, Offset: -1, What: err.Error()})
 		}
 	}()
 	db.DB, err = factsOf(ctx, p)
 	if p.inUse && err != nil {
-		return db, nil, fmt.Errorf("in use by a running etcd: %w", err)
+		return db, nil, i18n.Errorf("in use by a running etcd: %w", err)
 	}
 	if p.inUse && !o.unlocked {
 		return db, nil, nil

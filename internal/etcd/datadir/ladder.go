@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Level is a rung of the check ladder; each needs those below it.
@@ -44,7 +45,7 @@ func ParseLevel(s string) (Level, error) {
 			return l, nil
 		}
 	}
-	return 0, fmt.Errorf("read level %q: use one of L0, L1, L2, L3, L4", s)
+	return 0, i18n.Errorf("read level %q: use one of L0, L1, L2, L3, L4", s)
 }
 
 // CheckOptions say how far a check goes.
@@ -132,7 +133,7 @@ func (r CheckReport) Damaged() bool {
 func Check(ctx context.Context, path string, o CheckOptions) (CheckReport, error) {
 	c := ladder{o: o, report: CheckReport{Path: path, PathBytes: cluster.Inexact(path), DB: path, Passed: true}}
 	if err := c.climb(ctx); err != nil {
-		return c.report, fmt.Errorf("check %s: %w", path, err)
+		return c.report, i18n.Errorf("check %s: %w", path, err)
 	}
 	return c.report, nil
 }

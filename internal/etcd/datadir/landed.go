@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // landedFormat changes with what a snapshot is checked for: what an older salvor
@@ -49,7 +49,7 @@ type Arrived struct {
 func Land(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
 	l, err := land(ctx, path, a, each)
 	if err != nil {
-		return Landed{}, fmt.Errorf("check what has landed: %w", err)
+		return Landed{}, i18n.Errorf("check what has landed: %w", err)
 	}
 	return l, nil
 }
@@ -78,7 +78,7 @@ func land(ctx context.Context, path string, a Arrived, each func(key, value []by
 		return l, err
 	}
 	if now, err := durable.Identify(path); err != nil || now != l.File {
-		return l, errors.Join(fmt.Errorf("%s changed while it was read", path), err)
+		return l, errors.Join(i18n.Errorf("%s changed while it was read", path), err)
 	}
 	return l, nil
 }
@@ -117,7 +117,7 @@ func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 		return err
 	}
 	if len(damage) > 0 {
-		return fmt.Errorf("damaged at %d places, first at byte %d: %s", len(damage), damage[0].Offset, damage[0].What)
+		return i18n.Errorf("damaged at %d places, first at byte %d: %s", len(damage), damage[0].Offset, damage[0].What)
 	}
 	live.all = db.walked.all
 	if err := live.finish(ctx); err != nil {
@@ -140,7 +140,7 @@ func (l Landed) Keep() error {
 		return err
 	}
 	if err := durable.WriteFile(landedNote(l.Path), append(b, '\n'), 0o600); err != nil {
-		return fmt.Errorf("the snapshot is sound, but no note of it could be left beside it, so every look reads all of it: %w", err)
+		return i18n.Errorf("the snapshot is sound, but no note of it could be left beside it, so every look reads all of it: %w", err)
 	}
 	return nil
 }

@@ -238,7 +238,7 @@ func TestOverwrittenEntries(t *testing.T) {
 	save(2, 3, entries(2, 3, 4))
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	l := d.Log.Value
-	if d.ClusterID != cluster.Is(cluster.ID(9)) || d.MemberID != cluster.Is(cluster.ID(7)) {
+	if !cluster.Equal(d.ClusterID, cluster.Is(cluster.ID(9))) || !cluster.Equal(d.MemberID, cluster.Is(cluster.ID(7))) {
 		t.Errorf("IDs %+v %+v", d.ClusterID, d.MemberID)
 	}
 	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.Term != 2 || l.Commit != 3 || !l.Whole {

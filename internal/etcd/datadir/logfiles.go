@@ -3,10 +3,11 @@ package datadir
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // LogFile is one file of a member's log.
@@ -26,7 +27,7 @@ func LogFiles(dirs ...string) ([]LogFile, error) {
 			return nil, err
 		}
 		if i == 0 && len(names) == 0 {
-			return nil, fmt.Errorf("%s holds no WAL file", dir)
+			return nil, i18n.Errorf("%s holds no WAL file", dir)
 		}
 		for _, n := range names {
 			if i == 0 || n.seq < all[0].Seq {

@@ -1,14 +1,13 @@
 package datadir
 
 import (
-	"errors"
-	"fmt"
-
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // LogWriter makes a log of committed entries, for Salvage to replay on a db. It syncs
@@ -28,7 +27,7 @@ func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
 	}
 	w, err := wal.Create(quiet(), dir, metadata)
 	if err != nil {
-		return nil, fmt.Errorf("create a log in %s: %w", dir, err)
+		return nil, i18n.Errorf("create a log in %s: %w", dir, err)
 	}
 	w.SetUnsafeNoFsync()
 	return &LogWriter{w}, nil
@@ -38,7 +37,7 @@ func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
 func (l *LogWriter) Append(entries []Entry) (err error) {
 	defer recoverAs(&err)
 	if len(entries) == 0 {
-		return errors.New("append to a log: no entries")
+		return i18n.Errorf("append to a log: no entries")
 	}
 	all := make([]*raftpb.Entry, len(entries))
 	for i, e := range entries {

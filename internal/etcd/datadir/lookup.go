@@ -3,14 +3,14 @@ package datadir
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"math"
 	"sort"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Lookup finds what is live at one revision of a db by its key and reads the values
@@ -31,20 +31,20 @@ type Lookup struct {
 func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", dbPath, err)
+		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: keySorter{limit: math.MaxInt}}
 	if l.revision == 0 {
 		l.revision = db.Revision
 	}
 	if l.revision < db.CompactRevision || l.revision > db.Revision {
-		err = fmt.Errorf("it holds the revisions %d to %d, not %d", db.CompactRevision, db.Revision, l.revision)
+		err = i18n.Errorf("it holds the revisions %d to %d, not %d", db.CompactRevision, db.Revision, l.revision)
 	} else {
 		err = l.find(ctx)
 	}
 	if err != nil {
 		l.Close()
-		return nil, fmt.Errorf("read %s: %w", dbPath, err)
+		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	p.unlock() // whoever looks may do so for hours, and an etcd that starts waits for the lock
 	return l, nil
@@ -63,7 +63,7 @@ func (l *Lookup) find(ctx context.Context) error {
 			return err
 		}
 		if len(l.keys.arena)+len(r.key) > math.MaxUint32 {
-			return errors.New("its keys are too many to be kept in memory")
+			return i18n.Errorf("its keys are too many to be kept in memory")
 		}
 		return l.keys.add(r.key, at)
 	})
@@ -94,7 +94,7 @@ func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
 	})
 }
 
-var errEnough = errors.New("enough")
+var errEnough = i18n.Errorf("enough")
 
 // looksEvery is after how many records it is looked whether the db was written to.
 const looksEvery = 64
@@ -124,7 +124,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 			return err
 		}
 		if !bytes.Equal(kv.Key, l.keys.name(p)) {
-			return errors.New("a record is not where it was")
+			return i18n.Errorf("a record is not where it was")
 		}
 		stopped = visit(&kv)
 		return stopped
@@ -133,9 +133,9 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 	case ctx.Err() != nil:
 		return err
 	case seen > 0 && !l.p.unchanged():
-		return fmt.Errorf("read %s: %w", l.path, ErrCommits)
+		return i18n.Errorf("read %s: %w", l.path, ErrCommits)
 	case err != nil && stopped == nil:
-		return fmt.Errorf("read %s: %w", l.path, err)
+		return i18n.Errorf("read %s: %w", l.path, err)
 	}
 	return err
 }

@@ -2,11 +2,12 @@ package datadir
 
 import (
 	"errors"
-	"fmt"
 	"os"
 
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // onDisk is where large temporary files go when the usual folder for them lies
@@ -23,7 +24,7 @@ func nameless(dir string) (*os.File, error) {
 	if dir == "" {
 		dir = TempDir("")
 		if err := durable.Room(dir, namelessRoom); err != nil {
-			return nil, fmt.Errorf("make a temporary file (TMPDIR says where): %w", err)
+			return nil, i18n.Errorf("make a temporary file (TMPDIR says where): %w", err)
 		}
 	}
 	if f, err := os.OpenFile(dir, os.O_RDWR|unix.O_TMPFILE, 0o600); err == nil {
@@ -31,10 +32,10 @@ func nameless(dir string) (*os.File, error) {
 	}
 	f, err := os.CreateTemp(dir, "salvor-keys-") // a file system that cannot do it
 	if err != nil {
-		return nil, fmt.Errorf("make a temporary file in %s: %w", dir, err)
+		return nil, i18n.Errorf("make a temporary file in %s: %w", dir, err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(fmt.Errorf("make a temporary file: %w", err), f.Close())
+		return nil, errors.Join(i18n.Errorf("make a temporary file: %w", err), f.Close())
 	}
 	return f, nil
 }

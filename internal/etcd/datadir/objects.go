@@ -3,9 +3,9 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Objects is what is live at the newest revision of a db that was inspected:
@@ -50,7 +50,7 @@ func InspectObjects(ctx context.Context, dataDir, walDir string) (cluster.DataDi
 func InspectUnlocked(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
 	d, o, err := inspectDir(ctx, dataDir, walDir, checking{objects: true, unlocked: true})
 	if err == nil && errors.Is(o.why, ErrCommits) {
-		err = fmt.Errorf("inspect %s: %w", dataDir, o.why)
+		err = i18n.Errorf("inspect %s: %w", dataDir, o.why)
 	}
 	return d, o, err
 }
@@ -123,7 +123,7 @@ func (o *Objects) Close() {
 		o.p = nil
 	}
 	if o.why == nil {
-		o.why = errors.New("its objects were not kept")
+		o.why = i18n.Errorf("its objects were not kept")
 	}
 }
 
@@ -133,12 +133,12 @@ func (o *Objects) Close() {
 // error. Where the error is ErrCommits, what fn was given may be torn.
 func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) error {
 	if o.why != nil {
-		return fmt.Errorf("read %s: %w", o.path, o.why)
+		return i18n.Errorf("read %s: %w", o.path, o.why)
 	}
 	if o.p == nil {
 		p, _, err := openStopped(ctx, o.path)
 		if err != nil {
-			return fmt.Errorf("read %s: %w", o.path, err)
+			return i18n.Errorf("read %s: %w", o.path, err)
 		}
 		o.p, o.live = p, newSurvey(p, 0, "")
 	}
@@ -152,10 +152,10 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 		return stopped
 	})
 	if ctx.Err() == nil && !o.p.unchanged() {
-		return fmt.Errorf("read %s: %w", o.path, ErrCommits)
+		return i18n.Errorf("read %s: %w", o.path, ErrCommits)
 	}
 	if err != nil && stopped == nil && ctx.Err() == nil {
-		return fmt.Errorf("read %s: %w", o.path, err)
+		return i18n.Errorf("read %s: %w", o.path, err)
 	}
 	return err
 }

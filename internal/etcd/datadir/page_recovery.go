@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // RecoveredPages tells what was found among the pages of a db whose tree is broken,
@@ -163,7 +164,7 @@ func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (R
 	}
 	r.Damage = append(r.Damage, rep.Damage...)
 	if again, err := identify(s); err != nil || again != r.Source {
-		return RecoveredPages{}, errors.Join(errors.New("the source changed while it was read"), err, os.Remove(out+".part"))
+		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was read"), err, os.Remove(out+".part"))
 	}
 	sc.m.add(sc.m.total)
 	return *r, publish(out, *r)
@@ -172,7 +173,7 @@ func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (R
 // applyLog makes out.part of what was scavenged and a log.
 func (sc *pageReader) applyLog(ctx context.Context, walDir, bare, out string, rep *Report, m *meter) error {
 	if !sc.r.IndexProven {
-		return errors.New("it is not known which entry the db had applied last, so that the log cannot go on from there")
+		return i18n.Errorf("it is not known which entry the db had applied last, so that the log cannot go on from there")
 	}
 	p, err := openPages(bare)
 	if err != nil {

@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"os"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // write makes a compacted db of the newest record of every key, and says in the
@@ -19,7 +20,7 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 	own := sc.buckets(ctx)
 	sc.frame(own[string(schema.Meta.Name())])
 	if len(sc.records) == 0 {
-		return errors.New("no page of it holds records of keys")
+		return i18n.Errorf("no page of it holds records of keys")
 	}
 	sc.gaps()
 	live, err := sc.newest(ctx)

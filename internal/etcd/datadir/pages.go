@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/archive"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The constants of bbolt's file format (bbolt internal/common/types.go,
@@ -168,7 +169,7 @@ func (p *pageFile) consistent() bool {
 
 // ErrCommits is the error of reading a db without its lock while its etcd goes
 // on to write it.
-var ErrCommits = errors.New("its etcd commits to the db while it is read: stop it, or save a snapshot of it and look at that")
+var ErrCommits = i18n.Errorf("its etcd commits to the db while it is read: stop it, or save a snapshot of it and look at that")
 
 // unlock gives the lock back: an etcd that starts need not wait any longer. What
 // is read from then on counts only as long as nothing was committed.

@@ -2,9 +2,10 @@ package datadir
 
 import (
 	"encoding/binary"
-	"errors"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // record is a stored mvccpb.KeyValue (api/mvccpb/kv.proto) read in place: key
@@ -16,7 +17,7 @@ type record struct {
 	unknown              bool // it has fields that etcd does not know
 }
 
-var errRecordShape = errors.New("the record is no KeyValue")
+var errRecordShape = i18n.Errorf("the record is no KeyValue")
 
 // parseRecord reads a record without copying it. Like proto.Unmarshal it takes
 // the last of a field that stands there twice, and passes over unknown fields.

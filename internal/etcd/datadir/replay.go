@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/coreos/go-semver/semver"
@@ -25,6 +24,8 @@ import (
 	"go.uber.org/zap/zapcore"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // minLeaseTTL is what an etcd with its default election timeout of a second
@@ -47,7 +48,7 @@ func (raise) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	err := errors.New(e.Message)
 	for _, f := range fields {
 		if cause, ok := f.Interface.(error); ok {
-			err = fmt.Errorf("%w: %w", err, cause)
+			err = i18n.Errorf("%w: %w", err, cause)
 		}
 	}
 	panic(err)
@@ -129,7 +130,7 @@ func (r *replayer) look() {
 // compactionPatience is how long etcd's own code may take for one compaction.
 const compactionPatience = 10 * time.Minute
 
-var errCompaction = fmt.Errorf("a compaction did not end within %s: etcd's own code is stuck, or the disk is", compactionPatience)
+var errCompaction = i18n.Errorf("a compaction did not end within %s: etcd's own code is stuck, or the disk is", compactionPatience)
 
 // settle waits for a compaction that the db had begun and etcd resumes.
 func (r *replayer) settle(ctx context.Context) error {
@@ -169,9 +170,9 @@ func recoverAs(err *error) {
 	switch p := recover().(type) {
 	case nil:
 	case error:
-		*err = fmt.Errorf("etcd's own code gave up: %w", p)
+		*err = i18n.Errorf("etcd's own code gave up: %w", p)
 	default:
-		*err = fmt.Errorf("etcd's own code gave up: %v", p)
+		*err = i18n.Errorf("etcd's own code gave up: %v", p)
 	}
 }
 
@@ -224,7 +225,7 @@ func unmarshalRequest(data []byte) (*etcdserverpb.InternalRaftRequest, kind, err
 		return nil, kindV2, nil
 	}
 	if err := proto.Unmarshal(data, req); err != nil {
-		return nil, kindRequest, fmt.Errorf("the request cannot be decoded: %w", err)
+		return nil, kindRequest, i18n.Errorf("the request cannot be decoded: %w", err)
 	}
 	k, err := classify(req)
 	return req, k, err
@@ -275,7 +276,7 @@ func classify(req *etcdserverpb.InternalRaftRequest) (kind, error) {
 	if known {
 		return kindRequest, nil
 	}
-	return kindRequest, errors.New("the request is unknown to this version: a newer etcd wrote it")
+	return kindRequest, i18n.Errorf("the request is unknown to this version: a newer etcd wrote it")
 }
 
 // close commits what was applied and releases the db.

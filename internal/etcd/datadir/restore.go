@@ -2,13 +2,13 @@ package datadir
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"path/filepath"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/client/pkg/v3/types"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // RestoreOptions says what Restore writes. The words are those of `etcdutl
@@ -85,7 +85,7 @@ type RestoredMember struct {
 func AllMembers(dir, initialCluster string) ([]RestoreMember, error) {
 	urls, err := types.NewURLsMap(initialCluster)
 	if err != nil {
-		return nil, fmt.Errorf("read initial cluster %q: %w", initialCluster, err)
+		return nil, i18n.Errorf("read initial cluster %q: %w", initialCluster, err)
 	}
 	var list []RestoreMember
 	for _, part := range strings.Split(initialCluster, ",") {
@@ -94,7 +94,7 @@ func AllMembers(dir, initialCluster string) ([]RestoreMember, error) {
 			continue // its other URL came before
 		}
 		if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
-			return nil, fmt.Errorf("read initial cluster %q: %q cannot name a folder", initialCluster, name)
+			return nil, i18n.Errorf("read initial cluster %q: %q cannot name a folder", initialCluster, name)
 		}
 		list = append(list, RestoreMember{Name: name, Dir: filepath.Join(dir, name), PeerURLs: urls[name].StringSlice()})
 		delete(urls, name)
@@ -128,27 +128,27 @@ func Restore(ctx context.Context, o RestoreOptions, progress func(done, total in
 // check refuses options that contradict each other.
 func (o RestoreOptions) check() error {
 	if (o.BumpRevision > 0) != o.MarkCompacted || o.BumpRevision < 0 {
-		return errors.New("a revision bump and the compaction mark need each other")
+		return i18n.Errorf("a revision bump and the compaction mark need each other")
 	}
 	if o.BumpRevision > 1<<62 {
-		return fmt.Errorf("a revision bump of %d is too high", o.BumpRevision)
+		return i18n.Errorf("a revision bump of %d is too high", o.BumpRevision)
 	}
 	if len(o.Members) == 0 {
-		return errors.New("no data dir is named")
+		return i18n.Errorf("no data dir is named")
 	}
 	dirs := map[string]bool{}
 	for _, m := range o.Members {
 		for _, d := range []string{m.Dir, m.WALDir} {
 			if d != "" && dirs[filepath.Clean(d)] {
-				return fmt.Errorf("the folder %s is named twice", d)
+				return i18n.Errorf("the folder %s is named twice", d)
 			}
 			dirs[filepath.Clean(d)] = true
 		}
 		if m.Dir == "" {
-			return fmt.Errorf("the member %q has no data dir", m.Name)
+			return i18n.Errorf("the member %q has no data dir", m.Name)
 		}
 		if _, inside := within(m.WALDir, m.Dir); inside && m.WALDir != "" {
-			return fmt.Errorf("the data dir %s lies in the folder %s, which is to be its log's alone: choose another", m.Dir, m.WALDir)
+			return i18n.Errorf("the data dir %s lies in the folder %s, which is to be its log's alone: choose another", m.Dir, m.WALDir)
 		}
 	}
 	return o.Target.check()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"math"
 	"os"
@@ -13,11 +12,13 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/config"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // restorer does one restore.
@@ -38,21 +39,21 @@ func newRestorer(o RestoreOptions) (*restorer, error) {
 	}
 	urls, err := types.NewURLsMap(o.InitialCluster)
 	if err != nil {
-		return nil, fmt.Errorf("read initial cluster %q: %w", o.InitialCluster, err)
+		return nil, i18n.Errorf("read initial cluster %q: %w", o.InitialCluster, err)
 	}
 	if config.CheckDuplicateURL(urls) {
-		return nil, fmt.Errorf("the initial cluster %q names a URL twice", o.InitialCluster)
+		return nil, i18n.Errorf("the initial cluster %q names a URL twice", o.InitialCluster)
 	}
 	w := &restorer{o: o}
 	if w.group, err = membership.NewClusterFromURLsMap(quiet(), o.Token, urls); err != nil {
-		return nil, fmt.Errorf("compute cluster ID: %w", err)
+		return nil, i18n.Errorf("compute cluster ID: %w", err)
 	}
 	w.done.ClusterID = cluster.ID(w.group.ID())
 	note := filepath.Clean(o.Members[0].Dir) + ".salvor.restore.json"
 	for _, m := range o.Members {
 		id := w.group.MemberByName(m.Name)
 		if id == nil {
-			return nil, fmt.Errorf("the member %q is not in the initial cluster %q", m.Name, o.InitialCluster)
+			return nil, i18n.Errorf("the member %q is not in the initial cluster %q", m.Name, o.InitialCluster)
 		}
 		if err := advertised(m, urls); err != nil {
 			return nil, err
@@ -74,7 +75,7 @@ func advertised(m RestoreMember, all types.URLsMap) error {
 	}
 	urls, err := types.NewURLs(m.PeerURLs)
 	if err != nil {
-		return fmt.Errorf("read peer URLs %q: %w", m.PeerURLs, err)
+		return i18n.Errorf("read peer URLs %q: %w", m.PeerURLs, err)
 	}
 	a, b := urls.StringSlice(), all[m.Name].StringSlice()
 	slices.Sort(a)
@@ -97,7 +98,7 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 	}
 	for i, m := range w.o.Members {
 		if err := vacant(ctx, m.Dir, m.WALDir); err != nil {
-			return Restored{}, fmt.Errorf("%s: %w", m.Dir, err)
+			return Restored{}, i18n.Errorf("%s: %w", m.Dir, err)
 		}
 		if err := w.stages[i].clear(); err != nil {
 			return Restored{}, err
@@ -107,7 +108,7 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 		return Restored{}, errors.Join(err, w.discard())
 	}
 	if again, err := w.source(); err != nil || again != source {
-		return Restored{}, errors.Join(errors.New("the source changed while it was read"), err, w.discard())
+		return Restored{}, errors.Join(i18n.Errorf("the source changed while it was read"), err, w.discard())
 	}
 	raw, err := json.MarshalIndent(restoreNote{source, w.o, w.done}, "", "  ")
 	if err != nil {
@@ -313,7 +314,7 @@ func (w *restorer) damaged(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return fmt.Errorf("the db is damaged: %w; salvage it first", err)
+	return i18n.Errorf("the db is damaged: %w; salvage it first", err)
 }
 
 // raftBytes is the room that a log takes: two segments, of which the second is
@@ -347,7 +348,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, s *survey, m *meter
 		return err
 	}
 	if facts.Revision > math.MaxInt64/2-w.o.BumpRevision {
-		return fmt.Errorf("the revision %d cannot be bumped by %d", facts.Revision, w.o.BumpRevision)
+		return i18n.Errorf("the revision %d cannot be bumped by %d", facts.Revision, w.o.BumpRevision)
 	}
 	latest := facts.Revision + w.o.BumpRevision
 	for _, m := range facts.Members {
@@ -422,7 +423,7 @@ func (w *restorer) confirm(ctx context.Context, m *meter) error {
 	w.done.Bytes = db.Size
 	if db.Revision != w.done.Revision || db.CompactRevision != w.done.CompactRevision ||
 		db.ConsistentIndex != uint64(len(db.Members)) || len(db.Members) != len(w.group.MemberIDs()) {
-		return fmt.Errorf("the db that was written does not hold: revision %d, compacted %d, %d members, entry %d",
+		return i18n.Errorf("the db that was written does not hold: revision %d, compacted %d, %d members, entry %d",
 			db.Revision, db.CompactRevision, len(db.Members), db.ConsistentIndex)
 	}
 	m.add(m.total)

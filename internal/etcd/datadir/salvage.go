@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,10 +11,12 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Source names what is salvaged: the db of one member and the log of the same
@@ -96,7 +97,7 @@ func told[R any](what string, progress func(done, total int64), do func(func(don
 	r, err := do(progress)
 	if err != nil {
 		var none R
-		return none, fmt.Errorf("%s: %w", what, err)
+		return none, i18n.Errorf("%s: %w", what, err)
 	}
 	return r, nil
 }
@@ -120,7 +121,7 @@ func salvage(ctx context.Context, s Source, out string, progress func(done, tota
 	}
 	r.Source = source
 	if again, err := identify(s); err != nil || again != source {
-		return Report{}, errors.Join(errors.New("the source changed while it was read"), err)
+		return Report{}, errors.Join(i18n.Errorf("the source changed while it was read"), err)
 	}
 	return r, publish(out, r)
 }
@@ -128,7 +129,7 @@ func salvage(ctx context.Context, s Source, out string, progress func(done, tota
 // extract makes the finished image of a db and its log at out.part.
 func extract(ctx context.Context, s Source, out string, progress func(done, total int64)) (Report, error) {
 	if s.DB == "" {
-		return Report{}, &brokenDB{errors.New("the db belongs to another history"), 0}
+		return Report{}, &brokenDB{i18n.Errorf("the db belongs to another history"), 0}
 	}
 	p, err := openPages(s.DB)
 	if err != nil {
@@ -254,7 +255,7 @@ func sound(ctx context.Context, p *pageFile, path string, o checking) (examined,
 	if len(damage) > bad {
 		db.walked.h.close()
 		d := damage[bad]
-		return db, &brokenDB{fmt.Errorf("the db is damaged at %d places, first at byte %d (%s): use the db of another member with this log",
+		return db, &brokenDB{i18n.Errorf("the db is damaged at %d places, first at byte %d (%s): use the db of another member with this log",
 			len(damage)-bad, d.Offset, d.What), db.ConsistentIndex}
 	}
 	return db, nil
@@ -290,11 +291,11 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (tail, error) {
 	}
 	db, err := dbFacts(ctx, p)
 	if err != nil {
-		return tail{}, &brokenDB{fmt.Errorf("the db is damaged: %w: use the db of another member with this log", err), db.ConsistentIndex}
+		return tail{}, &brokenDB{i18n.Errorf("the db is damaged: %w: use the db of another member with this log", err), db.ConsistentIndex}
 	}
 	l, err := readWAL(ctx, s.WALDir, false)
 	if err != nil {
-		return tail{}, fmt.Errorf("read the log: %w", err)
+		return tail{}, i18n.Errorf("read the log: %w", err)
 	}
 	t := tail{log: l, until: s.Until}
 	applied := db.ConsistentIndex
@@ -308,7 +309,7 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (tail, error) {
 		strange = l.planted(ctx, s.DB, db)
 	}
 	if len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog && !s.Served {
-		return t, fmt.Errorf("the log is of another history: %s", strange[0].What)
+		return t, i18n.Errorf("the log is of another history: %s", strange[0].What)
 	}
 	t.run, t.next, t.revoked = r, applied+1, map[int64]bool{}
 	reader := tailReader{log: l, segment: -1}
@@ -346,7 +347,7 @@ func revokedLease(data []byte) int64 {
 func gap(l *walLog, applied uint64) error {
 	for _, r := range l.runs {
 		if r.base > applied {
-			return fmt.Errorf("the db has applied entry %d, but the log goes on only behind entry %d: entries %d to %d are missing; use the db of a member that is further, or a longer log",
+			return i18n.Errorf("the db has applied entry %d, but the log goes on only behind entry %d: entries %d to %d are missing; use the db of a member that is further, or a longer log",
 				applied, r.base, applied+1, r.base)
 		}
 	}
@@ -361,7 +362,7 @@ func replay(ctx context.Context, work string, t tail, r *Report, m *meter) (err 
 	}
 	e, err := openReplayer(ctx, work, info.Size())
 	if err != nil {
-		return fmt.Errorf("open the copy of the db: %w", err)
+		return i18n.Errorf("open the copy of the db: %w", err)
 	}
 	err = t.each(ctx, func(ref entryRef, raw rawEntry) error {
 		if t.until > 0 && t.reached(e.kv.Rev()) {
@@ -370,7 +371,7 @@ func replay(ctx context.Context, work string, t tail, r *Report, m *meter) (err 
 		k, err := e.apply(ctx, raw.entry(ref))
 		if err != nil {
 			// Not closed: a panic inside etcd's packages leaves their locks held.
-			return &lost{fmt.Errorf("apply entry %d: %w", ref.index, err)}
+			return &lost{i18n.Errorf("apply entry %d: %w", ref.index, err)}
 		}
 		r.count(k, ref)
 		m.add(int64(ref.size))

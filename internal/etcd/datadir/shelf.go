@@ -2,8 +2,9 @@ package datadir
 
 import (
 	"encoding/binary"
-	"fmt"
 	"os"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // shelf is a table of keys that lies in a file that has no name: the slots of
@@ -55,7 +56,7 @@ func (s *shelf[V]) take(shard int, from *tableShard[V]) error {
 		at = old.at // in the place of the shard as it was
 	}
 	if _, err := s.f.WriteAt(b, at); err != nil {
-		return fmt.Errorf("write the index of the keys to a temporary file in %s: %w", s.f.Name(), err)
+		return i18n.Errorf("write the index of the keys to a temporary file in %s: %w", s.f.Name(), err)
 	}
 	s.shards[shard].at, s.shards[shard].slots = at, len(from.slots)
 	s.end = max(s.end, at+int64(need))
@@ -71,7 +72,7 @@ func (s *shelf[V]) load(shard int) tableShard[V] {
 	}
 	b := s.buf[:n*s.size]
 	if _, err := s.f.ReadAt(b, s.shards[shard].at); err != nil && n > 0 {
-		s.err = fmt.Errorf("read the index of the keys: %w", err)
+		s.err = i18n.Errorf("read the index of the keys: %w", err)
 		return t
 	}
 	for ; len(b) > 0; b = b[s.size:] {
@@ -97,7 +98,7 @@ func (s *shelf[V]) look(id keyID) (v V, known bool) {
 		reach := min(shelfReach, n-i, len(buf)/s.size)
 		b := buf[:reach*s.size]
 		if _, err := s.f.ReadAt(b, s.shards[id.shard()].at+int64(i)*int64(s.size)); err != nil {
-			s.err = fmt.Errorf("read the index of the keys: %w", err)
+			s.err = i18n.Errorf("read the index of the keys: %w", err)
 			return v, false
 		}
 		for ; len(b) > 0; b = b[s.size:] {

@@ -3,11 +3,11 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // InspectSnapshot reads a file that is, or claims to be, an etcd snapshot: a
@@ -39,7 +39,7 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	}
 	found = cluster.From(o.live.content(ctx, s.DB.Value.Revision))
 	if ctx.Err() != nil {
-		return s, found, fmt.Errorf("inspect snapshot: %w", ctx.Err())
+		return s, found, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
 	if !o.p.unchanged() {
 		found = cluster.Unknown[cluster.Content]("%v", ErrCommits)
@@ -52,7 +52,7 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.SnapshotFacts, *Objects, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return cluster.SnapshotFacts{}, unread(err), fmt.Errorf("inspect snapshot: %w", err)
+		return cluster.SnapshotFacts{}, unread(err), i18n.Errorf("inspect snapshot: %w", err)
 	}
 	s := cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), Trailer: cluster.TrailerMissing}
 	var digests feed
@@ -70,7 +70,7 @@ func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.Sn
 			err = digests.run(ctx)
 			s.SHA256, s.Trailer = digests.sum, digests.trailer
 			if err != nil {
-				return s, objects, fmt.Errorf("inspect snapshot: %w", err)
+				return s, objects, i18n.Errorf("inspect snapshot: %w", err)
 			}
 		}
 		return s, objects, nil
@@ -83,7 +83,7 @@ func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.Sn
 		return err
 	})
 	if feedErr != nil || ctx.Err() != nil {
-		return s, objects, fmt.Errorf("inspect snapshot: %w", errors.Join(feedErr, ctx.Err()))
+		return s, objects, i18n.Errorf("inspect snapshot: %w", errors.Join(feedErr, ctx.Err()))
 	}
 	s.SHA256, s.Trailer = digests.sum, digests.trailer
 	s.Damage, s.Keys = damage, db.keys
@@ -104,7 +104,7 @@ func GlanceSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, er
 		return InspectSnapshot(ctx, path)
 	}
 	if ctx.Err() != nil {
-		return s, fmt.Errorf("inspect snapshot: %w", ctx.Err())
+		return s, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
 	return s, nil
 }
@@ -119,7 +119,7 @@ func PeekSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, erro
 	}
 	if no != nil {
 		if _, judged := asDamage(path, no); !judged {
-			return s, fmt.Errorf("inspect snapshot: %w", no)
+			return s, i18n.Errorf("inspect snapshot: %w", no)
 		}
 	}
 	return s, nil

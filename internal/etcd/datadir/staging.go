@@ -3,7 +3,6 @@ package datadir
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // partName is the staging folder inside a folder that exists: a mount point, or
@@ -172,7 +172,7 @@ func (p part) place() error {
 
 func (p part) folder() error {
 	if isThere(p.to) {
-		return fmt.Errorf("%s has come into being meanwhile: set it aside first", p.to)
+		return i18n.Errorf("%s has come into being meanwhile: set it aside first", p.to)
 	}
 	if err := os.MkdirAll(filepath.Dir(p.to), 0o700); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (p part) segments() error {
 	for _, n := range names {
 		to := filepath.Join(p.to, n.name)
 		if isThere(to) {
-			return fmt.Errorf("%s has come into being meanwhile: set it aside first", to)
+			return i18n.Errorf("%s has come into being meanwhile: set it aside first", to)
 		}
 		if err := os.Rename(filepath.Join(p.from, n.name), to); err != nil {
 			return err
@@ -207,15 +207,15 @@ func vacantLog(walDir string) error {
 	info, err := os.Stat(walDir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && isThere(walDir):
-		return fmt.Errorf("%s, for the log, is a link to a folder that does not exist: make that folder first", walDir)
+		return i18n.Errorf("%s, for the log, is a link to a folder that does not exist: make that folder first", walDir)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return err
 	case !info.IsDir():
-		return fmt.Errorf("%s, for the log, is there already and no folder: set it aside first", walDir)
+		return i18n.Errorf("%s, for the log, is there already and no folder: set it aside first", walDir)
 	case !onlyLeftover(walDir, walDir):
-		return fmt.Errorf("the folder %s of the log is not empty: set it aside first", walDir)
+		return i18n.Errorf("the folder %s of the log is not empty: set it aside first", walDir)
 	}
 	return nil
 }
@@ -241,11 +241,11 @@ func onlyLeftover(dir, walDir string) bool {
 func occupied(dir string, state cluster.DirState) error {
 	switch {
 	case state == cluster.DirEmpty:
-		return fmt.Errorf("%s is there already, without any data: remove it first, or set it aside", filepath.Join(dir, "member"))
+		return i18n.Errorf("%s is there already, without any data: remove it first, or set it aside", filepath.Join(dir, "member"))
 	case state == cluster.DirData:
-		return errors.New("a member's data are there already: set them aside first")
+		return i18n.Errorf("a member's data are there already: set them aside first")
 	}
-	return errors.New("something else is there already: set it aside first")
+	return i18n.Errorf("something else is there already: set it aside first")
 }
 
 // existingAbove is the nearest folder at or above a path that exists.

@@ -2,13 +2,14 @@ package datadir
 
 import (
 	"context"
-	"fmt"
 	"hash/crc32"
 	"maps"
 	"slices"
 
 	"github.com/coreos/go-semver/semver"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Status is what `etcdutl snapshot status` tells of a db, in its own words
@@ -34,11 +35,11 @@ type Status struct {
 func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
-		return Status{}, fmt.Errorf("read status of %s: %w", dbPath, err)
+		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
 	defer p.close()
 	if wrong := metaHeaders(p.f, p.meta.pageSize); len(wrong) > 0 {
-		return Status{}, fmt.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
+		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
 	}
 	p.seen = make([]uint64, p.meta.end/64+1) // a page that is used twice is damage
 	p.seen[0] |= 3
@@ -48,10 +49,10 @@ func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 		s.Version = v.String()
 	}
 	if err := s.read(ctx, p); err != nil {
-		return Status{}, fmt.Errorf("read status of %s: %w", dbPath, err)
+		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
 	if free.judge(p, true); len(free.defects) > 0 {
-		return Status{}, fmt.Errorf("read status of %s: damaged %w", dbPath, free.defects[0])
+		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, free.defects[0])
 	}
 	return s, nil
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // survey is what one walk through a sound db finds out: where its buckets and
@@ -79,7 +81,7 @@ func takeSurvey(ctx context.Context, p *pageFile, at int64, phantom bool, dir st
 			visit = s.visitor(phantom)
 		}
 		if err := p.each(ctx, s.all[name], visit); err != nil {
-			return nil, fmt.Errorf("bucket %q: %w", name, err)
+			return nil, i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
 	if err := s.finish(ctx); err != nil {
@@ -103,7 +105,7 @@ func (s *survey) visitor(phantom bool) visitor {
 			return &defect{s.p.offset(at), fmt.Sprintf("revision %d cannot be decoded: %v", r.main, err)}
 		}
 		if at.page > math.MaxUint32 || s.records == math.MaxUint32-1 {
-			return fmt.Errorf("the db is too large: page %d, %d records", at.page, s.records)
+			return i18n.Errorf("the db is too large: page %d, %d records", at.page, s.records)
 		}
 		if n := len(s.leaves); n == 0 || s.leaves[n-1].page != uint32(at.page) { // the first element may be damaged
 			s.leaves = append(s.leaves, leafSpan{page: uint32(at.page)})

@@ -3,8 +3,9 @@ package datadir
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"os"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // slotsInMemory is how many slots the table of a tally may have: of 48 bytes
@@ -153,7 +154,7 @@ func (t *tally[V, E]) close() {
 }
 
 // errSpill says that a file of our own is not what was written.
-var errSpill = fmt.Errorf("the temporary file of keys does not hold what was written: the disk is not to be trusted")
+var errSpill = i18n.Errorf("the temporary file of keys does not hold what was written: the disk is not to be trusted")
 
 // spillBlock is how much of a part is written at once.
 const spillBlock = 16 << 10
@@ -189,7 +190,7 @@ const spillHead = 17
 
 func (s *spill) add(id keyID, b []byte) error {
 	if len(b) > maxEvent {
-		return fmt.Errorf("an event of %d bytes is too long", len(b))
+		return i18n.Errorf("an event of %d bytes is too long", len(b))
 	}
 	p := &s.parts[id.shard()]
 	if len(p.buf)+spillHead+len(b) > spillBlock {
@@ -212,7 +213,7 @@ func (s *spill) flush(p *spillPart) error {
 		return nil
 	}
 	if _, err := s.f.WriteAt(p.buf, s.end); err != nil {
-		return fmt.Errorf("write what happened to the keys to a temporary file in %s: %w", s.f.Name(), err)
+		return i18n.Errorf("write what happened to the keys to a temporary file in %s: %w", s.f.Name(), err)
 	}
 	p.blocks = append(p.blocks, spillRun{s.end, int32(len(p.buf))})
 	s.end += int64(len(p.buf))
@@ -235,7 +236,7 @@ func (s *spill) each(part int, visit func(id keyID, b []byte) error) error {
 		}
 		b := buf[:r.size]
 		if _, err := s.f.ReadAt(b, r.at); err != nil {
-			return fmt.Errorf("read what happened to the keys: %w", err)
+			return i18n.Errorf("read what happened to the keys: %w", err)
 		}
 		for len(b) > 0 {
 			if len(b) < spillHead || len(b) < spillHead+int(b[0]) {

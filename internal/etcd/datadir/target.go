@@ -4,15 +4,16 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/coreos/go-semver/semver"
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Target is the minor version of the etcd that a data dir is written for. The
@@ -55,7 +56,7 @@ func RecordedBy(ctx context.Context, path string) (Target, error) {
 
 func (t Target) check() error {
 	if t != TargetAsIs && !slices.Contains(Targets(), t) {
-		return fmt.Errorf("etcd %s is no version to write for: use one of %v", t, Targets())
+		return i18n.Errorf("etcd %s is no version to write for: use one of %v", t, Targets())
 	}
 	return nil
 }

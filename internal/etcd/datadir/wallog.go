@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // from finds the run that goes on from an applied index: it holds the entry
@@ -204,7 +205,7 @@ func (l *walLog) segment(n segmentName, last, live bool, c *chain) {
 					continue
 				}
 			} else {
-				err = fmt.Errorf("%w: the record stores %x", wal.ErrCRCMismatch, f.crc)
+				err = i18n.Errorf("%w: the record stores %x", wal.ErrCRCMismatch, f.crc)
 			}
 		}
 		again, ok := l.stop(path, buf, f, err, last, live, c)
@@ -368,11 +369,11 @@ func (l *walLog) takeEntry(f frame) error {
 // ids reads the metadata record.
 func (l *walLog) ids() (clusterID, memberID cluster.ID, err error) {
 	if l.metadata == nil {
-		return 0, 0, errors.New("the log has no metadata record that can be read")
+		return 0, 0, i18n.Errorf("the log has no metadata record that can be read")
 	}
 	var m etcdserverpb.Metadata
 	if err := proto.Unmarshal(l.metadata, &m); err != nil {
-		return 0, 0, fmt.Errorf("the log's metadata record cannot be decoded: %w", err)
+		return 0, 0, i18n.Errorf("the log's metadata record cannot be decoded: %w", err)
 	}
 	return cluster.ID(m.GetClusterID()), cluster.ID(m.GetNodeID()), nil
 }
@@ -427,7 +428,7 @@ func (l *walLog) entry(buf []byte, ref entryRef) (rawEntry, error) {
 		return rawEntry{}, err
 	}
 	if index != ref.index || term != ref.term {
-		return rawEntry{}, fmt.Errorf("entry %d has changed", ref.index)
+		return rawEntry{}, i18n.Errorf("entry %d has changed", ref.index)
 	}
 	return e, nil
 }

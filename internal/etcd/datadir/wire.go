@@ -1,13 +1,13 @@
 package datadir
 
 import (
-	"errors"
-
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var errWire = errors.New("the message cannot be decoded")
+var errWire = i18n.Errorf("the message cannot be decoded")
 
 // field is one field of a message, read in place.
 type field struct {

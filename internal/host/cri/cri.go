@@ -4,8 +4,6 @@ package cri
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -14,6 +12,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The labels that a kubelet gives to sandboxes and containers
@@ -40,7 +40,7 @@ type Client struct {
 
 // ErrNoCRI is a runtime that lives and answers, and serves no version of the
 // kubelets' protocol that is known here.
-var ErrNoCRI = errors.New("it answers, but serves no CRI: its log says why, unless disabled_plugins in its configuration does")
+var ErrNoCRI = i18n.Errorf("it answers, but serves no CRI: its log says why, unless disabled_plugins in its configuration does")
 
 // Dial connects to a runtime's socket and makes sure that it answers: an
 // active service is not enough.
@@ -50,7 +50,7 @@ func Dial(ctx context.Context, socket string) (*Client, error) {
 	conn, err := grpc.NewClient("unix://"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(p.speak),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))
 	if err != nil {
-		return nil, fmt.Errorf("ask container runtime at %s: %w", socket, err)
+		return nil, i18n.Errorf("ask container runtime at %s: %w", socket, err)
 	}
 	c := &Client{conn: conn, runtime: cri.NewRuntimeServiceClient(conn), socket: socket}
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
@@ -64,7 +64,7 @@ func Dial(ctx context.Context, socket string) (*Client, error) {
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("ask container runtime at %s for its version: %w", socket, err)
+		return nil, i18n.Errorf("ask container runtime at %s for its version: %w", socket, err)
 	}
 	c.Name, c.Version = v.RuntimeName, v.RuntimeVersion
 	return c, nil
@@ -126,7 +126,7 @@ func (c *Client) Sandboxes(ctx context.Context, p Pod) ([]Sandbox, error) {
 	defer cancel()
 	r, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: p.labels()}})
 	if err != nil {
-		return nil, fmt.Errorf("list sandboxes of %s: %w", p.Name, err)
+		return nil, i18n.Errorf("list sandboxes of %s: %w", p.Name, err)
 	}
 	var out []Sandbox
 	for _, s := range r.Items {
@@ -141,7 +141,7 @@ func (c *Client) Containers(ctx context.Context, p Pod) ([]Container, error) {
 	defer cancel()
 	out, err := c.list(ctx, p.labels())
 	if err != nil {
-		return nil, fmt.Errorf("list containers of %s: %w", p.Name, err)
+		return nil, i18n.Errorf("list containers of %s: %w", p.Name, err)
 	}
 	return out, nil
 }
@@ -201,7 +201,7 @@ func (c *Client) Pods(ctx context.Context) ([]Running, error) {
 	ready := &cri.PodSandboxFilter{State: &cri.PodSandboxStateValue{State: cri.PodSandboxState_SANDBOX_READY}}
 	r, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: ready})
 	if err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
+		return nil, i18n.Errorf("list pods: %w", err)
 	}
 	var out []Running
 	for _, s := range r.Items {

@@ -4,12 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // described is a sandbox or a container as `crictl inspect` shows it.
@@ -36,7 +37,7 @@ func (c *Client) Describe(ctx context.Context, uids []string) ([]byte, error) {
 		sandboxes, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: of}})
 		containers, failed := c.list(ctx, of)
 		if err = errors.Join(err, failed); err != nil {
-			return nil, fmt.Errorf("describe pod %s: %w", uid, err)
+			return nil, i18n.Errorf("describe pod %s: %w", uid, err)
 		}
 		for _, s := range sandboxes.Items {
 			if r, err := c.runtime.PodSandboxStatus(ctx, &cri.PodSandboxStatusRequest{PodSandboxId: s.Id, Verbose: true}); err == nil {
@@ -103,7 +104,7 @@ func (c *Client) PauseImage(ctx context.Context) (string, error) {
 		}
 	}
 	if found == "" {
-		return "", errors.Join(errors.New("the container runtime names no pause image"), err)
+		return "", errors.Join(i18n.Errorf("the container runtime names no pause image"), err)
 	}
 	return found, nil
 }

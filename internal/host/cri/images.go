@@ -3,10 +3,11 @@ package cri
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // RunningImages gives the images of the containers that run, sorted, by the uids of their
@@ -17,7 +18,7 @@ func (c *Client) RunningImages(ctx context.Context) (map[string][]string, error)
 	running := &cri.ContainerFilter{State: &cri.ContainerStateValue{State: cri.ContainerState_CONTAINER_RUNNING}}
 	r, err := c.runtime.ListContainers(ctx, &cri.ListContainersRequest{Filter: running})
 	if err != nil {
-		return nil, fmt.Errorf("list running containers: %w", err)
+		return nil, i18n.Errorf("list running containers: %w", err)
 	}
 	out := map[string][]string{}
 	for _, k := range r.Containers {

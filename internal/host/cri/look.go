@@ -3,12 +3,13 @@ package cri
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // InNamespace lists the containers of all pods of a namespace, also those that
@@ -18,7 +19,7 @@ func (c *Client) InNamespace(ctx context.Context, namespace string) ([]Container
 	defer cancel()
 	out, err := c.list(ctx, map[string]string{labelNamespace: namespace})
 	if err != nil {
-		return nil, fmt.Errorf("list containers of %s: %w", namespace, err)
+		return nil, i18n.Errorf("list containers of %s: %w", namespace, err)
 	}
 	return out, nil
 }
@@ -39,11 +40,11 @@ func (c *Client) End(ctx context.Context, id string) (End, error) {
 	defer cancel()
 	r, err := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: id})
 	if err != nil {
-		return End{}, fmt.Errorf("ask how container %s ended: %w", id, err)
+		return End{}, i18n.Errorf("ask how container %s ended: %w", id, err)
 	}
 	s := r.GetStatus()
 	if s.GetState() != cri.ContainerState_CONTAINER_EXITED {
-		return End{}, fmt.Errorf("ask how container %s ended: it is %s", id, s.GetState())
+		return End{}, i18n.Errorf("ask how container %s ended: it is %s", id, s.GetState())
 	}
 	e := End{Exit: int(s.ExitCode), Reason: s.Reason, Finished: time.Unix(0, s.FinishedAt)}
 	if s.StartedAt > 0 {
@@ -65,7 +66,7 @@ func (c *Client) FullName(ctx context.Context, name string) (string, error) {
 	defer cancel()
 	r, err := cri.NewImageServiceClient(c.conn).ImageStatus(ctx, &cri.ImageStatusRequest{Image: &cri.ImageSpec{Image: name}})
 	if err != nil {
-		return "", fmt.Errorf("ask for image %s: %w", name, err)
+		return "", i18n.Errorf("ask for image %s: %w", name, err)
 	}
 	all := slices.Concat(r.GetImage().GetRepoTags(), r.GetImage().GetRepoDigests(), []string{r.GetImage().GetId()})
 	return all[max(0, slices.IndexFunc(all, func(full string) bool { return strings.HasSuffix(full, name) }))], nil

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -53,7 +53,7 @@ func (c Component) Process() (cluster.ProcessFacts, error) {
 	}
 	table, err := processes()
 	if err != nil {
-		return cluster.ProcessFacts{}, fmt.Errorf("find process of %s: %w", c.Name, err)
+		return cluster.ProcessFacts{}, i18n.Errorf("find process of %s: %w", c.Name, err)
 	}
 	var named []process
 	for _, p := range table {
@@ -201,4 +201,4 @@ func sandboxOf(ctx context.Context, socket string, p cri.Pod) cluster.Known[bool
 
 // ErrNoManifest is returned where neither the kubelet's folder nor the one
 // beside it holds the manifest of what is to be started.
-var ErrNoManifest = errors.New("its manifest is nowhere")
+var ErrNoManifest = i18n.Errorf("its manifest is nowhere")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // process is one entry of the process table; what costs more to learn is
@@ -59,11 +60,11 @@ func Process(m cluster.Member) (cluster.ProcessFacts, error) {
 func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 	table, err := processes()
 	if err != nil {
-		return nil, fmt.Errorf("find process of %s: %w", m.Name, err)
+		return nil, i18n.Errorf("find process of %s: %w", m.Name, err)
 	}
 	matched, err := newMarks(m).match(table)
 	if err != nil {
-		return nil, fmt.Errorf("find process of %s: %w", m.Name, err)
+		return nil, i18n.Errorf("find process of %s: %w", m.Name, err)
 	}
 	var all []cluster.ProcessFacts
 	for _, p := range matched {
@@ -141,7 +142,7 @@ func (k marks) match(table []process) ([]process, error) {
 		return unrelated || exiting(p.pid)
 	})
 	if len(hidden) > 0 {
-		return nil, fmt.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)
+		return nil, i18n.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)
 	}
 	return nil, nil
 }

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os/exec"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // KubeletUnit says how the node's kubelet stands with systemd: "active",
@@ -18,7 +18,7 @@ func KubeletUnit(ctx context.Context, n cluster.Node) (string, error) {
 	case errors.Is(err, exec.ErrNotFound) || err != nil && !HasSystemd():
 		return "", nil
 	case err != nil:
-		return "", fmt.Errorf("ask for the kubelet: %w", err)
+		return "", i18n.Errorf("ask for the kubelet: %w", err)
 	case u.Load == "not-found":
 		return "", nil
 	}

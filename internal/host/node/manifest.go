@@ -2,13 +2,13 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -25,12 +25,12 @@ type Manifest struct {
 func FindManifest(path string) (Manifest, error) {
 	dir, err := filepath.EvalSymlinks(filepath.Dir(path))
 	if err != nil {
-		return Manifest{}, fmt.Errorf("find folder of manifests: %w", err)
+		return Manifest{}, i18n.Errorf("find folder of manifests: %w", err)
 	}
 	m := Manifest{Dir: dir, Name: filepath.Base(path), Kept: dir + ".salvor"}
 	var own, parent unix.Stat_t
 	if err := errors.Join(unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
-		return Manifest{}, fmt.Errorf("look at folder of manifests: %w", err)
+		return Manifest{}, i18n.Errorf("look at folder of manifests: %w", err)
 	}
 	if own.Dev != parent.Dev {
 		// A mount point. The kubelet reads neither names that begin with a dot
@@ -96,7 +96,7 @@ func readPod(path string) (staticpod.Pod, error) {
 func (m Manifest) Doubles(of staticpod.Pod) (map[string]staticpod.Pod, error) {
 	entries, err := os.ReadDir(m.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("read folder of manifests: %w", err)
+		return nil, i18n.Errorf("read folder of manifests: %w", err)
 	}
 	out := map[string]staticpod.Pod{}
 	for _, e := range entries {

@@ -3,13 +3,14 @@ package node
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // processes reads the process table from /proc (proc(5)), without this process
@@ -17,7 +18,7 @@ import (
 func processes() ([]process, error) {
 	dir, err := os.ReadDir("/proc")
 	if err != nil {
-		return nil, fmt.Errorf("read process table: %w", err)
+		return nil, i18n.Errorf("read process table: %w", err)
 	}
 	boot, err := bootTime()
 	if err != nil {
@@ -184,7 +185,7 @@ func identify(path string) (fileID, error) {
 	}
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return fileID{}, fmt.Errorf("identify %s: the file system gives no inode", path)
+		return fileID{}, i18n.Errorf("identify %s: the file system gives no inode", path)
 	}
 	return fileID{dev: uint64(st.Dev), ino: st.Ino}, nil
 }
@@ -192,16 +193,16 @@ func identify(path string) (fileID, error) {
 func bootTime() (time.Time, error) {
 	b, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return time.Time{}, fmt.Errorf("read boot time: %w", err)
+		return time.Time{}, i18n.Errorf("read boot time: %w", err)
 	}
 	for line := range strings.Lines(string(b)) {
 		if v, ok := strings.CutPrefix(line, "btime "); ok {
 			s, err := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 			if err != nil {
-				return time.Time{}, fmt.Errorf("read boot time: %w", err)
+				return time.Time{}, i18n.Errorf("read boot time: %w", err)
 			}
 			return time.Unix(s, 0), nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("read boot time: /proc/stat has no btime")
+	return time.Time{}, i18n.Errorf("read boot time: /proc/stat has no btime")
 }

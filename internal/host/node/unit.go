@@ -3,13 +3,13 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // UnitName completes a unit's name as systemctl does.
@@ -54,7 +54,7 @@ func show(ctx context.Context, name, properties string) (string, error) {
 		if errors.As(err, &ended) && len(ended.Stderr) > 0 {
 			err = errors.New(strings.TrimSpace(string(ended.Stderr)))
 		}
-		return "", fmt.Errorf("systemctl show %s: %w", UnitName(name), err)
+		return "", i18n.Errorf("systemctl show %s: %w", UnitName(name), err)
 	}
 	return string(out), nil
 }
@@ -99,14 +99,14 @@ func parseUnit(out string) Unit {
 func (u Unit) Argv() ([]string, error) {
 	_, after, ok := strings.Cut(u.exec, "argv[]=")
 	if !ok {
-		return nil, errors.New("systemd does not say how the unit starts etcd")
+		return nil, i18n.Errorf("systemd does not say how the unit starts etcd")
 	}
 	if strings.Contains(after, "argv[]=") {
-		return nil, errors.New("the unit has more than one ExecStart")
+		return nil, i18n.Errorf("the unit has more than one ExecStart")
 	}
 	line, _, ok := strings.Cut(after, " ; ")
 	if !ok {
-		return nil, fmt.Errorf("systemd describes the unit's command in a form that is not understood: %.200q", u.exec)
+		return nil, i18n.Errorf("systemd describes the unit's command in a form that is not understood: %.200q", u.exec)
 	}
 	return strings.Fields(line), nil
 }

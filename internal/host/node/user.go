@@ -3,12 +3,12 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os/user"
 	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // LookUp finds a user by name or number.
@@ -16,7 +16,7 @@ func LookUp(name string) (uid, gid int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
 		if u, err = user.LookupId(name); err != nil {
-			return 0, 0, fmt.Errorf("run.process.user: this machine has no user %q", name)
+			return 0, 0, i18n.Errorf("run.process.user: this machine has no user %q", name)
 		}
 	}
 	uid, uerr := strconv.Atoi(u.Uid)

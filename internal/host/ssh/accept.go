@@ -3,7 +3,6 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Accept makes the host keys known that are not known yet, of the machine and
@@ -27,21 +27,21 @@ func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, e
 		}
 		var unknown *HostKeyError
 		if !errors.As(err, &unknown) || unknown.Line > 0 || unknown.Revoked {
-			return accepted, fmt.Errorf("%s: %w", t, err)
+			return accepted, i18n.Errorf("%s: %w", t, err)
 		}
 		yes, askErr := ask(unknown)
 		if askErr != nil {
 			return accepted, askErr
 		}
 		if !yes {
-			return accepted, fmt.Errorf("%s: %w", t, err)
+			return accepted, i18n.Errorf("%s: %w", t, err)
 		}
 		if err := remember(t.opts.KnownHosts[0], unknown); err != nil {
 			return accepted, err
 		}
 		accepted = append(accepted, unknown)
 	}
-	return accepted, fmt.Errorf("%s: %w: it shows another host key each time", t, ErrHostKey)
+	return accepted, i18n.Errorf("%s: %w: it shows another host key each time", t, ErrHostKey)
 }
 
 // remember appends a key to a file of known hosts. It is not replaced by
@@ -49,7 +49,7 @@ func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, e
 func remember(file string, e *HostKeyError) (err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("add the host key of %s to %s: %w", e.Address, file, err)
+			err = i18n.Errorf("add the host key of %s to %s: %w", e.Address, file, err)
 		}
 	}()
 	if err := durable.MakeDir(filepath.Dir(file)); err != nil {

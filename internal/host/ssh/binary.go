@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Binary is the program that runs on the machines. Hosts share it: it is read
@@ -43,13 +44,13 @@ func (b *Binary) digest() (sha string, size int64, err error) {
 	}
 	f, err := os.Open(b.path)
 	if err != nil {
-		return "", 0, fmt.Errorf("read salvor's own binary: %w", err)
+		return "", 0, i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
 	n, err := io.Copy(h, f)
 	if err != nil {
-		return "", 0, fmt.Errorf("read salvor's own binary: %w", err)
+		return "", 0, i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	b.sha, b.size = hex.EncodeToString(h.Sum(nil)), n
 	return b.sha, b.size, nil
@@ -59,12 +60,12 @@ func (b *Binary) digest() (sha string, size int64, err error) {
 func (b *Binary) prefix(n int64) (string, error) {
 	f, err := os.Open(b.path)
 	if err != nil {
-		return "", fmt.Errorf("read salvor's own binary: %w", err)
+		return "", i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
 	if _, err := io.CopyN(h, f, n); err != nil {
-		return "", fmt.Errorf("read salvor's own binary: %w", err)
+		return "", i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
@@ -78,15 +79,15 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 	}
 	f, err := os.Open(b.path)
 	if err != nil {
-		return nil, fmt.Errorf("read salvor's own binary: %w", err)
+		return nil, i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	defer f.Close()
 	if _, err := f.Seek(from, io.SeekStart); err != nil {
-		return nil, fmt.Errorf("read salvor's own binary: %w", err)
+		return nil, i18n.Errorf("read salvor's own binary: %w", err)
 	}
 	var out bytes.Buffer
 	if err := compress(&out, io.TeeReader(f, &b.compressed), codec); err != nil {
-		return nil, fmt.Errorf("compress salvor's own binary: %w", err)
+		return nil, i18n.Errorf("compress salvor's own binary: %w", err)
 	}
 	if from == 0 {
 		if b.packed == nil {
@@ -124,7 +125,7 @@ func compress(out io.Writer, in io.Reader, codec string) error {
 		_, err = io.Copy(out, in)
 		return err
 	default:
-		err = fmt.Errorf("the codec %q is not known", codec)
+		err = i18n.Errorf("the codec %q is not known", codec)
 	}
 	if err != nil {
 		return err

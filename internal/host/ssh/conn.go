@@ -3,7 +3,6 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -82,7 +82,7 @@ func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 	go func() {
 		defer close(c.done)
 		err := last.Wait()
-		c.end(fmt.Errorf("the connection to %s ended: %w", o.Address.dial(), err))
+		c.end(i18n.Errorf("the connection to %s ended: %w", o.Address.dial(), err))
 		c.hangUp()
 	}()
 	go c.watch(orDefault(o.Limits.Alive, 15*time.Second))
@@ -103,7 +103,7 @@ func (c *conn) hangUp() {
 // open opens the bytes' way to a machine, over the last one on the way.
 func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Conn, error) {
 	limit := orDefault(o.Limits.Connect, 10*time.Second)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
 	defer cancel()
 	if last == nil {
 		var d net.Dialer
@@ -112,7 +112,7 @@ func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Co
 			if ctx.Err() != nil {
 				err = context.Cause(ctx)
 			}
-			return nil, fmt.Errorf("connect to %s: %w", to.dial(), err)
+			return nil, i18n.Errorf("connect to %s: %w", to.dial(), err)
 		}
 		return raw, nil
 	}
@@ -121,7 +121,7 @@ func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Co
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		err = fmt.Errorf("connect to %s through %s: %w", to.dial(), last.RemoteAddr(), err)
+		err = i18n.Errorf("connect to %s through %s: %w", to.dial(), last.RemoteAddr(), err)
 		if strings.Contains(err.Error(), "administratively prohibited") {
 			err = advise(err, "set AllowTcpForwarding to yes (or local) in sshd_config of the machine in between")
 		}
@@ -153,15 +153,15 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to Address, banner
 	case j.refused != nil:
 		return nil, j.refused
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("connect to %s: %w", to.dial(), context.Cause(ctx))
+		return nil, i18n.Errorf("connect to %s: %w", to.dial(), context.Cause(ctx))
 	case clock.rang():
-		return nil, fmt.Errorf("connect to %s: it accepted the connection, but did not complete SSH's handshake within %s", to.dial(), limit)
+		return nil, i18n.Errorf("connect to %s: it accepted the connection, but did not complete SSH's handshake within %s", to.dial(), limit)
 	case strings.Contains(err.Error(), "unable to authenticate"):
 		return nil, o.unwelcome(to, keys, banner, err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return nil, fmt.Errorf("connect to %s: it ended the connection in the middle of SSH's handshake: %w", to.dial(), err)
+		return nil, i18n.Errorf("connect to %s: it ended the connection in the middle of SSH's handshake: %w", to.dial(), err)
 	}
-	return nil, fmt.Errorf("connect to %s: %w", to.dial(), err)
+	return nil, i18n.Errorf("connect to %s: %w", to.dial(), err)
 }
 
 // unwelcome explains why no key let us in.
@@ -170,9 +170,9 @@ func (o Options) unwelcome(to Address, keys offer, banner *transport.Tail, err e
 	if offered == "" {
 		offered = "none: there is no agent and no key file"
 	}
-	err = fmt.Errorf("%w: user %s at %s; keys: %s; %w", ErrAuth, to.login(), to.dial(), offered, err)
+	err = i18n.Errorf("%w: user %s at %s; keys: %s; %w", ErrAuth, to.login(), to.dial(), offered, err)
 	if b := banner.String(); b != "" {
-		err = fmt.Errorf("%w; its banner says %q", err, b)
+		err = i18n.Errorf("%w; its banner says %q", err, b)
 	}
 	return advise(err, "name the user in address and the key in identities, or put the key into that user's authorized_keys")
 }
@@ -193,7 +193,7 @@ func (c *conn) watch(limit time.Duration) {
 		silence := c.wire.silence()
 		switch {
 		case silence > limit*14/15:
-			c.end(fmt.Errorf("%w: nothing was heard for %s", ErrDead, silence.Round(100*time.Millisecond)))
+			c.end(i18n.Errorf("%w: nothing was heard for %s", ErrDead, silence.Round(100*time.Millisecond)))
 			c.hangUp()
 			return
 		case silence > limit/4 && asking.CompareAndSwap(false, true):
@@ -232,7 +232,7 @@ func (c *conn) ended() bool {
 
 // close ends the connection and all of its sessions.
 func (c *conn) close() {
-	c.end(errors.New("the connection was closed"))
+	c.end(i18n.Errorf("the connection was closed"))
 	c.hangUp()
 	<-c.done
 }

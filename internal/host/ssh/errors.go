@@ -6,40 +6,42 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Errors that callers tell apart with errors.Is.
 var (
 	// ErrHostKey says that a machine could not prove that it is the known one.
-	ErrHostKey = errors.New("the machine is not proven to be the one that is meant")
+	ErrHostKey = i18n.Errorf("the machine is not proven to be the one that is meant")
 	// ErrAuth says that the machine accepted none of the keys.
-	ErrAuth = errors.New("the machine accepted no key")
+	ErrAuth = i18n.Errorf("the machine accepted no key")
 	// ErrDead says that the machine fell silent.
-	ErrDead = errors.New("the machine fell silent")
+	ErrDead = i18n.Errorf("the machine fell silent")
 	// ErrSudo says that sudo there does not let the user in without more.
-	ErrSudo = errors.New("sudo refused")
+	ErrSudo = i18n.Errorf("sudo refused")
 	// ErrMachine says that this binary is not made for the machine.
-	ErrMachine = errors.New("the machine is of another kind")
+	ErrMachine = i18n.Errorf("the machine is of another kind")
 	// ErrPlace says that the binary could not be put there, or is not what was
 	// sent.
-	ErrPlace = errors.New("salvor could not be placed on the machine")
+	ErrPlace = i18n.Errorf("salvor could not be placed on the machine")
 )
 
 // advised is an error with what to do about it. The advice is part of its
 // text too: observed facts keep the text only.
 type advised struct {
 	err    error
-	advice string
+	advice i18n.Text
 }
 
-func (a *advised) Error() string { return a.err.Error() + ": " + a.advice }
+func (a *advised) Error() string { return a.err.Error() + ": " + a.advice.String() }
 func (a *advised) Unwrap() error { return a.err }
 
 // Hint tells the operator what to do.
-func (a *advised) Hint() string { return a.advice }
+func (a *advised) Hint() i18n.Text { return a.advice }
 
 func advise(err error, format string, args ...any) error {
-	return &advised{err, fmt.Sprintf(format, args...)}
+	return &advised{err, i18n.Textf(format, args...)}
 }
 
 // HostKeyError is a host key that was not accepted.
@@ -77,15 +79,15 @@ func (e *HostKeyError) Error() string {
 }
 
 // Hint tells the operator what to do.
-func (e *HostKeyError) Hint() string {
+func (e *HostKeyError) Hint() i18n.Text {
 	switch {
 	case e.Revoked:
-		return "nothing was sent; give the machine a new host key"
+		return i18n.Textf("nothing was sent; give the machine a new host key")
 	case e.Line > 0:
-		return fmt.Sprintf("nothing was sent; either the machine was installed anew or somebody stands in between: "+
+		return i18n.Textf("nothing was sent; either the machine was installed anew or somebody stands in between: "+
 			"find out which, and only then delete that line and run `salvor known-hosts accept %s`", e.Machine)
 	}
-	return fmt.Sprintf("compare it with what `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` says on the machine itself, then run `salvor known-hosts accept %s`",
+	return i18n.Textf("compare it with what `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` says on the machine itself, then run `salvor known-hosts accept %s`",
 		keyFile(e.Type), e.Machine)
 }
 
@@ -110,15 +112,15 @@ func exitError(err error, why error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &exit) && exit.Signal() == "KILL":
-		return errors.New("signal: killed")
+		return i18n.Errorf("signal: killed")
 	case errors.As(err, &exit) && exit.Signal() != "":
 		return errors.New("signal: " + exit.Signal())
 	case errors.As(err, &exit):
-		return fmt.Errorf("exit status %d", exit.ExitStatus())
+		return i18n.Errorf("exit status %d", exit.ExitStatus())
 	case errors.As(err, &missing) && why != nil:
 		return why
 	case errors.As(err, &missing):
-		return errors.New("the session ended without saying how")
+		return i18n.Errorf("the session ended without saying how")
 	}
 	return err
 }
@@ -129,11 +131,11 @@ func (o Options) explain(err error, said string) error {
 	case err == nil:
 		return nil
 	case o.Sudo && (strings.Contains(said, "sudo:") || strings.Contains(said, "sudo: not found")):
-		return advise(fmt.Errorf("%w: %q", ErrSudo, lastLine(said)),
+		return advise(i18n.Errorf("%w: %q", ErrSudo, lastLine(said)),
 			"let %s run commands without a password (a file in /etc/sudoers.d: `%s ALL=(root) NOPASSWD: ALL`), or log in as root",
 			o.Address.login(), o.Address.login())
 	case said != "" && !strings.Contains(err.Error(), said):
-		return fmt.Errorf("%w: it said %q", err, said)
+		return i18n.Errorf("%w: it said %q", err, said)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package ssh
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
@@ -30,7 +30,7 @@ func newJudge(machine, address string, files []string) (*judge, error) {
 		case err == nil:
 			there = append(there, f)
 		case !errors.Is(err, fs.ErrNotExist):
-			return nil, fmt.Errorf("read known host keys: %w", err)
+			return nil, i18n.Errorf("read known host keys: %w", err)
 		}
 	}
 	hosts, err := trust.Read(there...)
@@ -72,7 +72,7 @@ func (j *judge) refuse(key ssh.PublicKey, err error) error {
 		}
 	case errors.As(err, &other):
 	default:
-		return fmt.Errorf("%w: %s: %w", ErrHostKey, j.address, err)
+		return i18n.Errorf("%w: %s: %w", ErrHostKey, j.address, err)
 	}
 	return e
 }

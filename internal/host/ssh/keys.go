@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
@@ -121,14 +122,14 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 	}
 	st, err := os.Stat(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the key: %w", err)
+		return nil, i18n.Errorf("read the key: %w", err)
 	}
 	if st.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("the key %s can be read by others: run `chmod 600 %s`", path, path)
+		return nil, i18n.Errorf("the key %s can be read by others: run `chmod 600 %s`", path, path)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the key: %w", err)
+		return nil, i18n.Errorf("read the key: %w", err)
 	}
 	s, err := ssh.ParsePrivateKey(b)
 	var locked *ssh.PassphraseMissingError
@@ -137,7 +138,7 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		locked = &ssh.PassphraseMissingError{}
 	} else if !errors.As(err, &locked) {
 		if err != nil {
-			return nil, fmt.Errorf("read the key %s: %w", path, err)
+			return nil, i18n.Errorf("read the key %s: %w", path, err)
 		}
 		k.keep(path, s)
 		return s, nil
@@ -145,7 +146,7 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 	pub := locked.PublicKey
 	if pub == nil { // an older form, which does not hold it
 		if pub, err = publicFile(path + ".pub"); err != nil {
-			return nil, fmt.Errorf("the key %s needs a passphrase, and %w: add it to the agent with `ssh-add %s`", path, err, path)
+			return nil, i18n.Errorf("the key %s needs a passphrase, and %w: add it to the agent with `ssh-add %s`", path, err, path)
 		}
 	}
 	for _, h := range held {
@@ -154,10 +155,10 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		}
 	}
 	if onlyByAgent {
-		return nil, fmt.Errorf("the key %s needs a passphrase, in a form that only the agent opens: `ssh-add %s`", path, path)
+		return nil, i18n.Errorf("the key %s needs a passphrase, in a form that only the agent opens: `ssh-add %s`", path, path)
 	}
 	if k.Ask == nil {
-		return nil, fmt.Errorf("the key %s needs a passphrase, and there is no terminal to ask on: add it to the agent with `ssh-add %s`", path, path)
+		return nil, i18n.Errorf("the key %s needs a passphrase, and there is no terminal to ask on: add it to the agent with `ssh-add %s`", path, path)
 	}
 	return &lockedKey{keys: k, path: path, pem: b, pub: pub, pause: pause}, nil
 }
@@ -169,7 +170,7 @@ func publicFile(path string) (ssh.PublicKey, error) {
 	}
 	pub, _, _, _, err := ssh.ParseAuthorizedKey(b)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, i18n.Errorf("read %s: %w", path, err)
 	}
 	return pub, nil
 }
@@ -229,7 +230,7 @@ func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 	for range tries {
 		word, err := k.Ask("Passphrase of " + l.path + ": ")
 		if err != nil {
-			return nil, fmt.Errorf("ask for the passphrase of %s: %w", l.path, err)
+			return nil, i18n.Errorf("ask for the passphrase of %s: %w", l.path, err)
 		}
 		s, err := ssh.ParsePrivateKeyWithPassphrase(l.pem, word)
 		clear(word)
@@ -238,8 +239,8 @@ func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 			k.keep(l.path, s)
 			return s, nil
 		case !errors.Is(err, x509.IncorrectPasswordError):
-			return nil, fmt.Errorf("read the key %s: %w", l.path, err)
+			return nil, i18n.Errorf("read the key %s: %w", l.path, err)
 		}
 	}
-	return nil, fmt.Errorf("the passphrase of %s was wrong %d times", l.path, tries)
+	return nil, i18n.Errorf("the passphrase of %s was wrong %d times", l.path, tries)
 }

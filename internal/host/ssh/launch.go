@@ -2,11 +2,12 @@ package ssh
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // launcher is all that a machine's login shell is ever given to run. It reads
@@ -31,12 +32,12 @@ func words(args []string) ([]byte, error) {
 	var b strings.Builder
 	for _, a := range args {
 		if strings.ContainsAny(a, "\n\x00") {
-			return nil, fmt.Errorf("the argument %q holds a line break or a zero byte, which cannot travel", a)
+			return nil, i18n.Errorf("the argument %q holds a line break or a zero byte, which cannot travel", a)
 		}
 		b.WriteString("+" + a + "\n")
 	}
 	if len(args) == 0 {
-		return nil, errors.New("there is no command to run")
+		return nil, i18n.Errorf("there is no command to run")
 	}
 	b.WriteString(".\n")
 	return []byte(b.String()), nil
@@ -57,7 +58,7 @@ func Greet(in io.Reader, out io.Writer) (io.Reader, error) {
 	for {
 		line, err := r.ReadSlice('\n')
 		if err != nil {
-			return nil, fmt.Errorf("this key is for Salvor's healers alone: %w", err)
+			return nil, i18n.Errorf("this key is for Salvor's healers alone: %w", err)
 		}
 		if line[0] != '+' {
 			_, err = fmt.Fprintf(out, "%s%d\n", begins, os.Getpid())

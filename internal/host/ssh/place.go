@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // folder is where the binaries lie.
@@ -17,7 +18,7 @@ func (o Options) folder() string { return path.Join(o.StateDir, "bin") }
 // place makes sure that the binary lies on the machine, whole and unchanged.
 func (o Options) place(ctx context.Context, c *conn) (Placement, error) {
 	if o.Binary == nil || !path.IsAbs(o.StateDir) {
-		return Placement{}, fmt.Errorf("%w: a binary and an absolute state folder are needed", ErrPlace)
+		return Placement{}, i18n.Errorf("%w: a binary and an absolute state folder are needed", ErrPlace)
 	}
 	sha, size, err := o.Binary.digest()
 	if err != nil {
@@ -42,12 +43,12 @@ func (o Options) verify(ctx context.Context, c *conn, p Placement) error {
 	got, err := c.output(ctx, o, o.privileged(p.Path, "host", "digest"))
 	switch {
 	case err != nil && (strings.Contains(err.Error(), "ermission denied")):
-		return advise(fmt.Errorf("%w: %s cannot be run: %w", ErrPlace, p.Path, err),
+		return advise(i18n.Errorf("%w: %s cannot be run: %w", ErrPlace, p.Path, err),
 			"its file system may be mounted noexec: name a stateDir on another one")
 	case err != nil:
-		return fmt.Errorf("%w: run %s: %w", ErrPlace, p.Path, err)
+		return i18n.Errorf("%w: run %s: %w", ErrPlace, p.Path, err)
 	case got != p.SHA256:
-		return fmt.Errorf("%w: %s says of itself that it is %.80q, not %s", ErrPlace, p.Path, got, p.SHA256)
+		return i18n.Errorf("%w: %s says of itself that it is %.80q, not %s", ErrPlace, p.Path, got, p.SHA256)
 	}
 	return nil
 }
@@ -61,7 +62,7 @@ func (t *Transport) Remove(ctx context.Context) error {
 		err = t.remove(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: remove salvor's binary: %w", t, err)
+		return i18n.Errorf("%s: remove salvor's binary: %w", t, err)
 	}
 	return nil
 }
@@ -124,7 +125,7 @@ func (w *worker) place(o Options, p *Placement) error {
 	}
 	placed, err := w.expect("placed")
 	if err == nil && strings.Join(placed, " ") != p.SHA256 {
-		err = fmt.Errorf("it placed %q", placed)
+		err = i18n.Errorf("it placed %q", placed)
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -119,7 +119,7 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	case <-time.After(limit):
-		err = fmt.Errorf("it started no session within %s", limit)
+		err = i18n.Errorf("it started no session within %s", limit)
 	}
 	var refused *ssh.OpenChannelError
 	switch {
@@ -127,7 +127,7 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 		s.session = session
 		return stdin, stdout, nil
 	case errors.As(err, &refused):
-		return nil, nil, advise(fmt.Errorf("the machine opens no more sessions: %w", err), "raise MaxSessions in its sshd_config (10 is the default)")
+		return nil, nil, advise(i18n.Errorf("the machine opens no more sessions: %w", err), "raise MaxSessions in its sshd_config (10 is the default)")
 	case s.conn.ended() && s.conn.reason() != nil:
 		err = s.conn.reason()
 	}
@@ -183,7 +183,7 @@ func (s *stream) begin(r *bufio.Reader) error {
 			return err
 		}
 	}
-	return errors.New("the login shell there says too much before it runs anything")
+	return i18n.Errorf("the login shell there says too much before it runs anything")
 }
 
 func (s *stream) Read(p []byte) (int, error)  { return s.out.Read(p) }
@@ -227,7 +227,7 @@ func (s *stream) Close() error {
 // of its own.
 func (s *stream) kill(grace time.Duration) error {
 	pid := s.pid.Load()
-	err := errors.New("its process is not known")
+	err := i18n.Errorf("its process is not known")
 	if pid > 0 && s.killer != nil {
 		err = s.killer(pid)
 	}
@@ -235,12 +235,12 @@ func (s *stream) kill(grace time.Duration) error {
 	if err == nil {
 		select {
 		case <-s.done:
-			return fmt.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.opts.Name, pid, grace)
+			return i18n.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.opts.Name, pid, grace)
 		case <-time.After(time.Second):
-			err = errors.New("it was killed and does not end")
+			err = i18n.Errorf("it was killed and does not end")
 		}
 	}
-	return fmt.Errorf("close the session on %s: its work did not stop within %s and may still run: %w", s.opts.Name, grace, err)
+	return i18n.Errorf("close the session on %s: its work did not stop within %s and may still run: %w", s.opts.Name, grace, err)
 }
 
 // output gives what a command line wrote, without surrounding space.

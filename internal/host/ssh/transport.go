@@ -2,13 +2,12 @@ package ssh
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -44,7 +43,7 @@ func New(o Options) (*Transport, error) {
 		o.Keys = &Keys{}
 	}
 	if o.Address.Host == "" || len(o.KnownHosts) == 0 {
-		return nil, errors.New("prepare a machine: an address and a file of known host keys are needed")
+		return nil, i18n.Errorf("prepare a machine: an address and a file of known host keys are needed")
 	}
 	return &Transport{opts: o, turn: make(chan struct{}, 1), all: map[*conn]*use{}}, nil
 }
@@ -58,7 +57,7 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 	for first := true; ; first = false {
 		c, path, err := t.ready(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", t, err)
+			return nil, i18n.Errorf("%s: %w", t, err)
 		}
 		s, err := t.session(ctx, c, append([]string{path}, args...))
 		if first && full(err) {
@@ -66,7 +65,7 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: start a session: %w", t, err)
+			return nil, i18n.Errorf("%s: start a session: %w", t, err)
 		}
 		return s, nil
 	}

@@ -4,12 +4,13 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"runtime"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // worker is a script that runs and is spoken with.
@@ -29,10 +30,10 @@ func (o Options) newWorker(ctx context.Context, c *conn, script string, args ...
 	s, err := c.start(ctx, o, o.privileged(command...), func() {})
 	if err != nil {
 		stuck(nil)
-		return nil, fmt.Errorf("%w: %w", ErrPlace, err)
+		return nil, i18n.Errorf("%w: %w", ErrPlace, err)
 	}
 	w := &worker{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: orDefault(o.Limits.Step, time.Minute), stuck: stuck}
-	w.guard = time.AfterFunc(w.limit, func() { stuck(fmt.Errorf("nothing moved for %s", w.limit)) })
+	w.guard = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("nothing moved for %s", w.limit)) })
 	return w, nil
 }
 
@@ -62,9 +63,9 @@ func (w *worker) explain(err error) error {
 	w.stuck(nil)
 	var known *advised
 	if errors.As(err, &known) {
-		return fmt.Errorf("%w: %w", ErrPlace, err)
+		return i18n.Errorf("%w: %w", ErrPlace, err)
 	}
-	return fmt.Errorf("%w: %w", ErrPlace, w.opts.explain(err, w.s.Stderr()))
+	return i18n.Errorf("%w: %w", ErrPlace, w.opts.explain(err, w.s.Stderr()))
 }
 
 // expect reads a line that begins with this word, and gives the others.
@@ -85,7 +86,7 @@ func (w *worker) expect(word string) ([]string, error) {
 	case len(fields) > 1 && fields[0] == "fail":
 		return nil, errors.New(strings.TrimPrefix(text, "fail "))
 	}
-	return nil, fmt.Errorf("it said %.80q in the place of %q", text, word)
+	return nil, i18n.Errorf("it said %.80q in the place of %q", text, word)
 }
 
 func (w *worker) say(word string) error {
@@ -100,10 +101,10 @@ func (w *worker) system() error {
 		return err
 	}
 	if len(f) != 2 || f[0] != "Linux" {
-		return fmt.Errorf("%w: it runs %.80q, and Salvor recovers Linux machines", ErrMachine, strings.Join(f, " "))
+		return i18n.Errorf("%w: it runs %.80q, and Salvor recovers Linux machines", ErrMachine, strings.Join(f, " "))
 	}
 	if arch := goArch(f[1]); arch != runtime.GOARCH {
-		return advise(fmt.Errorf("%w: it is %s, and this salvor is made for %s", ErrMachine, f[1], runtime.GOARCH),
+		return advise(i18n.Errorf("%w: it is %s, and this salvor is made for %s", ErrMachine, f[1], runtime.GOARCH),
 			"run a salvor that is made for it, from a machine of its kind")
 	}
 	return nil
@@ -146,7 +147,7 @@ func (w *worker) room(size int64) error {
 		return nil // df says it in another way: the digest tells in the end
 	}
 	if need := size/1024 + 1024; free < need {
-		return advise(fmt.Errorf("%d KiB are needed and %d KiB are free", need, free), "make room, or name a stateDir on another file system")
+		return advise(i18n.Errorf("%d KiB are needed and %d KiB are free", need, free), "make room, or name a stateDir on another file system")
 	}
 	return nil
 }

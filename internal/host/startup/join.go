@@ -1,8 +1,6 @@
 package startup
 
 import (
-	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -77,14 +76,14 @@ func (j *Joining) command(s Start, flags []string) error {
 	case s.script != "":
 		return scriptTakes(s.script)
 	case at < 0 && len(s.joinVariables()) > 0 && s.exports():
-		return fmt.Errorf("a script that starts it (%s) itself sets %s: take that out there", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
+		return i18n.Errorf("a script that starts it (%s) itself sets %s: take that out there", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
-		return errors.New("a script sets its ETCD_CONFIG_FILE: give etcd --config-file in the place of that")
+		return i18n.Errorf("a script sets its ETCD_CONFIG_FILE: give etcd --config-file in the place of that")
 	case at < 0 && j.Changed:
 		own, _ := cmdline.Without(s.etcd, cmdline.Joins)
 		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), own, flags)
 	case at >= 0 && len(s.etcd) == 0:
-		return fmt.Errorf("it is started by a shell's script in which no etcd can be found: %.200q", s.argv[at])
+		return i18n.Errorf("it is started by a shell's script in which no etcd can be found: %.200q", s.argv[at])
 	case at >= 0 && j.Changed:
 		return j.shell(s, at, flags)
 	}
@@ -101,7 +100,7 @@ func (j *Joining) shell(s Start, at int, flags []string) error {
 			more = append(more, "--"+name+"=")
 		case "discovery-endpoints":
 			if !strings.Contains(s.argv[at], w) {
-				return fmt.Errorf("it is told %s by a variable of a shell's script, and etcd takes no other way to its cluster beside it: take it out there", w)
+				return i18n.Errorf("it is told %s by a variable of a shell's script, and etcd takes no other way to its cluster beside it: take it out there", w)
 			}
 		}
 	}
@@ -134,11 +133,11 @@ func (s Start) exports() bool {
 func scriptTakes(path string) error {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("read the script that starts it: %w", err)
+		return i18n.Errorf("read the script that starts it: %w", err)
 	}
 	for _, flag := range []string{"--initial-cluster", "--discovery", "--config-file", "ETCD_INITIAL_CLUSTER=", "ETCD_DISCOVERY"} {
 		if strings.Contains(string(b), flag) {
-			return fmt.Errorf("it is started by %s, which itself says %s: start etcd from the unit, or leave that to ETCD_INITIAL_CLUSTER in its environment", path, strings.TrimSuffix(flag, "="))
+			return i18n.Errorf("it is started by %s, which itself says %s: start etcd from the unit, or leave that to ETCD_INITIAL_CLUSTER in its environment", path, strings.TrimSuffix(flag, "="))
 		}
 	}
 	return nil
@@ -180,11 +179,11 @@ func (j Joining) DropIn(dir string) (conf, env string) {
 func joinConfig(from, initialCluster string) ([]byte, error) {
 	b, err := os.ReadFile(from)
 	if err != nil {
-		return nil, fmt.Errorf("read etcd's configuration file: %w", err)
+		return nil, i18n.Errorf("read etcd's configuration file: %w", err)
 	}
 	conf, err := staticpod.Fields(b)
 	if err != nil {
-		return nil, fmt.Errorf("read etcd's configuration file %s: %w", from, err)
+		return nil, i18n.Errorf("read etcd's configuration file %s: %w", from, err)
 	}
 	maps.DeleteFunc(conf, func(name string, _ any) bool { return cmdline.Joins(name) })
 	conf["initial-cluster"] = initialCluster

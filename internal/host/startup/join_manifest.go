@@ -1,11 +1,10 @@
 package startup
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -17,7 +16,7 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 		return nil, false, err
 	}
 	if len(p.Main().Words()) == 0 {
-		return nil, false, errors.New("read manifest: its container has no command with etcd's flags")
+		return nil, false, i18n.Errorf("read manifest: its container has no command with etcd's flags")
 	}
 	start := ofPod(p)
 	flags := cmdline.Flags(start.etcd)
@@ -26,11 +25,11 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 		return manifest, true, nil
 	}
 	if set := start.joinVariables(); len(set) > 0 && start.exports() {
-		return nil, false, fmt.Errorf("read manifest: its script sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
+		return nil, false, i18n.Errorf("read manifest: its script sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
 	}
 	if at := cmdline.Script(start.argv); at >= 0 {
 		if len(start.etcd) == 0 {
-			return nil, false, fmt.Errorf("read manifest: a shell's script starts its container, in which no etcd can be found: %.200q", start.argv[at])
+			return nil, false, i18n.Errorf("read manifest: a shell's script starts its container, in which no etcd can be found: %.200q", start.argv[at])
 		}
 		if err := new(Joining).shell(start, at, nil); err != nil {
 			return nil, false, err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -25,7 +25,7 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 		return bare(m), nil
 	}
 	if err != nil {
-		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
+		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
 	}
 	next, err := s.Next(m)
 	next.Changed = s.lastChange(m)
@@ -57,7 +57,7 @@ func bare(m cluster.Member) cluster.NextStart {
 func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	set, err := s.settings()
 	if err != nil {
-		return cluster.NextStart{}, fmt.Errorf("read what starts %s: %w", m.Name, err)
+		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
 	}
 	if set["data-dir"] == "" && s.plain() && m.Run.Systemd != "" { // the unit may have outlasted its settings
 		_, err := os.Stat(filepath.Join(m.DataDir, "member"))

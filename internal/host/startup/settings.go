@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -102,11 +103,11 @@ func (s Start) settings() (map[string]string, error) {
 	}
 	b, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("read etcd's configuration file: %w", err)
+		return nil, i18n.Errorf("read etcd's configuration file: %w", err)
 	}
 	fields, err := staticpod.Fields(b)
 	if err != nil {
-		return nil, fmt.Errorf("read etcd's configuration file %s: %w", file, err)
+		return nil, i18n.Errorf("read etcd's configuration file %s: %w", file, err)
 	}
 	for name, value := range fields {
 		if _, nested := value.(map[string]any); !nested && value != nil {

@@ -3,7 +3,6 @@ package startup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -98,13 +98,13 @@ func Read(ctx context.Context, m cluster.Member) (Start, error) {
 			return Start{}, err
 		}
 		if u.Load == "not-found" {
-			return Start{}, fmt.Errorf("unit %s: %w", m.Run.Systemd, os.ErrNotExist)
+			return Start{}, i18n.Errorf("unit %s: %w", m.Run.Systemd, os.ErrNotExist)
 		}
 		return OfUnit(u)
 	case m.Run.Process != nil && len(m.Run.Process.Command) > 0:
 		return OfProcess(*m.Run.Process), nil
 	}
-	return Start{}, fmt.Errorf("salvor.yaml does not say how %s is started", m.Name)
+	return Start{}, i18n.Errorf("salvor.yaml does not say how %s is started", m.Name)
 }
 
 // OfProcess is the start of a member that is an ordinary process.
@@ -128,7 +128,7 @@ func OfUnit(u node.Unit) (Start, error) {
 	for _, f := range files {
 		b, err := os.ReadFile(f)
 		if err != nil {
-			return Start{}, fmt.Errorf("read unit %s: %w", u.Name, err)
+			return Start{}, i18n.Errorf("read unit %s: %w", u.Name, err)
 		}
 		lines = append(lines, cmdline.Service(string(b))...)
 	}
@@ -143,12 +143,12 @@ func OfUnit(u node.Unit) (Start, error) {
 	if told, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(told, " ") {
 		// A specifier that is not known here, or files that systemd has not read yet.
 		if argv, written = told, start.Argv; cmdline.Script(told) >= 0 {
-			return Start{}, fmt.Errorf("unit %s does not run as its files say: `systemctl daemon-reload`, then look again", u.Name)
+			return Start{}, i18n.Errorf("unit %s does not run as its files say: `systemctl daemon-reload`, then look again", u.Name)
 		}
 	}
 	env, more, err := environment(start)
 	if err != nil {
-		return Start{}, fmt.Errorf("read environment of unit %s: %w", u.Name, err)
+		return Start{}, i18n.Errorf("read environment of unit %s: %w", u.Name, err)
 	}
 	s := newStart(cmdline.Expand(argv, env), env, start.Dir)
 	s.prefix, s.written = start.Prefix, cmdline.Expand(written, env)
@@ -184,14 +184,14 @@ func ofManifest(path string) (Start, error) {
 	}
 	b, err := staticpod.ReadFile(m.Path())
 	if errors.Is(err, os.ErrNotExist) {
-		return Start{}, fmt.Errorf("%w: %s", node.ErrNoManifest, m.Enabled())
+		return Start{}, i18n.Errorf("%w: %s", node.ErrNoManifest, m.Enabled())
 	}
 	if err != nil {
 		return Start{}, err
 	}
 	p, err := staticpod.Read(b)
 	if err != nil {
-		return Start{}, fmt.Errorf("%s: %w", m.Path(), err)
+		return Start{}, i18n.Errorf("%s: %w", m.Path(), err)
 	}
 	s := ofPod(p)
 	s.files, s.doubles = []string{m.Path()}, forcing(m, p)

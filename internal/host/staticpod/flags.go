@@ -3,13 +3,13 @@ package staticpod
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // WithFlags gives a manifest in which flags of etcd, and the variables that stand for
@@ -18,12 +18,12 @@ import (
 func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out []byte, same bool, err error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(manifest, &doc); err != nil {
-		return nil, false, fmt.Errorf("read manifest: %w", err)
+		return nil, false, i18n.Errorf("read manifest: %w", err)
 	}
 	lastCounts(&doc)
 	c := firstContainer(&doc)
 	if c == nil {
-		return nil, false, errors.New("read manifest: it has no container")
+		return nil, false, i18n.Errorf("read manifest: it has no container")
 	}
 	changed, err := changeCommand(c, drop, more)
 	if err != nil {
@@ -37,7 +37,7 @@ func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out
 	e.SetIndent(2)
 	e.CompactSeqIndent() // as kubeadm writes it: who compares the two sees what changed
 	if err := errors.Join(e.Encode(&doc), e.Close()); err != nil {
-		return nil, false, fmt.Errorf("write manifest: %w", err)
+		return nil, false, i18n.Errorf("write manifest: %w", err)
 	}
 	return append(b.Bytes(), behindFirst(manifest, doc.Content[0].Line)...), false, nil
 }
@@ -66,7 +66,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 		}
 	}
 	if last == nil {
-		return false, errors.New("read manifest: its container has no command with etcd's flags")
+		return false, i18n.Errorf("read manifest: its container has no command with etcd's flags")
 	}
 	var argv []string
 	for _, w := range words {
@@ -75,7 +75,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 	if at := cmdline.Script(argv); at >= 0 {
 		next, ok := cmdline.EditShell(argv[at], variables(c), drop, more)
 		if !ok && len(more) > 0 {
-			return false, fmt.Errorf("read manifest: no etcd can be found in its script: %.200q", argv[at])
+			return false, i18n.Errorf("read manifest: no etcd can be found in its script: %.200q", argv[at])
 		}
 		words[at].Value = next
 		return changed || len(more) > 0 || next != argv[at], nil

@@ -3,8 +3,6 @@
 package staticpod
 
 import (
-	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Pod is what a manifest says of the processes that it starts and of their files.
@@ -49,7 +48,7 @@ func ReadFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxSize {
-		return nil, fmt.Errorf("read manifest: %s is no manifest", path)
+		return nil, i18n.Errorf("read manifest: %s is no manifest", path)
 	}
 	return os.ReadFile(path)
 }
@@ -101,13 +100,13 @@ func Read(text []byte) (Pod, error) {
 	}
 	switch {
 	case len(strings.TrimSpace(string(text))) == 0:
-		return Pod{}, errors.New("read static pod: the file is empty")
+		return Pod{}, i18n.Errorf("read static pod: the file is empty")
 	case m.Kind != "Pod" || m.APIVersion != "v1":
-		return Pod{}, fmt.Errorf("read static pod: it is a %q of %q, not a v1 Pod", m.Kind, m.APIVersion)
+		return Pod{}, i18n.Errorf("read static pod: it is a %q of %q, not a v1 Pod", m.Kind, m.APIVersion)
 	case m.Metadata.Name == "":
-		return Pod{}, errors.New("read static pod: it has no name")
+		return Pod{}, i18n.Errorf("read static pod: it has no name")
 	case len(m.Spec.Containers) == 0:
-		return Pod{}, errors.New("read static pod: it has no container")
+		return Pod{}, i18n.Errorf("read static pod: it has no container")
 	}
 	p := Pod{Namespace: m.Metadata.Namespace, Name: m.Metadata.Name}
 	if p.Namespace == "" {
@@ -136,14 +135,14 @@ func Identify(text []byte) (Pod, bool) {
 func decode(text []byte) (m manifest, err error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
-		return m, fmt.Errorf("read static pod: %w", err)
+		return m, i18n.Errorf("read static pod: %w", err)
 	}
 	if doc.IsZero() {
 		return m, nil
 	}
 	lastCounts(&doc)
 	if err := doc.Decode(&m); err != nil {
-		return m, fmt.Errorf("read static pod: %w", err)
+		return m, i18n.Errorf("read static pod: %w", err)
 	}
 	return m, nil
 }

@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // builtin are the methods that every host has.
@@ -88,7 +89,7 @@ func Params[P any](raw json.RawMessage) (P, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
-		return p, &Failure{Code: CodeBadRequest, Err: fmt.Errorf("read the parameters: %w", err)}
+		return p, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("read the parameters: %w", err)}
 	}
 	return p, nil
 }
@@ -100,7 +101,7 @@ func (s *server) hello(_ context.Context, p helloParams) (any, error) {
 	}
 	hostname, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("read the host's name: %w", err)
+		return nil, i18n.Errorf("read the host's name: %w", err)
 	}
 	s.mu.Lock()
 	if !s.greeted && p.Silence > 0 {
@@ -119,7 +120,7 @@ func sameVersion(protocol int, theirs, ours string) error {
 	return &Failure{
 		Code: CodeVersion,
 		Hint: "use the same salvor binary on both sides",
-		Err:  fmt.Errorf("%w: protocol %d, version %q there; protocol %d, version %q here", ErrVersion, protocol, theirs, Protocol, ours),
+		Err:  i18n.Errorf("%w: protocol %d, version %q there; protocol %d, version %q here", ErrVersion, protocol, theirs, Protocol, ours),
 	}
 }
 
@@ -131,7 +132,7 @@ func (s *server) takeLock(_ context.Context, owner Owner) (any, error) {
 // fileStat tells what lies at a path; symbolic links are followed.
 func fileStat(_ context.Context, p statParams) (any, error) {
 	if !filepath.IsAbs(p.Path) {
-		return nil, &Failure{Code: CodeBadRequest, Err: fmt.Errorf("stat %q: the path must be absolute", p.Path)}
+		return nil, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("stat %q: the path must be absolute", p.Path)}
 	}
 	st, err := os.Stat(p.Path)
 	if err != nil {

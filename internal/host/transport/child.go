@@ -2,12 +2,13 @@ package transport
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Child is the machine that this process runs on, reached through child
@@ -40,18 +41,18 @@ func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 	if binary == "" {
 		self, err := os.Executable()
 		if err != nil {
-			return nil, fmt.Errorf("find salvor's own binary for %s: %w", c, err)
+			return nil, i18n.Errorf("find salvor's own binary for %s: %w", c, err)
 		}
 		binary = self
 	}
 	stdinR, stdinW, err := os.Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("start a session on %s: %w", c, err)
+		return nil, i18n.Errorf("start a session on %s: %w", c, err)
 	}
 	stdoutR, stdoutW, err := os.Pipe()
 	if err != nil {
 		_, _ = stdinR.Close(), stdinW.Close()
-		return nil, fmt.Errorf("start a session on %s: %w", c, err)
+		return nil, i18n.Errorf("start a session on %s: %w", c, err)
 	}
 	defer stdinR.Close()
 	defer stdoutW.Close()
@@ -70,7 +71,7 @@ func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 	if err := s.cmd.Start(); err != nil {
 		cancel()
 		_, _ = stdinW.Close(), stdoutR.Close()
-		return nil, fmt.Errorf("start %s for %s: %w", binary, c, err)
+		return nil, i18n.Errorf("start %s for %s: %w", binary, c, err)
 	}
 	go func() {
 		defer close(s.done)
@@ -125,7 +126,7 @@ func (s *childStream) Close() error {
 		s.cancel() // starts the grace period
 		<-s.done
 		if !ended && s.killed() {
-			s.closeErr = fmt.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.name, s.cmd.Process.Pid, s.grace)
+			s.closeErr = i18n.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.name, s.cmd.Process.Pid, s.grace)
 		}
 	})
 	return s.closeErr

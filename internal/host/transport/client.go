@@ -3,11 +3,12 @@ package transport
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/creachadair/jrpc2"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // DialOptions says how to talk to a host.
@@ -63,7 +64,7 @@ func Dial(ctx context.Context, t Transport, opts DialOptions) (*Client, error) {
 	bound()
 	if err != nil {
 		end(nil)
-		return nil, fmt.Errorf("reach %s: %w", opts.Host, err)
+		return nil, i18n.Errorf("reach %s: %w", opts.Host, err)
 	}
 	c := &Client{
 		host: opts.Host, transport: t, opts: opts, stream: stream, end: func() { end(nil) },
@@ -78,7 +79,7 @@ func Dial(ctx context.Context, t Transport, opts DialOptions) (*Client, error) {
 		close(c.broken)
 	}})
 	if err := c.greet(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("greet %s: %w", opts.Host, err), c.Close())
+		return nil, errors.Join(i18n.Errorf("greet %s: %w", opts.Host, err), c.Close())
 	}
 	go c.beat(orDefault(opts.Heartbeat, heartbeat))
 	return c, nil

@@ -5,12 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
 
 	"github.com/creachadair/jrpc2"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Call runs a method on the host and decodes its result into result, unless
@@ -25,11 +26,11 @@ import (
 // knows whether the method did its work.
 func (c *Client) Call(ctx context.Context, method string, params, result any, progress func(Progress)) error {
 	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("%s: %s: not begun: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: not begun: %w", c.host, method, err)
 	}
 	raw, err := json.Marshal(params)
 	if err != nil {
-		return fmt.Errorf("%s: %s: encode the parameters: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: encode the parameters: %w", c.host, method, err)
 	}
 	call, box := c.register()
 	defer c.forget(call)
@@ -43,7 +44,7 @@ func (c *Client) Call(ctx context.Context, method string, params, result any, pr
 	}
 	a, err := c.await(ctx, call, box, answers, progress)
 	if err != nil {
-		return fmt.Errorf("%s: %s: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: %w", c.host, method, err)
 	}
 	return c.outcome(ctx, method, a, result)
 }
@@ -74,7 +75,7 @@ func (c *Client) await(ctx context.Context, call int64, box chan Progress, answe
 				_ = c.rpc.Notify(context.Background(), methodCancel, envelope{Call: call})
 			}()
 		case <-grace:
-			return answer{}, fmt.Errorf("cancelled, but it has not stopped and may still run: %w", ctx.Err())
+			return answer{}, i18n.Errorf("cancelled, but it has not stopped and may still run: %w", ctx.Err())
 		}
 	}
 }
@@ -87,7 +88,7 @@ func (c *Client) outcome(ctx context.Context, method string, a answer, result an
 	case errors.As(a.err, &rpc) && rpc.Code == appCode:
 		err := decodeFault(rpc).on(c.host, method)
 		if ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
-			return fmt.Errorf("%w: %w", ctx.Err(), err)
+			return i18n.Errorf("%w: %w", ctx.Err(), err)
 		}
 		return err
 	case errors.As(a.err, &rpc) && rpc.Code == jrpc2.MethodNotFound:
@@ -96,13 +97,13 @@ func (c *Client) outcome(ctx context.Context, method string, a answer, result an
 		return c.disconnected(method, a.err)
 	default:
 		// Only a request that is too long.
-		return fmt.Errorf("%s: %s: %w", c.host, method, a.err)
+		return i18n.Errorf("%s: %s: %w", c.host, method, a.err)
 	}
 	if result == nil {
 		return nil
 	}
 	if err := a.rsp.UnmarshalResult(result); err != nil {
-		return fmt.Errorf("%s: %s: decode the result: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: decode the result: %w", c.host, method, err)
 	}
 	return nil
 }
@@ -141,13 +142,13 @@ func brokenSession(host, what string, s Stream, cause error) error {
 		case errors.Is(cause, io.EOF):
 			cause = err
 		default:
-			cause = fmt.Errorf("%w; %w", cause, err)
+			cause = i18n.Errorf("%w; %w", cause, err)
 		}
 	case <-time.After(endWait): // it has closed its output and still runs
 	}
-	err := fmt.Errorf("%s: %s: %w: %w", host, what, ErrDisconnected, cause)
+	err := i18n.Errorf("%s: %s: %w: %w", host, what, ErrDisconnected, cause)
 	if said := s.Stderr(); said != "" && !strings.Contains(err.Error(), said) {
-		err = fmt.Errorf("%w; it said last: %q", err, said)
+		err = i18n.Errorf("%w; it said last: %q", err, said)
 	}
 	return err
 }

@@ -2,14 +2,14 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Command is "salvor host …", the side that runs on the machines: serve, send,
@@ -24,7 +24,7 @@ type Command struct {
 }
 
 // errUsage explains the command line.
-var errUsage = errors.New("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host digest")
+var errUsage = i18n.Errorf("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host digest")
 
 // Run runs one command line, which begins with "host", over the given streams.
 // It is what Local runs.
@@ -36,7 +36,7 @@ func (c Command) Run(ctx context.Context, args []string, stdin io.Reader, stdout
 	flags.SetOutput(io.Discard)
 	stateDir := flags.String("state-dir", "", "the folder of the host's lock and cases")
 	if err := flags.Parse(args[2:]); err != nil {
-		return fmt.Errorf("%w: %w", err, errUsage)
+		return i18n.Errorf("%w: %w", err, errUsage)
 	}
 	switch {
 	case args[1] == "serve" && flags.NArg() == 0 && filepath.IsAbs(*stateDir):

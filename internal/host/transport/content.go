@@ -2,11 +2,11 @@ package transport
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Content is a file that is made while it is sent: nothing of it is stored here.
@@ -35,7 +35,7 @@ func (c *Client) PutContent(ctx context.Context, from Content, remotePath string
 		err := from.send(ctx, newFrameReader(stdin), w, !near)
 		if err != nil {
 			_ = w.json(frameTrouble, faultOf(err)) // the other side may be gone
-			return fmt.Errorf("send the content of %s: %w", remotePath, err)
+			return i18n.Errorf("send the content of %s: %w", remotePath, err)
 		}
 		return nil
 	}
@@ -61,7 +61,7 @@ type Stored struct {
 func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compress bool) error {
 	var o offer
 	if err := r.expect(frameOffer, &o); err != nil {
-		return fmt.Errorf("read what the receiver has: %w", err)
+		return i18n.Errorf("read what the receiver has: %w", err)
 	}
 	if err := o.check(); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (s Content) pour(ctx context.Context, w *frameWriter, compress bool) error 
 	defer in.Close()
 	n, err := io.CopyBuffer(to, in, make([]byte, chunkSize))
 	if err == nil && n != s.Size {
-		err = fmt.Errorf("%d bytes came instead of %d", n, s.Size)
+		err = i18n.Errorf("%d bytes came instead of %d", n, s.Size)
 	}
 	return err
 }

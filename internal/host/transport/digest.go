@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // digest is the command "host digest": the running binary says its own
@@ -12,12 +14,12 @@ import (
 func digest(stdout io.Writer) error {
 	f, err := os.Open("/proc/self/exe") // not a path: that could lead elsewhere by now
 	if err != nil {
-		return fmt.Errorf("read the running binary: %w", err)
+		return i18n.Errorf("read the running binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {
-		return fmt.Errorf("read the running binary: %w", err)
+		return i18n.Errorf("read the running binary: %w", err)
 	}
 	_, err = fmt.Fprintln(stdout, hexSum(h))
 	return err

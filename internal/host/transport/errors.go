@@ -8,21 +8,23 @@ import (
 	"io/fs"
 	"strings"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Errors that callers tell apart with errors.Is.
 var (
 	// ErrDisconnected says that the connection broke before an answer came:
 	// whether the method did its work is unknown.
-	ErrDisconnected = errors.New("the connection broke")
+	ErrDisconnected = i18n.Errorf("the connection broke")
 	// ErrLocked says that another run holds the host's lock.
-	ErrLocked = errors.New("locked by another run")
+	ErrLocked = i18n.Errorf("locked by another run")
 	// ErrVersion says that the two sides are not the same salvor.
-	ErrVersion = errors.New("another version of salvor")
+	ErrVersion = i18n.Errorf("another version of salvor")
 	// ErrExists says that a transfer's target exists with other content.
-	ErrExists = errors.New("the target exists with other content")
+	ErrExists = i18n.Errorf("the target exists with other content")
 	// ErrIdle says that nothing moved for too long.
-	ErrIdle = errors.New("nothing moved for too long")
+	ErrIdle = i18n.Errorf("nothing moved for too long")
 )
 
 // The codes of errors on the wire. Methods of other packages may use their

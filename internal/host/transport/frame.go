@@ -5,12 +5,12 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // A bulk session is a sequence of frames in each direction: one byte of type,
@@ -118,10 +118,10 @@ func (f *frameReader) next() (frame, error) {
 	case frameOffer, frameStart, frameHeader, frameData, frameTrailer, frameEnd, frameStored, frameTrouble, frameAlive, framePour, frameRaw, frameResult:
 	default:
 		rest, _ := f.r.Peek(min(f.r.Buffered(), 60))
-		return frame{}, fmt.Errorf("the other side said %q, which is no frame of salvor: something else writes to its standard output", append(head[:], rest...))
+		return frame{}, i18n.Errorf("the other side said %q, which is no frame of salvor: something else writes to its standard output", append(head[:], rest...))
 	}
 	if size > maxFrame {
-		return frame{}, fmt.Errorf("a frame of %d bytes is too long", size)
+		return frame{}, i18n.Errorf("a frame of %d bytes is too long", size)
 	}
 	if cap(f.buf) < int(size) {
 		f.buf = make([]byte, size)
@@ -152,7 +152,7 @@ func (f *frameReader) expect(kind frameType, v any) error {
 			continue
 		}
 		if fr.kind != kind {
-			return fmt.Errorf("a frame %q came in the place of %q", fr.kind, kind)
+			return i18n.Errorf("a frame %q came in the place of %q", fr.kind, kind)
 		}
 		return fr.decode(v)
 	}
@@ -161,7 +161,7 @@ func (f *frameReader) expect(kind frameType, v any) error {
 // decode reads a frame's JSON.
 func (f frame) decode(v any) error {
 	if err := json.Unmarshal(f.payload, v); err != nil {
-		return fmt.Errorf("decode a frame %q: %w", f.kind, err)
+		return i18n.Errorf("decode a frame %q: %w", f.kind, err)
 	}
 	return nil
 }
@@ -169,11 +169,11 @@ func (f frame) decode(v any) error {
 // plain gives the plain length that a data frame claims, in bytes.
 func (f frame) plain() (int64, error) {
 	if len(f.payload) < 4 {
-		return 0, errors.New("a data frame is too short")
+		return 0, i18n.Errorf("a data frame is too short")
 	}
 	n := binary.BigEndian.Uint32(f.payload)
 	if n == 0 || n > chunkSize {
-		return 0, fmt.Errorf("a data frame claims %d bytes", n)
+		return 0, i18n.Errorf("a data frame claims %d bytes", n)
 	}
 	return int64(n), nil
 }
@@ -186,7 +186,7 @@ type frameWriter struct {
 
 func (f *frameWriter) write(kind frameType, payload []byte) error {
 	if len(payload) > maxFrame {
-		return fmt.Errorf("write a frame %q: %d bytes are too many", kind, len(payload))
+		return i18n.Errorf("write a frame %q: %d bytes are too many", kind, len(payload))
 	}
 	f.buf = append(f.buf[:0], byte(kind))
 	f.buf = binary.BigEndian.AppendUint32(f.buf, uint32(len(payload)))
@@ -241,10 +241,10 @@ func (u *unpacker) unpack(f frame) ([]byte, error) {
 	}
 	u.buf, err = u.z.DecodeAll(f.payload[4:], u.buf[:0])
 	if err != nil {
-		return nil, fmt.Errorf("unpack a data frame: %w", err)
+		return nil, i18n.Errorf("unpack a data frame: %w", err)
 	}
 	if int64(len(u.buf)) != want {
-		return nil, fmt.Errorf("unpack a data frame: %d bytes instead of %d", len(u.buf), want)
+		return nil, i18n.Errorf("unpack a data frame: %d bytes instead of %d", len(u.buf), want)
 	}
 	return u.buf, nil
 }

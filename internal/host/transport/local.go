@@ -6,6 +6,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // RunFunc runs one command line of salvor, as a process would: args begin with
@@ -34,10 +36,10 @@ func (l Local) String() string {
 // Start runs the command line in a goroutine.
 func (l Local) Start(ctx context.Context, args ...string) (Stream, error) {
 	if l.Run == nil {
-		return nil, fmt.Errorf("start a session on %s: no command is wired to it", l)
+		return nil, i18n.Errorf("start a session on %s: no command is wired to it", l)
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("start a session on %s: %w", l, err)
+		return nil, i18n.Errorf("start a session on %s: %w", l, err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	stdinR, stdinW := io.Pipe()
@@ -110,7 +112,7 @@ func (s *localStream) Close() error {
 				s.cancel()
 			}
 		}
-		s.closeErr = fmt.Errorf("close the session on %s: its work did not stop within %s and goes on in the background", s.name, 2*s.grace)
+		s.closeErr = i18n.Errorf("close the session on %s: its work did not stop within %s and goes on in the background", s.name, 2*s.grace)
 	})
 	return s.closeErr
 }

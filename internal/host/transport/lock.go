@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Owner is who holds a host's lock: the coordinator, not the server.
@@ -79,7 +80,7 @@ func (l *hostLock) take(stateDir string, owner Owner) error {
 	}
 	f, err := os.OpenFile(lockPath(stateDir), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
-		return fmt.Errorf("open the host's lock: %w", err)
+		return i18n.Errorf("open the host's lock: %w", err)
 	}
 	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
@@ -91,7 +92,7 @@ func (l *hostLock) take(stateDir string, owner Owner) error {
 	}
 	if err != nil {
 		_ = f.Close()
-		return fmt.Errorf("lock %s: %w", f.Name(), err)
+		return i18n.Errorf("lock %s: %w", f.Name(), err)
 	}
 	l.file = f
 	return nil
@@ -138,6 +139,6 @@ func refusal(f *os.File) error {
 		Code:   CodeLocked,
 		Hint:   "wait until that run ends, or stop it; the lock goes with its process",
 		Detail: owner,
-		Err:    fmt.Errorf("%w: %s", ErrLocked, owner),
+		Err:    i18n.Errorf("%w: %s", ErrLocked, owner),
 	}
 }

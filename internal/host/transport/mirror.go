@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Mirror keeps case files below one folder: Dir/<case>/<name>. What Put and
@@ -48,7 +48,7 @@ func (m Mirror) Put(caseName, name string, data []byte) error {
 		return err
 	}
 	if err := durable.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
-		return fmt.Errorf("mirror %s of case %s: %w", name, caseName, err)
+		return i18n.Errorf("mirror %s of case %s: %w", name, caseName, err)
 	}
 	return nil
 }
@@ -60,14 +60,14 @@ func (m Mirror) Put(caseName, name string, data []byte) error {
 // an unfinished last line is cut off first.
 func (m Mirror) Append(caseName, name string, line []byte, seq int64) error {
 	if got, err := seqOf(line); err != nil || got != seq || bytes.ContainsAny(line, "\r\n") {
-		return &Failure{Code: CodeBadRequest, Err: fmt.Errorf("append to %s: the line is not one JSON object with seq %d", name, seq)}
+		return &Failure{Code: CodeBadRequest, Err: i18n.Errorf("append to %s: the line is not one JSON object with seq %d", name, seq)}
 	}
 	dir, err := m.folder(caseName, name)
 	if err != nil {
 		return err
 	}
 	if err := appendLine(dir, name, line, seq); err != nil {
-		return fmt.Errorf("append line %d to %s of case %s: %w", seq, name, caseName, err)
+		return i18n.Errorf("append line %d to %s of case %s: %w", seq, name, caseName, err)
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func (m Mirror) List() ([]CaseInfo, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list cases: %w", err)
+		return nil, i18n.Errorf("list cases: %w", err)
 	}
 	var all []CaseInfo
 	for _, d := range dirs {
@@ -97,7 +97,7 @@ func (m Mirror) List() ([]CaseInfo, error) {
 		}
 		files, err := caseFiles(filepath.Join(m.Dir, d.Name()))
 		if err != nil {
-			return nil, fmt.Errorf("list case %s: %w", d.Name(), err)
+			return nil, i18n.Errorf("list case %s: %w", d.Name(), err)
 		}
 		all = append(all, CaseInfo{Case: d.Name(), Files: files})
 	}
@@ -147,7 +147,7 @@ func ValidName(name string) error {
 	bad := name == "" || len(name) > 200 || name[0] == '.' || !utf8.ValidString(name) ||
 		strings.ContainsAny(name, `/\`) || strings.ContainsFunc(name, unicode.IsControl)
 	if bad {
-		return fmt.Errorf("name %q is not allowed: use a plain file name of 1 to 200 bytes that does not begin with a dot", name)
+		return i18n.Errorf("name %q is not allowed: use a plain file name of 1 to 200 bytes that does not begin with a dot", name)
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func seqOf(line []byte) (int64, error) {
 		return 0, err
 	}
 	if v.Seq == nil {
-		return 0, errors.New(`the line has no "seq"`)
+		return 0, i18n.Errorf(`the line has no "seq"`)
 	}
 	return *v.Seq, nil
 }
@@ -174,7 +174,7 @@ func appendLine(dir, name string, line []byte, seq int64) (err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("lock the file: %w", err)
+		return i18n.Errorf("lock the file: %w", err)
 	}
 	old, err := io.ReadAll(f)
 	if err != nil {
@@ -187,7 +187,7 @@ func appendLine(dir, name string, line []byte, seq int64) (err error) {
 	}
 	if whole < len(old) {
 		if err := f.Truncate(int64(whole)); err != nil {
-			return fmt.Errorf("cut off the unfinished last line: %w", err)
+			return i18n.Errorf("cut off the unfinished last line: %w", err)
 		}
 	}
 	if !present {
@@ -227,18 +227,18 @@ func fit(lines, line []byte, seq int64) (present bool, err error) {
 		l = bytes.TrimSuffix(l, []byte("\n"))
 		got, err := seqOf(l)
 		if err != nil {
-			return false, &Failure{Code: CodeCorrupt, Hint: "replace the mirrored file by the coordinator's own", Err: fmt.Errorf("line %d is damaged: %w", number, err)}
+			return false, &Failure{Code: CodeCorrupt, Hint: "replace the mirrored file by the coordinator's own", Err: i18n.Errorf("line %d is damaged: %w", number, err)}
 		}
 		if got == seq && bytes.Equal(l, line) {
 			return true, nil
 		}
 		if got == seq {
-			return false, &Failure{Code: CodeConflict, Hint: "another coordinator has written to this case; resume from the longest journal", Err: fmt.Errorf("line %d has seq %d and other content", number, seq)}
+			return false, &Failure{Code: CodeConflict, Hint: "another coordinator has written to this case; resume from the longest journal", Err: i18n.Errorf("line %d has seq %d and other content", number, seq)}
 		}
 		last = got
 	}
 	if number > 0 && seq < last {
-		return false, &Failure{Code: CodeConflict, Hint: "replace the mirrored file by the coordinator's own", Err: fmt.Errorf("the file already ends with seq %d", last)}
+		return false, &Failure{Code: CodeConflict, Hint: "replace the mirrored file by the coordinator's own", Err: i18n.Errorf("the file already ends with seq %d", last)}
 	}
 	return false, nil
 }

@@ -4,10 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"sync"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // A pour is a stream that a machine makes while it is read, such as an etcd
@@ -44,7 +45,7 @@ func (c Command) pour(ctx context.Context, name string, stdin io.Reader, stdout 
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		_ = w.w.json(frameTrouble, faultOf(err)) // the other side may be gone
-		return fmt.Errorf("pour %s: %w", name, err)
+		return i18n.Errorf("pour %s: %w", name, err)
 	}
 	return nil
 }
@@ -52,14 +53,14 @@ func (c Command) pour(ctx context.Context, name string, stdin io.Reader, stdout 
 func (c Command) pourAll(ctx context.Context, name string, r *frameReader, rest io.Reader, w *pourWriter) error {
 	var req pourRequest
 	if err := r.expect(framePour, &req); err != nil {
-		return fmt.Errorf("read what is wanted: %w", err)
+		return i18n.Errorf("read what is wanted: %w", err)
 	}
 	if err := sameVersion(req.Protocol, req.Version, c.Version); err != nil {
 		return err
 	}
 	source, ok := c.Sources[name]
 	if !ok {
-		return &Failure{Code: CodeUnknownMethod, Err: fmt.Errorf("this machine cannot make %q", name)}
+		return &Failure{Code: CodeUnknownMethod, Err: i18n.Errorf("this machine cannot make %q", name)}
 	}
 	if req.Compress {
 		z, err := newPacker()
@@ -157,11 +158,11 @@ type Poured struct {
 func (c *Client) Pour(ctx context.Context, name string, params any, compress bool) (*Poured, error) {
 	raw, err := json.Marshal(params)
 	if err != nil {
-		return nil, fmt.Errorf("pour %s: encode parameters: %w", name, err)
+		return nil, i18n.Errorf("pour %s: encode parameters: %w", name, err)
 	}
 	s, err := c.transport.Start(ctx, "host", "pour", "--", name)
 	if err != nil {
-		return nil, fmt.Errorf("pour %s from %s: %w", name, c.host, err)
+		return nil, i18n.Errorf("pour %s from %s: %w", name, c.host, err)
 	}
 	p := &Poured{ctx: ctx, host: c.host, what: "pour " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
 	p.stop = context.AfterFunc(ctx, func() { _ = s.Close() })
@@ -195,9 +196,9 @@ func (p *Poured) next() ([]byte, error) {
 	barked := !watch.timer.Stop()
 	switch {
 	case err != nil && barked:
-		return nil, fmt.Errorf("%s: %s: %w: %s", p.host, p.what, ErrIdle, p.idle)
+		return nil, i18n.Errorf("%s: %s: %w: %s", p.host, p.what, ErrIdle, p.idle)
 	case err != nil && p.ctx.Err() != nil:
-		return nil, fmt.Errorf("%s: %s: %w", p.host, p.what, context.Cause(p.ctx))
+		return nil, i18n.Errorf("%s: %s: %w", p.host, p.what, context.Cause(p.ctx))
 	case err != nil:
 		return nil, brokenSession(p.host, p.what, p.stream, err)
 	}
@@ -218,16 +219,16 @@ func (p *Poured) next() ([]byte, error) {
 		}
 		return nil, trouble.on(p.host, p.what)
 	}
-	return nil, fmt.Errorf("%s: %s: a frame %q came in the place of data", p.host, p.what, f.kind)
+	return nil, i18n.Errorf("%s: %s: a frame %q came in the place of data", p.host, p.what, f.kind)
 }
 
 // Result decodes what the host knows of the stream, after io.EOF.
 func (p *Poured) Result(v any) error {
 	if p.result == nil {
-		return fmt.Errorf("%s: %s: it was not read to its end", p.host, p.what)
+		return i18n.Errorf("%s: %s: it was not read to its end", p.host, p.what)
 	}
 	if err := json.Unmarshal(p.result, v); err != nil {
-		return fmt.Errorf("%s: %s: decode the result: %w", p.host, p.what, err)
+		return i18n.Errorf("%s: %s: decode the result: %w", p.host, p.what, err)
 	}
 	return nil
 }

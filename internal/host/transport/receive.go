@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // receiver is the command "host receive PATH". It writes to PATH.part, a file
@@ -54,7 +55,7 @@ func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer
 	if err != nil {
 		// The other side may be gone; then this is for nobody.
 		_ = r.w.json(frameTrouble, faultOf(err))
-		return fmt.Errorf("receive %s: %w", path, err)
+		return i18n.Errorf("receive %s: %w", path, err)
 	}
 	return nil
 }
@@ -80,10 +81,10 @@ func (r *receiver) run(ctx context.Context) error {
 	}
 	var s start
 	if err := r.r.expect(frameStart, &s); err != nil {
-		return fmt.Errorf("read what is to come: %w", err)
+		return i18n.Errorf("read what is to come: %w", err)
 	}
 	if s.Protocol != bulkProtocol {
-		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: fmt.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, s.Protocol, bulkProtocol)}
+		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: i18n.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, s.Protocol, bulkProtocol)}
 	}
 	if r.exists && r.dir != s.Dir {
 		return r.other("a file and a folder are not the same thing")
@@ -102,7 +103,7 @@ func (r *receiver) run(ctx context.Context) error {
 		return err
 	}
 	if len(r.got) != s.Files {
-		return fmt.Errorf("%d files came instead of %d", len(r.got), s.Files)
+		return i18n.Errorf("%d files came instead of %d", len(r.got), s.Files)
 	}
 	return r.finish()
 }
@@ -122,7 +123,7 @@ func (r *receiver) other(why string) error {
 	if r.complete {
 		what = r.path
 	}
-	return &Failure{Code: CodeExists, Hint: "move it away, or choose another path", Err: fmt.Errorf("%w: %s: %s", ErrExists, what, why)}
+	return &Failure{Code: CodeExists, Hint: "move it away, or choose another path", Err: i18n.Errorf("%w: %s: %s", ErrExists, what, why)}
 }
 
 // files receives all files up to the end frame.
@@ -131,7 +132,7 @@ func (r *receiver) files(ctx context.Context) error {
 	for {
 		f, err := r.r.next()
 		if err != nil {
-			return fmt.Errorf("read the next file: %w", err)
+			return i18n.Errorf("read the next file: %w", err)
 		}
 		switch f.kind {
 		case frameAlive:
@@ -140,14 +141,14 @@ func (r *receiver) files(ctx context.Context) error {
 			return nil
 		case frameHeader:
 		default:
-			return fmt.Errorf("a frame %q came in the place of a file", f.kind)
+			return i18n.Errorf("a frame %q came in the place of a file", f.kind)
 		}
 		var h header
 		if err := f.decode(&h); err != nil {
 			return err
 		}
 		if seen[h.Name] || !r.fits(h.Name) {
-			return fmt.Errorf("a file named %q cannot come here", h.Name)
+			return i18n.Errorf("a file named %q cannot come here", h.Name)
 		}
 		seen[h.Name] = true
 		if err := r.file(ctx, h); err != nil {
@@ -176,7 +177,7 @@ func (r *receiver) file(ctx context.Context, h header) error {
 	case p != nil && p.size == h.From && h.From <= h.Size:
 		sum = p.sum
 	default:
-		return fmt.Errorf("the sender goes on at byte %d, which was not offered", h.From)
+		return i18n.Errorf("the sender goes on at byte %d, which was not offered", h.From)
 	}
 	if err != nil {
 		return err
@@ -205,7 +206,7 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 		}
 		fr, err := r.r.next()
 		if err != nil {
-			return fmt.Errorf("read byte %d of %d: %w", at, h.Size, errors.Join(err, f.Sync()))
+			return i18n.Errorf("read byte %d of %d: %w", at, h.Size, errors.Join(err, f.Sync()))
 		}
 		switch fr.kind {
 		case frameAlive:
@@ -215,7 +216,7 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 			return r.judge(fr, held{Name: h.Name, Size: at, SHA256: hexSum(sum)}, h.Size)
 		case frameData, frameRaw:
 		default:
-			return fmt.Errorf("a frame %q came in the place of data", fr.kind)
+			return i18n.Errorf("a frame %q came in the place of data", fr.kind)
 		}
 		plain := fr.payload
 		if fr.kind == frameData {
@@ -224,7 +225,7 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 			}
 		}
 		if at+int64(len(plain)) > h.Size {
-			return fmt.Errorf("more data came than the %d bytes that were announced", h.Size)
+			return i18n.Errorf("more data came than the %d bytes that were announced", h.Size)
 		}
 		digested := make(chan struct{})
 		go func() {
@@ -253,7 +254,7 @@ func (r *receiver) judge(fr frame, here held, size int64) error {
 		return err
 	}
 	if here.Size != size || there != here {
-		return &Failure{Code: CodeCorrupt, Hint: "repeat the transfer", Err: fmt.Errorf("what arrived is not what was sent: %d bytes %s here, %d bytes %s there", here.Size, here.SHA256, there.Size, there.SHA256)}
+		return &Failure{Code: CodeCorrupt, Hint: "repeat the transfer", Err: i18n.Errorf("what arrived is not what was sent: %d bytes %s here, %d bytes %s there", here.Size, here.SHA256, there.Size, there.SHA256)}
 	}
 	r.got = append(r.got, here)
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // busyWait is how long a receiver waits for an earlier one of the same path:
@@ -37,7 +38,7 @@ func (r *receiver) look(ctx context.Context) error {
 		case !errors.Is(err, syscall.EWOULDBLOCK):
 			return err
 		case time.Now().After(deadline):
-			return &Failure{Code: CodeBusy, Hint: "wait until the other transfer to this path ends", Err: fmt.Errorf("another transfer writes to %s", r.part())}
+			return &Failure{Code: CodeBusy, Hint: "wait until the other transfer to this path ends", Err: i18n.Errorf("another transfer writes to %s", r.part())}
 		}
 		select {
 		case <-ctx.Done():
@@ -58,7 +59,7 @@ func openPart(path string) (*os.File, error) {
 	if st.IsDir() {
 		flags = os.O_RDONLY
 	} else if !st.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is neither a regular file nor a folder: move it away", path)
+		return nil, i18n.Errorf("%s is neither a regular file nor a folder: move it away", path)
 	}
 	f, err := os.OpenFile(path, flags|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -73,7 +74,7 @@ func openPart(path string) (*os.File, error) {
 // lockPart locks an open part and makes sure that it still has its name.
 func lockPart(f *os.File) error {
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return fmt.Errorf("lock %s: %w", f.Name(), err)
+		return i18n.Errorf("lock %s: %w", f.Name(), err)
 	}
 	mine, err := f.Stat()
 	if err != nil {
@@ -130,7 +131,7 @@ func (r *receiver) scan(ctx context.Context, path string) error {
 		p := &prefix{size: s.size, sum: sha256.New()}
 		err = hashPrefix(ctx, p.sum, f, p.size, r.w.alive)
 		if err = errors.Join(err, f.Close()); err != nil {
-			return fmt.Errorf("%s: %w", s.path, err)
+			return i18n.Errorf("%s: %w", s.path, err)
 		}
 		r.have[s.name] = p
 	}

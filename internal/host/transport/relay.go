@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Relay copies a file, or all regular files that lie directly in a folder,
@@ -68,7 +70,7 @@ type end struct {
 func (p place) start(ctx context.Context, what string, watch *watchdog) (*end, error) {
 	s, err := p.transport.Start(ctx, "host", what, "--", p.path)
 	if err != nil {
-		return nil, fmt.Errorf("%s %s on %s: %w", what, p.path, p.host, err)
+		return nil, i18n.Errorf("%s %s on %s: %w", what, p.path, p.host, err)
 	}
 	return &end{place: p, what: what, stream: s, r: newFrameReader(s), w: &frameWriter{w: s}, watch: watch}, nil
 }
@@ -110,7 +112,7 @@ func (e *end) next() (frame, error) {
 func (e *end) nextOf(kind frameType, v any) (frame, error) {
 	f, err := e.next()
 	if err == nil && f.kind != kind {
-		err = e.broken(fmt.Errorf("a frame %q came in the place of %q", f.kind, kind))
+		err = e.broken(i18n.Errorf("a frame %q came in the place of %q", f.kind, kind))
 	}
 	if err == nil {
 		if derr := f.decode(v); derr != nil {
@@ -125,7 +127,7 @@ func relay(ctx context.Context, from, to place, idle time.Duration, progress fun
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watch := newWatchdog(idle, func() {
-		cancel(fmt.Errorf("copy %s from %s to %s on %s: %w: %s", from.path, from.host, to.path, to.host, ErrIdle, idle))
+		cancel(i18n.Errorf("copy %s from %s to %s on %s: %w: %s", from.path, from.host, to.path, to.host, ErrIdle, idle))
 	})
 	defer watch.stop()
 	src, err := from.start(ctx, "send", watch)
@@ -154,7 +156,7 @@ func relay(ctx context.Context, from, to place, idle time.Duration, progress fun
 		if errors.Is(cause, ErrIdle) {
 			return nil, cause
 		}
-		return nil, fmt.Errorf("copy %s from %s to %s on %s: %w", from.path, from.host, to.path, to.host, cause)
+		return nil, i18n.Errorf("copy %s from %s to %s on %s: %w", from.path, from.host, to.path, to.host, cause)
 	}
 	if err != nil {
 		return nil, err
@@ -250,7 +252,7 @@ func (t *transfer) note(f frame) (ended bool, err error) {
 	case frameEnd:
 		return true, nil
 	default:
-		err = fmt.Errorf("a frame %q cannot come from the sender", f.kind)
+		err = i18n.Errorf("a frame %q cannot come from the sender", f.kind)
 	}
 	if err == nil {
 		t.progress(Progress{Done: t.done, Total: t.total, Unit: "bytes", Note: t.name})
@@ -265,7 +267,7 @@ func (t *transfer) agree(s stored) error {
 		same = s.Files[i] == t.sent[i]
 	}
 	if !same {
-		return t.dst.broken(fmt.Errorf("it stored %v, but %v was sent", s.Files, t.sent))
+		return t.dst.broken(i18n.Errorf("it stored %v, but %v was sent", s.Files, t.sent))
 	}
 	return nil
 }

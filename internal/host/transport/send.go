@@ -5,11 +5,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // source is one file to send.
@@ -26,7 +27,7 @@ func send(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) e
 	if err != nil {
 		// The other side may be gone; then this is for nobody.
 		_ = w.json(frameTrouble, faultOf(err))
-		return fmt.Errorf("send %s: %w", path, err)
+		return i18n.Errorf("send %s: %w", path, err)
 	}
 	return nil
 }
@@ -34,7 +35,7 @@ func send(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) e
 func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) error {
 	var o offer // first of all: nobody reads our trouble before it is written
 	if err := r.expect(frameOffer, &o); err != nil {
-		return fmt.Errorf("read what the receiver has: %w", err)
+		return i18n.Errorf("read what the receiver has: %w", err)
 	}
 	files, dir, err := sources(path)
 	if err != nil {
@@ -69,7 +70,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 // check refuses a receiver of another version.
 func (o offer) check() error {
 	if o.Protocol != bulkProtocol {
-		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: fmt.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, o.Protocol, bulkProtocol)}
+		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: i18n.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, o.Protocol, bulkProtocol)}
 	}
 	return nil
 }
@@ -85,7 +86,7 @@ func sources(path string) (files []source, dir bool, err error) {
 		return []source{{path: path, size: st.Size()}}, false, nil
 	}
 	if !st.IsDir() {
-		return nil, false, errors.New("it is neither a regular file nor a folder")
+		return nil, false, i18n.Errorf("it is neither a regular file nor a folder")
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -135,7 +136,7 @@ func sendFile(ctx context.Context, src source, there held, w *frameWriter, z *pa
 		return err
 	}
 	if err := sendData(ctx, f, h.Size-h.From, sum, w, z); err != nil {
-		return fmt.Errorf("%s: %w", src.path, err)
+		return i18n.Errorf("%s: %w", src.path, err)
 	}
 	return w.json(frameTrailer, held{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
 }
@@ -151,7 +152,7 @@ func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frame
 		part := buf[:min(n, int64(len(buf)))]
 		if _, err := io.ReadFull(f, part); err != nil {
 			if errors.Is(unexpected(err), io.ErrUnexpectedEOF) {
-				return errors.New("the file shrank while it was sent")
+				return i18n.Errorf("the file shrank while it was sent")
 			}
 			return err
 		}
@@ -172,7 +173,7 @@ func hashPrefix(ctx context.Context, sum hash.Hash, r io.Reader, n int64, alive 
 		}
 		part := min(n, 32<<20)
 		if _, err := io.CopyN(sum, r, part); err != nil {
-			return fmt.Errorf("read the part that is already there: %w", unexpected(err))
+			return i18n.Errorf("read the part that is already there: %w", unexpected(err))
 		}
 		if err := alive(); err != nil {
 			return err

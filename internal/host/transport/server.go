@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"runtime/debug"
@@ -11,6 +10,8 @@ import (
 	"time"
 
 	"github.com/creachadair/jrpc2"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Method does one thing on this machine. It returns soon after ctx ends, and
@@ -75,7 +76,7 @@ func Serve(ctx context.Context, rw io.ReadWriter, methods Methods, opts ServeOpt
 	})
 	status := rpc.Start(newLines(in, rw)).WaitStatus()
 	if status.Err != nil {
-		return fmt.Errorf("serve the coordinator: %w", status.Err)
+		return i18n.Errorf("serve the coordinator: %w", status.Err)
 	}
 	return nil
 }
@@ -99,7 +100,7 @@ func (s *server) withBuiltin(methods Methods) (Methods, error) {
 	all := s.builtin()
 	for name, m := range methods {
 		if _, taken := all[name]; taken || name == methodCancel || name == methodAlive || m == nil {
-			return nil, fmt.Errorf("serve: method %q is nil or built in", name)
+			return nil, i18n.Errorf("serve: method %q is nil or built in", name)
 		}
 		all[name] = m
 	}
@@ -132,7 +133,7 @@ func (s *server) Assign(_ context.Context, name string) jrpc2.Handler {
 func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Request) (json.RawMessage, error) {
 	var e envelope
 	if err := req.UnmarshalParams(&e); err != nil {
-		return nil, &Failure{Code: CodeBadRequest, Err: fmt.Errorf("read the parameters: %w", err)}
+		return nil, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("read the parameters: %w", err)}
 	}
 	ctx, end, err := s.begin(ctx, name, e.Call)
 	if err != nil {
@@ -147,10 +148,10 @@ func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Requ
 	}
 	b, err := json.Marshal(value)
 	if err != nil {
-		return nil, fmt.Errorf("encode the result: %w", err)
+		return nil, i18n.Errorf("encode the result: %w", err)
 	}
 	if len(b) > maxMessage/2 {
-		return nil, fmt.Errorf("encode the result: %d bytes are too many for one message", len(b))
+		return nil, i18n.Errorf("encode the result: %d bytes are too many for one message", len(b))
 	}
 	return b, nil
 }
@@ -160,7 +161,7 @@ func (s *server) begin(ctx context.Context, name string, call int64) (context.Co
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.greeted && name != methodHello {
-		return nil, nil, &Failure{Code: CodeVersion, Err: errors.New("the first call must be hello")}
+		return nil, nil, &Failure{Code: CodeVersion, Err: i18n.Errorf("the first call must be hello")}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	s.calls[call] = cancel
@@ -199,7 +200,7 @@ func (s *server) safely(ctx context.Context, m Method, params json.RawMessage, p
 	defer func() {
 		if p := recover(); p != nil {
 			fmt.Fprintf(s.opts.Log, "panic: %v\n%s", p, debug.Stack())
-			err = &Failure{Code: CodePanic, Hint: "this is a defect of salvor: please report it", Err: fmt.Errorf("panic: %v", p)}
+			err = &Failure{Code: CodePanic, Hint: "this is a defect of salvor: please report it", Err: i18n.Errorf("panic: %v", p)}
 		}
 	}()
 	return m(ctx, params, progress)

@@ -4,10 +4,11 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"sync/atomic"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxMessage is the largest JSON-RPC message, in bytes. Larger things travel
@@ -33,20 +34,20 @@ func newLines(r io.Reader, w io.Writer) *lines {
 // Send writes one message.
 func (l *lines) Send(msg []byte) error {
 	if l.closed.Load() {
-		return fmt.Errorf("%w: %w", errWrite, io.ErrClosedPipe)
+		return i18n.Errorf("%w: %w", errWrite, io.ErrClosedPipe)
 	}
 	if len(msg) > maxMessage {
-		return fmt.Errorf("send a message of %d bytes: the limit is %d", len(msg), maxMessage)
+		return i18n.Errorf("send a message of %d bytes: the limit is %d", len(msg), maxMessage)
 	}
 	if _, err := l.w.Write(append(msg, '\n')); err != nil {
-		return fmt.Errorf("%w: %w", errWrite, err)
+		return i18n.Errorf("%w: %w", errWrite, err)
 	}
 	return nil
 }
 
 // errWrite says that a message could not be written, or only in part: the
 // connection cannot be used any more.
-var errWrite = errors.New("write a message")
+var errWrite = i18n.Errorf("write a message")
 
 // Recv reads the next message that take leaves.
 func (l *lines) Recv() ([]byte, error) {
@@ -56,7 +57,7 @@ func (l *lines) Recv() ([]byte, error) {
 			return nil, err
 		}
 		if len(line) == 0 || (line[0] != '{' && line[0] != '[') {
-			return nil, fmt.Errorf("read a message: the other side said %.80q, which is not the protocol of salvor: something else writes to its standard output", line)
+			return nil, i18n.Errorf("read a message: the other side said %.80q, which is not the protocol of salvor: something else writes to its standard output", line)
 		}
 		if l.take == nil || !l.take(line) {
 			return line, nil
@@ -73,9 +74,9 @@ func (l *lines) readLine() ([]byte, error) {
 		case err == nil:
 			return line[:len(line)-1], nil
 		case len(line) > maxMessage:
-			return nil, fmt.Errorf("read a message: longer than %d bytes", maxMessage)
+			return nil, i18n.Errorf("read a message: longer than %d bytes", maxMessage)
 		case errors.Is(err, io.EOF) && len(line) > 0:
-			return nil, fmt.Errorf("read a message: cut off after %d bytes (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
+			return nil, i18n.Errorf("read a message: cut off after %d bytes (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}

@@ -3,8 +3,6 @@ package api
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -15,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // protobufMark begins a value that is stored as protobuf
@@ -38,7 +38,7 @@ func Decode(value []byte, revision int64) (runtime.Object, error) {
 	}
 	m, err := meta.Accessor(obj)
 	if err != nil {
-		return nil, fmt.Errorf("read stored object: %w", err)
+		return nil, i18n.Errorf("read stored object: %w", err)
 	}
 	complete(obj)
 	if revision != 0 {
@@ -70,7 +70,7 @@ func complete(obj runtime.Object) {
 func fromProtobuf(raw []byte) (runtime.Object, error) {
 	var envelope runtime.Unknown
 	if err := envelope.Unmarshal(raw); err != nil {
-		return nil, fmt.Errorf("read stored object: protobuf envelope: %w", err)
+		return nil, i18n.Errorf("read stored object: protobuf envelope: %w", err)
 	}
 	kind := envelope.GroupVersionKind()
 	all, err := types()
@@ -79,14 +79,14 @@ func fromProtobuf(raw []byte) (runtime.Object, error) {
 	}
 	obj, err := all.New(kind)
 	if err != nil {
-		return nil, fmt.Errorf("read stored object: this version of salvor does not know the kind %s of %s", kind.Kind, kind.GroupVersion())
+		return nil, i18n.Errorf("read stored object: this version of salvor does not know the kind %s of %s", kind.Kind, kind.GroupVersion())
 	}
 	message, ok := obj.(interface{ Unmarshal([]byte) error })
 	if !ok {
-		return nil, fmt.Errorf("read stored object: a %s is never stored as protobuf", kind.Kind)
+		return nil, i18n.Errorf("read stored object: a %s is never stored as protobuf", kind.Kind)
 	}
 	if err := message.Unmarshal(envelope.Raw); err != nil {
-		return nil, fmt.Errorf("read stored %s: %w", kind.Kind, err)
+		return nil, i18n.Errorf("read stored %s: %w", kind.Kind, err)
 	}
 	obj.GetObjectKind().SetGroupVersionKind(kind)
 	return obj, nil
@@ -95,12 +95,12 @@ func fromProtobuf(raw []byte) (runtime.Object, error) {
 func fromJSON(value []byte) (runtime.Object, error) {
 	var fields map[string]any
 	if err := utiljson.Unmarshal(value, &fields); err != nil { // numbers stay whole
-		return nil, fmt.Errorf("read stored object: %w", err)
+		return nil, i18n.Errorf("read stored object: %w", err)
 	}
 	u := &unstructured.Unstructured{Object: fields}
 	kind := u.GroupVersionKind()
 	if kind.Kind == "" || kind.Version == "" {
-		return nil, errors.New("read stored object: its JSON names no kind and no API version")
+		return nil, i18n.Errorf("read stored object: its JSON names no kind and no API version")
 	}
 	if kind.GroupKind() == (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) && kind.Version == "v1beta1" {
 		modernDefinition(fields)
@@ -118,7 +118,7 @@ func fromJSON(value []byte) (runtime.Object, error) {
 		err = json.Unmarshal(value, obj) // a cluster may store built-in kinds as JSON
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read stored %s: %w", kind.Kind, err)
+		return nil, i18n.Errorf("read stored %s: %w", kind.Kind, err)
 	}
 	return obj, nil
 }

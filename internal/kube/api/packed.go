@@ -6,13 +6,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The names of what an API server says of itself, beside its OpenAPI descriptions, which
@@ -35,7 +36,7 @@ func Describe(ctx context.Context, get func(ctx context.Context, path, accept st
 	for name, accept := range map[string]string{VersionName: "application/json", CoreName: aggregated, GroupsName: aggregated} {
 		b, err := get(ctx, "/"+name, accept)
 		if err != nil {
-			return nil, fmt.Errorf("ask the API server for its description: %w", err)
+			return nil, i18n.Errorf("ask the API server for its description: %w", err)
 		}
 		all[name] = b
 	}
@@ -58,7 +59,7 @@ func Describe(ctx context.Context, get func(ctx context.Context, path, accept st
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("ask the API server for its description: %w", err)
+		return nil, i18n.Errorf("ask the API server for its description: %w", err)
 	}
 	return pack(all)
 }
@@ -88,11 +89,11 @@ func pack(all map[string][]byte) ([]byte, error) {
 			_, err = t.Write(all[name])
 		}
 		if err != nil {
-			return nil, fmt.Errorf("pack the API's description: %w", err)
+			return nil, i18n.Errorf("pack the API's description: %w", err)
 		}
 	}
 	if err := errors.Join(t.Close(), z.Close()); err != nil {
-		return nil, fmt.Errorf("pack the API's description: %w", err)
+		return nil, i18n.Errorf("pack the API's description: %w", err)
 	}
 	return b.Bytes(), nil
 }
@@ -113,7 +114,7 @@ func Described(packed []byte, name string) ([]byte, error) {
 		case errors.Is(err, io.EOF):
 			return nil, nil
 		case err != nil:
-			return nil, fmt.Errorf("read an API's description: %w", err)
+			return nil, i18n.Errorf("read an API's description: %w", err)
 		case h.Name == name:
 			return io.ReadAll(t)
 		}

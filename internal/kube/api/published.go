@@ -3,11 +3,12 @@ package api
 import (
 	_ "embed"
 	"encoding/json"
-	"fmt"
 	"strings"
 
 	apidiscoveryv2 "k8s.io/api/apidiscovery/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // PublishedVersion is the release whose description of its API is built in.
@@ -34,7 +35,7 @@ func PublishedDiscovery() ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	}
 	var list metav1.APIResourceList
 	if err := json.Unmarshal(core, &list); err != nil {
-		return nil, fmt.Errorf("read published discovery: %w", err)
+		return nil, i18n.Errorf("read published discovery: %w", err)
 	}
 	grouped, err := Described(published, "aggregated_v2.json")
 	if err != nil {
@@ -48,7 +49,7 @@ func PublishedDiscovery() ([]apidiscoveryv2.APIGroupDiscovery, error) {
 func ReadDiscovery(b []byte) ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	var list apidiscoveryv2.APIGroupDiscoveryList
 	if err := json.Unmarshal(b, &list); err != nil {
-		return nil, fmt.Errorf("read discovery: %w", err)
+		return nil, i18n.Errorf("read discovery: %w", err)
 	}
 	return list.Items, nil
 }

@@ -3,11 +3,11 @@ package api
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Whole decodes a stored object that will be written back. It refuses protobuf in which an
@@ -19,7 +19,7 @@ func Whole(value []byte) (map[string]any, error) {
 		d := json.NewDecoder(bytes.NewReader(value))
 		d.UseNumber()
 		if err := d.Decode(&out); err != nil || out == nil {
-			return nil, errors.New("it is encrypted, or no object")
+			return nil, i18n.Errorf("it is encrypted, or no object")
 		}
 		return out, nil
 	}
@@ -33,14 +33,14 @@ func Whole(value []byte) (map[string]any, error) {
 	}
 	message, ok := obj.(interface{ Marshal() ([]byte, error) })
 	if !ok {
-		return nil, fmt.Errorf("cannot encode a %s as protobuf", envelope.Kind)
+		return nil, i18n.Errorf("cannot encode a %s as protobuf", envelope.Kind)
 	}
 	encoded, err := message.Marshal()
 	if err != nil {
-		return nil, fmt.Errorf("encode %s: %w", envelope.Kind, err)
+		return nil, i18n.Errorf("encode %s: %w", envelope.Kind, err)
 	}
 	if !preserved(envelope.Raw, encoded) {
-		return nil, fmt.Errorf("it has fields that Kubernetes %s, which this salvor knows, does not have", PublishedVersion)
+		return nil, i18n.Errorf("it has fields that Kubernetes %s, which this salvor knows, does not have", PublishedVersion)
 	}
 	return Map(obj)
 }

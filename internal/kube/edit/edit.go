@@ -152,7 +152,7 @@ func (e Edit) Stored(value []byte) ([]byte, error) {
 	}
 	o, err := api.Whole(value)
 	if err != nil {
-		return nil, fmt.Errorf("edit %s: %w", e.Object, err)
+		return nil, i18n.Errorf("edit %s: %w", e.Object, err)
 	}
 	if changed, _ := e.Apply(o); !changed {
 		return value, nil

@@ -22,8 +22,8 @@ func (s *Scan) sealed(key string, value []byte, o kube.Object) {
 
 func (s *Scan) try(e *cluster.EncryptedWith, key string, value []byte) {
 	if !s.in.Encryption.OK {
-		e.Configured = cluster.Unknown[bool]("%s", s.in.Encryption.Why)
-		e.Opened = cluster.Unknown[bool]("%s", s.in.Encryption.Why)
+		e.Configured = cluster.Unknown[bool]("%s", s.in.Encryption.Explain())
+		e.Opened = cluster.Unknown[bool]("%s", s.in.Encryption.Explain())
 		return
 	}
 	conf := s.in.Encryption.Value

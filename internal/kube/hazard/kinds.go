@@ -83,7 +83,7 @@ func (s *Scan) token(value []byte) error {
 	}
 	s.tokens++
 	if !s.in.TokenKey.OK {
-		s.out.TokensSigned = cluster.Unknown[bool]("%s", s.in.TokenKey.Why)
+		s.out.TokensSigned = cluster.Unknown[bool]("%s", s.in.TokenKey.Explain())
 		return nil
 	}
 	switch err := pki.TokenSigned(token, s.in.TokenKey.Value); {

@@ -3,11 +3,11 @@ package objectdiff
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -35,7 +35,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 		key := string(o.Key)
 		uid, node, err := placed(o)
 		if err != nil {
-			return fmt.Errorf("read %s: %w", key, err)
+			return i18n.Errorf("read %s: %w", key, err)
 		}
 		if _, asked := nodes[node]; !asked && uids[key] == "" {
 			return nil

@@ -19,8 +19,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"iter"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Object is one object of a stream, or any other key of etcd.
@@ -102,7 +103,7 @@ type pulled struct {
 	err  error
 }
 
-var errStopped = errors.New("stopped")
+var errStopped = i18n.Errorf("stopped")
 
 func pull(ctx context.Context, stream Stream) *pulled {
 	p := &pulled{}
@@ -114,7 +115,7 @@ func pull(ctx context.Context, stream Stream) *pulled {
 			return nil
 		})
 		if err != nil && !errors.Is(err, errStopped) {
-			p.err = fmt.Errorf("compare: %w", err)
+			p.err = i18n.Errorf("compare: %w", err)
 		}
 	})
 	return p
@@ -128,7 +129,7 @@ func (p *pulled) step() {
 		return
 	}
 	if p.head != nil && bytes.Compare(o.Key, p.last) <= 0 {
-		p.err = fmt.Errorf("compare: %q comes after %q: the keys are not in ascending order", o.Key, p.last)
+		p.err = i18n.Errorf("compare: %q comes after %q: the keys are not in ascending order", o.Key, p.last)
 	}
 	p.head, p.last = &o, append(p.last[:0], o.Key...)
 }

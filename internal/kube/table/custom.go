@@ -3,13 +3,14 @@ package table
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"reflect"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/jsonpath"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // printerColumn is one of a definition's additionalPrinterColumns. v1beta1 spells the
@@ -41,7 +42,7 @@ func Custom(definition []byte, version string) (Kind, error) {
 		}
 	}
 	if err := json.Unmarshal(definition, &d); err != nil {
-		return Kind{}, fmt.Errorf("read custom resource definition: %w", err)
+		return Kind{}, i18n.Errorf("read custom resource definition: %w", err)
 	}
 	for _, v := range d.Spec.Versions {
 		if v.Name != version {
@@ -52,7 +53,7 @@ func Custom(definition []byte, version string) (Kind, error) {
 		}
 		return custom(d.Spec.AdditionalPrinterColumns), nil
 	}
-	return Kind{}, fmt.Errorf("custom resource definition %q has no version %q", d.Metadata.Name, version)
+	return Kind{}, i18n.Errorf("custom resource definition %q has no version %q", d.Metadata.Name, version)
 }
 
 // custom shows the columns up to the first whose path cannot be read, as API servers do

@@ -13,7 +13,6 @@ package table
 
 import (
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -23,6 +22,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Options are what a table depends on besides its objects.
@@ -192,11 +193,11 @@ func read[T any](obj runtime.Object) (*T, error) {
 	}
 	b, err := json.Marshal(obj)
 	if err != nil {
-		return nil, fmt.Errorf("write %T as JSON: %w", obj, err)
+		return nil, i18n.Errorf("write %T as JSON: %w", obj, err)
 	}
 	o := new(T)
 	if err := json.Unmarshal(b, o); err != nil {
-		return nil, fmt.Errorf("read %T as %T: %w", obj, o, err)
+		return nil, i18n.Errorf("read %T as %T: %w", obj, o, err)
 	}
 	return o, nil
 }

@@ -55,7 +55,7 @@ func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 	pods, err := c.List(listing, at.Collection()+"?"+url.Values{"labelSelector": {a.Selector}, "fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}}.Encode())
 	pods = slices.DeleteFunc(pods, func(p edit.Object) bool { return edit.Get(p, "metadata", "deletionTimestamp") != nil })
 	if len(pods) == 0 {
-		r.Said = []string{cmp.Or(err, fmt.Errorf("namespace %s has no pod with %s", a.Namespace, a.Selector)).Error()}
+		r.Said = []string{cmp.Or(err, i18n.Errorf("namespace %s has no pod with %s", a.Namespace, a.Selector)).Error()}
 		return r
 	}
 	r.Well = true
@@ -63,7 +63,7 @@ func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 		at.Name = edit.Text(pod, "metadata", "name")
 		said, err := ask(ctx, c, a, at.Path(), pod)
 		if err == nil && !strings.Contains(said, a.Want) {
-			err = fmt.Errorf("%q is not in its answer", a.Want)
+			err = i18n.Errorf("%q is not in its answer", a.Want)
 		}
 		if said = tail(said); err != nil && (said == "" || !errors.As(err, new(kube.ExitError))) {
 			said = strings.TrimSuffix(tail(err.Error())+": "+said, ": ")
@@ -75,7 +75,7 @@ func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 
 func ask(ctx context.Context, c *kube.Client, a cluster.Application, path string, pod edit.Object) (string, error) {
 	if phase := edit.Text(pod, "status", "phase"); phase != "Running" {
-		return "", fmt.Errorf("it is %s", cmp.Or(edit.Text(pod, "status", "conditions", "type=PodScheduled", "reason"), phase))
+		return "", i18n.Errorf("it is %s", cmp.Or(edit.Text(pod, "status", "conditions", "type=PodScheduled", "reason"), phase))
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(time.Duration(a.Timeout), 5*time.Minute))
 	defer cancel()

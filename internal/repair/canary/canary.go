@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -80,14 +81,14 @@ func (w Way) walk(ctx context.Context) Walked {
 }
 
 // errGuarded is a server that wants HTTPS, a login, the PROXY protocol or another source.
-var errGuarded = errors.New("it lets no plain request in")
+var errGuarded = i18n.Errorf("it lets no plain request in")
 
 func (w Way) try(ctx context.Context, address string) error {
 	switch status, said, err := get(ctx, "http://"+address, w.host(), 3*time.Second); {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), status >= 300 && status < 500 && status != http.StatusNotFound:
-		return fmt.Errorf("%s: %w", address, errGuarded)
+		return i18n.Errorf("%s: %w", address, errGuarded)
 	case err == nil && string(said) != w.Name:
-		return fmt.Errorf("%s answers with status %d, and not for the canary", address, status)
+		return i18n.Errorf("%s answers with status %d, and not for the canary", address, status)
 	default:
 		return err
 	}
@@ -114,7 +115,7 @@ func get(ctx context.Context, at, name string, limit time.Duration) (int, []byte
 	req.Host = name
 	res, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
-		return 0, nil, fmt.Errorf("%s: %w", at, err)
+		return 0, nil, i18n.Errorf("%s: %w", at, err)
 	}
 	defer res.Body.Close()
 	said, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -42,7 +42,7 @@ func (r *reader) read(path string) (data []byte, real string, err error) {
 		return nil, real, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return nil, real, fmt.Errorf("%s is no certificate file", real)
+		return nil, real, i18n.Errorf("%s is no certificate file", real)
 	}
 	data, err = os.ReadFile(r.at(real))
 	return data, real, err

@@ -4,18 +4,18 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // ErrChanged is returned for a file that is no longer the one that was planned for, and
 // does not hold a valid certificate either.
-var ErrChanged = errors.New("it has changed since the plan was made: look at it, and make a new plan")
+var ErrChanged = i18n.Errorf("it has changed since the plan was made: look at it, and make a new plan")
 
 // File is what a path is to hold.
 type File struct {
@@ -35,10 +35,10 @@ func (r Renewal) Done(now time.Time) (bool, error) {
 	}
 	c, err := r.certificate(data)
 	if err != nil {
-		return false, fmt.Errorf("%s: %w (%w)", r.Path, ErrChanged, err)
+		return false, i18n.Errorf("%s: %w (%w)", r.Path, ErrChanged, err)
 	}
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return false, fmt.Errorf("%s: %w", r.Path, ErrChanged)
+		return false, i18n.Errorf("%s: %w", r.Path, ErrChanged)
 	}
 	if r.Key == "" {
 		return true, nil
@@ -48,7 +48,7 @@ func (r Renewal) Done(now time.Time) (bool, error) {
 		return false, err
 	}
 	if k, err := privateKey(key); err != nil || !samePublic(k.Public(), c.PublicKey) {
-		return false, fmt.Errorf("%s is not the key of %s: %w", r.Key, r.Path, ErrChanged)
+		return false, i18n.Errorf("%s is not the key of %s: %w", r.Key, r.Path, ErrChanged)
 	}
 	return true, nil
 }
@@ -79,30 +79,30 @@ func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 		}
 	}
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	if r.Own {
 		return Again(old, now)
 	}
 	cert, err := os.ReadFile(r.Signer)
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	key, err := os.ReadFile(r.SignerKey)
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	s, err := NewSigner(cert, key)
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	if old.CheckSignatureFrom(s.Certificate) != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %s did not sign it", r.Path, r.Signer)
+		return pki.Pair{}, i18n.Errorf("renew %s: %s did not sign it", r.Path, r.Signer)
 	}
 	lifetime := Lifetime(old, s.Certificate, time.Duration(r.Lifetime))
 	if r.As != "" {
 		if old, err = named(old, r.As); err != nil {
-			return pki.Pair{}, fmt.Errorf("make a certificate for %s: %w", r.As, err)
+			return pki.Pair{}, i18n.Errorf("make a certificate for %s: %w", r.As, err)
 		}
 	}
 	return s.Successor(old, now, lifetime)
@@ -116,7 +116,7 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 		return nil, err
 	}
 	if digest(data) != r.Digest {
-		return nil, fmt.Errorf("%s: %w", r.Path, ErrChanged)
+		return nil, i18n.Errorf("%s: %w", r.Path, ErrChanged)
 	}
 	switch r.Key {
 	case "":
@@ -153,7 +153,7 @@ func SplitPair(data []byte) (pki.Pair, error) {
 		return pki.Pair{}, err
 	}
 	if !samePublic(key.Public(), all[0].PublicKey) {
-		return pki.Pair{}, errors.New("the key in it is not its certificate's")
+		return pki.Pair{}, i18n.Errorf("the key in it is not its certificate's")
 	}
 	private, err := keyPEM(key)
 	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: all[0].Raw}), Key: private}, err

@@ -8,11 +8,11 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
-	"fmt"
 	"net"
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
@@ -36,7 +36,7 @@ func (s Signer) AddNames(file []byte, names []string) ([]byte, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, s.Certificate, old.PublicKey, s.key)
 	if err != nil {
-		return nil, fmt.Errorf("add names to the certificate of %s: %w", old.Subject, err)
+		return nil, i18n.Errorf("add names to the certificate of %s: %w", old.Subject, err)
 	}
 	var out []byte
 	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -19,7 +20,7 @@ const kubeadmConfig = "/configmaps/kube-system/kubeadm-config"
 const answer = 3 * time.Second
 
 // errFound ends a reading.
-var errFound = errors.New("found")
+var errFound = i18n.Errorf("found")
 
 // StoredValidity is how long kubeadm lets certificates live, by its own configuration in
 // the cluster: asked of this host's member, or read from its files where that cannot

@@ -10,13 +10,12 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
-	"errors"
-	"fmt"
 	"math/big"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
@@ -43,7 +42,7 @@ func NewSigner(certificates, key []byte) (Signer, error) {
 	}
 	all, err := pki.ParsePEM(certificates)
 	if err != nil {
-		return Signer{}, fmt.Errorf("read CA: %w", err)
+		return Signer{}, i18n.Errorf("read CA: %w", err)
 	}
 	s := Signer{key: k}
 	for _, c := range all {
@@ -52,7 +51,7 @@ func NewSigner(certificates, key []byte) (Signer, error) {
 		}
 	}
 	if s.Certificate == nil {
-		return s, errors.New("read CA: the private key is not that of its certificate")
+		return s, i18n.Errorf("read CA: the private key is not that of its certificate")
 	}
 	return s, nil
 }
@@ -74,10 +73,10 @@ func Lifetime(old, ca *x509.Certificate, kubeadm time.Duration) time.Duration {
 // for a new private key of the same kind. It ends with its CA at the latest.
 func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Duration) (pki.Pair, error) {
 	fail := func(err error) (pki.Pair, error) {
-		return pki.Pair{}, fmt.Errorf("renew the certificate of %s: %w", old.Subject, err)
+		return pki.Pair{}, i18n.Errorf("renew the certificate of %s: %w", old.Subject, err)
 	}
 	if now.After(s.Certificate.NotAfter) || now.Before(s.Certificate.NotBefore) {
-		return fail(fmt.Errorf("its CA is valid from %s to %s", s.Certificate.NotBefore.Format(time.DateOnly), s.Certificate.NotAfter.Format(time.DateOnly)))
+		return fail(i18n.Errorf("its CA is valid from %s to %s", s.Certificate.NotBefore.Format(time.DateOnly), s.Certificate.NotAfter.Format(time.DateOnly)))
 	}
 	key, err := likeKey(old.PublicKey)
 	if err != nil {
@@ -118,7 +117,7 @@ func Again(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageKeyEncipherment | x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew the certificate of %s: %w", old.Subject, err)
+		return pki.Pair{}, i18n.Errorf("renew the certificate of %s: %w", old.Subject, err)
 	}
 	ca, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -140,7 +139,7 @@ func likeKey(public any) (crypto.Signer, error) {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		return private, err
 	}
-	return nil, fmt.Errorf("its key is a %T, of which none can be made here", public)
+	return nil, i18n.Errorf("its key is a %T, of which none can be made here", public)
 }
 
 // keyPEM writes a private key as kubeadm does.
@@ -157,7 +156,7 @@ func keyPEM(key crypto.Signer) ([]byte, error) {
 }
 
 // errNoKey is for files without a private key; no error quotes one.
-var errNoKey = errors.New("there is no private key in it that can be read")
+var errNoKey = i18n.Errorf("there is no private key in it that can be read")
 
 // privateKey reads the first private key of PEM data.
 func privateKey(data []byte) (crypto.Signer, error) {

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 )
 
@@ -56,7 +56,7 @@ func Audited(root string, since time.Time) (Requests, error) {
 		}
 		f, err := os.Open(root + path)
 		if err != nil {
-			return Requests{Log: path}, fmt.Errorf("read the audit log: %w", err)
+			return Requests{Log: path}, i18n.Errorf("read the audit log: %w", err)
 		}
 		defer f.Close()
 		list, err := deletions(f, since)
@@ -69,9 +69,9 @@ func Audited(root string, since time.Time) (Requests, error) {
 // about to be written: what is no JSON is passed over.
 func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	if end, err := f.Seek(0, io.SeekEnd); err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
+		return nil, i18n.Errorf("read the audit log: %w", err)
 	} else if _, err := f.Seek(max(0, end-auditTail), io.SeekStart); err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
+		return nil, i18n.Errorf("read the audit log: %w", err)
 	}
 	var out []Request
 	for r := bufio.NewReaderSize(f, 1<<16); ; {
@@ -85,7 +85,7 @@ func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 			return out[max(0, len(out)-maxRequests):], nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the audit log: %w", err)
+			return nil, i18n.Errorf("read the audit log: %w", err)
 		}
 	}
 }

@@ -3,11 +3,11 @@ package deletions
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -47,7 +47,7 @@ const pageBytes = 4 << 20
 // markBytes is about the size of a Mark in JSON.
 const markBytes = 64
 
-var errFull = errors.New("the page is full")
+var errFull = i18n.Errorf("the page is full")
 
 // Read gives what was deleted since a revision, as far as a member's history still has
 // it, a page at a time. What nobody would want back is left out: events, leases, and
@@ -90,7 +90,7 @@ func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (
 func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client, error) {
 	m, ok := cfg.Member(member)
 	if !ok || len(m.ClientURLs) == 0 {
-		return nil, fmt.Errorf("member %q has no client URL in the configuration", member)
+		return nil, i18n.Errorf("member %q has no client URL in the configuration", member)
 	}
 	return etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
 }

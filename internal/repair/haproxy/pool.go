@@ -3,9 +3,10 @@
 package haproxy
 
 import (
-	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Server is one that a backend should have.
@@ -21,13 +22,13 @@ func find(text, backend string) (lines []string, at []int, err error) {
 		case slices.Contains(sections, w[0]):
 			in = (w[0] == "backend" || w[0] == "listen") && w[1] == backend
 		case in && (w[0] == "server-template" || strings.HasPrefix(w[0], ".")):
-			return nil, nil, fmt.Errorf("line %d: a backend with %s has to be changed by hand", i+1, w[0])
+			return nil, nil, i18n.Errorf("line %d: a backend with %s has to be changed by hand", i+1, w[0])
 		case in && w[0] == "server" && w[2] != "":
 			at = append(at, i)
 		}
 	}
 	if len(at) == 0 {
-		return nil, nil, fmt.Errorf("there is no backend %q with a server", backend)
+		return nil, nil, i18n.Errorf("there is no backend %q with a server", backend)
 	}
 	return lines, at, nil
 }

@@ -2,13 +2,13 @@ package hostfiles
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"os"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -30,7 +30,7 @@ func Look(ctx context.Context, cfg cluster.Config, host string, files []Entry) (
 	var b Bare
 	var err error
 	if b.Hostname, err = os.Hostname(); err != nil {
-		return b, fmt.Errorf("ask for this machine's name: %w", err)
+		return b, i18n.Errorf("ask for this machine's name: %w", err)
 	}
 	if b.Expected, b.Has, err = addresses(cfg, host); err != nil {
 		return b, err
@@ -71,7 +71,7 @@ func addresses(cfg cluster.Config, name string) (expected, has []string, err err
 	}
 	own, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil, nil, fmt.Errorf("ask for this machine's addresses: %w", err)
+		return nil, nil, i18n.Errorf("ask for this machine's addresses: %w", err)
 	}
 	for _, raw := range urls {
 		e, err := endpoint.Parse(raw)

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
@@ -82,7 +83,7 @@ func Compare(all []Entry) ([]State, error) {
 // Check refuses a path that is none of a file.
 func (e Entry) Check() error {
 	if !path.IsAbs(e.Path) || path.Clean(e.Path) != e.Path || e.Path == "/" || strings.ContainsRune(e.Path, 0) {
-		return fmt.Errorf("put back %q: it is no path of a file", e.Path)
+		return i18n.Errorf("put back %q: it is no path of a file", e.Path)
 	}
 	return nil
 }

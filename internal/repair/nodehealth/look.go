@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"net/url"
@@ -111,11 +110,11 @@ func (o Own) Idle() error {
 	case !o.Kubelet.OK || !o.Pods.OK || !o.Mounted.OK:
 		return errors.New(cmp.Or(o.Kubelet.Why, o.Pods.Why, o.Mounted.Why))
 	case len(o.Mounted.Value) > 0:
-		return fmt.Errorf("%s is still mounted", o.Mounted.Value[0])
+		return i18n.Errorf("%s is still mounted", o.Mounted.Value[0])
 	case o.Kubelet.Value != "inactive" && o.Kubelet.Value != "failed":
-		return fmt.Errorf("its kubelet is %s", o.Kubelet.Value)
+		return i18n.Errorf("its kubelet is %s", o.Kubelet.Value)
 	case len(o.Pods.Value) > 0:
-		return fmt.Errorf("%d pods run there", len(o.Pods.Value))
+		return i18n.Errorf("%d pods run there", len(o.Pods.Value))
 	}
 	return nil
 }

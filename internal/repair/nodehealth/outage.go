@@ -2,7 +2,6 @@
 package nodehealth
 
 import (
-	"fmt"
 	"maps"
 	"net"
 	"regexp"
@@ -10,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
@@ -175,7 +175,7 @@ func (m Machine) Fill(hook []string) ([]string, error) {
 	for name, value := range map[string]string{"{node}": m.Name, "{address}": m.Address, "{zone}": m.Zone, "{providerID}": m.ProviderID} {
 		for i := range out {
 			if strings.Contains(out[i], name) && !plain.MatchString(value) {
-				return nil, fmt.Errorf("the hook wants %s, and node %s has %q there", name, m.Name, value)
+				return nil, i18n.Errorf("the hook wants %s, and node %s has %q there", name, m.Name, value)
 			}
 			out[i] = strings.ReplaceAll(out[i], name, value)
 		}

@@ -3,7 +3,6 @@ package quarantine
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -29,7 +28,7 @@ type Lifting struct {
 func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting, notes []i18n.Text, err error) {
 	for _, name := range names {
 		if name != "all" && !slices.Contains(Waves(), Wave(name)) && !slices.ContainsFunc(in.Marked, func(m inventory.Whole) bool { return m.String() == name }) {
-			return nil, nil, fmt.Errorf("%q is neither a wave %v nor an object that is held", name, Waves())
+			return nil, nil, i18n.Errorf("%q is neither a wave %v nor an object that is held", name, Waves())
 		}
 	}
 	abandoned := in.Abandoned()
@@ -98,7 +97,7 @@ func release(m inventory.Whole, keep bool) (edit.Edit, error) {
 	case m.Namespace != "" && m.Resource != "rolebindings": // nothing that a quarantine changes: somebody has copied the label
 	default:
 		if err := json.Unmarshal([]byte(cmp.Or(note(m, noteBack), "[]")), &e.Fields); err != nil {
-			return e, fmt.Errorf("%s: its annotation %s is damaged: %w", m, noteBack, err)
+			return e, i18n.Errorf("%s: its annotation %s is damaged: %w", m, noteBack, err)
 		}
 	}
 	if len(e.Fields) > 0 && slices.Equal(e.Fields[0].Path, []string{"subjects"}) {

@@ -6,7 +6,6 @@ package readdress
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -113,7 +113,7 @@ func readAll(paths []string) ([]Change, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("look for old addresses: %w", err)
+			return nil, i18n.Errorf("look for old addresses: %w", err)
 		}
 		out = append(out, Change{path, data})
 	}

@@ -4,7 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Item is an object of a plan: what is done with it, and which content it gets. The
@@ -33,7 +34,7 @@ type Work struct {
 func Encode(body map[string]any) ([]byte, error) {
 	b, err := json.Marshal(body)
 	if err != nil {
-		return nil, fmt.Errorf("encode an object: %w", err)
+		return nil, i18n.Errorf("encode an object: %w", err)
 	}
 	return b, nil
 }

@@ -1,9 +1,9 @@
 package recreate
 
 import (
-	"fmt"
-
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Decode parses a JSON object. Integers become int64: encoding/json would make them
@@ -11,7 +11,7 @@ import (
 func Decode(b []byte) (map[string]any, error) {
 	var body map[string]any
 	if err := utiljson.Unmarshal(b, &body); err != nil {
-		return nil, fmt.Errorf("decode object: %w", err)
+		return nil, i18n.Errorf("decode object: %w", err)
 	}
 	return body, nil
 }

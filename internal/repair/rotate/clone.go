@@ -2,7 +2,6 @@ package rotate
 
 import (
 	"crypto/x509"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -42,7 +42,7 @@ func (c Clone) Files(source []bundle.File) ([][]bundle.File, error) {
 	for _, f := range c.wanted(m) {
 		group, err := c.derive(m, f)
 		if err != nil {
-			return nil, fmt.Errorf("derive %s: %w", f.Path, err)
+			return nil, i18n.Errorf("derive %s: %w", f.Path, err)
 		}
 		if slices.Contains(c.Manifests, f.Path) {
 			manifests = append(manifests, group...)
@@ -113,7 +113,7 @@ func (c Clone) rename(data []byte) []byte {
 func (c Clone) reissue(m *Machine, f bundle.File, old *x509.Certificate, embedded bool) ([]bundle.File, error) {
 	signer, ok := m.signerOf(old)
 	if !ok {
-		return nil, fmt.Errorf("%s does not have the key of the CA %q", c.From.Name, old.Issuer.CommonName)
+		return nil, i18n.Errorf("%s does not have the key of the CA %q", c.From.Name, old.Issuer.CommonName)
 	}
 	p, err := signer.Sibling(old, map[string]string{c.From.Name: c.To.Name, c.From.Address: c.To.Address, "system:node:" + c.From.Name: "system:node:" + c.To.Name}, c.Now)
 	switch {

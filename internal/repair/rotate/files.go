@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"crypto/x509"
 	"encoding/base64"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -134,7 +134,7 @@ func (i issue) on(m *Machine) error {
 			m.set(f.Path, append(p.Cert, p.Key...))
 		case key == "": // another machine's
 		case !certs.HoldsKey(m.file(key).Data, c):
-			return fmt.Errorf("%s shares the key %s with another certificate: move the one away that is not used", f.Path, key)
+			return i18n.Errorf("%s shares the key %s with another certificate: move the one away that is not used", f.Path, key)
 		default:
 			m.set(key, p.Key)
 			m.set(f.Path, p.Cert)

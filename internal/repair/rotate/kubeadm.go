@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -44,7 +45,7 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 	var said bytes.Buffer
 	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+folder+"/out"), &said
 	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("kubeadm init --dry-run: %w: %s", err, said.Bytes())
+		return nil, i18n.Errorf("kubeadm init --dry-run: %w: %s", err, said.Bytes())
 	}
 	keys := kubeadmPKI
 	if found := regexp.MustCompile(`(?m)^certificatesDir: (/\S+)`).FindStringSubmatch(configuration); found != nil {
@@ -63,11 +64,11 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
 	at, err := url.Parse(n.API)
 	if err != nil || net.ParseIP(at.Hostname()) == nil || net.ParseIP(at.Hostname()).IsLoopback() {
-		return "", fmt.Errorf("api of host %s in salvor.yaml has to name the address that it is to advertise, not %q", n.Host, n.API)
+		return "", i18n.Errorf("api of host %s in salvor.yaml has to name the address that it is to advertise, not %q", n.Host, n.API)
 	}
 	defaults, err := exec.CommandContext(ctx, "kubeadm", "config", "print", "init-defaults").Output()
 	if err != nil {
-		return "", fmt.Errorf("install the cluster's version of kubeadm on %s: %w", n.Host, err)
+		return "", i18n.Errorf("install the cluster's version of kubeadm on %s: %w", n.Host, err)
 	}
 	version, address := regexp.MustCompile(`kubeadm\.k8s\.io/\w+`).Find(defaults), fmt.Sprintf("[{name: node-ip, value: %q}]", at.Hostname())
 	if bytes.HasSuffix(version, []byte("v1beta3")) {
@@ -103,7 +104,7 @@ func (m *Machine) finish(n cluster.Node) error {
 		pair, _ = base64.StdEncoding.AppendDecode(pair, part[2]) // judged below
 	}
 	if _, err := certs.SplitPair(pair); err != nil || m.file(n.APIServer.StaticPod).Path == "" {
-		return fmt.Errorf("kubeadm has not made %s and %s", conf, n.APIServer.StaticPod)
+		return i18n.Errorf("kubeadm has not made %s and %s", conf, n.APIServer.StaticPod)
 	}
 	first := strings.Replace(current, "current", "first", 1)
 	m.set(first, pair)

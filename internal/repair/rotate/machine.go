@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -50,7 +50,7 @@ func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, er
 	list := certs.Read(ctx, cfg, name, "")
 	m := &Machine{Host: name, At: list.At, Manifest: n.ControllerManager.StaticPod}
 	if i := slices.IndexFunc(list.Unread, func(u certs.Unread) bool { return u.Denied }); i >= 0 {
-		return nil, fmt.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Why)
+		return nil, i18n.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Why)
 	}
 	paths, err := m.named(n)
 	for _, c := range list.Certificates {
@@ -138,7 +138,7 @@ func stage(all []*Machine, change func(*Machine) error) (Stage, error) {
 	s := Stage{}
 	for _, m := range all {
 		if err := change(m); err != nil {
-			return nil, fmt.Errorf("%s: %w", m.Host, err)
+			return nil, i18n.Errorf("%s: %w", m.Host, err)
 		}
 		for _, path := range m.changed {
 			f := *m.file(path)

@@ -3,8 +3,6 @@ package rotate
 import (
 	"cmp"
 	"crypto/x509"
-	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,7 +83,7 @@ func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error)
 		}
 	}
 	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *Machine) bool { return len(m.changed) > 0 }) {
-		return c, errors.New("every CA is valid and has its key; `salvor certs renew` renews what they have signed")
+		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews what they have signed")
 	}
 	err = c.add(all, func(m *Machine) error {
 		if !slices.Contains(bare, m.Host) {
@@ -128,7 +126,7 @@ func (r *role) replace(all []*Machine, kept bool, now time.Time) ([]byte, error)
 		}
 		m.trust(r.old, ca.Cert)
 		if err := (issue{old: r.old, by: signer, now: now}).on(m); err != nil {
-			return nil, fmt.Errorf("%s: %w", m.Host, err)
+			return nil, i18n.Errorf("%s: %w", m.Host, err)
 		}
 	}
 	return ca.Cert, nil

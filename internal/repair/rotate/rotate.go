@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/x509"
-	"errors"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -45,11 +43,11 @@ func plane(all []*Machine, file func(*Machine) string) (first *Machine, err erro
 			continue
 		}
 		if first = cmp.Or(first, m); !bytes.Equal(m.file(file(m)).Data, first.file(file(first)).Data) {
-			return nil, fmt.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor cases`)", file(m), first.Host, m.Host)
+			return nil, i18n.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor cases`)", file(m), first.Host, m.Host)
 		}
 	}
 	if first == nil {
-		return nil, errors.New("no machine has an API server with its CA and keys")
+		return nil, i18n.Errorf("no machine has an API server with its CA and keys")
 	}
 	return first, nil
 }
@@ -66,7 +64,7 @@ func (m *Machine) signWith(cert, key string) error {
 	for flag, path := range map[string]string{"cert": cert, "key": key} {
 		at := regexp.MustCompile(`(--cluster-signing-` + flag + `-file=\S*/)[\w.-]+`)
 		if !at.Match(text) {
-			return fmt.Errorf("its controller manager is no static pod with --cluster-signing-%s-file", flag)
+			return i18n.Errorf("its controller manager is no static pod with --cluster-signing-%s-file", flag)
 		}
 		text = at.ReplaceAll(text, []byte("${1}"+filepath.Base(path)))
 	}
@@ -82,7 +80,7 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	if c.Old = authorities(first.file(first.CA).Data); len(c.Old) != 1 {
-		return c, fmt.Errorf("%s holds %d CAs and not one; if a rotation is prepared, `salvor certs rotate-ca complete` is next", first.CA, len(c.Old))
+		return c, i18n.Errorf("%s holds %d CAs and not one; if a rotation is prepared, `salvor certs rotate-ca complete` is next", first.CA, len(c.Old))
 	}
 	ca, err := certs.NewCA(c.Old[0], now)
 	if err != nil {
@@ -95,7 +93,7 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
 	err = c.add(all, func(m *Machine) error {
 		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return among(authorities(m.file(path).Data), c.Old[0]) }) {
-			return errors.New("its etcd trusts the same CA, and reads no other while it runs")
+			return i18n.Errorf("its etcd trusts the same CA, and reads no other while it runs")
 		}
 		if m.trust(c.Old, c.Bundle); m.CA == "" {
 			return nil
@@ -118,7 +116,7 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 	both, key := authorities(first.file(first.CA).Data), first.file(first.next()+".key")
 	signer, err := certs.NewSigner(first.file(first.next()+".crt").Data, key.Data)
 	if err != nil || len(both) != 2 || !both[1].Equal(signer.Certificate) {
-		return c, errors.New("no rotation is prepared: `salvor certs rotate-ca prepare` comes first")
+		return c, i18n.Errorf("no rotation is prepared: `salvor certs rotate-ca prepare` comes first")
 	}
 	c = Change{Old: both[:1], Bundle: certs.PEM(both[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
 	servers := issue{old: c.Old, by: signer, now: now}
@@ -131,7 +129,7 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 	err = c.add(all, func(m *Machine) error {
 		for _, f := range m.Files {
 			if shown, _ := leaf(f); (issue{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
-				return fmt.Errorf("%s is still of the old CA: resume the case that prepared the rotation", f.Path)
+				return i18n.Errorf("%s is still of the old CA: resume the case that prepared the rotation", f.Path)
 			}
 		}
 		return servers.on(m)
@@ -169,7 +167,7 @@ func CompleteSAKey(all []*Machine, _ time.Time) (c Change, err error) {
 		return c, err
 	}
 	if !bytes.HasPrefix(first.file(first.SAPub).Data, public) {
-		return c, errors.New("the old key still signs: resume the case that prepared the rotation")
+		return c, i18n.Errorf("the old key still signs: resume the case that prepared the rotation")
 	}
 	c.Since = first.file(first.SAKey).Modified
 	err = c.add(all, onPlanes(saPub, public))
@@ -185,7 +183,7 @@ func saKeys(all []*Machine, want int, otherwise string) (first *Machine, public 
 		return nil, nil, cmp.Or(err, differ)
 	}
 	if n := bytes.Count(first.file(first.SAPub).Data, []byte("BEGIN PUBLIC KEY")); n != want || first.SAPub == first.SAKey {
-		return nil, nil, fmt.Errorf("%s holds %d public keys and not %d; %s", first.SAPub, n, want, otherwise)
+		return nil, nil, i18n.Errorf("%s holds %d public keys and not %d; %s", first.SAPub, n, want, otherwise)
 	}
 	public, err = certs.PublicKey(first.file(first.SAKey).Data)
 	return first, public, err

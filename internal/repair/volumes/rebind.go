@@ -3,7 +3,6 @@ package volumes
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -26,25 +25,25 @@ type Disk struct {
 func Bound(in *inventory.Inventory, id string, to Disk) (inventory.Claim, inventory.Volume, error) {
 	c, there := in.Claims[id]
 	if !there {
-		return c, inventory.Volume{}, fmt.Errorf("there is no claim %s: `salvor volumes` lists them as NAMESPACE/NAME", id)
+		return c, inventory.Volume{}, i18n.Errorf("there is no claim %s: `salvor volumes` lists them as NAMESPACE/NAME", id)
 	}
 	i := slices.IndexFunc(in.Volumes, func(v inventory.Volume) bool { return v.Name == c.Volume })
 	if i < 0 {
-		return c, inventory.Volume{}, fmt.Errorf("claim %s has no volume to take the driver from: `salvor undelete --from vault:newest pv/NAME` brings one back", id)
+		return c, inventory.Volume{}, i18n.Errorf("claim %s has no volume to take the driver from: `salvor undelete --from vault:newest pv/NAME` brings one back", id)
 	}
 	v := in.Volumes[i]
 	if v.Handle == "" {
-		return c, v, fmt.Errorf("volumes of kind %s have no handle that salvor knows", v.Driver)
+		return c, v, i18n.Errorf("volumes of kind %s have no handle that salvor knows", v.Driver)
 	}
 	for _, other := range in.Volumes {
 		onMachine := v.Driver == "local" || v.Driver == "hostPath"
 		if other.Driver == v.Driver && other.Handle == to.Handle && (!onMachine || other.Node == cmp.Or(to.Node, v.Node)) {
-			return c, v, fmt.Errorf("%s is the disk of volume %s already", to.Handle, other.Name)
+			return c, v, i18n.Errorf("%s is the disk of volume %s already", to.Handle, other.Name)
 		}
 	}
 	for _, p := range in.Pods {
 		if slices.Contains(p.Claims, id) {
-			return c, v, fmt.Errorf("pod %s uses the claim: scale its workload (%s) to 0 first", p.ID(), cmp.Or(p.Controller, "none: delete the pod"))
+			return c, v, i18n.Errorf("pod %s uses the claim: scale its workload (%s) to 0 first", p.ID(), cmp.Or(p.Controller, "none: delete the pod"))
 		}
 	}
 	return c, v, nil
@@ -99,7 +98,7 @@ func move(volume edit.Object, is func(label string) bool, to string) error {
 		}
 	}
 	if !tied {
-		return fmt.Errorf("the volume is tied to nothing that could become %s: leave that flag out", to)
+		return i18n.Errorf("the volume is tied to nothing that could become %s: leave that flag out", to)
 	}
 	return nil
 }
@@ -113,7 +112,7 @@ func describe(volume edit.Object, old inventory.Volume, to Disk) error {
 		names := strings.Contains(value, old.Name) || strings.Contains(value, old.Handle[max(0, len(old.Handle)-12):]) ||
 			len(value) > 3 && strings.Contains(old.Handle, value) && !strings.Contains(to.Handle, value)
 		if _, given := to.Attributes[name]; names && !given && !strings.Contains(name, ".io/") {
-			return fmt.Errorf("the attribute %s=%s names the old disk: give --attribute %[1]s=VALUE", name, had[name])
+			return i18n.Errorf("the attribute %s=%s names the old disk: give --attribute %[1]s=VALUE", name, had[name])
 		}
 	}
 	for name, value := range to.Attributes {

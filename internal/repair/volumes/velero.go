@@ -2,7 +2,6 @@ package volumes
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -72,7 +71,7 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 		}
 	}
 	if source.Name == "" {
-		return nil, nil, fmt.Errorf("the cluster knows no finished backup of Velero %s: `velero backup get` lists them, --backup names one",
+		return nil, nil, i18n.Errorf("the cluster knows no finished backup of Velero %s: `velero backup get` lists them, --backup names one",
 			cmp.Or(from, "with data of "+strings.Join(namespaces, ", ")))
 	}
 	for _, claim := range slices.Sorted(maps.Keys(copies)) {

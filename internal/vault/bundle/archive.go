@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // The names in the tar. A host's files lie below hosts/NAME with their whole
@@ -39,7 +40,7 @@ func (b Bundle) Write(w io.Writer) error {
 	}
 	text, err := json.MarshalIndent(index, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write bundle: %w", err)
+		return i18n.Errorf("write bundle: %w", err)
 	}
 	t := archive{Writer: tar.NewWriter(w)}
 	t.put(tar.Header{Name: indexName, Mode: 0o600, ModTime: b.Created}, append(text, '\n'))
@@ -53,7 +54,7 @@ func (b Bundle) Write(w io.Writer) error {
 		t.files(path.Join(hostsDir, h.Name), h.Files)
 	}
 	if err := t.close(); err != nil {
-		return fmt.Errorf("write bundle: %w", err)
+		return i18n.Errorf("write bundle: %w", err)
 	}
 	return nil
 }
@@ -103,25 +104,25 @@ func Read(r io.Reader) (Bundle, error) {
 			break
 		}
 		if err != nil {
-			return b, fmt.Errorf("read bundle: %w", err)
+			return b, i18n.Errorf("read bundle: %w", err)
 		}
 		if total += h.Size; h.Typeflag != tar.TypeReg || total > 100*maxAll {
 			continue
 		}
 		text, err := io.ReadAll(t)
 		if err != nil {
-			return b, fmt.Errorf("read bundle: %s: %w", h.Name, err)
+			return b, i18n.Errorf("read bundle: %s: %w", h.Name, err)
 		}
 		data[h.Name] = text
 	}
 	if _, err := io.Copy(io.Discard, r); err != nil { // the digest is checked at the very end
-		return b, fmt.Errorf("read bundle: %w", err)
+		return b, i18n.Errorf("read bundle: %w", err)
 	}
 	if err := json.Unmarshal(data[indexName], &b); err != nil {
-		return b, fmt.Errorf("read bundle: %s: %w", indexName, err)
+		return b, i18n.Errorf("read bundle: %s: %w", indexName, err)
 	}
 	if b.Format > Format {
-		return b, fmt.Errorf("read bundle: it is of format %d, take a newer salvor", b.Format)
+		return b, i18n.Errorf("read bundle: it is of format %d, take a newer salvor", b.Format)
 	}
 	b.Config, b.API = data[configName], data[apiName]
 	for _, h := range b.Hosts {
@@ -129,7 +130,7 @@ func Read(r io.Reader) (Bundle, error) {
 			f := &h.Files[i]
 			text, ok := data[path.Join(hostsDir, h.Name, f.Path)]
 			if f.Link == "" && !ok {
-				return b, fmt.Errorf("read bundle: %s of %s is listed and not there", f.Path, h.Name)
+				return b, i18n.Errorf("read bundle: %s of %s is listed and not there", f.Path, h.Name)
 			}
 			f.Data = text
 		}
@@ -144,7 +145,7 @@ func Read(r io.Reader) (Bundle, error) {
 // 0600, since all of it is secret.
 func (b Bundle) Unpack(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return fmt.Errorf("unpack bundle: %w", err)
+		return i18n.Errorf("unpack bundle: %w", err)
 	}
 	if len(b.Config) > 0 {
 		if err := write(filepath.Join(dir, configName), b.Config, 0o600, b.Created); err != nil {
@@ -164,7 +165,7 @@ func (h Host) unpack(dir string, created time.Time) error {
 	for _, f := range h.Files {
 		clean := path.Clean("/" + f.Path)
 		if strings.ContainsAny(h.Name, "/\x00") || h.Name == ".." || h.Name == "." || clean != f.Path {
-			return fmt.Errorf("unpack bundle: %s of %s is no path", f.Path, h.Name)
+			return i18n.Errorf("unpack bundle: %s of %s is no path", f.Path, h.Name)
 		}
 		if f.Link != "" {
 			continue
@@ -180,22 +181,22 @@ func (h Host) unpack(dir string, created time.Time) error {
 	t := archive{Writer: tar.NewWriter(&b)}
 	t.files("", h.Files)
 	if err := t.close(); err != nil {
-		return fmt.Errorf("unpack bundle: files of %s: %w", h.Name, err)
+		return i18n.Errorf("unpack bundle: files of %s: %w", h.Name, err)
 	}
 	return write(filepath.Join(dir, h.Name+".tar"), b.Bytes(), 0o600, created)
 }
 
 func write(name string, data []byte, mode fs.FileMode, at time.Time) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return fmt.Errorf("unpack bundle: %w", err)
+		return i18n.Errorf("unpack bundle: %w", err)
 	}
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return fmt.Errorf("unpack bundle: %w", err)
+		return i18n.Errorf("unpack bundle: %w", err)
 	}
 	_, err = io.Copy(f, bytes.NewReader(data))
 	if err = errors.Join(err, f.Sync(), f.Close(), os.Chtimes(name, at, at)); err != nil {
-		return fmt.Errorf("unpack bundle: %w", err)
+		return i18n.Errorf("unpack bundle: %w", err)
 	}
 	return nil
 }

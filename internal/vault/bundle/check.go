@@ -12,7 +12,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
-	"errors"
 	"hash"
 	"math/big"
 	"path"
@@ -20,6 +19,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -233,7 +233,7 @@ func privateKey(block *pem.Block) (crypto.Signer, error) {
 			return s, nil
 		}
 	}
-	return nil, errors.New("no private key")
+	return nil, i18n.Errorf("no private key")
 }
 
 func equal(a, b crypto.PublicKey) bool {

@@ -5,13 +5,12 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/base64"
-	"errors"
-	"fmt"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/crypto/nacl/secretbox"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -95,7 +94,7 @@ func (b Bundle) Encryption() kube.Encryption {
 func (k encryptionKey) open(e Encrypted) ([]byte, error) {
 	parts := bytes.SplitN(e.Value, []byte(":"), 6)
 	if len(parts) < 6 {
-		return nil, errors.New("its prefix is incomplete")
+		return nil, i18n.Errorf("its prefix is incomplete")
 	}
 	sealed := parts[5]
 	switch k.provider {
@@ -124,14 +123,14 @@ func (k encryptionKey) open(e Encrypted) ([]byte, error) {
 		copy(nonce[:], sealed)
 		plain, ok := secretbox.Open(nil, sealed[len(nonce):], &nonce, &key)
 		if !ok {
-			return nil, errors.New("it is not authentic under this key")
+			return nil, i18n.Errorf("it is not authentic under this key")
 		}
 		return plain, nil
 	}
-	return nil, fmt.Errorf("provider %s cannot be tried here", k.provider)
+	return nil, i18n.Errorf("provider %s cannot be tried here", k.provider)
 }
 
-var errShort = errors.New("key or value is too short")
+var errShort = i18n.Errorf("key or value is too short")
 
 func (k encryptionKey) openCBC(sealed []byte) ([]byte, error) {
 	block, err := aes.NewCipher(k.secret)
@@ -146,11 +145,11 @@ func (k encryptionKey) openCBC(sealed []byte) ([]byte, error) {
 	cipher.NewCBCDecrypter(block, sealed[:size]).CryptBlocks(plain, sealed[size:])
 	pad := int(plain[len(plain)-1])
 	if pad == 0 || pad > size || !bytes.Equal(plain[len(plain)-pad:], bytes.Repeat([]byte{byte(pad)}, pad)) {
-		return nil, errors.New("the padding is wrong under this key")
+		return nil, i18n.Errorf("the padding is wrong under this key")
 	}
 	plain = plain[:len(plain)-pad]
 	if !bytes.HasPrefix(plain, []byte("k8s\x00")) && !bytes.HasPrefix(plain, []byte("{")) {
-		return nil, errors.New("what comes out is no object") // a padding fits by chance once in 256 times
+		return nil, i18n.Errorf("what comes out is no object") // a padding fits by chance once in 256 times
 	}
 	return plain, nil
 }

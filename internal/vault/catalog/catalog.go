@@ -4,9 +4,10 @@
 package catalog
 
 import (
-	"fmt"
 	"slices"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Format is the version of the documents. Readers refuse a higher one.
@@ -96,14 +97,14 @@ func (c Cluster) Match(want Cluster) error {
 	switch {
 	case c.KubeSystemUID != "" && want.KubeSystemUID != "":
 		if c.KubeSystemUID != want.KubeSystemUID {
-			return fmt.Errorf("backup of another cluster: its kube-system has UID %s, this one's %s", c.KubeSystemUID, want.KubeSystemUID)
+			return i18n.Errorf("backup of another cluster: its kube-system has UID %s, this one's %s", c.KubeSystemUID, want.KubeSystemUID)
 		}
 	case c.ID != "" && want.ID != "":
 		if c.ID != want.ID {
-			return fmt.Errorf("backup of another cluster: its etcd cluster ID is %s, this one's %s", c.ID, want.ID)
+			return i18n.Errorf("backup of another cluster: its etcd cluster ID is %s, this one's %s", c.ID, want.ID)
 		}
 	default:
-		return fmt.Errorf("cannot tell whether the backup is of this cluster: neither knows an identity that the other knows")
+		return i18n.Errorf("cannot tell whether the backup is of this cluster: neither knows an identity that the other knows")
 	}
 	return nil
 }
@@ -275,17 +276,17 @@ func (m Manifest) Part(name string) (Part, bool) {
 func (m Manifest) Check() error {
 	switch {
 	case m.Format > Format:
-		return fmt.Errorf("manifest of format %d: this salvor reads up to %d, take a newer one", m.Format, Format)
+		return i18n.Errorf("manifest of format %d: this salvor reads up to %d, take a newer one", m.Format, Format)
 	case m.Format < 1 || CheckName(m.ID) != nil || m.Created.IsZero() || len(m.Parts) == 0:
-		return fmt.Errorf("manifest lacks format, ID, time or parts")
+		return i18n.Errorf("manifest lacks format, ID, time or parts")
 	}
 	seen := map[string]bool{}
 	for _, p := range m.Parts {
 		if err := p.check(); err != nil {
-			return fmt.Errorf("manifest's part %q: %w", p.Name, err)
+			return i18n.Errorf("manifest's part %q: %w", p.Name, err)
 		}
 		if seen[p.Object] {
-			return fmt.Errorf("manifest names object %s twice", p.Object)
+			return i18n.Errorf("manifest names object %s twice", p.Object)
 		}
 		seen[p.Object] = true
 	}
@@ -294,13 +295,13 @@ func (m Manifest) Check() error {
 
 func (p Part) check() error {
 	if CheckName(p.Name) != nil || CheckName(p.Object) != nil {
-		return fmt.Errorf("bad name")
+		return i18n.Errorf("bad name")
 	}
 	if p.Chunk <= 0 || p.Chunk > 1<<30 || p.Sealed.Size < 0 || p.Plain.Size < 0 {
-		return fmt.Errorf("bad sizes")
+		return i18n.Errorf("bad sizes")
 	}
 	if want := (p.Sealed.Size + p.Chunk - 1) / p.Chunk; int64(len(p.Chunks)) != want {
-		return fmt.Errorf("%d digests for %d chunks", len(p.Chunks), want)
+		return i18n.Errorf("%d digests for %d chunks", len(p.Chunks), want)
 	}
 	return nil
 }

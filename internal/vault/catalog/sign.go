@@ -7,9 +7,10 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Kind is what a signed document is; it is signed too, so that one kind cannot
@@ -28,9 +29,9 @@ const (
 
 // Why a document is not believed.
 var (
-	ErrDamaged = errors.New("not a document of a vault")
-	ErrForged  = errors.New("signature does not fit: changed after it was signed")
-	ErrKey     = errors.New("signed by a key that is not trusted")
+	ErrDamaged = i18n.Errorf("not a document of a vault")
+	ErrForged  = i18n.Errorf("signature does not fit: changed after it was signed")
+	ErrKey     = i18n.Errorf("signed by a key that is not trusted")
 )
 
 const (
@@ -50,11 +51,11 @@ type envelope struct {
 // Sign makes a signed document, in a form that people can read.
 func Sign(kind Kind, document any, key ed25519.PrivateKey) ([]byte, error) {
 	if len(key) != ed25519.PrivateKeySize {
-		return nil, fmt.Errorf("sign %s: no signing key", kind)
+		return nil, i18n.Errorf("sign %s: no signing key", kind)
 	}
 	raw, err := json.MarshalIndent(document, "  ", "  ")
 	if err != nil {
-		return nil, fmt.Errorf("sign %s: %w", kind, err)
+		return nil, i18n.Errorf("sign %s: %w", kind, err)
 	}
 	pub := key.Public().(ed25519.PublicKey)
 	var b bytes.Buffer
@@ -72,13 +73,13 @@ func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&e); err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return i18n.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if e.Kind != kind {
-		return fmt.Errorf("%w: a %s in the place of a %s", ErrForged, e.Kind, kind)
+		return i18n.Errorf("%w: a %s in the place of a %s", ErrForged, e.Kind, kind)
 	}
 	if rest, err := d.Token(); err == nil {
-		return fmt.Errorf("%w: %v behind its end", ErrDamaged, rest)
+		return i18n.Errorf("%w: %v behind its end", ErrDamaged, rest)
 	}
 	for _, key := range keys {
 		if KeyID(key) != e.Key {
@@ -88,11 +89,11 @@ func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 			return ErrForged
 		}
 		if err := json.Unmarshal(e.Document, document); err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
+			return i18n.Errorf("%w: %w", ErrDamaged, err)
 		}
 		return nil
 	}
-	return fmt.Errorf("%w: %s", ErrKey, e.Key)
+	return i18n.Errorf("%w: %s", ErrKey, e.Key)
 }
 
 func signed(kind Kind, raw []byte) []byte {
@@ -135,7 +136,7 @@ func parse(s, prefix string, size int) ([]byte, error) {
 	text, ok := strings.CutPrefix(strings.TrimSpace(s), prefix)
 	b, err := base64.StdEncoding.DecodeString(text)
 	if !ok || err != nil || len(b) != size {
-		return nil, fmt.Errorf("not a key that begins with %s", prefix)
+		return nil, i18n.Errorf("not a key that begins with %s", prefix)
 	}
 	return b, nil
 }
@@ -144,7 +145,7 @@ func parse(s, prefix string, size int) ([]byte, error) {
 func CheckName(s string) error {
 	if s == "" || len(s) > 200 || s[0] == '.' ||
 		strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") != "" {
-		return fmt.Errorf("%q is no name", s)
+		return i18n.Errorf("%q is no name", s)
 	}
 	return nil
 }

@@ -2,9 +2,9 @@ package collect
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -36,7 +36,7 @@ func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bun
 func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client, error) {
 	m, ok := cfg.Member(member)
 	if !ok || len(m.ClientURLs) == 0 {
-		return nil, fmt.Errorf("member %q has no client URL in the configuration", member)
+		return nil, i18n.Errorf("member %q has no client URL in the configuration", member)
 	}
 	return etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
 }

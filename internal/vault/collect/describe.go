@@ -2,9 +2,9 @@ package collect
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
@@ -14,7 +14,7 @@ import (
 func Describe(ctx context.Context, cfg cluster.Config, name string) ([]byte, error) {
 	n, ok := cfg.Node(name)
 	if !ok || n.API == "" || n.Kubeconfig == "" {
-		return nil, fmt.Errorf("no API server of host %q can be asked: salvor.yaml names none, or no kubeconfig", name)
+		return nil, i18n.Errorf("no API server of host %q can be asked: salvor.yaml names none, or no kubeconfig", name)
 	}
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {

@@ -2,12 +2,12 @@ package collect
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Fetched is what was fetched to a host for a case and still lies there: all of
@@ -23,7 +23,7 @@ type Fetched struct {
 func AllFetched(h cluster.Host) ([]Fetched, error) {
 	entries, err := os.ReadDir(h.Fetched())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("list fetched backups: %w", err)
+		return nil, i18n.Errorf("list fetched backups: %w", err)
 	}
 	out := []Fetched{}
 	for _, e := range entries {
@@ -33,7 +33,7 @@ func AllFetched(h cluster.Host) ([]Fetched, error) {
 		f := Fetched{Case: e.Name(), Path: filepath.Join(h.Fetched(), e.Name())}
 		files, err := os.ReadDir(f.Path)
 		if err != nil {
-			return nil, fmt.Errorf("list fetched backups: %w", err)
+			return nil, i18n.Errorf("list fetched backups: %w", err)
 		}
 		for _, x := range files {
 			if info, err := x.Info(); err == nil { // one that vanishes meanwhile counts as nothing

@@ -3,7 +3,6 @@ package collect
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -55,7 +55,7 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 	case cluster.SourceSurvivor:
 		m, ok := cfg.Member(source.Name)
 		if !ok {
-			return nil, fmt.Errorf("member %q is not in the configuration", source.Name)
+			return nil, i18n.Errorf("member %q is not in the configuration", source.Name)
 		}
 		if err := checkSelfContained(ctx, m); err != nil {
 			return nil, err
@@ -97,7 +97,7 @@ func checkSelfContained(ctx context.Context, m cluster.Member) error {
 		return nil
 	}
 	db := cluster.Source{Kind: cluster.SourceSnapshot, Host: m.Host, Name: m.DB()}
-	return fmt.Errorf("the WAL is missing or does not continue the db, so a restore can produce other data; to read only the db, use %s", db)
+	return i18n.Errorf("the WAL is missing or does not continue the db, so a restore can produce other data; to read only the db, use %s", db)
 }
 
 // writeRecords streams the keys that read passes to write. read returns their revision.

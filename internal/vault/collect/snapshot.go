@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -52,14 +52,14 @@ func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, 
 	m, ok := cfg.Member(member)
 	h, there := cfg.Host(name)
 	if !ok || !there {
-		return made, fmt.Errorf("member %q is not in the configuration", member)
+		return made, i18n.Errorf("member %q is not in the configuration", member)
 	}
 	if err := os.MkdirAll(h.State(), 0o700); err != nil {
-		return made, fmt.Errorf("salvage %s: %w", member, err)
+		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
 	folder, done, err := tempdir.Make(h.State(), "backup-")
 	if err != nil {
-		return made, fmt.Errorf("salvage %s: %w", member, err)
+		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
 	defer func() { err = errors.Join(err, done(), takeBack(h.State(), wal)) }()
 	image := filepath.Join(folder, "salvaged.db")

@@ -3,12 +3,13 @@ package crypt
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"sync"
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // maxBlock bounds what a block may unpack to.
@@ -30,7 +31,7 @@ type Sealer struct {
 func NewSealer(recipients []Recipient) (*Sealer, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
 	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("seal: %w", err)
 	}
 	s := &Sealer{zstd: z, Recipients: Fingerprints(recipients)}
 	for _, r := range recipients {
@@ -44,7 +45,7 @@ func NewSealer(recipients []Recipient) (*Sealer, error) {
 	}
 	own, err := age.GenerateX25519Identity()
 	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("seal: %w", err)
 	}
 	s.Key, err = encrypt([]byte(own.String()), s.to)
 	s.to = []age.Recipient{own.Recipient()}
@@ -71,7 +72,7 @@ func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
 		err = errors.Join(err, w.Close())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("seal: %w", err)
 	}
 	return b.Bytes(), nil
 }

@@ -3,10 +3,11 @@ package crypt
 import (
 	"bytes"
 	"errors"
-	"fmt"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Document seals a text for recipients as a text, which "age -d" opens.
@@ -23,7 +24,7 @@ func Document(text []byte, recipients []Recipient) ([]byte, error) {
 		err = errors.Join(err, w.Close(), a.Close())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("seal: %w", err)
 	}
 	return b.Bytes(), nil
 }

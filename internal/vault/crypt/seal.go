@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"filippo.io/age/agessh"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -41,7 +41,7 @@ func ParseRecipient(s string) (Recipient, error) {
 		}
 	}
 	if err != nil {
-		return Recipient{}, fmt.Errorf("read recipient: %w", err)
+		return Recipient{}, i18n.Errorf("read recipient: %w", err)
 	}
 	return r, nil
 }
@@ -51,7 +51,7 @@ func ParseRecipient(s string) (Recipient, error) {
 func Passphrase(text string) (Recipient, error) {
 	r, err := age.NewScryptRecipient(text)
 	if err != nil {
-		return Recipient{}, fmt.Errorf("read passphrase: %w", err)
+		return Recipient{}, i18n.Errorf("read passphrase: %w", err)
 	}
 	return Recipient{Recipient: r, Fingerprint: "passphrase"}, nil
 }
@@ -62,13 +62,13 @@ func ParseIdentities(b []byte) ([]age.Identity, error) {
 	if bytes.Contains(b, []byte("-----BEGIN")) {
 		id, err := agessh.ParseIdentity(b)
 		if err != nil {
-			return nil, fmt.Errorf("read identity: %w", err)
+			return nil, i18n.Errorf("read identity: %w", err)
 		}
 		return []age.Identity{id}, nil
 	}
 	ids, err := age.ParseIdentities(bytes.NewReader(b))
 	if err != nil {
-		return nil, fmt.Errorf("read identity: %w", err)
+		return nil, i18n.Errorf("read identity: %w", err)
 	}
 	return ids, nil
 }
@@ -77,7 +77,7 @@ func ParseIdentities(b []byte) ([]age.Identity, error) {
 func PassphraseIdentity(text string) (age.Identity, error) {
 	id, err := age.NewScryptIdentity(text)
 	if err != nil {
-		return nil, fmt.Errorf("read passphrase: %w", err)
+		return nil, i18n.Errorf("read passphrase: %w", err)
 	}
 	return id, nil
 }
@@ -114,7 +114,7 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 		}
 		a, err := age.Encrypt(w.sealed, list...)
 		if err != nil {
-			return nil, fmt.Errorf("seal: %w", err)
+			return nil, i18n.Errorf("seal: %w", err)
 		}
 		w.age, inner = a, a
 	}
@@ -122,7 +122,7 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 	// without --long.
 	z, err := zstd.NewWriter(inner, zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(4<<20), zstd.WithEncoderCRC(true))
 	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("seal: %w", err)
 	}
 	w.zstd = z
 	return w, nil
@@ -160,7 +160,7 @@ func (w *Writer) Encoding() []string {
 }
 
 // ErrKey means that none of the identities opens the data.
-var ErrKey = errors.New("none of the keys opens this backup")
+var ErrKey = i18n.Errorf("none of the keys opens this backup")
 
 // NewReader opens a part. Size and digest of the plain data are checked at its
 // end: whoever has not read to io.EOF has not got verified data. Close src
@@ -186,10 +186,10 @@ func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (St
 			opened, err := age.Decrypt(src, identities...)
 			var none *age.NoIdentityMatchError
 			if errors.As(err, &none) || len(identities) == 0 {
-				return fail(fmt.Errorf("open %s: %w: take the identity that belongs to a recipient of the manifest", part.Name, ErrKey))
+				return fail(i18n.Errorf("open %s: %w: take the identity that belongs to a recipient of the manifest", part.Name, ErrKey))
 			}
 			if err != nil {
-				return fail(fmt.Errorf("open %s: %w", part.Name, err))
+				return fail(i18n.Errorf("open %s: %w", part.Name, err))
 			}
 			a := newAhead(opened)
 			src, close = a, append(close, a)
@@ -197,12 +197,12 @@ func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (St
 			// Its own checksum is passed over: the digest of the plain data says more.
 			z, err := zstd.NewReader(src, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20), zstd.IgnoreChecksum(true))
 			if err != nil {
-				return fail(fmt.Errorf("open %s: %w", part.Name, err))
+				return fail(i18n.Errorf("open %s: %w", part.Name, err))
 			}
 			a := newAhead(z)
 			src, close = a, append(close, a, z.IOReadCloser())
 		default:
-			return fail(fmt.Errorf("open %s: encoding %q is unknown, take a newer salvor", part.Name, part.Encoding[i]))
+			return fail(i18n.Errorf("open %s: encoding %q is unknown, take a newer salvor", part.Name, part.Encoding[i]))
 		}
 	}
 	if len(close) == 0 {
@@ -239,7 +239,7 @@ func (u *unverified) explain(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return err
 	}
-	return fmt.Errorf("read %s: %w", u.name, err)
+	return i18n.Errorf("read %s: %w", u.name, err)
 }
 
 func (u *unverified) Close() error { return u.close.Close() }
@@ -263,17 +263,17 @@ func (c closers) Close() error {
 }
 
 // ErrDigest means that data opened well and is not what the manifest says.
-var ErrDigest = errors.New("data is not what the manifest says")
+var ErrDigest = i18n.Errorf("data is not what the manifest says")
 
 func (r *reader) Read(p []byte) (int, error) {
 	n, err := r.src.Read(p)
 	_, _ = r.sum.Write(p[:n]) // into io.Discard
 	if r.sum.n > r.part.Plain.Size {
-		return 0, fmt.Errorf("read %s: %w: longer than %d bytes", r.part.Name, ErrDigest, r.part.Plain.Size)
+		return 0, i18n.Errorf("read %s: %w: longer than %d bytes", r.part.Name, ErrDigest, r.part.Plain.Size)
 	}
 	if errors.Is(err, io.EOF) {
 		if got := r.sum.digest(); got != r.part.Plain {
-			return n, fmt.Errorf("read %s: %w: %d bytes with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
+			return n, i18n.Errorf("read %s: %w: %d bytes with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
 		}
 		return n, io.EOF
 	}

@@ -6,7 +6,6 @@ package dir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -32,7 +32,7 @@ var _ target.Target = (*Target)(nil)
 // is used: a missing one is a disk that is not mounted, and is not made.
 func New(name, root string, props target.Properties) (*Target, error) {
 	if !filepath.IsAbs(root) {
-		return nil, fmt.Errorf("target %s: %s is not an absolute path", name, root)
+		return nil, i18n.Errorf("target %s: %s is not an absolute path", name, root)
 	}
 	props.Immutable = false // whoever may write here may delete here
 	return &Target{name: name, root: root, props: props}, nil
@@ -276,10 +276,10 @@ func (t *Target) remove(key string) error {
 func (t *Target) there() error {
 	info, err := os.Stat(t.root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
+		return i18n.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
 	}
 	if err == nil && !info.IsDir() {
-		err = fmt.Errorf("%s is not a folder", t.root)
+		err = i18n.Errorf("%s is not a folder", t.root)
 	}
 	return err
 }
@@ -297,7 +297,7 @@ func (t *Target) wrap(op, key string, err error) error {
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
 	say := func(known error, hint string) *target.Error {
-		e.Err, e.Hint = fmt.Errorf("%w: %w", known, err), hint
+		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	switch {

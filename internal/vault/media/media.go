@@ -10,7 +10,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -54,11 +54,11 @@ func New(name, mount string, props target.Properties) (*Target, error) {
 // has a label keeps it: that is an error.
 func (t *Target) Label(label string, now time.Time) error {
 	if _, err := t.Medium(); !errors.Is(err, target.ErrAbsent) {
-		return errors.Join(fmt.Errorf("label the medium at %s: it has a label", t.mount), err)
+		return errors.Join(i18n.Errorf("label the medium at %s: it has a label", t.mount), err)
 	}
 	b, err := json.Marshal(Medium{Label: label, Target: t.Name(), Made: now.UTC()})
 	if err != nil {
-		return fmt.Errorf("label medium: %w", err)
+		return i18n.Errorf("label medium: %w", err)
 	}
 	return durable.WriteFile(filepath.Join(t.mount, MarkerFile), append(b, '\n'), 0o644)
 }
@@ -75,10 +75,10 @@ func (t *Target) Medium() (Medium, error) {
 		err = json.Unmarshal(b, &m)
 	}
 	if err == nil && m.Target != t.Name() {
-		err = fmt.Errorf("%w: medium %q belongs to target %s", target.ErrAbsent, m.Label, m.Target)
+		err = i18n.Errorf("%w: medium %q belongs to target %s", target.ErrAbsent, m.Label, m.Target)
 	}
 	if err != nil {
-		return m, fmt.Errorf("read medium at %s: %w", t.mount, err)
+		return m, i18n.Errorf("read medium at %s: %w", t.mount, err)
 	}
 	return m, nil
 }

@@ -5,10 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 )
@@ -17,7 +16,7 @@ import (
 const Format = 1
 
 // ErrBad says that a segment is not what it claims: damaged, forged or misplaced.
-var ErrBad = errors.New("the segment cannot be trusted")
+var ErrBad = i18n.Errorf("the segment cannot be trusted")
 
 // Entry is one committed entry of raft's log.
 type Entry struct {
@@ -109,7 +108,7 @@ func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.Pri
 // decode verifies the block at the beginning of b.
 func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err error) {
 	if len(b) < 4 || int64(binary.BigEndian.Uint32(b)) > int64(len(b)-4) {
-		return k, nil, errors.New("it ends within a header")
+		return k, nil, i18n.Errorf("it ends within a header")
 	}
 	end := 4 + int(binary.BigEndian.Uint32(b))
 	if err := catalog.Verify(catalog.KindLog, b[4:end], trusted, &k.Header); err != nil {
@@ -117,11 +116,11 @@ func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err er
 	}
 	switch b = b[end:]; {
 	case k.Format > Format:
-		return k, nil, fmt.Errorf("it has format %d: this salvor reads up to %d, take a newer one", k.Format, Format)
+		return k, nil, i18n.Errorf("it has format %d: this salvor reads up to %d, take a newer one", k.Format, Format)
 	case k.First == 0 || k.Last < k.First || len(k.Marks) == 0:
-		return k, nil, errors.New("its header lacks entries or times")
+		return k, nil, i18n.Errorf("its header lacks entries or times")
 	case k.Sealed.Size < 0 || k.Sealed.Size > int64(len(b)) || digest(b[:k.Sealed.Size]) != k.Sealed.SHA256:
-		return k, nil, errors.New("its entries are not those that were signed")
+		return k, nil, i18n.Errorf("its entries are not those that were signed")
 	}
 	k.sealed = b[:k.Sealed.Size]
 	return k, b[k.Sealed.Size:], nil
@@ -131,11 +130,11 @@ func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err er
 func (k block) open(o *crypt.Opener) ([]Entry, error) {
 	plain, err := o.Open(k.sealed, k.Encrypted, k.Key)
 	if err != nil {
-		return nil, fmt.Errorf("open the log's entries %d to %d: %w", k.First, k.Last, err)
+		return nil, i18n.Errorf("open the log's entries %d to %d: %w", k.First, k.Last, err)
 	}
 	entries := parseEntries(plain, k.First)
 	if len(entries) == 0 || entries[len(entries)-1].Sum() != k.Sum {
-		return nil, fmt.Errorf("%w: entries %d to %d are not what their header says", ErrBad, k.First, k.Last)
+		return nil, i18n.Errorf("%w: entries %d to %d are not what their header says", ErrBad, k.First, k.Last)
 	}
 	return entries, nil
 }

@@ -3,7 +3,8 @@ package raftlog
 import (
 	"bytes"
 	"errors"
-	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // headerPrefix is how catalog.Sign begins every signed header.
@@ -17,7 +18,7 @@ func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
 	for len(b) > 0 {
 		k, rest, err := decode(b, s.Trusted)
 		if err == nil && (k.Cluster != s.Cluster || k.Timeline != one.Timeline) {
-			err = fmt.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
+			err = i18n.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
 		}
 		if err != nil {
 			rest = nextBlock(b)
@@ -35,9 +36,9 @@ func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
 	case problem != nil:
 		return blocks, problem
 	case len(run) == 0:
-		return blocks, fmt.Errorf("it lacks entry %d", one.First)
+		return blocks, i18n.Errorf("it lacks entry %d", one.First)
 	case run[len(run)-1].Last != one.Last:
-		return blocks, fmt.Errorf("it ends with entry %d", run[len(run)-1].Last)
+		return blocks, i18n.Errorf("it ends with entry %d", run[len(run)-1].Last)
 	}
 	return run, nil
 }
@@ -106,7 +107,7 @@ type EntryError struct {
 }
 
 func (e *EntryError) Error() string {
-	return errors.Join(append([]error{fmt.Errorf("no target gives entry %d of the log", e.Index)}, e.Errs...)...).Error()
+	return errors.Join(append([]error{i18n.Errorf("no target gives entry %d of the log", e.Index)}, e.Errs...)...).Error()
 }
 
 func (e *EntryError) Unwrap() []error { return e.Errs }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -96,7 +96,7 @@ func (r *Reader) HeadersOf(ctx context.Context, one Segment) ([]Header, error) {
 }
 
 // ErrChain says that two segments of a timeline hold different histories.
-var ErrChain = errors.New("the log's segments do not fit together")
+var ErrChain = i18n.Errorf("the log's segments do not fit together")
 
 // Read visits the entries of a span block by block, each once and in order. An error
 // of visit ends it and is returned as it is.
@@ -120,7 +120,7 @@ func (r *Reader) Read(ctx context.Context, o *crypt.Opener, s Span, visit func(H
 				prev = entries[skip-1].Sum()
 			}
 			if sum != "" && prev != "" && prev != sum {
-				return fmt.Errorf("%w at entry %d", ErrChain, s.First-1)
+				return i18n.Errorf("%w at entry %d", ErrChain, s.First-1)
 			}
 			if err := visit(k.Header, entries[skip:min(k.Last, s.Last)-k.First+1]); err != nil {
 				return err

@@ -7,11 +7,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -86,7 +86,7 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 	answers := make(chan answer, len(s.Targets))
 	down = map[string]error{}
 	for _, t := range s.Targets {
-		down[t.Name()] = fmt.Errorf("target %s does not answer", t.Name())
+		down[t.Name()] = i18n.Errorf("target %s does not answer", t.Name())
 		go func() {
 			found, err := s.List(ctx, t)
 			answers <- answer{t.Name(), found, err}
@@ -149,15 +149,15 @@ func (s *Store) locks(t target.Target) bool { return t.Properties().Immutable &&
 func readBack(ctx context.Context, t target.Target, key string, want []byte) error {
 	r, err := t.Get(ctx, key, 0, -1)
 	if err != nil {
-		return fmt.Errorf("read back: %w", err)
+		return i18n.Errorf("read back: %w", err)
 	}
 	defer r.Close()
 	h := sha256.New()
 	if _, err := io.Copy(h, r); err != nil {
-		return fmt.Errorf("read back %s on target %s: %w", key, t.Name(), err)
+		return i18n.Errorf("read back %s on target %s: %w", key, t.Name(), err)
 	}
 	if hex.EncodeToString(h.Sum(nil)) != digest(want) {
-		return fmt.Errorf("read back %s on target %s: it is not what was written", key, t.Name())
+		return i18n.Errorf("read back %s on target %s: it is not what was written", key, t.Name())
 	}
 	return nil
 }
@@ -184,10 +184,10 @@ func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error)
 	}
 	blocks, err := s.verify(one, b)
 	if errors.Is(err, catalog.ErrKey) {
-		err = fmt.Errorf("%w; vault.trusted has to name the keys of all agents", err)
+		err = i18n.Errorf("%w; vault.trusted has to name the keys of all agents", err)
 	}
 	if err != nil {
-		err = fmt.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
+		err = i18n.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
 		s.remains.Store(one.place(), intactParts(one, blocks))
 	}
 	return b, blocks, err

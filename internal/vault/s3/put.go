@@ -9,7 +9,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -143,7 +143,7 @@ func (t *Target) resume(ctx context.Context, key string, offset int64) (upload, 
 			return u, nil
 		}
 	}
-	return upload{}, fmt.Errorf("%w: %d bytes of %s", target.ErrOffset, offset, key)
+	return upload{}, i18n.Errorf("%w: %d bytes of %s", target.ErrOffset, offset, key)
 }
 
 // finish sends the rest of r in parts, several at a time, and completes the

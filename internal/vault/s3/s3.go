@@ -11,7 +11,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -75,12 +75,12 @@ const (
 // New makes a target; nothing is asked of the network yet.
 func New(name string, o Options, props target.Properties) (*Target, error) {
 	if o.Bucket == "" || o.Endpoint == "" {
-		return nil, fmt.Errorf("target %s: endpoint and bucket are needed", name)
+		return nil, i18n.Errorf("target %s: endpoint and bucket are needed", name)
 	}
 	t := &Target{name: name, props: props, bucket: o.Bucket, part: o.PartSize, oldest: map[string]string{}, fresh: map[string]bool{}}
 	t.mode = minio.RetentionMode(strings.ToUpper(o.Lock))
 	if t.mode != "" && !t.mode.IsValid() {
-		return nil, fmt.Errorf("target %s: lock is governance or compliance, not %q", name, o.Lock)
+		return nil, i18n.Errorf("target %s: lock is governance or compliance, not %q", name, o.Lock)
 	}
 	t.props.Immutable = t.mode != ""
 	if t.prefix = strings.Trim(o.Prefix, "/"); t.prefix != "" {
@@ -90,11 +90,11 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 		t.part = defaultPart
 	}
 	if t.part < minPart {
-		return nil, fmt.Errorf("target %s: part size %d is below S3's limit of %d bytes", name, t.part, minPart)
+		return nil, i18n.Errorf("target %s: part size %d is below S3's limit of %d bytes", name, t.part, minPart)
 	}
 	transport, err := transport(o)
 	if err != nil {
-		return nil, fmt.Errorf("target %s: %w", name, err)
+		return nil, i18n.Errorf("target %s: %w", name, err)
 	}
 	if o.AccessKey == "" {
 		t.keyFile = o.CredentialsFile
@@ -109,7 +109,7 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 		Transport: t.server, MaxRetries: 3,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("target %s: %w", name, err)
+		return nil, i18n.Errorf("target %s: %w", name, err)
 	}
 	t.core = minio.Core{Client: client}
 	return t, nil
@@ -124,11 +124,11 @@ func transport(o Options) (*http.Transport, error) {
 	if o.CAFile != "" {
 		pem, err := os.ReadFile(o.CAFile)
 		if err != nil {
-			return nil, fmt.Errorf("read CA: %w", err)
+			return nil, i18n.Errorf("read CA: %w", err)
 		}
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("read CA %s: no certificate in it", o.CAFile)
+			return nil, i18n.Errorf("read CA %s: no certificate in it", o.CAFile)
 		}
 		tr.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
@@ -159,7 +159,7 @@ func (t *Target) Probe(ctx context.Context) error {
 	}
 	enabled, _, _, _, err := t.core.GetObjectLockConfig(ctx, t.bucket)
 	if err == nil && enabled != "Enabled" {
-		err = errors.New("the bucket has no object lock")
+		err = i18n.Errorf("the bucket has no object lock")
 	}
 	if err != nil {
 		return &target.Error{Target: t.name, Op: "probe", Key: t.bucket, Err: err,
@@ -193,7 +193,7 @@ func (t *Target) wrap(op, key string, err error) error {
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
 	say := func(known error, hint string) error {
-		e.Err, e.Hint = fmt.Errorf("%w: %w", known, err), hint
+		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	var res minio.ErrorResponse

@@ -3,13 +3,13 @@ package sftp
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
@@ -22,14 +22,14 @@ func WithKey(addr, user, keyFile, knownHosts string) Dial {
 	return func(ctx context.Context) (*ssh.Client, error) {
 		pem, err := os.ReadFile(keyFile)
 		if err != nil {
-			return nil, fmt.Errorf("read SSH key: %w", err)
+			return nil, i18n.Errorf("read SSH key: %w", err)
 		}
 		signer, err := ssh.ParsePrivateKey(pem)
 		if locked := new(ssh.PassphraseMissingError); errors.As(err, &locked) {
-			return nil, fmt.Errorf("the SSH key %s has a passphrase, and backups run without a person: give this target a key of its own (`ssh-keygen -t ed25519 -N ''`)", keyFile)
+			return nil, i18n.Errorf("the SSH key %s has a passphrase, and backups run without a person: give this target a key of its own (`ssh-keygen -t ed25519 -N ''`)", keyFile)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read SSH key %s: %w", keyFile, err)
+			return nil, i18n.Errorf("read SSH key %s: %w", keyFile, err)
 		}
 		signers, unusable := trust.Certified(signer, keyFile, nil) // the key may do without its certificate
 		hosts, err := trust.Read(knownHosts)

@@ -7,7 +7,6 @@ package sftp
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -40,7 +40,7 @@ var _ target.Target = (*Target)(nil)
 // connection is made when it is first needed, and made again after it broke.
 func New(name, root string, dial Dial, props target.Properties) (*Target, error) {
 	if !path.IsAbs(root) {
-		return nil, fmt.Errorf("target %s: %s is not an absolute path", name, root)
+		return nil, i18n.Errorf("target %s: %s is not an absolute path", name, root)
 	}
 	props.Immutable = false
 	return &Target{name: name, root: path.Clean(root), props: props, dial: dial}, nil
@@ -77,13 +77,13 @@ func (t *Target) client(ctx context.Context) (*sftp.Client, error) {
 	c, err := sftp.NewClient(conn, sftp.MaxConcurrentRequestsPerFile(inFlight))
 	if err != nil {
 		_ = conn.Close() // it is given up
-		return nil, fmt.Errorf("start SFTP: %w", err)
+		return nil, i18n.Errorf("start SFTP: %w", err)
 	}
 	if _, err := c.Stat(t.root); err != nil {
 		_ = c.Close()    // it is given up
 		_ = conn.Close() // it is given up
 		if errors.Is(err, fs.ErrNotExist) {
-			err = fmt.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
+			err = i18n.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
 		}
 		return nil, err
 	}
@@ -300,7 +300,7 @@ func (t *Target) wrap(op, key string, err error) error {
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
 	say := func(known error, hint string) error {
-		e.Err, e.Hint = fmt.Errorf("%w: %w", known, err), hint
+		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	var hostKey *knownhosts.KeyError

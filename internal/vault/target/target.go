@@ -8,12 +8,13 @@ package target
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"path"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Target is one place that holds backups. Its methods may be called at the
@@ -77,14 +78,14 @@ type PutOptions struct {
 // What a target answers; the error around it says which target, which key and
 // what to do. An answer that is none of these is a target that is down.
 var (
-	ErrNotFound = errors.New("not found")
-	ErrExists   = errors.New("exists already, and a vault never replaces")
-	ErrAbsent   = errors.New("medium is not there")
-	ErrFull     = errors.New("no space left")
-	ErrReadOnly = errors.New("read-only")
-	ErrDenied   = errors.New("access denied")
-	ErrLocked   = errors.New("locked against deletion")
-	ErrOffset   = errors.New("no partial of that size")
+	ErrNotFound = i18n.Errorf("not found")
+	ErrExists   = i18n.Errorf("exists already, and a vault never replaces")
+	ErrAbsent   = i18n.Errorf("medium is not there")
+	ErrFull     = i18n.Errorf("no space left")
+	ErrReadOnly = i18n.Errorf("read-only")
+	ErrDenied   = i18n.Errorf("access denied")
+	ErrLocked   = i18n.Errorf("locked against deletion")
+	ErrOffset   = i18n.Errorf("no partial of that size")
 )
 
 // Error is what every target returns.
@@ -110,11 +111,11 @@ func (e *Error) Unwrap() error { return e.Err }
 // has a folder or name that begins with a dot: those are the targets' own.
 func CheckKey(key string) error {
 	if key == "" || len(key) > 512 || path.Clean(key) != key || path.IsAbs(key) {
-		return fmt.Errorf("%q is no key of a vault", key)
+		return i18n.Errorf("%q is no key of a vault", key)
 	}
 	for _, part := range strings.Split(key, "/") {
 		if part[0] == '.' || strings.Trim(part, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.+=") != "" {
-			return fmt.Errorf("%q is no key of a vault", key)
+			return i18n.Errorf("%q is no key of a vault", key)
 		}
 	}
 	return nil
@@ -145,9 +146,9 @@ func ReadAll(ctx context.Context, t Target, key string, limit int64) ([]byte, er
 	b, err := io.ReadAll(r)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read %s on target %s: %w", key, t.Name(), err)
+		return nil, i18n.Errorf("read %s on target %s: %w", key, t.Name(), err)
 	case int64(len(b)) > limit:
-		return nil, fmt.Errorf("read %s on target %s: more than %d bytes", key, t.Name(), limit)
+		return nil, i18n.Errorf("read %s on target %s: more than %d bytes", key, t.Name(), limit)
 	}
 	return b, nil
 }

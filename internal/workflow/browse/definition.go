@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/version"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/table"
@@ -83,7 +84,7 @@ func definitions(ctx context.Context, s *objects.Source, stored map[string]bool)
 	return all, nil
 }
 
-var errEnough = errors.New("enough")
+var errEnough = i18n.Errorf("enough")
 
 func readDefinition(b []byte) (definition, error) {
 	var d struct {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/table"
 )
@@ -89,7 +90,7 @@ func (f form) item(q question, obj runtime.Object) ([]byte, error) {
 func (f form) row(q question, obj runtime.Object) ([]byte, error) {
 	t := q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include})
 	if len(t.Rows) != 1 {
-		return nil, fmt.Errorf("a %s has %d rows", q.Kind, len(t.Rows))
+		return nil, i18n.Errorf("a %s has %d rows", q.Kind, len(t.Rows))
 	}
 	return json.Marshal(t.Rows[0])
 }

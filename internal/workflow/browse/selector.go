@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/selection"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
@@ -56,16 +57,16 @@ func newSelector(byLabel, byField string, q question) (selector, error) {
 	s := selector{}
 	var err error
 	if s.labels, err = labels.Parse(byLabel); err != nil {
-		return s, fmt.Errorf("the label selector %q cannot be read: %w", byLabel, err)
+		return s, i18n.Errorf("the label selector %q cannot be read: %w", byLabel, err)
 	}
 	parsed, err := fields.ParseSelector(byField)
 	if err != nil {
-		return s, fmt.Errorf("the field selector %q cannot be read: %w", byField, err)
+		return s, i18n.Errorf("the field selector %q cannot be read: %w", byField, err)
 	}
 	s.fields = parsed.Requirements()
 	for _, r := range s.fields {
 		if r.Field != "metadata.name" && r.Field != "metadata.namespace" && !slices.Contains(q.Fields, r.Field) {
-			return s, fmt.Errorf("field label not supported: %s; %s can be selected by metadata.name, metadata.namespace, %s", r.Field, q.Name, strings.Join(q.Fields, ", "))
+			return s, i18n.Errorf("field label not supported: %s; %s can be selected by metadata.name, metadata.namespace, %s", r.Field, q.Name, strings.Join(q.Fields, ", "))
 		}
 	}
 	return s, nil

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -29,7 +30,7 @@ type Server struct {
 func NewServer(ctx context.Context, s *objects.Source, token string) (*Server, error) {
 	all, err := newCatalogue(ctx, s)
 	if err != nil {
-		return nil, fmt.Errorf("find out what %s holds: %w", s.Moment().Source, err)
+		return nil, i18n.Errorf("find out what %s holds: %w", s.Moment().Source, err)
 	}
 	now := s.Moment().At
 	if now.IsZero() {

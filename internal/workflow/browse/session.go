@@ -11,7 +11,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"io"
 	"log"
 	"math/big"
@@ -21,6 +20,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -47,11 +47,11 @@ func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 	}
 	pair, public, err := certificate(time.Now())
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, i18n.Errorf("make a certificate: %w", err)
 	}
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}})
 	if err != nil {
-		return nil, fmt.Errorf("serve on loopback: %w", err)
+		return nil, i18n.Errorf("serve on loopback: %w", err)
 	}
 	folder, remove, err := tempdir.Make("", "salvor-browse-")
 	if err != nil {

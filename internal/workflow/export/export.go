@@ -6,13 +6,13 @@ package export
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -68,11 +68,11 @@ func To(ctx context.Context, s *objects.Source, folder string, o Options) (Resul
 		parent = filepath.Dir(filepath.Clean(folder))
 	}
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return Result{}, fmt.Errorf("export: %w", err)
+		return Result{}, i18n.Errorf("export: %w", err)
 	}
 	work, err := os.MkdirTemp(parent, unfinished)
 	if err != nil {
-		return Result{}, fmt.Errorf("export: %w", err)
+		return Result{}, i18n.Errorf("export: %w", err)
 	}
 	w := writer{Options: o, dir: work, Result: Result{Folder: folder, Parts: []string{}, Left: []Left{}}}
 	err = s.Each(ctx, "", w.object)
@@ -92,10 +92,10 @@ func free(folder string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("export: %w", err)
+		return i18n.Errorf("export: %w", err)
 	}
 	if slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != ".git" && !strings.HasPrefix(e.Name(), unfinished) }) {
-		return fmt.Errorf("%s holds files, and nothing is overwritten: name a new folder; to commit that into a repository that has an older export: git --git-dir=REPOSITORY/.git --work-tree=NEW-FOLDER add -A", folder)
+		return i18n.Errorf("%s holds files, and nothing is overwritten: name a new folder; to commit that into a repository that has an older export: git --git-dir=REPOSITORY/.git --work-tree=NEW-FOLDER add -A", folder)
 	}
 	return nil
 }
@@ -128,23 +128,23 @@ func (w *writer) object(o objects.Object) error {
 	clean(o, body)
 	text, err := kube.YAML(body)
 	if err != nil {
-		return fmt.Errorf("export %s: %w", o.Key, err)
+		return i18n.Errorf("export %s: %w", o.Key, err)
 	}
 	path := filepath.Join(w.dir, file(o))
 	if secret {
 		path += ".age"
 		if text, err = crypt.Document(text, w.Recipients); err != nil {
-			return fmt.Errorf("export %s: %w", o.Key, err)
+			return i18n.Errorf("export %s: %w", o.Key, err)
 		}
 		w.Sealed++
 	}
 	w.Written++
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("export: %w", err)
+		return i18n.Errorf("export: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return fmt.Errorf("export: %w", err)
+		return i18n.Errorf("export: %w", err)
 	}
 	_, err = f.Write(text)
 	return errors.Join(err, f.Close())
@@ -157,10 +157,10 @@ func (w *writer) leave(o objects.Object, why recreate.Why, err string) {
 // publish moves the parts to where they belong.
 func (w *writer) publish(folder string) error {
 	if w.Written == 0 {
-		return errors.New("there is nothing to export: no object is left that people have made")
+		return i18n.Errorf("there is nothing to export: no object is left that people have made")
 	}
 	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return fmt.Errorf("export: %w", err)
+		return i18n.Errorf("export: %w", err)
 	}
 	for _, part := range []string{definitions, clusterWide, namespaced} {
 		err := os.Rename(filepath.Join(w.dir, part), filepath.Join(folder, part))
@@ -168,7 +168,7 @@ func (w *writer) publish(folder string) error {
 			continue
 		}
 		if err != nil {
-			return errors.Join(fmt.Errorf("export: %w", err), w.withdraw(folder))
+			return errors.Join(i18n.Errorf("export: %w", err), w.withdraw(folder))
 		}
 		w.Parts = append(w.Parts, part)
 	}

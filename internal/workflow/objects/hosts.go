@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
@@ -16,14 +17,14 @@ import (
 // member is also read on its own host, because the client certificates are there.
 func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Options) error {
 	if o.WALDir != "" && source.Kind != cluster.SourceLive {
-		return fmt.Errorf("a WAL directory cannot be specified for %s: run this command on its host, with the path of the data dir", source)
+		return i18n.Errorf("a WAL directory cannot be specified for %s: run this command on its host, with the path of the data dir", source)
 	}
 	cfg, err := o.config(source)
 	if err != nil {
 		return err
 	}
 	if o.Fleet == nil {
-		return fmt.Errorf("open %s: no machine can be reached", source)
+		return i18n.Errorf("open %s: no machine can be reached", source)
 	}
 	fleet, err := o.Fleet(cfg)
 	if err != nil {
@@ -50,7 +51,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		err = s.receive(stream, o.Scratch)
 	}
 	if err != nil {
-		return fmt.Errorf("read %s: %w", s.moment.What, err)
+		return i18n.Errorf("read %s: %w", s.moment.What, err)
 	}
 	return nil
 }
@@ -60,13 +61,13 @@ func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Opti
 	switch source.Kind {
 	case cluster.SourceLive:
 		if host, running, _, err = backup.Living(ctx, fleet); err != nil {
-			err = fmt.Errorf("%w; to read one member, running or stopped, use survivor:MEMBER", err)
+			err = i18n.Errorf("%w; to read one member, running or stopped, use survivor:MEMBER", err)
 		}
 		return host, running, err
 	case cluster.SourceSurvivor:
 		m, ok := fleet.Config.Member(source.Name)
 		if !ok {
-			return nil, "", fmt.Errorf("member %q is not in the configuration", source.Name)
+			return nil, "", i18n.Errorf("member %q is not in the configuration", source.Name)
 		}
 		if host, err = fleet.Host(m.Host); err != nil {
 			return nil, "", err
@@ -78,7 +79,7 @@ func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Opti
 			case status.Live.OK:
 				running = m.Name
 			default:
-				o.remark("%s does not respond (%s); reading its data dir", m.Name, status.Live.Why)
+				o.remark("%s does not respond (%s); reading its data dir", m.Name, status.Live.Explain())
 			}
 		}
 		return host, running, err

@@ -3,12 +3,12 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -31,11 +31,11 @@ func newKeyring(o Options) (*keyring, error) {
 	}
 	b, err := os.ReadFile(o.EncryptionConfig)
 	if err != nil {
-		return nil, fmt.Errorf("read encryption configuration: %w", err)
+		return nil, i18n.Errorf("read encryption configuration: %w", err)
 	}
 	own, err := kube.ReadEncryption(b)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", o.EncryptionConfig, err)
+		return nil, i18n.Errorf("%s: %w", o.EncryptionConfig, err)
 	}
 	return &keyring{own: own}, nil
 }
@@ -62,9 +62,9 @@ func (k *keyring) decrypt(ctx context.Context) func(string, []byte) ([]byte, err
 		case err == nil || errors.Is(err, kube.ErrNoTrial):
 			return plain, err
 		case k.err != nil && !errors.Is(k.err, fs.ErrNotExist): // without a salvor.yaml there is nobody to ask
-			return nil, fmt.Errorf("%w; the machines were asked for it: %w", err, k.err)
+			return nil, i18n.Errorf("%w; the machines were asked for it: %w", err, k.err)
 		}
-		return nil, fmt.Errorf("%w; --encryption-config names the API server's file with the keys", err)
+		return nil, i18n.Errorf("%w; --encryption-config names the API server's file with the keys", err)
 	}
 }
 

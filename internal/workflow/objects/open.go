@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -22,7 +23,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
+		return i18n.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
 	case err != nil:
 		return err
 	}
@@ -30,7 +31,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	db := path
 	if info.IsDir() {
 		if member, err := os.Stat(datadir.MemberOf(path)); err != nil || !member.IsDir() {
-			return fmt.Errorf("%s is a folder but no etcd data dir: it has no folder member; name what etcd's --data-dir names, for example /var/lib/etcd, or what a recovery has set aside beside it", path)
+			return i18n.Errorf("%s is a folder but no etcd data dir: it has no folder member; name what etcd's --data-dir names, for example /var/lib/etcd, or what a recovery has set aside beside it", path)
 		}
 		image, applied, remove, err := collect.Image(ctx, path, o.WALDir, o.Scratch)
 		if err != nil {
@@ -42,7 +43,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 		}
 		db, s.moment.What = image, "data dir "+path
 	} else if o.WALDir != "" {
-		return fmt.Errorf("a folder for the log belongs to a data dir, but %s is a file", path)
+		return i18n.Errorf("a folder for the log belongs to a data dir, but %s is a file", path)
 	}
 	return inUse(path, s.openDB(ctx, db, o.Revision))
 }
@@ -59,7 +60,7 @@ func (s *Source) openDB(ctx context.Context, path string, revision int64) error 
 // inUse tells what to do where an etcd runs on the files.
 func inUse(path string, err error) error {
 	if errors.Is(err, datadir.ErrInUse) || errors.Is(err, datadir.ErrCommits) {
-		return fmt.Errorf("%w; the source \"live\" asks the etcd that runs on %s", err, path)
+		return i18n.Errorf("%w; the source \"live\" asks the etcd that runs on %s", err, path)
 	}
 	return err
 }
@@ -72,7 +73,7 @@ func (o Options) remark(format string, args ...any) {
 
 func (o Options) config(what cluster.Source) (cluster.Config, error) {
 	if o.Config == nil {
-		return cluster.Config{}, fmt.Errorf("open %s: no salvor.yaml is given", what)
+		return cluster.Config{}, i18n.Errorf("open %s: no salvor.yaml is given", what)
 	}
 	return o.Config()
 }

@@ -3,13 +3,13 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -77,9 +77,9 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
 		err = s.openOnHost(ctx, source, o)
 	case cluster.SourceQuorum, cluster.SourceDisks:
-		err = fmt.Errorf("%s stands for several members: use survivor:MEMBER for one of them, or live for the running cluster", source)
+		err = i18n.Errorf("%s stands for several members: use survivor:MEMBER for one of them, or live for the running cluster", source)
 	case cluster.SourceRemains:
-		err = fmt.Errorf("%s is a damaged db: run `salvor snapshot salvage --last-resort` on its host, and use the resulting file", source)
+		err = i18n.Errorf("%s is a damaged db: run `salvor snapshot salvage --last-resort` on its host, and use the resulting file", source)
 	case cluster.SourceVault:
 		err = s.openBackup(ctx, source.Name, o)
 	case cluster.SourceVelero:
@@ -175,4 +175,4 @@ func (s *Source) Get(ctx context.Context, key string) (Object, bool, error) {
 	return found, found.Key != "", err
 }
 
-var errEnough = errors.New("enough")
+var errEnough = i18n.Errorf("enough")

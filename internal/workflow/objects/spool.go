@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -14,6 +13,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // spool keeps records that came as a stream: their values lie in a file that has no
@@ -37,10 +38,10 @@ type spooled struct {
 func newSpool(dir string) (*spool, error) {
 	f, err := os.CreateTemp(dir, "salvor-objects-")
 	if err != nil {
-		return nil, fmt.Errorf("make a temporary file: %w", err)
+		return nil, i18n.Errorf("make a temporary file: %w", err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(fmt.Errorf("make a temporary file: %w", err), f.Close())
+		return nil, errors.Join(i18n.Errorf("make a temporary file: %w", err), f.Close())
 	}
 	return &spool{f: f, w: bufio.NewWriterSize(f, 1<<20)}, nil
 }
@@ -55,7 +56,7 @@ func (s *spool) add(kv *mvccpb.KeyValue, rank int) error {
 
 func (s *spool) addRecord(key string, record []byte, rank int) error {
 	if _, err := s.w.Write(record); err != nil {
-		return fmt.Errorf("keep what was read: %w", err)
+		return i18n.Errorf("keep what was read: %w", err)
 	}
 	s.all = append(s.all, spooled{key, s.size, len(record), rank})
 	s.size += int64(len(record))
@@ -75,7 +76,7 @@ func (s *spool) take(r io.Reader) error {
 			return nil
 		}
 		if err == nil && size > maxRecord {
-			err = errors.New("a record is too long")
+			err = i18n.Errorf("a record is too long")
 		}
 		if err != nil {
 			return err
@@ -101,7 +102,7 @@ func (s *spool) finish() error {
 	})
 	s.all = slices.CompactFunc(s.all, func(a, b spooled) bool { return a.key == b.key })
 	if err := s.w.Flush(); err != nil {
-		return fmt.Errorf("keep what was read: %w", err)
+		return i18n.Errorf("keep what was read: %w", err)
 	}
 	s.w = nil
 	return nil
@@ -141,11 +142,11 @@ func (s *spool) Each(ctx context.Context, prefix, from string, visit func(kv *mv
 		}
 		buf = slices.Grow(buf[:0], r.size)[:r.size]
 		if _, err := s.f.ReadAt(buf, r.at); err != nil {
-			return fmt.Errorf("read what was kept: %w", err)
+			return i18n.Errorf("read what was kept: %w", err)
 		}
 		kv.Reset()
 		if err := proto.Unmarshal(buf, &kv); err != nil {
-			return fmt.Errorf("read what was kept: %w", err)
+			return i18n.Errorf("read what was kept: %w", err)
 		}
 		if err := visit(&kv); err != nil {
 			return err

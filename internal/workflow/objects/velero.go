@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path"
@@ -15,6 +14,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
@@ -25,7 +25,7 @@ import (
 // has several files (github.com/vmware-tanzu/velero pkg/archive, pkg/backup/item_backupper.go).
 func (s *Source) openVelero(ctx context.Context, file string, o Options) (err error) {
 	if o.Revision != 0 {
-		return errors.New("a Velero tarball holds one moment: leave the revision out")
+		return i18n.Errorf("a Velero tarball holds one moment: leave the revision out")
 	}
 	f, err := os.Open(file)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 	defer f.Close()
 	z, err := gzip.NewReader(f)
 	if err != nil {
-		return fmt.Errorf("read %s: it is no tarball of Velero: %w", file, err)
+		return i18n.Errorf("read %s: it is no tarball of Velero: %w", file, err)
 	}
 	spool, err := newSpool(o.Scratch)
 	if err != nil {
@@ -44,11 +44,11 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 		err = spool.finish()
 	}
 	if err == nil && len(spool.all) == 0 {
-		err = errors.New("it holds no objects below resources/: it is no backup of Velero")
+		err = i18n.Errorf("it holds no objects below resources/: it is no backup of Velero")
 	}
 	if err != nil {
 		spool.Close()
-		return fmt.Errorf("read %s: %w", file, err)
+		return i18n.Errorf("read %s: %w", file, err)
 	}
 	s.records, s.moment.What = spool, "Velero backup "+file
 	return nil
@@ -69,7 +69,7 @@ func (s *Source) unpack(ctx context.Context, t *tar.Reader, to *spool) error {
 			continue
 		}
 		if h.Size > maxRecord {
-			return fmt.Errorf("%s is too large for an object", h.Name)
+			return i18n.Errorf("%s is too large for an object", h.Name)
 		}
 		value, err := io.ReadAll(t)
 		if err != nil {

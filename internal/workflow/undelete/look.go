@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -30,14 +31,14 @@ type Preview struct {
 func (p Preview) Nothing() error {
 	for _, t := range p.Left {
 		if t.Why != recreate.WhySame {
-			return fmt.Errorf("%w: nothing of it can be brought back", plan.ErrRefused)
+			return i18n.Errorf("%w: nothing of it can be brought back", plan.ErrRefused)
 		}
 	}
 	return nil
 }
 
 // ErrNoAPI is returned where no API server can be asked.
-var ErrNoAPI = errors.New("no API server answers: it has to serve before objects can be brought back")
+var ErrNoAPI = i18n.Errorf("no API server answers: it has to serve before objects can be brought back")
 
 // find gives the host whose API server answers, with the uid of its cluster.
 func find(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, error) {
@@ -54,10 +55,10 @@ func find(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, error) {
 		if err == nil {
 			return h, a.System, nil
 		}
-		said = append(said, fmt.Errorf("%s: %w", n.Host, err))
+		said = append(said, i18n.Errorf("%s: %w", n.Host, err))
 	}
 	if len(said) == 1 {
-		said = append(said, errors.New("salvor.yaml names none with a kubeconfig"))
+		said = append(said, i18n.Errorf("salvor.yaml names none with a kubeconfig"))
 	}
 	return nil, "", errors.Join(said...)
 }
@@ -87,7 +88,7 @@ func Look(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choices)
 	}
 	a, err := h.Try(ctx, fleet.Config, q)
 	if err != nil {
-		return Preview{}, fmt.Errorf("ask the API server of %s: %w", h.Name, err)
+		return Preview{}, i18n.Errorf("ask the API server of %s: %w", h.Name, err)
 	}
 	return preview(h.Name, p, a.Tried), nil
 }

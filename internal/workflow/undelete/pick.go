@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -32,7 +33,7 @@ type Missing struct {
 func (m *Missing) Error() string { return m.what }
 
 // Hint tells what there is instead.
-func (m *Missing) Hint() string { return m.hint }
+func (m *Missing) Hint() i18n.Text { return i18n.Verbatim(m.hint) }
 
 // Picked are the objects of a pool that are wanted, in the order in which they are to be
 // made, and those that are left to others.

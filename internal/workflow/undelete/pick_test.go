@@ -87,7 +87,7 @@ func TestPick(t *testing.T) {
 		{Wanted{AllIn: "shoop"}, "nothing of a namespace shoop", "did you mean shop"},
 	} {
 		var missing *Missing
-		if _, err := p.Pick(t.Context(), x.wanted); !errors.As(err, &missing) || !strings.Contains(missing.Error(), x.want) || !strings.Contains(missing.Hint(), x.hint) {
+		if _, err := p.Pick(t.Context(), x.wanted); !errors.As(err, &missing) || !strings.Contains(missing.Error(), x.want) || !strings.Contains(missing.Hint().String(), x.hint) {
 			t.Errorf("%+v: %v, want %q with the hint %q", x.wanted, err, x.want, x.hint)
 		}
 	}

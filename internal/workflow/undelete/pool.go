@@ -2,9 +2,9 @@ package undelete
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -52,7 +52,7 @@ func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 	p.get = func(ctx context.Context, e entry) (Object, error) {
 		o, there, err := s.Get(ctx, e.key)
 		if err == nil && !there {
-			err = fmt.Errorf("%s is not in %s any more", e.Ref, m.What)
+			err = i18n.Errorf("%s is not in %s any more", e.Ref, m.What)
 		}
 		return open(o), err
 	}
@@ -65,7 +65,7 @@ func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 		return nil
 	})
 	if err != nil {
-		return p, fmt.Errorf("read %s: %w", m.What, err)
+		return p, i18n.Errorf("read %s: %w", m.What, err)
 	}
 	return p, nil
 }

@@ -2,12 +2,12 @@ package undelete
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
@@ -54,7 +54,7 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	for next := int64(1); next > 0; {
 		p, err := host.Deleted(ctx, fleet.Config, member, next)
 		if err != nil {
-			return r, fmt.Errorf("read the history of member %s: %w", member, err)
+			return r, i18n.Errorf("read the history of member %s: %w", member, err)
 		}
 		if r.From == 0 {
 			r.From = p.Compacted

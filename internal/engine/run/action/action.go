@@ -3,8 +3,6 @@ package action
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"path/filepath"
 	"reflect"
 
@@ -104,7 +102,7 @@ func Decode(kind Kind, data []byte) (Action, error) {
 		}
 		v := reflect.New(reflect.TypeOf(a))
 		if err := json.Unmarshal(data, v.Interface()); err != nil {
-			return nil, fmt.Errorf("read action %s: %w", kind, err)
+			return nil, i18n.Errorf("read action %s: %w", kind, err)
 		}
 		a, ok := v.Elem().Interface().(Action)
 		if !ok {
@@ -112,7 +110,7 @@ func Decode(kind Kind, data []byte) (Action, error) {
 		}
 		return a, nil
 	}
-	return nil, fmt.Errorf("action %q is not known to this version of salvor", kind)
+	return nil, i18n.Errorf("action %q is not known to this version of salvor", kind)
 }
 
 // Done looks whether an action has happened, without changing anything. With
@@ -121,7 +119,7 @@ func Decode(kind Kind, data []byte) (Action, error) {
 func Done(ctx context.Context, env Env, a Action) (State, json.RawMessage, error) {
 	state, result, err := a.done(ctx, env)
 	if err != nil {
-		return Unsure, nil, fmt.Errorf("look whether %s is done: %w", a.Kind(), err)
+		return Unsure, nil, i18n.Errorf("look whether %s is done: %w", a.Kind(), err)
 	}
 	raw, err := encode(result)
 	return state, raw, err
@@ -132,7 +130,7 @@ func Done(ctx context.Context, env Env, a Action) (State, json.RawMessage, error
 // journaled before.
 func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progress) (json.RawMessage, error) {
 	if !by.Given() {
-		return nil, errors.New("only a run carries actions out")
+		return nil, i18n.Errorf("only a run carries actions out")
 	}
 	if progress == nil {
 		progress = func(int64, int64, string) {}
@@ -145,7 +143,7 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 }
 
 // errTwoHosts is the answer of a host that is asked to do what takes two.
-var errTwoHosts = errors.New("copy files: two machines take part in it, so that the coordinator does it, not one of them")
+var errTwoHosts = i18n.Errorf("copy files: two machines take part in it, so that the coordinator does it, not one of them")
 
 // note is the result of an action that had nothing, or nothing more, to do.
 type note struct {
@@ -158,7 +156,7 @@ func encode(result any) (json.RawMessage, error) {
 	}
 	b, err := json.Marshal(result)
 	if err != nil {
-		return nil, fmt.Errorf("write result: %w", err)
+		return nil, i18n.Errorf("write result: %w", err)
 	}
 	return b, nil
 }
@@ -168,7 +166,7 @@ func encode(result any) (json.RawMessage, error) {
 func (env Env) member(name string) (cluster.Member, error) {
 	m, ok := env.Config.Member(name)
 	if !ok {
-		return m, fmt.Errorf("member %s is not in the configuration", name)
+		return m, i18n.Errorf("member %s is not in the configuration", name)
 	}
 	if p := m.Run.Process; p != nil && p.Log == "" {
 		h, _ := env.Config.Host(m.Host)
@@ -183,7 +181,7 @@ func (env Env) member(name string) (cluster.Member, error) {
 func (env Env) here(name string) (cluster.Member, error) {
 	m, err := env.member(name)
 	if err == nil && m.Host != env.Host {
-		return m, fmt.Errorf("member %s lives on host %s, this is %s", name, m.Host, env.Host)
+		return m, i18n.Errorf("member %s lives on host %s, this is %s", name, m.Host, env.Host)
 	}
 	return m, err
 }

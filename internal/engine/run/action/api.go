@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -27,7 +26,7 @@ func (env Env) api() (*kube.Client, error) {
 		return nil, err
 	}
 	if n.API == "" || n.Kubeconfig == "" {
-		return nil, fmt.Errorf("salvor.yaml names no API server of host %s, or no kubeconfig for it", env.Host)
+		return nil, i18n.Errorf("salvor.yaml names no API server of host %s, or no kubeconfig for it", env.Host)
 	}
 	return kube.Open(n.Kubeconfig, n.API)
 }
@@ -124,7 +123,7 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("await API server %s: %w", n.API, err)
+		return nil, i18n.Errorf("await API server %s: %w", n.API, err)
 	}
 	return out, nil
 }
@@ -163,7 +162,7 @@ func until(ctx context.Context, limit time.Duration, try func(context.Context) e
 			return err
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("not after %s: %w", limit, err)
+			return i18n.Errorf("not after %s: %w", limit, err)
 		}
 		if serr := sleep(ctx, apiLook); serr != nil {
 			return err

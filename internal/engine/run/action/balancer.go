@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -114,7 +113,7 @@ func (env Env) balance(ctx context.Context, a AwaitBalancer, limit time.Duration
 			}
 		}
 		if out.Seen, out.Of = len(seen), len(want); out.Seen < out.Of && !out.EndsTLS {
-			return fmt.Errorf("it has led to %d of %d API servers", out.Seen, out.Of)
+			return i18n.Errorf("it has led to %d of %d API servers", out.Seen, out.Of)
 		}
 		return through(ctx, c, a.URL)
 	})
@@ -122,7 +121,7 @@ func (env Env) balance(ctx context.Context, a AwaitBalancer, limit time.Duration
 	case err != nil && len(seen) > 0 && through(ctx, c, a.URL) == nil:
 		out.Note = "it answers, and leads this machine always to the same API servers"
 	case err != nil:
-		return out, fmt.Errorf("await load balancer %s: %w", a.URL, err)
+		return out, i18n.Errorf("await load balancer %s: %w", a.URL, err)
 	case out.EndsTLS:
 		out.Note = "it answers with a certificate that is none of the API servers': which of them it leads to cannot be told"
 	}
@@ -188,7 +187,7 @@ func shown(ctx context.Context, raw string) (string, error) {
 	defer conn.Close()
 	t, ok := conn.(*tls.Conn)
 	if !ok || len(t.ConnectionState().PeerCertificates) == 0 {
-		return "", errors.New("it shows no certificate")
+		return "", i18n.Errorf("it shows no certificate")
 	}
 	sum := sha256.Sum256(t.ConnectionState().PeerCertificates[0].Raw)
 	return hex.EncodeToString(sum[:]), nil

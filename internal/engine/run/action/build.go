@@ -139,7 +139,7 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 		return nil, err
 	}
 	if err := own(ctx, m, a); err != nil {
-		return nil, fmt.Errorf("build %s: %w", a.Dir, err)
+		return nil, i18n.Errorf("build %s: %w", a.Dir, err)
 	}
 	return Built{Dir: b.Dir, ClusterID: b.ClusterID, MemberID: b.MemberID, Revision: b.Revision}, nil
 }
@@ -215,7 +215,7 @@ func own(ctx context.Context, m cluster.Member, a BuildMember) error {
 		}
 		if o.mode != 0 {
 			if err := os.Chmod(dir, o.mode); err != nil {
-				return fmt.Errorf("set mode: %w", err)
+				return i18n.Errorf("set mode: %w", err)
 			}
 		}
 	}
@@ -227,7 +227,7 @@ func chown(dir string, o owner) error {
 		return errors.Join(err, os.Lchown(path, o.uid, o.gid), setLabel(path, o.label))
 	})
 	if err != nil {
-		return fmt.Errorf("give %s to its owner: %w", dir, err)
+		return i18n.Errorf("give %s to its owner: %w", dir, err)
 	}
 	return nil
 }

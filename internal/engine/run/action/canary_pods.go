@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -136,7 +135,7 @@ func (a EndCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			for _, o := range all {
 				r.Name = edit.Text(o, "metadata", "name")
 				_, err := c.Do(ctx, http.MethodDelete, r.Path()+"?propagationPolicy=Background&gracePeriodSeconds=0", nil, nil)
-				left = errors.Join(left, cmp.Or(err, fmt.Errorf("%s is still there", r)))
+				left = errors.Join(left, cmp.Or(err, i18n.Errorf("%s is still there", r)))
 			}
 		}
 		return left

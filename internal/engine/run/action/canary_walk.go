@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"net/http"
@@ -111,7 +110,7 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			pods, err = env.restartLayer(ctx, layer, w.IngressNamespace)
 			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
 		}
-		return errors.Join(fmt.Errorf("the canary is stuck at %s: %s (restarted: %v)", w.Broken, w.Why, out.Restarted), err)
+		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", w.Broken, w.Why, out.Restarted), err)
 	})
 	return out, err
 }
@@ -119,7 +118,7 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 func (a WalkCanary) untried(ctx context.Context, c *kube.Client, n cluster.Node) (string, error) {
 	var service edit.Object
 	if _, err := c.Do(ctx, http.MethodGet, canary.Way{Name: a.Name}.AddService().Object.Path(), nil, &service); err != nil {
-		return "", fmt.Errorf("the canary was not started: %w", err)
+		return "", i18n.Errorf("the canary was not started: %w", err)
 	}
 	own, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
 	if edit.Text(own, "status", "conditions", "type=Ready", "status") != "True" {
@@ -146,14 +145,14 @@ func (a WalkCanary) suspect(broken kube.Layer, long time.Duration) kube.Layer {
 func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (canary.Walked, error) {
 	pods, err := c.List(ctx, "/api/v1/pods?"+url.Values{"resourceVersion": {"0"}, "fieldSelector": {"spec.nodeName=" + n.NodeName()}, "labelSelector": {canary.Label + "=" + a.Name}}.Encode())
 	if len(pods) == 0 {
-		return canary.Walked{}, cmp.Or(err, errors.New("no pod of the canary's Deployment comes to this node: do the controller manager and the scheduler work?"))
+		return canary.Walked{}, cmp.Or(err, i18n.Errorf("no pod of the canary's Deployment comes to this node: do the controller manager and the scheduler work?"))
 	}
 	ip, state := edit.Text(pods[0], "status", "podIP"), edit.Get(pods[0], "status", "containerStatuses", "name=canary", "state")
 	switch {
 	case ip == "" && state != nil:
 		return canary.Walked{Broken: kube.LayerNetwork, Why: "its pod gets no address"}, nil
 	case edit.Get(state, "running") == nil:
-		return canary.Walked{}, fmt.Errorf("the canary's pod does not run: %v", state)
+		return canary.Walked{}, i18n.Errorf("the canary's pod does not run: %v", state)
 	}
 	return canary.Ask(ctx, net.JoinHostPort(ip, strconv.Itoa(canary.Port))), nil
 }

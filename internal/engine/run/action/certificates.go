@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -172,7 +171,7 @@ func (a RenewCertificates) pair(r certs.Renewal) (pki.Pair, error) {
 	}
 	b, err := os.ReadFile(filepath.Join(a.Issued, certs.IssuedName(r.Path)))
 	if err != nil {
-		return pki.Pair{}, fmt.Errorf("renew %s: %w", r.Path, err)
+		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	return certs.SplitPair(b)
 }
@@ -203,7 +202,7 @@ func entries(made string) ([]hostfiles.Entry, error) {
 	}
 	var all []hostfiles.Entry
 	if err := json.Unmarshal(b, &all); err != nil {
-		return nil, fmt.Errorf("read %s: %w", list(made), err)
+		return nil, i18n.Errorf("read %s: %w", list(made), err)
 	}
 	return all, nil
 }

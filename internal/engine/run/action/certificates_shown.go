@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -55,7 +54,7 @@ func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, erro
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("await certificates: %w", err)
+		return nil, i18n.Errorf("await certificates: %w", err)
 	}
 	return out, nil
 }
@@ -64,7 +63,7 @@ func (env Env) shown(ctx context.Context) (Shown, error) {
 	list := certs.Read(ctx, env.Config, env.Host, "")
 	for _, p := range list.Ports {
 		if s := list.State(p.Certificate, 0); s == pki.Expired || s == pki.NotYetValid {
-			return Shown{}, fmt.Errorf("%s shows a certificate that is not valid at %s", p.Program, p.URL)
+			return Shown{}, i18n.Errorf("%s shows a certificate that is not valid at %s", p.Program, p.URL)
 		}
 	}
 	if former := list.Restart(); len(former) > 0 {

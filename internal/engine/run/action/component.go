@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -23,7 +22,7 @@ type Running struct {
 func (env Env) node() (cluster.Node, error) {
 	n, ok := env.Config.Node(env.Host)
 	if !ok {
-		return n, fmt.Errorf("host %s is no node in salvor.yaml", env.Host)
+		return n, i18n.Errorf("host %s is no node in salvor.yaml", env.Host)
 	}
 	return n, nil
 }
@@ -43,7 +42,7 @@ func (env Env) component(r cluster.Role) (node.Component, error) {
 		return node.Component{}, err
 	}
 	if n.Component(r) == (cluster.Component{}) {
-		return node.Component{}, fmt.Errorf("salvor.yaml names no %s on host %s", r, env.Host)
+		return node.Component{}, i18n.Errorf("salvor.yaml names no %s on host %s", r, env.Host)
 	}
 	return node.OfNode(n, r), nil
 }
@@ -56,7 +55,7 @@ func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
 	}
 	n, err := env.node()
 	if err != nil {
-		return c, true, fmt.Errorf("%s is a static pod: %w", m.Name, err)
+		return c, true, i18n.Errorf("%s is a static pod: %w", m.Name, err)
 	}
 	return node.OfMember(m, n), true, nil
 }

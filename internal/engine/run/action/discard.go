@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -54,10 +53,10 @@ func (a Discard) done(_ context.Context, _ Env) (State, any, error) {
 func (a Discard) do(_ context.Context, _ Env, _ Progress) (any, error) {
 	// A path that climbs may carry the name and lead elsewhere.
 	if a.Case == "" || !filepath.IsAbs(a.Path) || !strings.Contains(filepath.Clean(a.Path), a.Case) {
-		return nil, fmt.Errorf("remove %q: it does not carry the name of case %q, so it is left alone", a.Path, a.Case)
+		return nil, i18n.Errorf("remove %q: it does not carry the name of case %q, so it is left alone", a.Path, a.Case)
 	}
 	if err := os.RemoveAll(a.Path); err != nil {
-		return nil, fmt.Errorf("remove what case %s has left behind: %w", a.Case, err)
+		return nil, i18n.Errorf("remove what case %s has left behind: %w", a.Case, err)
 	}
 	return nil, durable.SyncDir(filepath.Dir(a.Path))
 }

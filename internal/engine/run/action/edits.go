@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -92,7 +91,7 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 			return nil, err
 		}
 		if err := until(ctx, editLimit, func(ctx context.Context) error { return out.make(ctx, c, e) }); err != nil {
-			return nil, fmt.Errorf("%s %s: %w", e.Op, e.Object, err)
+			return nil, i18n.Errorf("%s %s: %w", e.Op, e.Object, err)
 		}
 		progress(int64(i+1), int64(len(a.Edits)), "objects")
 	}
@@ -111,7 +110,7 @@ func unused(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	pods, err := c.List(ctx, edit.Ref{Resource: "pods", Namespace: e.Object.Namespace}.Collection())
 	for _, p := range pods {
 		if slices.ContainsFunc(edit.List(p, "spec", "volumes"), func(v any) bool { return edit.Text(v, "persistentVolumeClaim", "claimName") == e.Object.Name }) {
-			return fmt.Errorf("pod %s has the claim %s: scale its workload to 0, or delete it", edit.Text(p, "metadata", "name"), e.Object.Name)
+			return i18n.Errorf("pod %s has the claim %s: scale its workload to 0, or delete it", edit.Text(p, "metadata", "name"), e.Object.Name)
 		}
 	}
 	return err
@@ -134,7 +133,7 @@ func (r *Edited) make(ctx context.Context, c *kube.Client, e edit.Edit) error {
 		return err
 	}
 	if o, due, err = r.look(ctx, c, e); due && err == nil {
-		err = fmt.Errorf("it is still as it was (finalizers: %v)", edit.Get(o, "metadata", "finalizers"))
+		err = i18n.Errorf("it is still as it was (finalizers: %v)", edit.Get(o, "metadata", "finalizers"))
 	}
 	return err
 }
@@ -167,7 +166,7 @@ func (a AwaitField) Text() i18n.Text {
 func (a AwaitField) holds(ctx context.Context, c *kube.Client) error {
 	o, _, err := c.Object(ctx, a.Object.Path())
 	if is := edit.Text(o, a.Path...); err == nil && is != a.Value {
-		return fmt.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)
+		return i18n.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -61,7 +60,7 @@ func silent(ctx context.Context, addresses []string) error {
 		all[a] = a
 	}
 	for address := range nodehealth.Listen(ctx, all) {
-		return fmt.Errorf("the machine is not off: %s answers", address)
+		return i18n.Errorf("the machine is not off: %s answers", address)
 	}
 	return ctx.Err()
 }
@@ -92,7 +91,7 @@ func (a AwaitNotReady) do(ctx context.Context, env Env, _ Progress) (any, error)
 	return nil, env.askAPI(ctx, nodesLimit, func(ctx context.Context, c *kube.Client) error {
 		o, there, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: a.Node}.Path())
 		if !there || edit.Text(o, "status", "conditions", "type=Ready", "status") == "True" {
-			return cmp.Or(err, fmt.Errorf("node %s is Ready, or no node any more", a.Node))
+			return cmp.Or(err, i18n.Errorf("node %s is Ready, or no node any more", a.Node))
 		}
 		return nil
 	})
@@ -186,7 +185,7 @@ func (a ReleaseNode) notReady(ctx context.Context, c *kube.Client) error {
 	all, now, err := c.Nodes(ctx)
 	for _, n := range all {
 		if n.Name == a.Node && (n.Ready || now.Sub(n.Renewed) < leaseLimit/2) {
-			return fmt.Errorf("node %s is Ready, or renews its lease", a.Node)
+			return i18n.Errorf("node %s is Ready, or renews its lease", a.Node)
 		}
 	}
 	return err
@@ -213,12 +212,12 @@ func forceDelete(ctx context.Context, c *kube.Client, pod edit.Object) error {
 func (a ReleaseNode) free(ctx context.Context, c *kube.Client) error {
 	pods, err := a.pods(ctx, c)
 	if err != nil || len(pods) > 0 {
-		return cmp.Or(err, fmt.Errorf("%d pods are still there", len(pods)))
+		return cmp.Or(err, i18n.Errorf("%d pods are still there", len(pods)))
 	}
 	attached, err := c.List(ctx, "/apis/storage.k8s.io/v1/volumeattachments")
 	for _, v := range attached {
 		if edit.Text(v, "spec", "nodeName") == a.Node {
-			return fmt.Errorf("volume %s is still attached: does its driver run, is storage in quarantine?", edit.Text(v, "spec", "source", "persistentVolumeName"))
+			return i18n.Errorf("volume %s is still attached: does its driver run, is storage in quarantine?", edit.Text(v, "spec", "source", "persistentVolumeName"))
 		}
 	}
 	return err

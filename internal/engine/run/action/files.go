@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -95,7 +94,7 @@ func (env Env) bare(ctx context.Context) error {
 			return err
 		}
 		if f.Running {
-			return fmt.Errorf("process %d runs member %s of etcd on %s: this would take the files away on which it stands", f.PID, m.Name, env.Host)
+			return i18n.Errorf("process %d runs member %s of etcd on %s: this would take the files away on which it stands", f.PID, m.Name, env.Host)
 		}
 	}
 	if _, ok := env.Config.Node(env.Host); !ok {
@@ -201,7 +200,7 @@ func (StopKubelet) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	if err := operate.StopKubelet(ctx, n); err != nil {
-		return nil, fmt.Errorf("%w; nothing was written there", err)
+		return nil, i18n.Errorf("%w; nothing was written there", err)
 	}
 	return Stopped{Note: "stopped"}, nil
 }

@@ -115,14 +115,14 @@ func (a SetAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("set %s aside: %w", a.From, err)
+		return nil, i18n.Errorf("set %s aside: %w", a.From, err)
 	}
 	move := env.move
 	if a.LogFiles {
 		move = env.gatherLog
 	}
 	if err := move(ctx, a.From, a.To); err != nil {
-		return nil, fmt.Errorf("set %s aside: %w", a.From, err)
+		return nil, i18n.Errorf("set %s aside: %w", a.From, err)
 	}
 	return Moved{From: a.From, To: a.To, Empty: !holdsFiles(a.To)}, nil
 }
@@ -181,14 +181,14 @@ func (a PutInPlace) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return result, err
 	}
 	if n, ok := result.(note); ok {
-		return nil, fmt.Errorf("put %s in place: %s", a.To, n.Note)
+		return nil, i18n.Errorf("put %s in place: %s", a.To, n.Note)
 	}
 	move := env.move
 	if a.LogFiles {
 		move = env.placeLog
 	}
 	if err := move(ctx, a.From, a.To); err != nil {
-		return nil, fmt.Errorf("put %s in place: %w", a.To, err)
+		return nil, i18n.Errorf("put %s in place: %w", a.To, err)
 	}
 	return Moved{From: a.From, To: a.To}, nil
 }
@@ -205,9 +205,9 @@ func (env Env) move(ctx context.Context, from, to string) error {
 	err := durable.Rename(from, to)
 	switch {
 	case errors.Is(err, syscall.EBUSY):
-		return fmt.Errorf("%w: it is a mount point, which cannot be renamed", err)
+		return i18n.Errorf("%w: it is a mount point, which cannot be renamed", err)
 	case errors.Is(err, syscall.EXDEV):
-		return fmt.Errorf("%w: the two lie on different file systems", err)
+		return i18n.Errorf("%w: the two lie on different file systems", err)
 	}
 	return err
 }
@@ -224,7 +224,7 @@ func (env Env) idle(ctx context.Context, paths ...string) error {
 			return err
 		}
 		if f.Running {
-			return fmt.Errorf("process %d still runs member %s: stop it first", f.PID, m.Name)
+			return i18n.Errorf("process %d still runs member %s: stop it first", f.PID, m.Name)
 		}
 	}
 	return nil
@@ -260,4 +260,4 @@ func holdsFiles(path string) bool {
 	return err != nil
 }
 
-var errHolds = errors.New("it holds a file")
+var errHolds = i18n.Errorf("it holds a file")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -104,7 +103,7 @@ func (a Salvage) do(ctx context.Context, _ Env, progress Progress) (any, error) 
 		return result, err
 	}
 	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
-		return nil, fmt.Errorf("salvage: %w", err)
+		return nil, i18n.Errorf("salvage: %w", err)
 	}
 	source := datadir.Source{DB: a.DB, WALDir: a.WALDir, Served: a.Served}
 	if a.Scattered {
@@ -157,21 +156,21 @@ func (CheckImage) done(context.Context, Env) (State, any, error) { return No, ni
 func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	s, content, landed, err := inspect(ctx, a.Path)
 	if err != nil {
-		return nil, fmt.Errorf("check image: %w", err)
+		return nil, i18n.Errorf("check image: %w", err)
 	}
 	switch {
 	case a.SHA256 != "" && s.SHA256 != a.SHA256:
-		return nil, fmt.Errorf("check image %s: it has changed since the plan was made (sha256 %s, planned %s): make a new plan", a.Path, s.SHA256, a.SHA256)
+		return nil, i18n.Errorf("check image %s: it has changed since the plan was made (sha256 %s, planned %s): make a new plan", a.Path, s.SHA256, a.SHA256)
 	case s.Trailer != cluster.TrailerGood:
-		return nil, fmt.Errorf("check image %s: its sha256 trailer is %s: it is not the file that was saved", a.Path, s.Trailer)
+		return nil, i18n.Errorf("check image %s: its sha256 trailer is %s: it is not the file that was saved", a.Path, s.Trailer)
 	case len(s.Damage) > 0:
 		d := s.Damage[0]
-		return nil, fmt.Errorf("check image %s: damaged at %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
+		return nil, i18n.Errorf("check image %s: damaged at %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
 	case !s.DB.OK:
-		return nil, fmt.Errorf("check image %s: %s", a.Path, s.DB.Why)
+		return nil, i18n.Errorf("check image %s: %s", a.Path, s.DB.Explain())
 	}
 	if !content.OK {
-		return nil, fmt.Errorf("check image %s: %s", a.Path, content.Why)
+		return nil, i18n.Errorf("check image %s: %s", a.Path, content.Explain())
 	}
 	db := s.DB.Value
 	return Image{Image: a.Path, SHA256: s.SHA256, Bytes: s.Size, Revision: db.Revision,
@@ -236,20 +235,20 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 	}
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
-		return nil, fmt.Errorf("save snapshot: %w", err)
+		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	defer c.Close()
 	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
-		return nil, fmt.Errorf("save snapshot: %w", err)
+		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	own, err := c.Status(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("save snapshot: %w", err)
+		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	// The folder may share its disk with a member that serves: filling it would
 	// stop that one too.
 	if err := durable.Room(filepath.Dir(a.Out), own.DBSize+spare); err != nil {
-		return nil, fmt.Errorf("save snapshot of %s: %w", a.Member, err)
+		return nil, i18n.Errorf("save snapshot of %s: %w", a.Member, err)
 	}
 	return c.SaveSnapshot(ctx, a.Out, progress.bytes)
 }

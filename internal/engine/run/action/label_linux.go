@@ -3,9 +3,10 @@ package action
 import (
 	"bytes"
 	"errors"
-	"fmt"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // labelName is where SELinux keeps a file's context (xattr(7)).
@@ -30,7 +31,7 @@ func setLabel(path string, label []byte) error {
 		return nil
 	}
 	if err := unix.Lsetxattr(path, labelName, label, 0); err != nil && !errors.Is(err, unix.ENOTSUP) {
-		return fmt.Errorf("set the SELinux context of %s: %w", path, err)
+		return i18n.Errorf("set the SELinux context of %s: %w", path, err)
 	}
 	return nil
 }

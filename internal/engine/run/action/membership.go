@@ -58,11 +58,11 @@ func hasID(list []cluster.MemberEntry, id cluster.ID) bool {
 func (a RemoveMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, list, err := env.reach(ctx, a.Through)
 	if err != nil {
-		return nil, fmt.Errorf("remove member %s: %w", a.Name, err)
+		return nil, i18n.Errorf("remove member %s: %w", a.Name, err)
 	}
 	defer c.Close()
 	if a.OnlyUnstarted && slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return e.ID == a.ID && e.Name != "" }) {
-		return nil, fmt.Errorf("member %s has started since the plan was made, so it is not removed", a.Name)
+		return nil, i18n.Errorf("member %s has started since the plan was made, so it is not removed", a.Name)
 	}
 	if err := c.RemoveMember(ctx, a.ID); err != nil && !errors.Is(err, etcd.ErrNotFound) {
 		return nil, err
@@ -112,12 +112,12 @@ func (a AddLearner) done(ctx context.Context, env Env) (State, any, error) {
 func (a AddLearner) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, list, err := env.reach(ctx, a.Through)
 	if err != nil {
-		return nil, fmt.Errorf("add learner %s: %w", a.Name, err)
+		return nil, i18n.Errorf("add learner %s: %w", a.Name, err)
 	}
 	defer c.Close()
 	if e, ok := etcd.ByPeerURLs(list, a.PeerURLs); ok {
 		if e.ID == a.NotID {
-			return nil, fmt.Errorf("add learner %s: the old member %s with the peer URLs %s is still there: remove it first",
+			return nil, i18n.Errorf("add learner %s: the old member %s with the peer URLs %s is still there: remove it first",
 				a.Name, e.ID, strings.Join(a.PeerURLs, ","))
 		}
 		return e, nil
@@ -174,12 +174,12 @@ func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
 func (a PromoteLearner) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	c, list, err := env.reach(ctx, a.Through)
 	if err != nil {
-		return nil, fmt.Errorf("promote learner %s: %w", a.Name, err)
+		return nil, i18n.Errorf("promote learner %s: %w", a.Name, err)
 	}
 	defer c.Close()
 	e, ok := etcd.ByPeerURLs(list, a.PeerURLs)
 	if !ok {
-		return nil, fmt.Errorf("promote learner %s: the cluster has no member with the peer URLs %s", a.Name, strings.Join(a.PeerURLs, ","))
+		return nil, i18n.Errorf("promote learner %s: the cluster has no member with the peer URLs %s", a.Name, strings.Join(a.PeerURLs, ","))
 	}
 	if !e.Learner {
 		return e, nil

@@ -112,12 +112,12 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		}
 		out.Endpoints = e.Addresses
 		if len(a.URLs) == 0 && len(e.Addresses) != a.APIServers {
-			return fmt.Errorf("the service \"kubernetes\" has the endpoints %s, and there are %d API servers", strings.Join(e.Addresses, ", "), a.APIServers)
+			return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, and there are %d API servers", strings.Join(e.Addresses, ", "), a.APIServers)
 		}
 		return e.wrong()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("await nodes: %w", err)
+		return nil, i18n.Errorf("await nodes: %w", err)
 	}
 	return out, nil
 }
@@ -174,9 +174,9 @@ type JudgedEndpoints struct {
 func (e JudgedEndpoints) wrong() error {
 	switch {
 	case len(e.Missing) > 0:
-		return fmt.Errorf("the service \"kubernetes\" has the endpoints %s; none leads to %s", strings.Join(e.Addresses, ", "), strings.Join(e.Missing, ", "))
+		return i18n.Errorf("the service \"kubernetes\" has the endpoints %s; none leads to %s", strings.Join(e.Addresses, ", "), strings.Join(e.Missing, ", "))
 	case len(e.Stale) > 0:
-		return fmt.Errorf("the service \"kubernetes\" has endpoints at which nobody answers: %s", strings.Join(e.Stale, ", "))
+		return i18n.Errorf("the service \"kubernetes\" has endpoints at which nobody answers: %s", strings.Join(e.Stale, ", "))
 	}
 	return nil
 }

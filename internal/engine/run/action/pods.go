@@ -53,7 +53,7 @@ func (env Env) restartHeldUp(ctx context.Context, patience time.Duration, progre
 	}
 	c, err := env.nodeAPI(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
+		return nil, i18n.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
 	}
 	defer c.Close()
 	var held []string
@@ -73,7 +73,7 @@ func (env Env) restartHeldUp(ctx context.Context, patience time.Duration, progre
 	case err == nil:
 		return note{"no pod is held up, so that the kubelet runs on"}, nil
 	case ctx.Err() != nil || len(held) == 0:
-		return nil, fmt.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
+		return nil, i18n.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
 	}
 	were := held
 	started, err := env.restartKubelet(ctx)
@@ -81,7 +81,7 @@ func (env Env) restartHeldUp(ctx context.Context, patience time.Duration, progre
 		return nil, err
 	}
 	if err := until(ctx, freshLimit, free); err != nil {
-		return nil, fmt.Errorf("the kubelet was started anew for pods that are held up: %w", err)
+		return nil, i18n.Errorf("the kubelet was started anew for pods that are held up: %w", err)
 	}
 	r, _ := started.(Running)
 	return Freed{r, were}, nil

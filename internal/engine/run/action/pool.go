@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 
@@ -55,7 +54,7 @@ func (env Env) pool() (p Pool, err error) {
 	}
 	p.text = string(b)
 	if p.Servers, err = haproxy.Pool(p.text, env.Config.Balancer.Backend); err != nil {
-		return p, fmt.Errorf("%s: %w", p.file, err)
+		return p, i18n.Errorf("%s: %w", p.file, err)
 	}
 	return p, nil
 }
@@ -75,7 +74,7 @@ func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
 func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	p, err := env.pool()
 	if err != nil || !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To) {
-		return nil, cmp.Or(err, fmt.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
+		return nil, cmp.Or(err, i18n.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
 	}
 	return p.become(ctx, env, a.To)
 }
@@ -139,10 +138,10 @@ func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) 
 		return nil, err
 	}
 	if !slices.Contains(haproxy.Addresses(p.Servers), a.Address) {
-		return nil, fmt.Errorf("%s has no server %s", p.file, a.Address)
+		return nil, i18n.Errorf("%s has no server %s", p.file, a.Address)
 	}
 	if !a.On && nodehealth.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
-		return nil, fmt.Errorf("%s answers the load balancer, and stays in its pool", a.Address)
+		return nil, i18n.Errorf("%s answers the load balancer, and stays in its pool", a.Address)
 	}
 	return p.become(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
 }

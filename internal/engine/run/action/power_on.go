@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -70,7 +69,7 @@ func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 			_, err = operate.RunHook(ctx, a.Command) // some fail for a machine that is on
 			last = time.Now()
 		}
-		return errors.Join(fmt.Errorf("%s does not answer", a.Address), err)
+		return errors.Join(i18n.Errorf("%s does not answer", a.Address), err)
 	})
 }
 
@@ -103,7 +102,7 @@ func (a AwaitBoot) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 func (AwaitBoot) do(context.Context, Env, Progress) (any, error) {
-	return nil, errors.New("the machine has not started anew")
+	return nil, i18n.Errorf("the machine has not started anew")
 }
 
 // KindWake names Wake.
@@ -175,7 +174,7 @@ func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		for _, p := range pods {
 			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&
 				(edit.Text(p, "status", "conditions", "type=Ready", "status") != "True" || slices.ContainsFunc(edit.List(p, "status", "containerStatuses"), old)) {
-				return fmt.Errorf("pod %s/%s is not ready", edit.Text(p, "metadata", "namespace"), edit.Text(p, "metadata", "name"))
+				return i18n.Errorf("pod %s/%s is not ready", edit.Text(p, "metadata", "namespace"), edit.Text(p, "metadata", "name"))
 			}
 		}
 		return err

@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"strings"
 	"time"
@@ -192,7 +191,7 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	list := a.InitialCluster
 	if len(a.Clients) > 0 {
 		if list, err = env.joinList(ctx, m, a.Clients); err != nil {
-			return nil, fmt.Errorf("start %s: %w", m.Name, err)
+			return nil, i18n.Errorf("start %s: %w", m.Name, err)
 		}
 	}
 	var f cluster.ProcessFacts
@@ -229,17 +228,17 @@ func (env Env) joinList(ctx context.Context, m cluster.Member, urls []string) (s
 	for _, url := range urls {
 		list, err := env.listAt(ctx, url)
 		if err != nil {
-			why = append(why, fmt.Errorf("%s: %w", url, err))
+			why = append(why, i18n.Errorf("%s: %w", url, err))
 			continue
 		}
 		own, ok := etcd.ByPeerURLs(list, m.PeerURLs)
 		if !ok {
-			why = append(why, fmt.Errorf("%s: its cluster has no member with the peer URLs %s", url, strings.Join(m.PeerURLs, ",")))
+			why = append(why, i18n.Errorf("%s: its cluster has no member with the peer URLs %s", url, strings.Join(m.PeerURLs, ",")))
 			continue
 		}
 		return env.named(list, own.ID, m.Name), nil
 	}
-	return "", fmt.Errorf("ask the living cluster for its members: %w", errors.Join(why...))
+	return "", i18n.Errorf("ask the living cluster for its members: %w", errors.Join(why...))
 }
 
 func (env Env) listAt(ctx context.Context, url string) ([]cluster.MemberEntry, error) {

@@ -2,8 +2,6 @@ package action
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -66,7 +64,7 @@ func (a AwaitQuorum) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	// Files that cannot be used today will not become better by waiting.
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
-		return nil, fmt.Errorf("await quorum through %s: %w", a.Member, err)
+		return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
 	}
 	_ = c.Close()
 	for end := time.Now().Add(quorumLimit); ; {
@@ -75,10 +73,10 @@ func (a AwaitQuorum) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			return q, nil
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, fmt.Errorf("await quorum through %s: %w", a.Member, err)
+			return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
 		}
 		if serr := sleep(ctx, 100*time.Millisecond); serr != nil {
-			return nil, fmt.Errorf("await quorum through %s: %w", a.Member, err)
+			return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
 		}
 	}
 }
@@ -94,7 +92,7 @@ func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 	}
 	defer c.Close()
 	if l := c.Linearizable(ctx); !l.OK || !l.Value {
-		return Quorum{}, errors.New(l.Why)
+		return Quorum{}, l.Explain().Err()
 	}
 	list, err := c.MemberList(ctx)
 	if err != nil {
@@ -111,7 +109,7 @@ func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 		}
 	}
 	if len(q.Voters) < a.Voters {
-		return q, fmt.Errorf("%d of %d voters have started: %v", len(q.Voters), a.Voters, q.Voters)
+		return q, i18n.Errorf("%d of %d voters have started: %v", len(q.Voters), a.Voters, q.Voters)
 	}
 	return q, nil
 }
@@ -170,18 +168,18 @@ func (a Canary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	value := time.Now().UTC().Format(time.RFC3339Nano)
 	c, _, err := env.reach(ctx, a.Through)
 	if err != nil {
-		return nil, fmt.Errorf("canary: %w", err)
+		return nil, i18n.Errorf("canary: %w", err)
 	}
 	defer c.Close()
 	one, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	rev, err := c.PutSeen(one, key, value, canaryLife)
 	if err != nil {
-		return nil, fmt.Errorf("canary: %w", err)
+		return nil, i18n.Errorf("canary: %w", err)
 	}
 	for _, name := range a.Members {
 		if err := env.hears(ctx, name, key, value); err != nil {
-			return nil, fmt.Errorf("canary: through %s: %w", name, err)
+			return nil, i18n.Errorf("canary: through %s: %w", name, err)
 		}
 	}
 	return Sung{Key: key, Revision: rev, Members: a.Members}, nil
@@ -214,9 +212,9 @@ func heard(ctx context.Context, c *etcd.Client, key, value string) error {
 	case err != nil:
 		return err
 	case !found:
-		return errors.New("it does not find the key that was just written: it is in another cluster, or serves stale data")
+		return i18n.Errorf("it does not find the key that was just written: it is in another cluster, or serves stale data")
 	case got != value:
-		return errors.New("it finds another value than was just written: it is in another cluster, or serves stale data")
+		return i18n.Errorf("it finds another value than was just written: it is in another cluster, or serves stale data")
 	}
 	return nil
 }

@@ -50,9 +50,9 @@ func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, erro
 			case err != nil && !(a.Lifted && refusedByPolicy(err)):
 				return err
 			case is && a.Lifted:
-				return fmt.Errorf("the policy %s is still enforced", w.Name())
+				return i18n.Errorf("the policy %s is still enforced", w.Name())
 			case !is && !a.Lifted:
-				return fmt.Errorf("the policy %s is not enforced: is the admission plugin ValidatingAdmissionPolicy switched off?", w.Name())
+				return i18n.Errorf("the policy %s is not enforced: is the admission plugin ValidatingAdmissionPolicy switched off?", w.Name())
 			}
 		}
 		return nil

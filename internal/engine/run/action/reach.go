@@ -3,10 +3,10 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -42,13 +42,13 @@ func (env Env) reach(ctx context.Context, through string) (c *etcd.Client, list 
 			if err == nil {
 				return c, list, nil
 			}
-			why = append(why, fmt.Errorf("%s: %w", m.Name, err))
+			why = append(why, i18n.Errorf("%s: %w", m.Name, err))
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, nil, fmt.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
+			return nil, nil, i18n.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
 		}
 		if err := sleep(ctx, 250*time.Millisecond); err != nil {
-			return nil, nil, fmt.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
+			return nil, nil, i18n.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etc
 		// A restore with only --data-dir lists a cluster's sole member under etcdutl's default URL.
 		sole := len(list) == 1 && len(env.Config.Members) == 1
 		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok && !sole {
-			err = fmt.Errorf("it is in a cluster that does not know %s", named.Name)
+			err = i18n.Errorf("it is in a cluster that does not know %s", named.Name)
 		}
 	}
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -49,7 +48,7 @@ func (a ReaddressFiles) Text() i18n.Text {
 func (a ReaddressFiles) pending(ctx context.Context, env Env) ([]readdress.Change, error) {
 	facts, changes, err := readdress.Host{Config: env.Config, Name: env.Host}.Look(ctx)
 	if err == nil && len(facts.Unsignable) > 0 {
-		err = fmt.Errorf("sign %s: the key of its CA is not on this host", facts.Unsignable[0])
+		err = i18n.Errorf("sign %s: the key of its CA is not on this host", facts.Unsignable[0])
 	}
 	return slices.DeleteFunc(changes, func(c readdress.Change) bool { return !slices.Contains(a.Files, c.Path) }), err
 }
@@ -66,7 +65,7 @@ func (a ReaddressFiles) do(ctx context.Context, env Env, _ Progress) (any, error
 	}
 	for _, c := range changes {
 		if err := install.Rewrite(readdress.Locate(c.Path), c.Data, filepath.Join(a.Aside, c.Path)); err != nil {
-			return nil, fmt.Errorf("change the addresses in %s: %w", c.Path, err)
+			return nil, i18n.Errorf("change the addresses in %s: %w", c.Path, err)
 		}
 	}
 	return nil, operate.ReloadUnits(ctx)
@@ -120,7 +119,7 @@ func (a RestoreAddresses) do(ctx context.Context, env Env, _ Progress) (any, err
 	host := readdress.Host{Config: env.Config, Name: env.Host}
 	for _, path := range paths {
 		if err := install.Revert(host.RestorePath(path), filepath.Join(a.Aside, path), filepath.Join(a.Aside+".undone", path)); err != nil {
-			return nil, fmt.Errorf("restore %s: %w", path, err)
+			return nil, i18n.Errorf("restore %s: %w", path, err)
 		}
 	}
 	return nil, operate.ReloadUnits(ctx)

@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -72,7 +71,7 @@ func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace,
 		_, _, err = c.Replace(ctx, ref.Path(), o, kube.Written{Manager: "salvor"})
 	}
 	if err != nil {
-		return false, fmt.Errorf("change the addresses in %s: %w", ref, err)
+		return false, i18n.Errorf("change the addresses in %s: %w", ref, err)
 	}
 	return moved, nil
 }
@@ -94,7 +93,7 @@ func (a ReaddressObjects) restartProxies(ctx context.Context, c *kube.Client, al
 		}
 		ref.Name = edit.Text(p, "metadata", "name")
 		if err := c.Delete(ctx, ref.Path(), edit.Text(p, "metadata", "uid"), edit.Text(p, "metadata", "resourceVersion")); err != nil {
-			return fmt.Errorf("delete %s: %w", ref, err)
+			return i18n.Errorf("delete %s: %w", ref, err)
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -91,7 +90,7 @@ func (a RestartPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	defer c.Close()
 	if _, err := c.Pods(ctx, n.NodeName()); err != nil {
-		return nil, fmt.Errorf("the pods run on, since this node cannot ask the API and would not start them again: %w", err)
+		return nil, i18n.Errorf("the pods run on, since this node cannot ask the API and would not start them again: %w", err)
 	}
 	_, err = env.restartPods(ctx, func(p cri.Running) bool { return slices.Contains(a.Pods, p.Namespace+"/"+p.Name) })
 	return nil, err

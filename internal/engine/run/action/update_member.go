@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -58,7 +57,7 @@ func (a UpdateMember) quorum(ctx context.Context, env Env) (url string, updated 
 			err = errors.Join(err, why)
 		}
 	}
-	return "", false, errors.Join(fmt.Errorf("find a quorum that lists member %s", a.ID), err)
+	return "", false, errors.Join(i18n.Errorf("find a quorum that lists member %s", a.ID), err)
 }
 
 // done: without a quorum the answer is no, because do waits for one.

@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -60,7 +59,7 @@ type compacted struct {
 func (a Compact) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, _, err := env.reach(ctx, a.Through)
 	if err != nil {
-		return nil, fmt.Errorf("compact: %w", err)
+		return nil, i18n.Errorf("compact: %w", err)
 	}
 	defer c.Close()
 	if err := c.Compact(ctx, a.Revision); err != nil && !errors.Is(err, etcd.ErrCompacted) {
@@ -126,24 +125,24 @@ func worthDefragmenting(s cluster.LiveMember) bool {
 func (a Defragment) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
-		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+		return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 	}
 	defer c.Close()
 	before, err := settled(ctx, c)
 	if err != nil {
-		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+		return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 	}
 	if before.Leader == before.MemberID {
 		if err := env.handOver(ctx, c, before); err != nil {
-			return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+			return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 		}
 	}
 	if err := c.Defragment(ctx); err != nil {
-		return nil, fmt.Errorf("%s: %w", a.Member, err)
+		return nil, i18n.Errorf("%s: %w", a.Member, err)
 	}
 	after, err := c.Status(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("defragment %s: %w", a.Member, err)
+		return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 	}
 	return Defragmented{BytesBefore: before.DBSize, BytesAfter: after.DBSize}, nil
 }
@@ -215,7 +214,7 @@ func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, 
 	}
 	s, err := c.Status(ctx)
 	if err == nil && !s.Alarms.OK {
-		err = errors.New(s.Alarms.Why)
+		err = s.Alarms.Explain().Err()
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, c.Close())
@@ -267,7 +266,7 @@ func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {
 func (a DisarmAlarm) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, of, err := env.alarms(ctx, a.Through, a.Type)
 	if err != nil {
-		return nil, fmt.Errorf("disarm alarm %s: %w", a.Type, err)
+		return nil, i18n.Errorf("disarm alarm %s: %w", a.Type, err)
 	}
 	defer c.Close()
 	done := Disarmed{Alarms: []cluster.Alarm{}}

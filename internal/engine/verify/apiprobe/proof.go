@@ -4,7 +4,6 @@ package apiprobe
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"sort"
@@ -14,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -129,7 +129,7 @@ func sourceOf(ctx context.Context, path string) (uid string, names map[string][]
 		return nil
 	})
 	if err == nil && uid == "" {
-		err = errors.New("the source holds no namespace kube-system, or it is encrypted")
+		err = i18n.Errorf("the source holds no namespace kube-system, or it is encrypted")
 	}
 	if err != nil {
 		ready = nil
@@ -155,7 +155,7 @@ func oldToken(ctx context.Context, c *kube.Client, before time.Time) (string, er
 		old = append(old, f)
 	}
 	sort.Slice(old, func(i, j int) bool { return ages[old[i]].After(ages[old[j]]) })
-	last := errors.New("no pod on this machine has a token from before")
+	last := i18n.Errorf("no pod on this machine has a token from before")
 	for _, f := range old[:min(3, len(old))] {
 		b, err := os.ReadFile(f)
 		if err != nil {

@@ -8,11 +8,12 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"hash"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Hasher folds live keys, in ascending byte order, into a cluster.Content.
@@ -39,7 +40,7 @@ func (h *Hasher) Add(kv *mvccpb.KeyValue) error {
 		return nil
 	}
 	if h.keys > 0 && bytes.Compare(h.last, kv.Key) >= 0 {
-		return fmt.Errorf("hash content: key %q does not come after %q", kv.Key, h.last)
+		return i18n.Errorf("hash content: key %q does not come after %q", kv.Key, h.last)
 	}
 	h.last = append(h.last[:0], kv.Key...)
 	h.keys++

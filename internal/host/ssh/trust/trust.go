@@ -14,6 +14,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Hosts are the host keys, and the CAs of host certificates, that files of known
@@ -32,12 +34,12 @@ func Read(files ...string) (*Hosts, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read known host keys: %w", err)
+		return nil, i18n.Errorf("read known host keys: %w", err)
 	}
 	h := &Hosts{check: check, cas: map[string]bool{}}
 	for _, name := range files {
 		if err := h.mark(name); err != nil {
-			return nil, fmt.Errorf("read known host keys: %w", err)
+			return nil, i18n.Errorf("read known host keys: %w", err)
 		}
 	}
 	return h, nil
@@ -199,4 +201,4 @@ type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }
 func (noKey) Marshal() []byte                     { return nil }
-func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
+func (noKey) Verify([]byte, *ssh.Signature) error { return i18n.Errorf("no key") }

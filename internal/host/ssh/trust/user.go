@@ -3,12 +3,13 @@ package trust
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Certified gives what a user can show for a private key: the certificate in
@@ -27,7 +28,7 @@ func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, er
 		if s, err = ssh.NewCertSigner(cert, key); err == nil {
 			all = append(all, s)
 		} else {
-			err = fmt.Errorf("use the certificate %s with the key %s: %w", name, file, err)
+			err = i18n.Errorf("use the certificate %s with the key %s: %w", name, file, err)
 		}
 	}
 	for _, h := range held {
@@ -41,16 +42,16 @@ func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, er
 func read(name string) (*ssh.Certificate, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificate: %w", err)
+		return nil, i18n.Errorf("read the certificate: %w", err)
 	}
 	key, _, _, _, err := ssh.ParseAuthorizedKey(b)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificate %s: %w", name, err)
+		return nil, i18n.Errorf("read the certificate %s: %w", name, err)
 	}
 	if cert, ok := key.(*ssh.Certificate); ok {
 		return cert, nil
 	}
-	return nil, fmt.Errorf("read the certificate %s: it is a plain key", name)
+	return nil, i18n.Errorf("read the certificate %s: it is a plain key", name)
 }
 
 // certificate gives a key as a certificate, if it is one: an agent's keys are only

@@ -3,11 +3,11 @@ package apiwrite
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -38,7 +38,7 @@ func TakeBack(ctx context.Context, c *kube.Client, w recreate.Work, count func(i
 	b := back{maker: maker{Work: w, api: recreate.Ask(c), notes: n}}
 	for k, i := range slices.Backward(w.Objects) {
 		if err := b.one(ctx, i); err != nil {
-			return b.taken, errors.Join(fmt.Errorf("take %s back: %w", i.Ref, err), n.close())
+			return b.taken, errors.Join(i18n.Errorf("take %s back: %w", i.Ref, err), n.close())
 		}
 		count(len(w.Objects) - k)
 	}
@@ -107,7 +107,7 @@ func (b *back) one(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 	}
-	return errors.New("it changes all the time")
+	return i18n.Errorf("it changes all the time")
 }
 
 // isBack tells whether the object that stood there before stands there again.

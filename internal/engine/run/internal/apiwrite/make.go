@@ -6,11 +6,11 @@ package apiwrite
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -52,7 +52,7 @@ func Make(ctx context.Context, c *kube.Client, w recreate.Work, count func(int))
 		return m.made, err
 	}
 	if len(refused) > 0 {
-		return m.made, fmt.Errorf("%d of %d objects could not be made: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
+		return m.made, i18n.Errorf("%d of %d objects could not be made: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
 	}
 	return m.made, os.RemoveAll(w.From)
 }
@@ -88,9 +88,9 @@ func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (lef
 			if m.refused[i.ID()] = true; status.Code == http.StatusBadRequest {
 				m.denied++
 			}
-			left, refused = append(left, i), append(refused, fmt.Errorf("%s: %s", i.Ref, status.Message))
+			left, refused = append(left, i), append(refused, i18n.Errorf("%s: %s", i.Ref, status.Message))
 		default:
-			return left, refused, fmt.Errorf("make %s: %w", i.Ref, err)
+			return left, refused, i18n.Errorf("make %s: %w", i.Ref, err)
 		}
 	}
 	return left, refused, nil
@@ -129,7 +129,7 @@ func (m *maker) one(ctx context.Context, i recreate.Item) error {
 func (m *maker) body(ctx context.Context, i recreate.Item) (map[string]any, error) {
 	content, has := m.contents[i.SHA256]
 	if !has {
-		return nil, fmt.Errorf("its content was brought to %s for this case, and is not there", m.From)
+		return nil, i18n.Errorf("its content was brought to %s for this case, and is not there", m.From)
 	}
 	body, err := decode(content)
 	if err != nil {

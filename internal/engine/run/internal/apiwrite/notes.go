@@ -5,12 +5,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
@@ -81,7 +81,7 @@ func (n *notes) add(one Note) error {
 		return err
 	}
 	if _, err := n.file.Write(append([]byte{'\n'}, b...)); err != nil {
-		return fmt.Errorf("note what was made: %w", err)
+		return i18n.Errorf("note what was made: %w", err)
 	}
 	n.all[one.Ref] = one
 	return nil
@@ -133,7 +133,7 @@ func read(path string) (map[string]any, error) {
 func decode(b []byte) (map[string]any, error) {
 	out, err := recreate.Decode(b)
 	if err != nil {
-		return nil, fmt.Errorf("read a kept object: %w", err)
+		return nil, i18n.Errorf("read a kept object: %w", err)
 	}
 	return out, nil
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -45,7 +46,7 @@ func Put(files []hostfiles.Entry, from, aside string, count func(int)) ([]hostfi
 	for i, e := range files {
 		s, err := put(e, from, aside)
 		if err != nil {
-			return done, fmt.Errorf("put back %s: %w", e.Path, err)
+			return done, i18n.Errorf("put back %s: %w", e.Path, err)
 		}
 		done = append(done, s)
 		count(i + 1)
@@ -87,7 +88,7 @@ func TakeBack(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State,
 	for _, e := range slices.Backward(files) {
 		s, err := takeBack(e, aside, undone)
 		if err != nil {
-			return done, fmt.Errorf("take back %s: %w", e.Path, err)
+			return done, i18n.Errorf("take back %s: %w", e.Path, err)
 		}
 		done = append(done, s)
 	}
@@ -203,7 +204,7 @@ func copyOver(from, to string, info fs.FileInfo) error {
 		}
 		return writeLink(to, link, uid, gid)
 	}
-	return errors.New("it is a folder or a device: look at it and move it away by hand")
+	return i18n.Errorf("it is a folder or a device: look at it and move it away by hand")
 }
 
 func write(e hostfiles.Entry, from string) error {
@@ -212,13 +213,13 @@ func write(e hostfiles.Entry, from string) error {
 	}
 	b, err := os.ReadFile(filepath.Join(from, e.SHA256))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("its content is no longer kept on this machine: begin again with `salvor vault put-back` (%w)", err)
+		return i18n.Errorf("its content is no longer kept on this machine: begin again with `salvor vault put-back` (%w)", err)
 	}
 	if err != nil {
 		return err
 	}
 	if hostfiles.Digest(b) != e.SHA256 {
-		return fmt.Errorf("%s is not what was brought here: begin again with `salvor vault put-back`", filepath.Join(from, e.SHA256))
+		return i18n.Errorf("%s is not what was brought here: begin again with `salvor vault put-back`", filepath.Join(from, e.SHA256))
 	}
 	if err := writeFile(e.Path, b, e.Mode.Perm(), e.UID, e.GID); err != nil || e.Modified.IsZero() {
 		return err

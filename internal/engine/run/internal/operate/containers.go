@@ -2,11 +2,11 @@ package operate
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	runtime "k8s.io/cri-api/pkg/apis/runtime/v1"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
@@ -27,7 +27,7 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 		}
 		seconds := int64(max(1, grace/time.Second))
 		if _, err := act.StopContainer(limit, &runtime.StopContainerRequest{ContainerId: k.ID, Timeout: seconds}); err != nil {
-			return fmt.Errorf("stop container %s of %s: %w", k.Name, p.Name, err)
+			return i18n.Errorf("stop container %s of %s: %w", k.Name, p.Name, err)
 		}
 	}
 	sandboxes, err := c.Sandboxes(ctx, p)
@@ -39,7 +39,7 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 			continue
 		}
 		if _, err := act.StopPodSandbox(limit, &runtime.StopPodSandboxRequest{PodSandboxId: s.ID}); err != nil {
-			return fmt.Errorf("stop sandbox of %s: %w", p.Name, err)
+			return i18n.Errorf("stop sandbox of %s: %w", p.Name, err)
 		}
 	}
 	return nil

@@ -2,11 +2,11 @@ package operate
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
@@ -42,7 +42,7 @@ func Disable(ctx context.Context, c node.Component) error {
 		stop = func() error { return stopStaticPod(ctx, c, pod) }
 	}
 	if err != nil {
-		return fmt.Errorf("disable %s: %w", c.Name, err)
+		return i18n.Errorf("disable %s: %w", c.Name, err)
 	}
 	return awaitGone(ctx, c, stop)
 }
@@ -79,7 +79,7 @@ func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod) error {
 	}
 	// A member that something else than this runtime has started: it holds the
 	// files that are at stake.
-	return kill(ctx, c, fmt.Errorf("the container runtime at %s does not know it", c.Node.Socket()))
+	return kill(ctx, c, i18n.Errorf("the container runtime at %s does not know it", c.Node.Socket()))
 }
 
 // kill ends the process itself: the way when the runtime cannot do it. why is
@@ -90,13 +90,13 @@ func kill(ctx context.Context, c node.Component, why error) error {
 		return err
 	}
 	if own := c.Command(); c.Member == nil && own != nil && !slices.Equal(own, p.Command) {
-		return fmt.Errorf("process %d (%.120s) is not what its manifest describes, so it is left alone: end it yourself (%w)", p.PID, strings.Join(p.Command, " "), why)
+		return i18n.Errorf("process %d (%.120s) is not what its manifest describes, so it is left alone: end it yourself (%w)", p.PID, strings.Join(p.Command, " "), why)
 	}
 	if c.Member != nil && !isMember(*c.Member, p.Command) {
-		return fmt.Errorf("process %d holds its files, but is not etcd, so it is left alone: end it yourself (%w)", p.PID, why)
+		return i18n.Errorf("process %d holds its files, but is not etcd, so it is left alone: end it yourself (%w)", p.PID, why)
 	}
 	if err := end(ctx, p, grace(c)); err != nil {
-		return fmt.Errorf("%w (%w)", err, why)
+		return i18n.Errorf("%w (%w)", err, why)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 		t, err := c.Traces(ctx)
 		switch {
 		case err != nil:
-			return fmt.Errorf("disable %s: %w", c.Name, err)
+			return i18n.Errorf("disable %s: %w", c.Name, err)
 		case !t.Gone():
 			since = time.Time{}
 			if last = stop(); last == nil {
@@ -125,9 +125,9 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 		}
 		if serr := sleep(ctx, pause); serr != nil {
 			if last != nil {
-				return fmt.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, last)
+				return i18n.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, last)
 			}
-			return fmt.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, serr)
+			return i18n.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, serr)
 		}
 	}
 }

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
@@ -45,7 +45,7 @@ func Enable(ctx context.Context, c node.Component, o Override) (cluster.ProcessF
 		facts, err = startPod(ctx, c, o)
 	}
 	if err != nil {
-		return facts, fmt.Errorf("start %s: %w", c.Name, err)
+		return facts, i18n.Errorf("start %s: %w", c.Name, err)
 	}
 	return facts, nil
 }
@@ -66,7 +66,7 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 			return cluster.ProcessFacts{}, err
 		}
 		if u.Active == "failed" || u.Sub == "auto-restart" {
-			return cluster.ProcessFacts{Unit: u.Active}, fmt.Errorf("unit %s is %s (%s): %s", name, u.Active, u.Result, node.UnitLastWords(ctx, name, begin))
+			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("unit %s is %s (%s): %s", name, u.Active, u.Result, node.UnitLastWords(ctx, name, begin))
 		}
 		p, err := c.Process()
 		if err != nil {
@@ -76,7 +76,7 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 			return p, nil
 		}
 		if err := sleep(ctx, 4*look); err != nil {
-			return p, fmt.Errorf("unit %s is %s after %s", name, u.Active, enableLimit)
+			return p, i18n.Errorf("unit %s is %s after %s", name, u.Active, enableLimit)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 	}
 	b, err := staticpod.ReadFile(m.Path())
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%w: neither %s nor %s exists; put a copy there, from a backup or from another machine with its names and addresses changed", node.ErrNoManifest, m.Enabled(), m.Disabled())
+		return i18n.Errorf("%w: neither %s nor %s exists; put a copy there, from a backup or from another machine with its names and addresses changed", node.ErrNoManifest, m.Enabled(), m.Disabled())
 	}
 	if err != nil {
 		return err
@@ -175,10 +175,10 @@ func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.Proce
 			return p, nil
 		}
 		if len(deaths) > 0 && !p.Running && refusesItsData(node.PodLastWords(pod)) {
-			return p, fmt.Errorf("it has ended: %s", node.PodLastWords(pod))
+			return p, i18n.Errorf("it has ended: %s", node.PodLastWords(pod))
 		}
 		if len(deaths) > 3 {
-			return p, fmt.Errorf("it ends again and again: %s", node.PodLastWords(pod))
+			return p, i18n.Errorf("it ends again and again: %s", node.PodLastWords(pod))
 		}
 		if !p.Running && len(deaths) == 0 && time.Since(begin) > enableKick {
 			if err := kick(ctx, c.Node); err != nil {
@@ -213,14 +213,14 @@ func kick(ctx context.Context, n cluster.Node) error {
 // why says what kept a pod from running, as far as this machine tells.
 func why(n cluster.Node, pod cri.Pod, deaths int) error {
 	if deaths > 0 {
-		return fmt.Errorf("it does not stay, or does not answer, for %s: %s", enableLimit, node.PodLastWords(pod))
+		return i18n.Errorf("it does not stay, or does not answer, for %s: %s", enableLimit, node.PodLastWords(pod))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if runtime, err := cri.Dial(ctx, n.Socket()); err != nil {
-		return fmt.Errorf("after %s its kubelet has not started it, because the container runtime does not answer: %w: look at its unit, such as `systemctl status containerd`", enableLimit, err)
+		return i18n.Errorf("after %s its kubelet has not started it, because the container runtime does not answer: %w: look at its unit, such as `systemctl status containerd`", enableLimit, err)
 	} else if err := runtime.Close(); err != nil {
 		return err
 	}
-	return fmt.Errorf("after %s its kubelet has not started it: %s", enableLimit, node.UnitLastWords(ctx, n.Unit(), time.Now().Add(-time.Minute)))
+	return i18n.Errorf("after %s its kubelet has not started it: %s", enableLimit, node.UnitLastWords(ctx, n.Unit(), time.Now().Add(-time.Minute)))
 }

@@ -3,11 +3,11 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -33,7 +33,7 @@ func KeepInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]st
 		}
 		is, err := change(path, o.Case, func(text string) string { return startup.JoinEnvFile(text, o.InitialCluster) })
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return changed, fmt.Errorf("write the initial cluster into %s: %w", path, err)
+			return changed, i18n.Errorf("write the initial cluster into %s: %w", path, err)
 		}
 		if is {
 			changed = append(changed, path)

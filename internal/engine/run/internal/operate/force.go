@@ -3,7 +3,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
@@ -35,7 +35,7 @@ func RemoveForce(ctx context.Context, m cluster.Member, of string) ([]string, er
 		}
 	}
 	if now, err := startup.Next(ctx, m); err != nil || len(now.Forced) > 0 {
-		return changed, errors.Join(err, fmt.Errorf("--%s is still in %s: take it out by hand", cmdline.ForceNewCluster, strings.Join(now.Forced, ", ")))
+		return changed, errors.Join(err, i18n.Errorf("--%s is still in %s: take it out by hand", cmdline.ForceNewCluster, strings.Join(now.Forced, ", ")))
 	}
 	return changed, nil
 }
@@ -54,7 +54,7 @@ func removeForce(s startup.Start, m cluster.Member, of string) ([]string, error)
 			is, err = change(f, of, startup.WithoutForce)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("take --%s out of what starts %s: %w", cmdline.ForceNewCluster, m.Name, err)
+			return nil, i18n.Errorf("take --%s out of what starts %s: %w", cmdline.ForceNewCluster, m.Name, err)
 		}
 		if is {
 			changed = append(changed, f)
@@ -117,7 +117,7 @@ func ReturnFiles(ctx context.Context, m cluster.Member, of string) ([]string, er
 		}
 		is, err := change(f, of, func(string) string { return string(was) })
 		if err != nil {
-			return changed, fmt.Errorf("put %s back: %w", f, err)
+			return changed, i18n.Errorf("put %s back: %w", f, err)
 		}
 		if is {
 			changed = append(changed, f)

@@ -3,10 +3,11 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // hookLimit is how long a command of the operator's may take.
@@ -15,7 +16,7 @@ const hookLimit = 10 * time.Minute
 // RunHook runs one, and gives the end of what it said.
 func RunHook(ctx context.Context, command []string) (string, error) {
 	if len(command) == 0 {
-		return "", errors.New("run hook: there is no command")
+		return "", i18n.Errorf("run hook: there is no command")
 	}
 	ctx, cancel := context.WithTimeout(ctx, hookLimit)
 	defer cancel()
@@ -24,7 +25,7 @@ func RunHook(ctx context.Context, command []string) (string, error) {
 	out, err := cmd.CombinedOutput()
 	said := strings.TrimSpace(string(out[max(0, len(out)-1000):]))
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return "", fmt.Errorf("run %s: %w: %s", command[0], err, said)
+		return "", i18n.Errorf("run %s: %w: %s", command[0], err, said)
 	}
 	return said, nil
 }

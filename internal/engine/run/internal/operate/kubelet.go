@@ -3,12 +3,12 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -37,14 +37,14 @@ func kubelet(ctx context.Context, n cluster.Node, verb string) error {
 	name := node.UnitName(n.Unit())
 	u, err := node.AskUnit(ctx, name)
 	if err != nil {
-		return fmt.Errorf("%s kubelet: %w", verb, err)
+		return i18n.Errorf("%s kubelet: %w", verb, err)
 	}
 	if u.Load != "" && u.Load != "loaded" {
-		return fmt.Errorf("%s kubelet: systemd says that unit %s is %s: `systemctl unmask %s`, or put it back", verb, name, u.Load, name)
+		return i18n.Errorf("%s kubelet: systemd says that unit %s is %s: `systemctl unmask %s`, or put it back", verb, name, u.Load, name)
 	}
 	_ = systemctl(ctx, "reset-failed", name) // nothing to reset is no error worth a word
 	if err := systemctl(ctx, verb, "--no-block", name); err != nil {
-		return fmt.Errorf("%s kubelet: %w", verb, err)
+		return i18n.Errorf("%s kubelet: %w", verb, err)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func kubelet(ctx context.Context, n cluster.Node, verb string) error {
 // StopKubelet stops the node's kubelet. Its pods run on; no other begins.
 func StopKubelet(ctx context.Context, n cluster.Node) error {
 	if err := stopUnit(ctx, node.UnitName(n.Unit()), 20*time.Second); err != nil {
-		return fmt.Errorf("stop kubelet: %w", err)
+		return i18n.Errorf("stop kubelet: %w", err)
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, er
 	for {
 		p, err := node.Kubelet(ctx, n)
 		if err != nil {
-			return p, fmt.Errorf("await kubelet: %w", err)
+			return p, i18n.Errorf("await kubelet: %w", err)
 		}
 		if p.Running {
 			err := kubeletWell(ctx)
@@ -74,7 +74,7 @@ func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, er
 			}
 		}
 		if err := sleep(ctx, 2*look); err != nil {
-			return p, fmt.Errorf("await kubelet: after %s unit %s is %s: %s", kubeletLimit, n.Unit(), p.Unit,
+			return p, i18n.Errorf("await kubelet: after %s unit %s is %s: %s", kubeletLimit, n.Unit(), p.Unit,
 				node.UnitLastWords(context.WithoutCancel(ctx), n.Unit(), begin))
 		}
 	}

@@ -1,12 +1,12 @@
 package operate
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -41,7 +41,7 @@ func keep(m node.Manifest, name string) error {
 		err = durable.Rename(filepath.Join(m.Dir, name), to)
 	}
 	if err != nil {
-		return fmt.Errorf("take manifest out of the kubelet's folder: %w", err)
+		return i18n.Errorf("take manifest out of the kubelet's folder: %w", err)
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func olderTag() string { return ".older-" + time.Now().UTC().Format("20060102T15
 // putBack puts the manifest back into the kubelet's folder by rename.
 func putBack(m node.Manifest) error {
 	if err := durable.Rename(m.Disabled(), m.Enabled()); err != nil {
-		return fmt.Errorf("put manifest back: %w", err)
+		return i18n.Errorf("put manifest back: %w", err)
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func keepFor(m node.Manifest, of string) error {
 		return err
 	}
 	if err := os.Link(m.Path(), before(m, of)); err != nil {
-		return fmt.Errorf("keep the manifest from before: %w", err)
+		return i18n.Errorf("keep the manifest from before: %w", err)
 	}
 	return durable.SyncDir(m.Kept)
 }
@@ -83,10 +83,10 @@ func replaceManifest(m node.Manifest, content []byte) error {
 		return err
 	}
 	if err := os.Link(m.Path(), m.Disabled()+olderTag()); err != nil {
-		return fmt.Errorf("keep an older manifest: %w", err)
+		return i18n.Errorf("keep an older manifest: %w", err)
 	}
 	if err := replace(filepath.Join(m.Kept, "."+m.Name+".new"), m.Path(), content); err != nil {
-		return fmt.Errorf("replace manifest: %w", err)
+		return i18n.Errorf("replace manifest: %w", err)
 	}
 	return nil
 }

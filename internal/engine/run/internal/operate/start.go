@@ -2,7 +2,6 @@ package operate
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -42,7 +42,7 @@ type Override struct {
 // error is the last fatal line of its log. A member that runs already is only
 // waited for. The started process outlives this one.
 func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFacts, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("its client port %s does not accept after %s",
+	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, i18n.Errorf("its client port %s does not accept after %s",
 		strings.Join(m.ClientURLs, ","), startLimit))
 	defer cancel()
 	facts, err := node.Process(m)
@@ -51,7 +51,7 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	}
 	if o.InitialCluster != "" && !facts.Running {
 		if err := makeDataDir(ctx, m, o.Case); err != nil {
-			return facts, fmt.Errorf("start %s: make its data dir: %w", m.Name, err)
+			return facts, i18n.Errorf("start %s: make its data dir: %w", m.Name, err)
 		}
 	}
 	why := func() string { return "it was running and went away" }
@@ -62,7 +62,7 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	case facts.Running:
 		settle = 0
 	case m.Run.Process == nil || len(m.Run.Process.Command) == 0:
-		return facts, fmt.Errorf("start %s: the configuration has neither a systemd unit nor a command for it", m.Name)
+		return facts, i18n.Errorf("start %s: the configuration has neither a systemd unit nor a command for it", m.Name)
 	default:
 		if facts, why, file, err = launch(m, o); err != nil {
 			return facts, err
@@ -79,16 +79,16 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func() string, file string, err error) {
 	p, file, err := o.process(m)
 	if err != nil {
-		return facts, nil, "", fmt.Errorf("start %s: %w", m.Name, err)
+		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	log, err := openLog(p.Log)
 	if err != nil {
-		return facts, nil, "", fmt.Errorf("start %s: %w", m.Name, err)
+		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	defer log.Close()
 	from, err := log.Seek(0, 2)
 	if err != nil {
-		return facts, nil, "", fmt.Errorf("start %s: %w", m.Name, err)
+		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	cmd := exec.Command(p.Command[0], p.Command[1:]...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, p.Env...)
@@ -100,11 +100,11 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = detached()
 	if err := as(cmd, m.DataDir, p.User); err != nil {
-		return facts, nil, "", fmt.Errorf("start %s: %w", m.Name, err)
+		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	closeOnExec()
 	if err := cmd.Start(); err != nil {
-		return facts, nil, "", fmt.Errorf("start %s: %w", m.Name, err)
+		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	facts = cluster.ProcessFacts{Running: true, PID: cmd.Process.Pid, Since: node.StartOf(cmd.Process.Pid), Command: p.Command}
 	ended := make(chan error, 1)
@@ -147,7 +147,7 @@ func writeConfig(j startup.Joining) error {
 		return nil
 	}
 	if err := os.WriteFile(j.File, j.Config, 0o644); err != nil {
-		return fmt.Errorf("write etcd's configuration for one start: %w", err)
+		return i18n.Errorf("write etcd's configuration for one start: %w", err)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func endOverride(file string) error {
 		return nil
 	}
 	if err := os.Remove(file); err != nil {
-		return fmt.Errorf("end override: %w", err)
+		return i18n.Errorf("end override: %w", err)
 	}
 	return nil
 }
@@ -169,11 +169,11 @@ func openLog(path string) (*os.File, error) {
 		return os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, fmt.Errorf("open log: %w", err)
+		return nil, i18n.Errorf("open log: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open log: %w", err)
+		return nil, i18n.Errorf("open log: %w", err)
 	}
 	return f, nil
 }
@@ -188,7 +188,7 @@ func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, se
 				return facts, err
 			}
 			if !other.Running {
-				return other, fmt.Errorf("start %s: %s", m.Name, why())
+				return other, i18n.Errorf("start %s: %s", m.Name, why())
 			}
 			facts = other
 		}
@@ -196,7 +196,7 @@ func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, se
 			break
 		}
 		if err := sleep(ctx, look); err != nil {
-			return facts, fmt.Errorf("start %s: %w", m.Name, context.Cause(ctx))
+			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
 	// The command may be a wrapper around the process that counts.

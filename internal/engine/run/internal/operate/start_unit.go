@@ -3,12 +3,12 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -19,7 +19,7 @@ import (
 func startUnit(ctx context.Context, m cluster.Member, o Override) (started cluster.ProcessFacts, failed error) {
 	name := node.UnitName(m.Run.Systemd)
 	fail := func(err error) (cluster.ProcessFacts, error) {
-		return cluster.ProcessFacts{}, fmt.Errorf("start %s: %w", m.Name, err)
+		return cluster.ProcessFacts{}, i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	if err := enableUnit(ctx, name); err != nil {
 		return fail(err)
@@ -29,7 +29,7 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 		return fail(err)
 	}
 	if u.Load != "" && u.Load != "loaded" {
-		return fail(fmt.Errorf("systemd says that unit %s is %s", name, u.Load))
+		return fail(i18n.Errorf("systemd says that unit %s is %s", name, u.Load))
 	}
 	if o.InitialCluster != "" {
 		file, err := writeOnce(ctx, u, o.InitialCluster, m.DataDir)
@@ -59,10 +59,10 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 	for {
 		u, err := node.AskUnit(ctx, name)
 		if err != nil {
-			return cluster.ProcessFacts{}, fmt.Errorf("start %s: %w", m.Name, err)
+			return cluster.ProcessFacts{}, i18n.Errorf("start %s: %w", m.Name, err)
 		}
 		if u.Active == "failed" || u.Sub == "auto-restart" || (u.Active == "inactive" && time.Since(begin) > startSettle) {
-			return cluster.ProcessFacts{Unit: u.Active}, fmt.Errorf("start %s: unit %s is %s (%s, %s): %s",
+			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("start %s: unit %s is %s (%s, %s): %s",
 				m.Name, name, u.Active, u.Sub, u.Result, node.UnitLastWords(ctx, name, begin))
 		}
 		facts, err := node.Process(m)
@@ -74,7 +74,7 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 			return facts, nil
 		}
 		if err := sleep(ctx, 4*look); err != nil {
-			return facts, fmt.Errorf("start %s: %w", m.Name, context.Cause(ctx))
+			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
 }
@@ -96,12 +96,12 @@ func writeOnce(ctx context.Context, u node.Unit, initialCluster, dataDir string)
 	dir := filepath.Join(node.RunUnits, u.Name+".d")
 	conf, env := j.DropIn(dir)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return j.File, fmt.Errorf("override unit: %w", err)
+		return j.File, i18n.Errorf("override unit: %w", err)
 	}
 	for file, content := range map[string]string{node.OnceEnv: env, node.OnceConf: conf} {
 		// Only systemd reads them; variables of the unit are written out in them.
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(content), 0o600); err != nil {
-			return j.File, fmt.Errorf("override unit: %w", err)
+			return j.File, i18n.Errorf("override unit: %w", err)
 		}
 	}
 	return j.File, systemctl(ctx, "daemon-reload")
@@ -112,7 +112,7 @@ func removeOnce(ctx context.Context, name string) error {
 	dir := filepath.Join(node.RunUnits, name+".d")
 	for _, file := range []string{node.OnceConf, node.OnceEnv} {
 		if err := os.Remove(filepath.Join(dir, file)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("end override of unit: %w", err)
+			return i18n.Errorf("end override of unit: %w", err)
 		}
 	}
 	_ = os.Remove(dir) // fails when others use it

@@ -3,7 +3,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -34,10 +34,10 @@ const (
 func Stop(ctx context.Context, m cluster.Member) error {
 	if m.Run.Systemd != "" {
 		if err := disableUnit(ctx, m.Run.Systemd); err != nil {
-			return fmt.Errorf("stop %s: %w", m.Name, err)
+			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), stopLimit); err != nil {
-			return fmt.Errorf("stop %s: %w", m.Name, err)
+			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 		return staysDown(ctx, m, nil)
 	}
@@ -49,11 +49,11 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		return staysDown(ctx, m, nil)
 	}
 	if !isMember(m, all[0].Command) {
-		return fmt.Errorf("stop %s: process %d (%.200s, started by %s) holds its files, but it is neither etcd nor the command in salvor.yaml, so it is left alone: end it yourself",
+		return i18n.Errorf("stop %s: process %d (%.200s, started by %s) holds its files, but it is neither etcd nor the command in salvor.yaml, so it is left alone: end it yourself",
 			m.Name, all[0].PID, strings.Join(all[0].Command, " "), node.Parent(all[0].PID))
 	}
 	if err := end(ctx, all[0], stopLimit); err != nil {
-		return fmt.Errorf("stop %s: %w", m.Name, err)
+		return i18n.Errorf("stop %s: %w", m.Name, err)
 	}
 	// The others are wrappers, which end with it, or look after it: then they
 	// start it again, and that is for a person to stop.
@@ -66,7 +66,7 @@ func Stop(ctx context.Context, m cluster.Member) error {
 			continue
 		}
 		if err := end(ctx, p, stopLimit); err != nil {
-			return fmt.Errorf("stop %s: %w", m.Name, err)
+			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}
 	return nil
@@ -101,7 +101,7 @@ func isMember(m cluster.Member, command []string) bool {
 func end(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) error {
 	p, err := os.FindProcess(old.PID)
 	if err != nil {
-		return fmt.Errorf("process %d: %w", old.PID, err)
+		return i18n.Errorf("process %d: %w", old.PID, err)
 	}
 	defer p.Release()
 	// Asked after the handle was opened: it still names the member.
@@ -110,7 +110,7 @@ func end(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) err
 	}
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		if err := p.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			return fmt.Errorf("send %s to process %d: %w", signal, old.PID, err)
+			return i18n.Errorf("send %s to process %d: %w", signal, old.PID, err)
 		}
 		if signal == syscall.SIGKILL {
 			limit = killLimit
@@ -120,11 +120,11 @@ func end(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) err
 				return nil
 			}
 			if err := sleep(ctx, look); err != nil {
-				return fmt.Errorf("process %d: %w", old.PID, err)
+				return i18n.Errorf("process %d: %w", old.PID, err)
 			}
 		}
 	}
-	return fmt.Errorf("process %d does not end even on SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps", old.PID)
+	return i18n.Errorf("process %d does not end even on SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps", old.PID)
 }
 
 // staysDown watches for a while that nothing but its known wrappers runs the
@@ -137,7 +137,7 @@ func staysDown(ctx context.Context, m cluster.Member, wrappers []cluster.Process
 		}
 		for _, f := range all {
 			if !slices.ContainsFunc(wrappers, func(w cluster.ProcessFacts) bool { return w.PID == f.PID && w.Since.Equal(f.Since) }) {
-				return fmt.Errorf("stop %s: it does not stay down: process %d (%.200s) runs it, started by %s; stop that first",
+				return i18n.Errorf("stop %s: it does not stay down: process %d (%.200s) runs it, started by %s; stop that first",
 					m.Name, f.PID, strings.Join(f.Command, " "), node.Parent(f.PID))
 			}
 		}
@@ -145,7 +145,7 @@ func staysDown(ctx context.Context, m cluster.Member, wrappers []cluster.Process
 			return nil
 		}
 		if err := sleep(ctx, 3*look); err != nil {
-			return fmt.Errorf("stop %s: %w", m.Name, err)
+			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}
 }

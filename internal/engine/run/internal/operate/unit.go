@@ -3,7 +3,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -23,7 +23,7 @@ func systemctl(ctx context.Context, args ...string) error {
 	if said := strings.TrimSpace(string(out)); said != "" {
 		err = errors.New(said)
 	}
-	return fmt.Errorf("systemctl %s: %w", strings.Join(args, " "), err)
+	return i18n.Errorf("systemctl %s: %w", strings.Join(args, " "), err)
 }
 
 // ReloadUnits has systemd read its units anew; without systemd it does nothing.
@@ -39,7 +39,7 @@ func ReloadUnits(ctx context.Context) error {
 func disableUnit(ctx context.Context, unit string) error {
 	if !node.UnitDisabled(unit) {
 		if err := writeDisable(node.DisablePaths(unit)); err != nil {
-			return fmt.Errorf("disable unit %s: %w", unit, err)
+			return i18n.Errorf("disable unit %s: %w", unit, err)
 		}
 	}
 	return systemctl(ctx, "daemon-reload") // it may be what an earlier attempt did not come to
@@ -75,7 +75,7 @@ func disableText(path string) string {
 func enableUnit(ctx context.Context, unit string) error {
 	had, err := removeDisable(node.DisablePaths(unit))
 	if err != nil {
-		return fmt.Errorf("enable unit %s: %w", unit, err)
+		return i18n.Errorf("enable unit %s: %w", unit, err)
 	}
 	if !had {
 		return nil
@@ -125,7 +125,7 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 			_ = systemctl(ctx, "kill", "--signal=SIGKILL", name)
 			killed = true
 		case waited > grace+killLimit:
-			return fmt.Errorf("unit %s is still %s (%s) %s after SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps",
+			return i18n.Errorf("unit %s is still %s (%s) %s after SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps",
 				name, u.Active, u.Sub, killLimit)
 		}
 		if err := sleep(ctx, 2*look); err != nil {

@@ -3,7 +3,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -26,13 +26,13 @@ func as(cmd *exec.Cmd, dataDir, name string) error {
 		return err
 	}
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("run it as %s: only root can, and salvor runs as user %d", name, os.Geteuid())
+		return i18n.Errorf("run it as %s: only root can, and salvor runs as user %d", name, os.Geteuid())
 	}
 	become(cmd, uid, gid)
 	if err := os.Mkdir(dataDir, 0o700); errors.Is(err, fs.ErrExist) {
 		return nil
 	} else if err != nil {
-		return fmt.Errorf("make data dir: %w", err)
+		return i18n.Errorf("make data dir: %w", err)
 	}
 	return os.Chown(dataDir, uid, gid)
 }

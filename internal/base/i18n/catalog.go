@@ -1,6 +1,7 @@
 package i18n
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -43,6 +44,18 @@ func find(key string) (entry, bool) {
 		}
 	}
 	return entry{}, false
+}
+
+// lookup returns the format of a message in language l. isID reports whether key is a known ID.
+func lookup(key string, l Language) (format string, isID bool) {
+	e, isID := find(key)
+	if !isID {
+		e.en = key
+	}
+	if l != Chinese {
+		return e.en, isID
+	}
+	return cmp.Or(e.zh, chineseFormats()[key], e.en), isID
 }
 
 // Has tells whether the catalogue holds a key.

@@ -13,30 +13,21 @@ import (
 func tables() map[string]map[string]entry {
 	return map[string]map[string]entry{"unknowns": unknowns, "scenarios": scenarios, "advice": advice, "candidates": candidates, "actions": actions, "verdicts": verdicts,
 		"words": words, "screens": screens, "reports": reports, "vaults": vaults, "certificates": certificates, "undeletes": undeletes, "quarantines": quarantines, "aftercare": aftercare, "readiness": readiness,
-		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "logs": logs, "pageWords": pageWords}
+		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "logs": logs, "pageWords": pageWords, "addresses": addresses}
 }
 
 // highest gives the number of the last argument that a form wants, and every
 // verb that fill does not know.
 func highest(form string) (last int, strange []string) {
-	next := 0
-	for i := strings.IndexByte(form, '%'); i >= 0; i = strings.IndexByte(form, '%') {
-		form = form[i:]
-		n, length := verb(form)
-		switch {
-		case length == 0 && strings.HasPrefix(form, "%%"):
-			length = 2
-		case length == 0:
-			length = 1
-			strange = append(strange, form[:min(4, len(form))])
-		default:
-			if n >= 0 {
-				next = n
-			}
-			next++
-			last = max(last, next)
+	rest := form
+	for v := range verbs(form) {
+		last = max(last, v.arg+1)
+		if v.arg < 0 || v.spec == "%s" {
+			rest = strings.Replace(rest, form[v.start:v.end], "", 1)
 		}
-		form = form[length:]
+	}
+	if strings.Contains(rest, "%") {
+		strange = append(strange, rest)
 	}
 	return last, strange
 }
@@ -97,7 +88,7 @@ func check(t *testing.T, key string, args int, where string) {
 func TestEverySentenceExists(t *testing.T) {
 	total := 0
 	for dir, src := range readSources(t) {
-		if filepath.Base(dir) == "say" {
+		if filepath.Base(dir) == "i18n" {
 			continue
 		}
 		for _, u := range src.uses() {

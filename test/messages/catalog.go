@@ -1,0 +1,120 @@
+package messages
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+var verb = regexp.MustCompile(`%[-+#.0-9]*(?:\[(\d+)\])?[a-zA-Z%]`) //nolint:gochecknoglobals // immutable
+
+// HasWords reports whether a format has anything to translate, unlike "%s: %w".
+func HasWords(format string) bool {
+	return strings.ContainsFunc(strings.ToLower(verb.ReplaceAllString(format, "")), func(r rune) bool { return r >= 'a' && r <= 'z' })
+}
+
+// arguments returns the numbers of the arguments that a format uses, sorted.
+func arguments(format string) []int {
+	var used []int
+	next := 1
+	for _, m := range verb.FindAllStringSubmatch(format, -1) {
+		if m[0] == "%%" {
+			continue
+		}
+		if n, err := strconv.Atoi(m[1]); err == nil {
+			next = n
+		}
+		used = append(used, next)
+		next++
+	}
+	slices.Sort(used)
+	return slices.Compact(used)
+}
+
+// CheckTranslation returns an error if chinese cannot stand in for the format english.
+func CheckTranslation(english, chinese string) error {
+	switch {
+	case chinese == "":
+		return errors.New("no Chinese translation")
+	case !slices.Equal(arguments(english), arguments(chinese)):
+		return fmt.Errorf("the translation uses arguments %v, want %v", arguments(chinese), arguments(english))
+	case strings.HasSuffix(english, "\n") != strings.HasSuffix(chinese, "\n"):
+		return errors.New("only one of the languages ends with a newline")
+	}
+	return nil
+}
+
+// Sync checks that each named PO file in dir has exactly the given messages, in order, with valid
+// translations. With update, it first rewrites the files: it keeps the translations found in any
+// file in dir, drops unused messages and adds new ones with an empty msgstr.
+func Sync(dir string, files map[string][]string, update bool) error {
+	translations, err := readAll(dir)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		path, want := filepath.Join(dir, name), render(files[name], translations)
+		if update {
+			errs = append(errs, os.WriteFile(path, []byte(want), 0o644))
+		} else if got, _ := os.ReadFile(path); string(got) != want {
+			errs = append(errs, fmt.Errorf("%s does not list the messages of the source: run this test with -update", name))
+		}
+		for _, english := range files[name] {
+			if err := CheckTranslation(english, translations[english]); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %q: %w", name, english, err))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func readAll(dir string) (map[string]string, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.po"))
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]string{}
+	for _, path := range paths {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		translations, err := i18n.ParsePO(string(data))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		maps.DeleteFunc(translations, func(_, chinese string) bool { return chinese == "" })
+		maps.Copy(all, translations)
+	}
+	return all, nil
+}
+
+func render(messages []string, translations map[string]string) string {
+	var b strings.Builder
+	b.WriteString(`msgid ""` + "\n" + `msgstr "Language: zh_CN\nContent-Type: text/plain; charset=UTF-8\n"` + "\n")
+	for _, english := range messages {
+		fmt.Fprintf(&b, "\nmsgid %s\nmsgstr %s\n", quote(english), quote(translations[english]))
+	}
+	return b.String()
+}
+
+// quote returns s as a PO string, with each of its lines on a line of its own.
+func quote(s string) string {
+	if !strings.Contains(strings.Trim(s, "\n"), "\n") {
+		return strconv.QuoteToGraphic(s)
+	}
+	quoted := `""`
+	for line := range strings.Lines(s) {
+		quoted += "\n" + strconv.QuoteToGraphic(line)
+	}
+	return quoted
+}
