@@ -40,11 +40,11 @@ build: ## Build bin/salvor: static, reproducible
 	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: release
-release: ## Write archives, Debian packages, images and checksums into dist/ (needs dpkg-deb)
+release: ## Write archives, deb and rpm packages, an image and checksums into dist/
 	packaging/release.sh '$(VERSION)' $(ARCHS)
 
 .PHONY: release-test
-release-test: release ## Install each file of a release and run the demo from it (root; umoci, man, qemu-user-static)
+release-test: release ## Install each file of a release and run the demo from it (root; rpm, skopeo, umoci, man, qemu-user-static)
 	test/release/install.sh dist
 
 # With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
@@ -96,12 +96,15 @@ vet: ## Run go vet
 	$(GO) vet ./...
 	$(GO) vet -C tools ./...
 	$(GO) vet -C tools/mutants ./...
+	$(GO) vet -C tools/image ./...
 
 .PHONY: tidy
 tidy: ## Fail if a go.mod is not tidy
 	$(GO) mod tidy -diff
 	$(GO) -C tools mod tidy -diff
 	$(GO) -C tools/mutants mod tidy -diff
+	$(GO) -C tools/image mod tidy -diff
+	$(GO) -C tools/nfpm mod tidy -diff
 
 .PHONY: lint
 lint: linter ## Run the linters

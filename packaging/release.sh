@@ -1,33 +1,32 @@
 #!/usr/bin/env bash
-# release.sh VERSION ARCH… writes the files of a release into dist/: an archive, a Debian
-# package and an OCI image for each architecture, and SHA256SUMS.
+# release.sh VERSION ARCH… writes the files of a release into dist/: an archive, a deb and an rpm
+# for each architecture, one container image for all of them, and SHA256SUMS.
 # `make release` calls it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
 version=$1
 shift
-command -v dpkg-deb >/dev/null || { echo "dpkg-deb is missing: install dpkg" >&2; exit 1; }
 
-# The same commit gives the same bytes.
+# Fixed timestamps make the build reproducible.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 
-# For dpkg, v1.2.0-rc1 has to sort before v1.2.0, and a build without a tag before both.
+# For dpkg and rpm, v1.2.0-rc1 has to sort before v1.2.0, and a build without a tag before both.
 case $version in
-v[0-9]*) deb_version=$(sed -E 's/^v//; s/-(alpha|beta|rc)/~\1/; s/-/+/g' <<<"$version") ;;
-*) deb_version=0~${version//-/+} ;;
+v[0-9]*) package_version=$(sed -E 's/^v//; s/-(alpha|beta|rc)/~\1/; s/-/+/g' <<<"$version") ;;
+*) package_version=0~${version//-/+} ;;
 esac
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# The binary travels to every machine in a disaster.
+# The binary is copied to every host during an outage, so its size matters.
 limit=$((68 << 20))
 
 pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$@"; }
 
-# What is the same for all architectures, as it lies below /usr.
+# shared builds the contents of /usr/share, which are the same for all architectures.
 shared() {
   local share=$work/share
   mkdir -p "$share"/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d,salvor}
@@ -49,59 +48,39 @@ archive() {
   (cd "$work/$arch" && pack -- *) | gzip -n >"dist/salvor_${version}_linux_$arch.tar.gz"
 }
 
-# blob TYPE files standard input under its digest, and prints the fields that point to it.
-blob() {
-  local file sum
-  file=$(mktemp -p "$work") && cat >"$file" && sum=$(sha256sum <"$file" | cut -c-64)
-  printf '"mediaType":"application/vnd.oci.image.%s","digest":"sha256:%s","size":%s' "$1" "$sum" "$(stat -c %s "$file")"
-  install -D -m 644 "$file" "$layout/blobs/sha256/$sum"
-}
-
-# The image holds the binary and an empty /tmp (opencontainers/image-spec, image-layout.md).
-image() {
-  local arch=$1 layout=$work/oci-$1 layer config manifest
-  mkdir -m 1777 "$work/$arch/tmp"
-  pack -C "$work/$arch" salvor tmp >"$work/layer"
-  layer=$(gzip -n <"$work/layer" | blob layer.v1.tar+gzip)
-  config=$(printf '{"architecture":"%s","os":"linux","config":{"Entrypoint":["/salvor"]},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
-    "$arch" "$(sha256sum <"$work/layer" | cut -c-64)" | blob config.v1+json)
-  manifest=$(printf '{"schemaVersion":2,"config":{%s},"layers":[{%s}]}' "$config" "$layer" | blob manifest.v1+json)
-  printf '{"schemaVersion":2,"manifests":[{%s,"annotations":{"io.containerd.image.name":"localhost/salvor:%s","org.opencontainers.image.ref.name":"%s"}}]}' \
-    "$manifest" "$version" "$version" >"$layout/index.json"
-  echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
-  pack -C "$layout" oci-layout index.json blobs >"dist/salvor_${version}_$arch.oci.tar"
-}
-
-# The units are installed but not enabled: they need a salvor.yaml first.
-package() {
-  local arch=$1 root=$work/deb-$1
-  install -D "$work/$arch/salvor" "$root/usr/bin/salvor"
-  install -D -m 644 LICENSE "$root/usr/share/doc/salvor/copyright"
-  cp -r "$work/share" "$root/usr"
-  mkdir -p "$root/DEBIAN" "$root/usr/lib/systemd/system"
+packages() {
+  local arch=$1 unit format
+  cp -r packaging/scripts "$work/$arch"
+  mkdir "$work/$arch/units"
   for unit in packaging/*.service; do
-    sed '/^#   cp /d; s|/usr/local/bin/|/usr/bin/|' "$unit" >"$root/usr/lib/systemd/system/${unit##*/}"
+    sed '/^#   cp /d; s|/usr/local/bin/|/usr/bin/|' "$unit" >"$work/$arch/units/${unit##*/}"
   done
-  install -Dm 644 -t "$root/usr/share/salvor" packaging/*.conf
-  cat >"$root/DEBIAN/control" <<END
-Package: salvor
-Version: $deb_version
-Architecture: $arch
-Maintainer: The Salvor authors
-Section: admin
-Priority: optional
-Description: diagnoses, backs up and recovers Kubernetes control planes
-END
-  dpkg-deb --root-owner-group -Zgzip --build "$root" "dist/salvor_${version}_$arch.deb"
+  for format in deb rpm; do
+    env -C "$work/$arch" ARCH="$arch" PACKAGE_VERSION="$package_version" "$work/nfpm" package \
+      --config "$PWD/packaging/nfpm.yaml" --packager $format --target "$PWD/dist/salvor_${version}_$arch.$format"
+  done
+}
+
+# The image of each architecture holds only the binary and an empty /tmp.
+image() {
+  local arch layers=()
+  for arch; do
+    mkdir -m 1777 "$work/$arch/tmp"
+    pack -C "$work/$arch" salvor tmp >"$work/$arch.tar"
+    layers+=("$arch=$work/$arch.tar")
+  done
+  go run -C tools/image . "$work/oci" "$version" "${layers[@]}"
+  pack -C "$work/oci" --mode=u=rwX,go=rX oci-layout index.json blobs >"dist/salvor_$version.oci.tar"
 }
 
 rm -rf dist
 mkdir dist
+go build -C tools/nfpm -o "$work/nfpm" github.com/goreleaser/nfpm/v2/cmd/nfpm
 shared
 for arch; do
   archive "$arch"
-  package "$arch"
-  image "$arch"
+  packages "$arch"
 done
+image "$@"
 cd dist
 sha256sum salvor_* | tee SHA256SUMS

@@ -3,7 +3,7 @@
 # whose machines take no units. Of several agents, one makes each backup. A pod
 # that runs goes on while the API server is down.
 #
-#   skopeo copy oci-archive:salvor_VERSION_amd64.oci.tar docker://registry.example/salvor:VERSION
+#   skopeo copy --all oci-archive:salvor_VERSION.oci.tar docker://registry.example/salvor:VERSION
 #   kubectl apply -f salvor-agent.yaml        # with your image in it
 #
 # On every node, before: /etc/salvor/salvor.yaml with backup.listen set to

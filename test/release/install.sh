@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # install.sh DIST installs each file of a release into an empty root and runs the demo there.
-# That of another architecture is run only where the kernel has an emulator for it.
+# A binary for another architecture runs only if the kernel has an emulator for it.
 set -euo pipefail
 packaging=$(cd "$(dirname "$0")/../../packaging" && pwd)
 cd "$1"
@@ -22,8 +22,8 @@ demo() {
   echo "ok $1"
 }
 
-# units FOLDER PROGRAM MANUALS demands each unit of packaging/ there, starting the program with a
-# command and flags that its man pages know. None is run: one would switch machines off.
+# units DIR BINARY MANPATH checks that DIR has each unit of packaging/, and that it starts BINARY with
+# a command and flags that are in the man pages. No unit is started, because one can shut hosts down.
 units() {
   local unit program line page word
   for unit in "$packaging"/*.service; do
@@ -38,6 +38,16 @@ units() {
   done
 }
 
+# installed FILE ROOT checks the files that a package has installed, and runs the demo.
+installed() {
+  local shipped
+  units "$2/usr/lib/systemd/system" /usr/bin/salvor "$2/usr/share/man"
+  for shipped in "$packaging"/salvor-*.{conf,yaml,json}; do cmp "$shipped" "$2/usr/share/salvor/${shipped##*/}"; done
+  bash -n "$2/usr/share/bash-completion/completions/salvor"
+  man -M "$2/usr/share/man" salvor-recover | grep -e --accept-loss >/dev/null
+  demo "$1" "$2" /usr/bin/salvor
+}
+
 for file in salvor_*; do
   root=$work/$file
   case $file in
@@ -48,17 +58,26 @@ for file in salvor_*; do
     ;;
   *.deb)
     mkdir -p "$root/var/lib/dpkg"
-    dpkg --root="$root" --log=/dev/null --force-architecture --install "$file" >/dev/null
-    units "$root/usr/lib/systemd/system" /usr/bin/salvor "$root/usr/share/man"
-    for shipped in "$packaging"/*.{conf,yaml,json}; do cmp "$shipped" "$root/usr/share/salvor/${shipped##*/}"; done
-    bash -n "$root/usr/share/bash-completion/completions/salvor"
-    man -M "$root/usr/share/man" salvor-recover | grep -e --accept-loss >/dev/null
-    demo "$file" "$root" /usr/bin/salvor
+    # The root has no shell, so the package's scripts run outside it.
+    dpkg --root="$root" --force-script-chrootless --log=/dev/null --force-architecture --install "$file" >/dev/null
+    installed "$file" "$root"
+    ;;
+  *.rpm)
+    mkdir "$root"
+    rpm --root "$root" --install --ignorearch --nodeps --noscripts "$file" 2>"$work/said" || { cat "$work/said" && exit 1; }
+    for script in postinstall preremove; do
+      [[ $(rpm --query --package --scripts "$file") == *"$(cat "$packaging/scripts/$script.sh")"* ]] || { echo "$file lacks $script.sh" && exit 1; }
+    done
+    installed "$file" "$root"
     ;;
   *.oci.tar)
-    mkdir "$root.oci" && tar -C "$root.oci" -xf "$file"
-    umoci unpack --image "$root.oci:$(umoci ls --layout "$root.oci")" "$root"
-    demo "$file" "$root/rootfs" /salvor
+    for archive in salvor_*_linux_*.tar.gz; do
+      arch=${archive##*_} && arch=${arch%%.*}
+      skopeo copy --quiet --override-arch "$arch" "oci-archive:$file" "oci:$root.oci:$arch"
+      umoci unpack --image "$root.oci:$arch" "$root.$arch"
+      cmp "$root.$arch/rootfs/salvor" <(tar -xzOf "$archive" salvor)
+      demo "image_$arch.oci" "$root.$arch/rootfs" /salvor
+    done
     ;;
   esac
 done
