@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli"
 )
 
-// version is set by the build; see the Makefile.
+// version is set at link time; see the Makefile.
 var version = "dev"
 
 func main() {

@@ -8,39 +8,41 @@ import (
 )
 
 func (a *app) agentCommand() *cobra.Command {
-	once, try := false, false
+	once, testWebhook := false, false
 	rank := -1
 	c := &cobra.Command{
 		Use:   "agent",
-		Short: "Make backups by the schedule of salvor.yaml, prove them, and look after the vault",
-		Long: `Agent runs on every master, under systemd (packaging/salvor-agent.service) or in
-a pod. One of them makes each backup: they take turns by a lease in etcd, and one
-that has stood still cannot finish what another has taken over. Without a quorum
-they go one after the other. A backup that was missed is made up for. A failure
-is tried again, with growing pauses, and told to the webhook, as is the recovery.
+		Short: "Take scheduled backups, test-restore them and maintain the vault",
+		Long: `Run the backup agent. It runs on every control plane host, under systemd
+(packaging/salvor-agent.service) or in a pod. A lease in etcd selects the agent
+that takes each backup, and a stalled agent cannot finish a backup that another
+has taken over. Without a quorum, the agents try one after another. Missed backups
+are caught up. Failures are retried with backoff, and the webhook is notified of
+both the failure and the recovery.
 
-With vault.log.every in salvor.yaml they also ship etcd's log between backups, so
-that the worst day loses about a second (docs/LOG.md).
+If salvor.yaml sets vault.log.every, the agents also ship etcd's WAL between
+backups, so that a disaster loses about one second of writes (docs/LOG.md).
 
-With watch.every they diagnose again and again, for /metrics and the webhook
-(docs/WATCH.md).
+If it sets watch.every, they also diagnose the cluster periodically, and report
+to /metrics and the webhook (docs/WATCH.md).
 
-When the vault's keys change in salvor.yaml, it starts using them within seconds.
-Other settings need a restart.
+Changes to the vault's keys in salvor.yaml take effect within seconds. Other
+settings need a restart.
 
-With --once it makes one backup now and exits: 0 also when another agent is at it.
+With --once, the agent takes one backup and exits. It also exits with 0 if another
+agent is already taking one.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().BoolVar(&once, "once", false, "make one backup now, with proof and clean-up, and exit")
-	c.Flags().BoolVar(&try, "test-webhook", false, "send a test to the webhook, and exit")
-	c.Flags().IntVar(&rank, "rank", -1, "this agent's place among all, from 0 on, for the time without a quorum (default: that of the local host in salvor.yaml)")
+	c.Flags().BoolVar(&once, "once", false, "take one backup now, test-restore it, prune the vault, and exit")
+	c.Flags().BoolVar(&testWebhook, "test-webhook", false, "send a test notification to the webhook and exit")
+	c.Flags().IntVar(&rank, "rank", -1, "position of this agent, from 0, in the order used without a quorum (default: the local host's position in salvor.yaml)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text"); err != nil {
+		if err := a.requireFormat("text"); err != nil {
 			return err
 		}
-		cfg, err := a.load()
+		cfg, err := a.loadConfig()
 		if err != nil {
 			return err
 		}
@@ -48,21 +50,21 @@ With --once it makes one backup now and exits: 0 also when another agent is at i
 			cfg.Backup = &cluster.Backup{}
 		}
 		switch {
-		case try:
+		case testWebhook:
 			if err := a.workflow().TryWebhook(c.Context(), cfg); err != nil {
 				return err
 			}
-			return a.say("%s\n", a.words("watch.sent"))
+			return a.printf("%s\n", a.message("watch.sent"))
 		case cfg.Vault == nil:
-			return i18n.WithHint(i18n.Errorf("salvor.yaml does not say where to back up"), "describe vault there (docs/CONFIG.md), then `salvor vault init`")
+			return i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/CONFIG.md), then run `salvor vault init`")
 		case cfg.Backup.Schedule == "" && !once:
-			return i18n.WithHint(i18n.Errorf("salvor.yaml does not say when to back up"), "set backup.schedule there, such as \"0 * * * *\"; --once makes one backup now")
+			return i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
 		}
-		a.outlive()
+		a.surviveHangup()
 		if once {
 			return a.workflow().RunAgent(c.Context(), cfg, rank, true)
 		}
-		return a.workflow().RunAgentWithKeys(c.Context(), cfg, rank, a.load)
+		return a.workflow().RunAgentWithKeys(c.Context(), cfg, rank, a.loadConfig)
 	}
 	return c
 }

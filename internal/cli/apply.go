@@ -17,34 +17,34 @@ func (a *app) applyCommand() *cobra.Command {
 	var k approval
 	c := &cobra.Command{
 		Use:   "apply CASE",
-		Short: "Carry out a plan that was made before, if it still holds",
-		Long: `Apply looks again first. If what is there is no longer what the plan answers,
-it does nothing and exits with 12.
+		Short: "Run a saved plan, unless the cluster has changed",
+		Long: `Run the plan that "salvor plan" saved in CASE. The cluster is observed again
+first. If the plan no longer matches it, nothing is changed and the exit code is 12.
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	k.addFlags(c)
 	k.addKeepPods(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		if err := k.check(); err != nil {
+		if err := k.validate(); err != nil {
 			return err
 		}
-		if k.given() {
-			a.outlive()
+		if k.preapproved() {
+			a.surviveHangup()
 		}
 		folder, p, err := a.workflow().OpenPlan(list[0])
 		if err != nil {
 			return err
 		}
 		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
-			return i18n.WithHint(errors.Join(i18n.Errorf("case %s was begun already", folder.Name()), err), "`salvor resume %s` goes on with it", folder.Dir)
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", folder.Name()), err), "run `salvor resume %s` to continue it", folder.Dir)
 		}
 		if p.Undoes != "" {
-			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes), "`salvor rollback %s` makes a new plan", p.Undoes)
+			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", folder.Name(), p.Undoes), "run `salvor rollback %s` to make a new plan", p.Undoes)
 		}
 		fleet, err := a.workflow().Fleet(p.Config)
 		if err != nil {
@@ -54,7 +54,7 @@ it does nothing and exits with 12.
 		_, err = a.runCase(c.Context(), fleet, workflow.Case{
 			Name: folder.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
-				if p.Task != "" { // its steps check the hosts themselves
+				if p.Task != "" { // a task's steps check the hosts themselves
 					return p, a.workflow().Later(p)
 				}
 				return p, cmp.Or(a.workflow().StillHolds(ctx, fleet, folder, p), a.workflow().Later(p))

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// approval is what the operator agreed to on the command line.
+// approval holds the flags that approve a plan without a prompt.
 type approval struct {
 	yes        bool
 	acceptLoss string
@@ -24,83 +24,83 @@ type approval struct {
 }
 
 func (k *approval) addKeepPods(c *cobra.Command) {
-	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if pods run that the data lacks; without it --accept-loss also accepts that they end")
+	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
 }
 
 func (k *approval) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&k.yes, "yes", false, "do not ask; accepts only a plan that loses nothing")
-	c.Flags().StringVar(&k.acceptLoss, "accept-loss", "", "do not ask; accept a plan that loses up to this many revisions (or `unknown`)")
+	c.Flags().BoolVar(&k.yes, "yes", false, "do not prompt; approves only a plan that loses no data")
+	c.Flags().StringVar(&k.acceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
 }
 
-// check refuses flags that make no sense before anything is looked at.
-func (k approval) check() error {
+// validate rejects invalid flags before any host is contacted.
+func (k approval) validate() error {
 	if k.acceptLoss == "" || k.acceptLoss == "unknown" {
 		return nil
 	}
 	if n, err := strconv.ParseInt(k.acceptLoss, 10, 64); err != nil || n < 0 {
-		return usageError{i18n.Errorf("--accept-loss %q: give a number of revisions, or the word unknown", k.acceptLoss)}
+		return usageError{i18n.Errorf("invalid --accept-loss %q: pass a number of revisions, or the word unknown", k.acceptLoss)}
 	}
 	return nil
 }
 
-// given tells whether the operator has agreed before he saw the plan: then he need
-// not be there any more.
-func (k approval) given() bool { return k.yes || k.acceptLoss != "" }
+// preapproved reports whether the flags answer the prompt in advance, so that the command can
+// run unattended.
+func (k approval) preapproved() bool { return k.yes || k.acceptLoss != "" }
 
-// lossWord is what has to be said or typed to accept a loss. A loss of nothing
-// that is not proven is an unknown one.
-func lossWord(l diagnose.Loss) string {
-	if !l.Revisions.OK || l.NoneKnown() && !l.Proven {
+// lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
+// loss. A loss of zero that is not proven counts as unknown.
+func lossConfirmation(l diagnose.Loss) string {
+	if unprovenZero := l.NoneKnown() && !l.Proven; !l.Revisions.OK || unprovenZero {
 		return "unknown"
 	}
 	return strconv.FormatInt(l.Revisions.Value, 10)
 }
 
-// covers tells whether the flags agree to a plan's loss.
-func (k approval) covers(l diagnose.Loss) bool {
+// acceptsLoss reports whether the flags accept a plan's loss.
+func (k approval) acceptsLoss(l diagnose.Loss) bool {
 	switch {
 	case l.None():
 		return k.yes || k.acceptLoss != ""
 	case k.acceptLoss == "unknown":
 		return true
-	case k.acceptLoss == "" || lossWord(l) == "unknown":
+	case k.acceptLoss == "" || lossConfirmation(l) == "unknown":
 		return false
 	}
 	n, err := strconv.ParseInt(k.acceptLoss, 10, 64)
 	return err == nil && l.Revisions.Value <= n
 }
 
-// agree asks, unless the flags have answered; it gives the words with which
-// the plan was accepted, for the journal.
-func (a *app) agree(ctx context.Context, p plan.Plan, k approval) (string, error) {
-	accepted, pods := "loss "+lossWord(p.Loss), len(p.Loss.Running)
+// approve prompts for approval of a plan, unless the flags decide. It returns a record of the
+// approval for the journal.
+func (a *app) approve(ctx context.Context, p plan.Plan, k approval) (string, error) {
+	accepted, pods := "loss "+lossConfirmation(p.Loss), len(p.Loss.Running)
 	if pods > 0 {
 		accepted += fmt.Sprintf(", the end of %d pods", pods)
 	}
 	if pods > 0 && k.keepPods {
-		return "", i18n.WithHint(errDeclined, "the plan ends pods that run (%d); to accept that, leave --keep-pods out", pods)
+		return "", i18n.WithHint(errDeclined, "the plan terminates running pods (%d); to accept that, omit --keep-pods", pods)
 	}
-	if k.covers(p.Loss) {
+	if k.acceptsLoss(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}
-	if !a.answers() || k.given() {
-		return "", i18n.WithHint(errDeclined, "%s", flagHint(p.Loss))
+	if !a.isInteractive() || k.preapproved() {
+		return "", i18n.WithHint(errDeclined, "%s", approvalHint(p.Loss))
 	}
-	want, question := question(p.Loss)
-	if err := a.askFor(ctx, want, question); err != nil {
+	want, question := lossPrompt(p.Loss)
+	if err := a.confirm(ctx, want, question); err != nil {
 		return "", err
 	}
 	if pods > 0 {
-		if err := a.askFor(ctx, "end", i18n.New("ask.type-pods", pods)); err != nil {
+		if err := a.confirm(ctx, "end", i18n.New("ask.type-pods", pods)); err != nil {
 			return "", err
 		}
 	}
 	return "accepted at the terminal: " + accepted, nil
 }
 
-// question is what a loss makes a person type, and how he is asked for it.
-func question(l diagnose.Loss) (want string, text i18n.Text) {
-	want = lossWord(l)
+// lossPrompt returns the answer that accepts a loss, and the prompt that asks for it.
+func lossPrompt(l diagnose.Loss) (want string, text i18n.Text) {
+	want = lossConfirmation(l)
 	switch {
 	case l.None():
 		return "yes", i18n.New("ask.type")
@@ -112,12 +112,12 @@ func question(l diagnose.Loss) (want string, text i18n.Text) {
 	return want, i18n.New("ask.type-loss", want)
 }
 
-// askFor asks until the whole word is typed, or something that means no. A tired hand
-// types y, which is neither.
-func (a *app) askFor(ctx context.Context, want string, question i18n.Text) error {
+// confirm prompts until the operator types want in full, or declines. Any other answer, such as
+// "y", repeats the prompt, up to five times in all.
+func (a *app) confirm(ctx context.Context, want string, question i18n.Text) error {
 	for range 5 {
 		fmt.Fprint(a.err, question.In(a.language()))
-		line, err := a.ask(ctx)
+		line, err := a.readLine(ctx)
 		if err != nil {
 			return err
 		}
@@ -132,15 +132,15 @@ func (a *app) askFor(ctx context.Context, want string, question i18n.Text) error
 	return errDeclined
 }
 
-// answers tells whether somebody is there to be asked.
-func (a *app) answers() bool {
+// isInteractive reports whether standard input is a terminal.
+func (a *app) isInteractive() bool {
 	f, ok := a.in.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// ask reads a line; an interrupt ends the wait. Its reader is left behind, as
-// nothing else can end a read from a terminal.
-func (a *app) ask(ctx context.Context) (string, error) {
+// readLine reads a line from standard input, or returns when ctx is done. In that case it leaks
+// the reading goroutine, because a read from a terminal cannot be canceled.
+func (a *app) readLine(ctx context.Context) (string, error) {
 	type answer struct {
 		line string
 		err  error
@@ -152,7 +152,7 @@ func (a *app) ask(ctx context.Context) (string, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return "", i18n.WithHint(i18n.Errorf("interrupted at the question: %w", ctx.Err()), "nothing was agreed to, nothing was done")
+		return "", i18n.WithHint(i18n.Errorf("interrupted at the prompt: %w", ctx.Err()), "the plan was not approved, and nothing was changed")
 	case x := <-got:
 		if x.err != nil {
 			return "", errDeclined
@@ -161,15 +161,16 @@ func (a *app) ask(ctx context.Context) (string, error) {
 	}
 }
 
-func flagHint(l diagnose.Loss) string {
+// approvalHint returns the hint that names the flag that would accept a loss.
+func approvalHint(l diagnose.Loss) i18n.Text {
 	switch {
 	case l.None():
-		return "to run it without being asked, add --yes"
+		return i18n.Textf("to run the plan without a prompt, add --yes")
 	case l.NoneKnown():
-		return "no loss is known, but that is not proven: to accept that, add --accept-loss unknown"
+		return i18n.Textf("no data loss is expected, but that is not proven: to accept the risk, add --accept-loss unknown")
 	}
-	if lossWord(l) == "unknown" {
-		return "how much it loses is not known: to accept that, add --accept-loss unknown"
+	if lossConfirmation(l) == "unknown" {
+		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
 	}
-	return "it loses " + lossWord(l) + " revisions: to accept that, add --accept-loss " + lossWord(l)
+	return i18n.Textf("the plan loses %[1]s revisions: to accept that, add --accept-loss %[1]s", lossConfirmation(l))
 }

@@ -17,21 +17,22 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// appsDocument is how applications are.
+// appsDocument lists the results of the application checks.
 type appsDocument struct {
-	// Applications are in the order of their priorities.
+	// Applications are sorted by priority.
 	Applications []appcheck.Result `json:"applications"`
 }
 
 func (a *app) appsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "apps [NAME …]",
-		Short: "Check the applications of salvor.yaml in their own pods",
-		Long: `Apps has PostgreSQL and MySQL check all their tables and take a write that is rolled
-back, and asks others by HTTP or a command. Every recovery ends with the same checks.
-It exits with 13 if one fails.
+		Short: "Check the applications listed in salvor.yaml",
+		Long: `Check each application from inside its own pods. PostgreSQL and MySQL check all
+their tables and perform a write that is rolled back. Other applications are
+checked with an HTTP request or a command. Every recovery ends with the same
+checks. The exit code is 13 if a check fails.
 
-` + exitCodes,
+` + exitCodesHelp,
 		RunE: func(c *cobra.Command, names []string) error {
 			return a.withFleet(func(fleet *rpc.Fleet) error { return a.checkApps(c.Context(), fleet, names) })
 		},
@@ -46,7 +47,7 @@ func (a *app) checkApps(ctx context.Context, fleet *rpc.Fleet, names []string) e
 		}
 	}
 	if len(all) == 0 {
-		return i18n.Errorf("salvor.yaml names no applications: docs/CONFIG.md shows how")
+		return i18n.Errorf("salvor.yaml lists no applications: see docs/CONFIG.md")
 	}
 	results, err := fleet.Applications(ctx, slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) }))
 	if err != nil {

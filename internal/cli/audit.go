@@ -14,20 +14,20 @@ func (a *app) auditCommand() *cobra.Command {
 	var golden, failOn string
 	c := &cobra.Command{
 		Use:   "audit",
-		Short: "Grade how ready the cluster is for its next disaster",
-		Long: `Audit looks at backups and their keys, drills, certificates, failure domains, clocks,
-write caches, the load balancer, images, volumes and API versions; at healers and a
-standby where there are any. It changes nothing, and exits with 3 when a check
-reaches --fail-on. -o md and -o html write a page.
+		Short: "Check how well the cluster is prepared for a disaster",
+		Long: `Grade backups and their keys, drills, certificates, failure domains, clocks, disk
+write caches, the load balancer, images, volumes and API versions, and also healers
+and the standby if they are configured. Nothing is changed. The exit code is 3 if
+a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().StringVar(&failOn, "fail-on", "warn", "the grade that is a finding: unknown, warn or fail")
-	c.Flags().StringVar(&golden, "golden", "", "also write a control plane's images and programs into this new `FOLDER`")
+	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
+	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `FOLDER`")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !audit.Grade(failOn).Reaches(audit.Unknown) {
-			return usageError{i18n.Errorf("--fail-on %s: use unknown, warn or fail", failOn)}
+			return usageError{i18n.Errorf("invalid --fail-on %s: use unknown, warn or fail", failOn)}
 		}
 		return a.withFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
 			found, err := a.workflow().Audit(c.Context(), fleet)
@@ -35,10 +35,10 @@ reaches --fail-on. -o md and -o html write a page.
 				err = a.showAudit(found)
 			}
 			if err == nil && golden != "" {
-				a.remark("%s", a.words("audit.golden", golden))
+				a.printNotice("%s", a.message("audit.golden", golden))
 				err = workflow.Golden(c.Context(), fleet, golden)
 			}
-			return findings(found.Grade.Reaches(audit.Grade(failOn)), err)
+			return findingsError(found.Grade.Reaches(audit.Grade(failOn)), err)
 		})
 	}
 	return c

@@ -22,24 +22,26 @@ func (a *app) backupCommand() *cobra.Command {
 	var o vaultFlags
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Back the whole control plane up into the vault: etcd, keys, configuration",
-		Long: `Backup streams the snapshot of the most advanced healthy member into all targets
-of the vault at once, sealed on the way; without a quorum too. With every member
-down it salvages the best data dir, and marks the backup so. It collects PKI,
-service-account keys, encryption configuration, manifests, units and kubeconfigs
-of all hosts, and holds them against the data: what is missing is named, in the
-manifest too, and makes it exit with 3, as does a target that has no copy yet.
+		Short: "Back up etcd and the control plane's keys and configuration",
+		Long: `Stream a snapshot from the most up-to-date healthy member to all targets of the
+vault in parallel, encrypting it on the way. This also works without a quorum. If
+every member is down, the best data dir is salvaged and the backup is marked as such.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+The backup also includes the PKI, service account keys, encryption configuration,
+manifests, systemd units and kubeconfigs of all hosts, which are checked against
+the data. Anything that is missing is reported and recorded in the manifest. The
+exit code is 3 if something is missing, or if a target did not get its copy.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().BoolVar(&prove, "prove", false, "prove the backup afterwards by restoring it")
+	c.Flags().BoolVar(&prove, "prove", false, "test-restore the backup afterwards")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.addIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withVault(c.Context(), &o, backup.Options{Seal: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && prove {
-				return i18n.Errorf("the backup could not be proven here: %w", err) // before one is made
+				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}
 			w := a.workflow()
 			w.NewCluster = newCluster
@@ -54,7 +56,7 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 				return err
 			}
 			if prove {
-				if err := a.proveDone(ctx, v, cfg, done); err != nil {
+				if err := a.proveNewBackup(ctx, v, cfg, done); err != nil {
 					return err
 				}
 			}
@@ -67,7 +69,7 @@ manifest too, and makes it exit with 3, as does a target that has no copy yet.
 	return c
 }
 
-func (a *app) proveDone(ctx context.Context, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
+func (a *app) proveNewBackup(ctx context.Context, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
 	e, err := workflow.FindBackup(ctx, v, done)
 	if err != nil {
 		return err
@@ -75,21 +77,21 @@ func (a *app) proveDone(ctx context.Context, v *backup.Vault, cfg cluster.Config
 	return a.proveBackup(ctx, v, cfg, e, proveOptions{})
 }
 
-// targetLine is what became of a backup on one target.
+// targetLine is the result for one target.
 type targetLine struct {
 	Target string `json:"target"`
 	OK     bool   `json:"ok"`
 	Why    string `json:"why,omitempty"`
 }
 
-// backupDocument is a backup that was made.
+// backupDocument describes a completed backup.
 type backupDocument struct {
-	// Manifest is as it was signed.
+	// Manifest is the signed manifest.
 	Manifest catalog.Manifest `json:"manifest"`
-	// Missing are the notes of the manifest in words: what ought to be in the backup and
-	// is not.
+	// Missing lists what should be in the backup but is not. These are the manifest's notes,
+	// with their text.
 	Missing []noteLine `json:"missing"`
-	// Seconds is how long it took.
+	// Seconds is the duration of the backup.
 	Seconds float64      `json:"seconds"`
 	Targets []targetLine `json:"targets"`
 }
@@ -116,16 +118,16 @@ func (a *app) showBackup(done backup.Done) error {
 		plain, sealed = plain+p.Plain.Size, sealed+p.Sealed.Size
 	}
 	sort.Strings(names)
-	var t sheet
-	t.row("backup", "%s, revision %d", m.ID, m.Revision)
-	t.row("from", "%s", m.Source)
-	t.row("size", "%s, sealed %s", i18n.Size(plain), i18n.Size(sealed))
-	t.row("copies", "%d, read back: %s", len(names), strings.Join(names, ", "))
-	t.row("took", "%s", done.Took.Round(100*time.Millisecond))
+	t := sheet{lang: a.outputLanguage()}
+	t.row(i18n.Textf("backup"), "%s, revision %d", m.ID, m.Revision)
+	t.row(i18n.Textf("from"), "%s", m.Source)
+	t.row(i18n.Textf("size"), "%s, %s encrypted", i18n.Size(plain), i18n.Size(sealed))
+	t.row(i18n.Textf("copies"), "%d, verified on %s", len(names), strings.Join(names, ", "))
+	t.row(i18n.Textf("took"), "%s", done.Took.Round(100*time.Millisecond))
 	for _, l := range lines {
 		if !l.OK {
-			t.row("NO COPY", "%s: %s (salvor vault complete makes it later)", l.Target, l.Why)
+			t.row(i18n.Textf("NO COPY"), "%s: %s (run `salvor vault complete` to copy it later)", l.Target, done.Failed[l.Target])
 		}
 	}
-	return errors.Join(a.say("%s", t.String()), a.sayNotes("LACKS              ", m.Missing))
+	return errors.Join(a.printf("%s", t.String()), a.printNotes(report.Pad(a.sprintf("MISSING"), sheetNameWidth+1), m.Missing))
 }

@@ -14,19 +14,20 @@ func (a *app) balancerCommand() *cobra.Command {
 	force := false
 	c := a.task(&cobra.Command{
 		Use:   "balancer",
-		Short: "Make HAProxy send to the API servers of salvor.yaml, and to no others",
-		Long: `Balancer rewrites the servers of one backend, has HAProxy check the file, and reloads
-it, one machine after another. keepalived and kube-vip have no pool to change.`,
-		Args: args(cobra.NoArgs),
-	}, func(ctx context.Context, r *request) (plan.Plan, error) {
+		Short: "Point HAProxy at the API servers in salvor.yaml",
+		Long: `Replace the servers of one HAProxy backend with the API servers in salvor.yaml.
+On one host at a time, the configuration is validated and HAProxy is reloaded.
+keepalived and kube-vip have no server pool, so they need no change.`,
+		Args: usageArgs(cobra.NoArgs),
+	}, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		if len(r.fleet.Config.Balancer.Hosts) == 0 {
 			return plan.Plan{}, i18n.Errorf("salvor.yaml has no balancer (docs/STANDBY.md)")
 		}
 		if r.fleet.Config.Standby.Of != "" {
-			return plan.Plan{}, i18n.Errorf("%w: this is a standby, and nodes that see its own data end their pods", plan.ErrRefused)
+			return plan.Plan{}, i18n.Errorf("%w: this cluster is a standby, and nodes that connect to it before a takeover would terminate their pods", plan.ErrRefused)
 		}
 		if _, err := r.fleet.API(ctx); err != nil && !force {
-			return plan.Plan{}, i18n.WithHint(i18n.Errorf("%w: %w", plan.ErrRefused, err), "--force sends there all the same")
+			return plan.Plan{}, i18n.WithHint(i18n.Errorf("%w: %w", plan.ErrRefused, err), "to point the load balancer there anyway, add --force")
 		}
 		pools, err := workflow.Pools(ctx, r.fleet)
 		if err != nil {
@@ -34,6 +35,6 @@ it, one machine after another. keepalived and kube-vip have no pool to change.`,
 		}
 		return pools.Plan(r.fleet.Config, r.name)
 	})
-	c.Flags().BoolVar(&force, "force", false, "also if none of the API servers answers")
+	c.Flags().BoolVar(&force, "force", false, "proceed even if no API server responds")
 	return c
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,34 +22,35 @@ func (a *app) browseCommand() *cobra.Command {
 	var s sourceFlags
 	c := &cobra.Command{
 		Use:   "browse SOURCE [-- COMMAND [ARG...]]",
-		Short: "Look into a backup with kubectl, k9s or helm, as if it were a cluster",
-		Long: `Browse serves the objects of a source as a Kubernetes API that can only be read,
-on this machine alone, and runs COMMAND with KUBECONFIG set, whose exit code it
-ends with. Without one it opens a shell, or, where there is no terminal, prints
-what to export and waits. Ages count from the moment that the source shows.
+		Short: "Browse a backup with kubectl, k9s or helm",
+		Long: `Serve the objects of SOURCE as a read-only Kubernetes API, reachable only from
+this host. Run COMMAND with KUBECONFIG pointing to it, and exit with COMMAND's exit
+code. Without COMMAND, open a shell; without a terminal, print the KUBECONFIG
+setting and wait. Object ages are relative to the source's point in time.
 
 ` + sourceHelp + `
 
-Example:
+` + exitCodesHelp,
+		Example: `  # List the pods in the newest backup
   salvor browse vault:newest -- kubectl get pods -A
-  salvor browse /var/lib/etcd -- k9s
 
-` + exitCodes,
-		Args: args(cobra.MinimumNArgs(1)),
+  # Open a data dir in k9s
+  salvor browse /var/lib/etcd -- k9s`,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
 	}
 	s.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text"); err != nil {
+		if err := a.requireFormat("text"); err != nil {
 			return err
 		}
 		command := list[1:]
 		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
-			return i18n.WithHint(usageError{i18n.Errorf("a command stands behind --")}, "as in `salvor browse vault:newest -- kubectl get pods -A`")
+			return i18n.WithHint(usageError{i18n.Errorf("the command must come after --")}, "for example: `salvor browse vault:newest -- kubectl get pods -A`")
 		}
 		if len(command) > 0 {
 			path, err := exec.LookPath(command[0])
 			if err != nil {
-				return usageError{err} // before anything is read
+				return usageError{err} // fail before reading the source
 			}
 			command[0] = path
 		}
@@ -59,8 +59,8 @@ Example:
 	return c
 }
 
-func (a *app) browse(c *cobra.Command, name string, s *sourceFlags, words []string) error {
-	ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP) // the terminal closes: the kubeconfig has to vanish
+func (a *app) browse(c *cobra.Command, name string, s *sourceFlags, argv []string) error {
+	ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP) // remove the kubeconfig if the terminal closes
 	defer stop()
 	c.SetContext(ctx)
 	source, err := a.openSource(c, name, s)
@@ -68,23 +68,23 @@ func (a *app) browse(c *cobra.Command, name string, s *sourceFlags, words []stri
 		return err
 	}
 	defer source.Close()
-	session, err := browse.Serve(context.WithoutCancel(ctx), source) // it ends after the command
+	session, err := browse.Serve(context.WithoutCancel(ctx), source) // must outlive the command
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	if len(words) == 0 {
-		a.remark("%s. Nothing of it can be changed.", shown(source.Moment()))
+	if len(argv) == 0 {
+		a.printNotice("Serving %s (read-only).", describeSource(source.Moment()))
 		if f, ok := a.in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
-			return a.wait(ctx, session)
+			return a.serveUntilInterrupted(ctx, session)
 		}
-		words = []string{shell()}
-		a.remark("kubectl, k9s and helm see it in this shell; exit ends it.")
+		argv = []string{shell()}
+		a.printNotice("Use kubectl, k9s or helm in this shell. Type exit to stop.")
 	}
-	run := exec.Command(words[0], words[1:]...)
+	run := exec.Command(argv[0], argv[1:]...)
 	run.Stdin, run.Stdout, run.Stderr = a.in, a.out, a.err
 	run.Env = append(os.Environ(), "KUBECONFIG="+session.Kubeconfig)
-	err = runToItsEnd(run)
+	err = runToCompletion(run)
 	var command commandExit
 	if errors.As(err, &command) {
 		command.quiet = true
@@ -93,28 +93,28 @@ func (a *app) browse(c *cobra.Command, name string, s *sourceFlags, words []stri
 	return err
 }
 
-// wait tells how to reach the session, until somebody ends it.
-func (a *app) wait(ctx context.Context, session *browse.Session) error {
-	if err := a.line("export KUBECONFIG=%s", cmdline.QuoteShell(session.Kubeconfig)); err != nil {
+// serveUntilInterrupted prints how to connect to the session, and blocks until ctx is done.
+func (a *app) serveUntilInterrupted(ctx context.Context, session *browse.Session) error {
+	if err := a.printLine("export KUBECONFIG=%s", cmdline.QuoteShell(session.Kubeconfig)); err != nil {
 		return err
 	}
 	<-ctx.Done()
 	return nil
 }
 
-// shown says what a source shows, and of when that is.
-func shown(m objects.Moment) string {
-	text := m.What
+// describeSource returns the name, revision and point in time of a source.
+func describeSource(m objects.Moment) i18n.Text {
+	what := i18n.Verbatim(m.What)
 	if m.Revision > 0 {
-		text += fmt.Sprintf(" at revision %d", m.Revision)
+		what = i18n.Textf("%s at revision %d", what, m.Revision)
 	}
 	switch {
 	case m.At.IsZero():
-		return text + ", of an unknown time"
+		return i18n.Textf("%s, time unknown", what)
 	case m.Estimated:
-		return text + ", as of about " + m.At.Format(time.RFC3339)
+		return i18n.Textf("%s, as of about %s", what, m.At.Format(time.RFC3339))
 	}
-	return text + ", as of " + m.At.Format(time.RFC3339)
+	return i18n.Textf("%s, as of %s", what, m.At.Format(time.RFC3339))
 }
 
 func shell() string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -14,14 +15,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// workflow is the work on cases as the flags want it.
+// workflow returns a Workflow configured from the flags.
 func (a *app) workflow() *workflow.Workflow {
 	return &workflow.Workflow{
-		Cases: a.cases, Config: a.load, Transport: a.transport, Version: a.build(),
-		Budget: a.budget, Hashes: a.hashes, Lang: a.spoken(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
-		Tell:     func(format string, args ...any) { fmt.Fprintln(a.err, worded(a.spoken(), format, args...)) },
+		Cases: a.cases, Config: a.loadConfig, Transport: a.transport, Version: a.buildID(),
+		Budget: a.budget, Hashes: a.hashes, Lang: a.outputLanguage(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
+		Tell:     func(format string, args ...any) { fmt.Fprintln(a.err, sprintfIn(a.outputLanguage(), format, args...)) },
 		Quiet:    a.output == "json",
-		Fetching: func() func(done, total int64) { return a.bytesProgress("fetch") },
+		Fetching: func() func(done, total int64) { return a.bytesProgress(i18n.Textf("fetching")) },
 		By:       workflow.Operator(), NextFlags: a.repeatFlags,
 		At: a.at, TurnTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
 	}
@@ -35,7 +36,7 @@ func (a *app) approver(out io.Writer, k approval) workflow.Approver {
 				return "", err
 			}
 		}
-		return a.agree(ctx, p, k)
+		return a.approve(ctx, p, k)
 	}
 }
 
@@ -49,7 +50,7 @@ func (a *app) textOut() io.Writer {
 
 // showProgress displays the steps of a plan. From here on a closed terminal does not stop it.
 func (a *app) showProgress(p plan.Plan) (update func(run.Update), done func()) {
-	a.outlive()
+	a.surviveHangup()
 	show := a.newProgress(p)
 	return show.update, show.end
 }
@@ -70,12 +71,12 @@ func (a *app) showResult(r workflow.Result) error {
 		return err
 	}
 	if report.Quarantines(r.Plan) {
-		a.remark("%s", a.words("next.quarantine"))
+		a.printNotice("%s", a.message("next.quarantine"))
 	}
 	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {
-		a.remark("%s", a.words("next.accept-cluster", r.Plan.Config.AcceptCommand()))
+		a.printNotice("%s", a.message("next.accept-cluster", r.Plan.Config.AcceptCommand()))
 	}
-	return a.afterRenewal(r.Plan)
+	return a.showRenewalFollowUp(r.Plan)
 }
 
 func (a *app) showVerdict(folder casefile.Folder, v casefile.Verdict) error {
@@ -87,5 +88,5 @@ func (a *app) showVerdict(folder casefile.Folder, v casefile.Verdict) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "Report", doc)
 	}
-	return errors.Join(a.say("\n"), report.Verdict(a.out, v, a.style()), a.say("\n%s\n  %s\n", doc.Headline, folder.Path("report.md")))
+	return errors.Join(a.printf("\n"), report.Verdict(a.out, v, a.style()), a.printf("\n%s\n  %s\n", doc.Headline, folder.Path("report.md")))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -17,14 +18,14 @@ type casesDocument struct {
 func (a *app) casesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "cases",
-		Short: "List the cases that are kept here and mirrored on the hosts",
-		Long: `Cases lists every case with its state. Where a backup was fetched for a case to
-a machine and still lies there, it says so: ` + "`salvor cleanup CASE`" + ` removes it.
+		Short: "List local cases and their mirrors on the hosts",
+		Long: `List every case with its state. The list also shows the hosts that still store a
+backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := a.formats("text", "json"); err != nil {
+			if err := a.requireFormat("text", "json"); err != nil {
 				return err
 			}
 			lines, err := a.workflow().ListCases(c.Context())
@@ -37,16 +38,32 @@ a machine and still lies there, it says so: ` + "`salvor cleanup CASE`" + ` remo
 			for _, l := range lines {
 				where := l.Where
 				if on, ok := strings.CutPrefix(where, "mirror on "); ok {
-					where = a.word("mirror on ") + on
+					where = a.sprintf("mirror on %s", on)
 				}
-				if len(l.Fetched) > 0 {
-					where += a.word(", a fetched backup on ") + strings.Join(l.Fetched, ", ")
+				if hosts := strings.Join(l.Fetched, ", "); hosts != "" && where != "" {
+					where = a.sprintf("%s, fetched backup on %s", where, hosts)
+				} else if hosts != "" {
+					where = a.sprintf("fetched backup on %s", hosts)
 				}
-				if err := a.say("%-48s %s %-14s %s\n", l.Name, report.Pad(a.word(l.State), 12), l.Scenario, strings.TrimPrefix(where, ", ")); err != nil {
+				if err := a.printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l.State).In(a.outputLanguage()), 12), l.Scenario, where); err != nil {
 					return err
 				}
 			}
 			return nil
 		},
 	}
+}
+
+// caseStateText returns the state of a case as a translatable message. For a host that could not
+// be queried, the state is an error message, which is returned as it is.
+func caseStateText(state string) i18n.Text {
+	for _, t := range []i18n.Text{
+		i18n.Textf("fetched"), i18n.Textf("seen"), i18n.Textf("planned"), i18n.Textf("interrupted"), i18n.Textf("done"),
+		i18n.Textf("not proven"), i18n.Textf("passed"), i18n.Textf("rolled back"), i18n.Textf("unreadable"),
+	} {
+		if t.String() == state {
+			return t
+		}
+	}
+	return i18n.Verbatim(state)
 }

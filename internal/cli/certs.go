@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// certsFlags are those of the list.
+// certsFlags holds the flags of `salvor certs`.
 type certsFlags struct {
 	failOn string
 	budget time.Duration
@@ -25,20 +25,22 @@ func (a *app) certsCommand() *cobra.Command {
 	var f certsFlags
 	c := &cobra.Command{
 		Use:   "certs",
-		Short: "List every certificate: when it ends, who uses it, who must be restarted",
-		Long: `Certs lists the certificates of the control plane on all hosts of salvor.yaml, with
-nothing running too: files, kubeconfigs, the kubelets' own, CAs, and what each port
-really shows. A program that has not loaded a renewed certificate is named. It
-changes nothing. It exits with 3 if a certificate is not valid, ends within
---fail-on, cannot be read, or is not loaded. -o prometheus writes metrics.
+		Short: "List certificates, their expiry dates and the components that use them",
+		Long: `List the control plane's certificates on all hosts in salvor.yaml: certificate
+files, kubeconfigs, kubelet certificates, CAs, and the certificate that each port
+actually serves. Components that have not loaded a renewed certificate are
+reported. The cluster does not need to be running, and nothing is changed.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+The exit code is 3 if a certificate is invalid, unreadable, not loaded, or expires
+within --fail-on. Use -o prometheus to get metrics.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	list := &cobra.Command{Use: "list", Short: "The same as `salvor certs`", Long: c.Long, Args: args(cobra.NoArgs)}
+	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: usageArgs(cobra.NoArgs)}
 	for _, each := range []*cobra.Command{c, list} {
-		each.Flags().StringVar(&f.failOn, "fail-on", "", "exit 3 also if a certificate ends within this time, such as 30d or 12h")
-		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultBudget, "how long all machines together may take to answer")
+		each.Flags().StringVar(&f.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
+		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultBudget, "timeout for querying all hosts")
 		each.RunE = func(c *cobra.Command, _ []string) error { return a.listCerts(c, f) }
 	}
 	c.AddCommand(a.rekeyCommands()...)
@@ -46,8 +48,8 @@ changes nothing. It exits with 3 if a certificate is not valid, ends within
 	return c
 }
 
-// timeSpan reads a time such as 30d, 12h or 1h30m.
-func timeSpan(text string) (time.Duration, error) {
+// parseDuration parses a non-negative duration such as 30d, 12h or 1h30m.
+func parseDuration(text string) (time.Duration, error) {
 	if days, ok := strings.CutSuffix(text, "d"); ok {
 		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
 			return time.Duration(n) * 24 * time.Hour, nil
@@ -55,21 +57,21 @@ func timeSpan(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {
-		return 0, i18n.Errorf("%q is no time: write it like 30d or 12h", text)
+		return 0, i18n.Errorf("invalid duration %q: use a value such as 30d or 12h", text)
 	}
 	return d, nil
 }
 
 func (a *app) listCerts(c *cobra.Command, f certsFlags) error {
-	if err := a.formats("text", "json", "prometheus"); err != nil {
+	if err := a.requireFormat("text", "json", "prometheus"); err != nil {
 		return err
 	}
 	if f.budget <= 0 {
-		return usageError{i18n.Errorf("--budget %s: give a time such as 30s", f.budget)}
+		return usageError{i18n.Errorf("invalid --budget %s: pass a positive duration such as 30s", f.budget)}
 	}
 	var within time.Duration
 	if f.failOn != "" {
-		d, err := timeSpan(f.failOn)
+		d, err := parseDuration(f.failOn)
 		if err != nil {
 			return usageError{i18n.Errorf("--fail-on: %w", err)}
 		}
@@ -84,47 +86,47 @@ func (a *app) listCerts(c *cobra.Command, f certsFlags) error {
 	if err := c.Context().Err(); err != nil {
 		return err
 	}
-	sum := sumOf(machines, within)
+	sum := summarizeCerts(machines, within)
 	switch a.output {
 	case "json":
 		err = report.JSON(a.out, "Certificates", certsDocument{machines, sum})
 	case "prometheus":
-		err = a.say("%s", metrics.Certificates(machines))
+		err = a.printf("%s", metrics.Certificates(machines))
 	default:
 		err = a.showCerts(machines, sum, f.failOn)
 	}
 	if err != nil {
 		return err
 	}
-	return sum.verdict()
+	return sum.exitError()
 }
 
 // certsDocument lists the certificates of all hosts, in the order of salvor.yaml.
 type certsDocument struct {
 	Hosts []certs.Machine `json:"hosts"`
-	// Summary counts over all hosts.
-	Summary certsSum `json:"summary"`
+	// Summary has the totals over all hosts.
+	Summary certsSummary `json:"summary"`
 }
 
-// certsSum counts what there is.
-type certsSum struct {
+// certsSummary counts certificates by state.
+type certsSummary struct {
 	Certificates int `json:"certificates"`
 	Expired      int `json:"expired"`
 	NotYetValid  int `json:"notYetValid"`
-	// Ending are valid and end within --fail-on.
+	// Ending counts the valid certificates that expire within --fail-on.
 	Ending int `json:"ending"`
-	// Restart are programs, each counted once a host.
+	// Restart counts the components that need a restart, once per host.
 	Restart int `json:"restart"`
-	// Unread are files that are named and are not there, or are broken; Unseen are
-	// hosts that did not answer, and files that may not be read.
+	// Unread counts the files that are referenced but missing or corrupt. Unseen counts the hosts
+	// that did not respond and the files that Salvor has no permission to read.
 	Unread int `json:"unread"`
 	Unseen int `json:"unseen"`
-	// First is when the first that is still valid ends.
+	// First is the earliest expiry time of any valid certificate.
 	First time.Time `json:"first,omitzero"`
 }
 
-func sumOf(machines []certs.Machine, within time.Duration) certsSum {
-	var s certsSum
+func summarizeCerts(machines []certs.Machine, within time.Duration) certsSummary {
+	var s certsSummary
 	for _, m := range machines {
 		if m.List == nil {
 			if !m.Gone {
@@ -159,7 +161,8 @@ func sumOf(machines []certs.Machine, within time.Duration) certsSum {
 	return s
 }
 
-func (s certsSum) verdict() error {
+// exitError returns the error that selects the exit code.
+func (s certsSummary) exitError() error {
 	switch {
 	case s.Expired+s.NotYetValid+s.Ending+s.Restart+s.Unread > 0:
 		return errFindings

@@ -14,22 +14,24 @@ func (a *app) rekeyCommands() []*cobra.Command {
 	return []*cobra.Command{a.newCACommand(),
 		a.rotateCommand(workflow.Rotation{}, &cobra.Command{
 			Use:   "rotate-ca prepare|complete",
-			Short: "Change to a new CA while the cluster serves",
-			Long: `Prepare has everybody trust a new CA beside the old one, and gives kubelets and
-the control plane client certificates of it. Then hand out the new kubeconfigs.
-Complete, ten minutes later at least, has servers use it and the old one refused.
-The CAs of etcd and of the front proxy stay.`}),
+			Short: "Rotate the cluster CA without downtime",
+			Long: `Rotate the cluster CA in two phases. "prepare" makes all components trust a new
+CA in addition to the old one, and issues client certificates from it to the kubelets
+and the control plane. Distribute the new kubeconfigs after that. At least ten minutes
+later, "complete" switches the servers to the new CA and stops trusting the old one.
+The etcd CA and the front proxy CA are not changed.`}),
 		a.rotateCommand(workflow.Rotation{SAKey: true}, &cobra.Command{
 			Use:   "rotate-sa-key prepare|complete",
-			Short: "Change the key that signs service accounts' tokens while the cluster serves",
-			Long: `Prepare has new tokens signed with a new key, while old ones stay valid. Complete, an
-hour later at least, ends those. Both restart the API servers, one at a time.`})}
+			Short: "Rotate the service account signing key without downtime",
+			Long: `Rotate the service account signing key in two phases. After "prepare", new tokens
+are signed with a new key and old tokens stay valid. At least one hour later,
+"complete" invalidates the old tokens. Both restart the API servers one at a time.`})}
 }
 
 func (a *app) rotateCommand(o workflow.Rotation, c *cobra.Command) *cobra.Command {
-	c.ValidArgs, c.Args = []string{"prepare", "complete"}, args(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs))
-	c.Flags().BoolVar(&o.Early, "now", false, "complete without that wait, as when the old key was stolen")
-	return a.task(c, func(ctx context.Context, r *request) (p plan.Plan, err error) {
+	c.ValidArgs, c.Args = []string{"prepare", "complete"}, usageArgs(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs))
+	c.Flags().BoolVar(&o.Early, "now", false, "complete without the waiting period, for example if the old key was stolen")
+	return a.task(c, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
 		o.Completes = r.args[0] == "complete"
 		p, r.files, err = r.PlanRotation(ctx, r.fleet, o, r.name)
 		return p, err
@@ -41,19 +43,21 @@ func (a *app) newCACommand() *cobra.Command {
 	var source sourceFlags
 	c := &cobra.Command{
 		Use:   "new-ca",
-		Short: "Replace CAs that have expired or are lost, with everything down",
-		Long: `New-ca gives all machines new CAs and certificates, and restarts what uses them. With
---from, the cluster's data, it also mends cluster-info and the caBundles of webhooks.
+		Short: "Replace expired or lost CAs while the cluster is down",
+		Long: `Issue new CAs and certificates to all hosts, and restart the components that use
+them. If --from names the cluster's data, also update cluster-info and the
+caBundles of webhooks.
 
-Control planes that were installed anew get all their files from their own kubeadm,
-by the configuration in that data. ` + "`salvor recover`" + ` then restores it for the new CA.
+On a reinstalled control plane host, its own kubeadm generates all files from the
+configuration in that data. Then run "salvor recover" to restore the data for the
+new CA.
 
 ` + sourceHelp,
-		Args: args(cobra.NoArgs),
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().StringVar(&from, "from", "", "the `SOURCE` with the cluster's data")
+	c.Flags().StringVar(&from, "from", "", "read the cluster's data from this `SOURCE`")
 	source.addFlags(c)
-	return a.task(c, func(ctx context.Context, r *request) (p plan.Plan, err error) {
+	return a.task(c, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
 		var data *objects.Source
 		if from != "" {
 			if data, err = a.openSource(c, from, &source); err != nil {

@@ -18,29 +18,31 @@ func (a *app) certsRenewCommand() *cobra.Command {
 	within := "30d"
 	c := &cobra.Command{
 		Use:   "renew",
-		Short: "Renew certificates on all machines at once, also when every one has expired",
-		Long: `Renew makes new certificates from the CAs on disk, with the subject, names and usages
-of the old ones and new keys, for all that have expired or end soon: files,
-kubeconfigs, the kubelets' own. No API has to answer. The old files are set aside, and
-only what does not reload by itself is restarted. It shows the plan and asks; it is a
-case like any other: resume goes on with it, rollback takes it back. CAs are never
-renewed. No data of etcd is touched.
+		Short: "Renew certificates on all hosts, even if they have all expired",
+		Long: `Renew every certificate that has expired or expires soon, including kubeconfigs and
+kubelet certificates. The new certificates are signed by the CAs on disk. They have
+new keys, and the same subjects, names and usages as the old ones. No API server is
+needed. CAs are never renewed, and etcd's data is not touched.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+The old files are moved aside, and only components that do not reload certificates
+are restarted. The plan is shown for approval and saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
 	k.addFlags(c)
-	c.Flags().StringVar(&within, "within", within, "renew what ends within this time, too; 0 for only what has expired")
+	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this duration; 0 renews only expired ones")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := errors.Join(a.formats("text", "json"), k.check()); err != nil {
+		if err := errors.Join(a.requireFormat("text", "json"), k.validate()); err != nil {
 			return err
 		}
-		d, err := timeSpan(within)
+		d, err := parseDuration(within)
 		if err != nil {
 			return usageError{i18n.Errorf("--within: %w", err)}
 		}
-		if k.given() {
-			a.outlive()
+		if k.preapproved() {
+			a.surviveHangup()
 		}
 		fleet, err := a.fleet()
 		if err != nil {
@@ -64,9 +66,9 @@ func (a *app) renewCerts(ctx context.Context, fleet *rpc.Fleet, name string, wit
 	return err
 }
 
-// afterRenewal says how people get their new kubeconfig, and workers that were not reached
-// their certificates.
-func (a *app) afterRenewal(p plan.Plan) error {
+// showRenewalFollowUp prints how to get the new kubeconfig, and how to deliver certificates to
+// workers that could not be reached.
+func (a *app) showRenewalFollowUp(p plan.Plan) error {
 	if a.output != "text" || p.Task != plan.TaskCertificates {
 		return nil
 	}
@@ -80,7 +82,7 @@ func (a *app) afterRenewal(p plan.Plan) error {
 		}
 	}
 	for _, text := range all {
-		if err := a.say("%s\n", text.In(a.language())); err != nil {
+		if err := a.printf("%s\n", text.In(a.language())); err != nil {
 			return err
 		}
 	}

@@ -13,26 +13,24 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-func (a *app) words(key string, args ...any) string { return i18n.New(key, args...).In(a.language()) }
+// expiryWarning is how long before its expiry a certificate is highlighted, unless --fail-on is set.
+const expiryWarning = 30 * 24 * time.Hour
 
-// soon is when the end of a certificate is marked where --fail-on sets no other time.
-const soon = 30 * 24 * time.Hour
-
-// certRow is one line of the list: what is alike on several hosts stands there once.
+// certRow is a row of the certificate table. Identical rows of several hosts are merged.
 type certRow struct {
-	row   report.Row
-	hosts []string
-	ends  time.Time
-	ca    bool
+	row     report.Row
+	hosts   []string
+	expires time.Time
+	ca      bool
 }
 
-// showCerts writes what is wrong last, where a terminal shows it.
-func (a *app) showCerts(machines []certs.Machine, sum certsSum, within string) error {
+// showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
+func (a *app) showCerts(machines []certs.Machine, sum certsSummary, within string) error {
 	rows := a.certRows(machines, within)
 	style := a.style()
 	for _, ca := range []bool{false, true} {
-		t := report.Table{Head: []string{a.words("certs.column.left"), a.words("certs.column.source"), a.words("certs.column.users"),
-			a.words("certs.column.signer"), a.words("certs.column.hosts")}}
+		t := report.Table{Head: []string{a.message("certs.column.left"), a.message("certs.column.source"), a.message("certs.column.users"),
+			a.message("certs.column.signer"), a.message("certs.column.hosts")}}
 		for _, r := range rows {
 			if r.ca == ca {
 				r.row.Cells = append(r.row.Cells, strings.Join(r.hosts, " "))
@@ -43,7 +41,7 @@ func (a *app) showCerts(machines []certs.Machine, sum certsSum, within string) e
 			continue
 		}
 		if ca {
-			if err := a.say("\n%s\n", a.words("certs.head.cas")); err != nil {
+			if err := a.printf("\n%s\n", a.message("certs.head.cas")); err != nil {
 				return err
 			}
 		}
@@ -51,13 +49,13 @@ func (a *app) showCerts(machines []certs.Machine, sum certsSum, within string) e
 			return err
 		}
 	}
-	restart, clocks, unread := a.certTroubles(machines)
+	restart, clocks, unread := a.certProblems(machines)
 	for _, part := range []struct {
 		head  string
 		mark  report.Mark
 		texts []string
-	}{{a.words("certs.head.unread"), report.MarkOpen, unread}, {a.words("certs.head.clock"), report.MarkBad, clocks},
-		{a.words("certs.head.restart"), report.MarkWarn, restart}} {
+	}{{a.message("certs.head.unread"), report.MarkOpen, unread}, {a.message("certs.head.clock"), report.MarkBad, clocks},
+		{a.message("certs.head.restart"), report.MarkWarn, restart}} {
 		if len(part.texts) == 0 {
 			continue
 		}
@@ -65,7 +63,7 @@ func (a *app) showCerts(machines []certs.Machine, sum certsSum, within string) e
 			return err
 		}
 	}
-	if err := a.say("\n"); err != nil {
+	if err := a.printf("\n"); err != nil {
 		return err
 	}
 	for _, l := range a.certSummary(sum, within) {
@@ -74,7 +72,7 @@ func (a *app) showCerts(machines []certs.Machine, sum certsSum, within string) e
 		}
 	}
 	if sum.Expired+sum.Ending > 0 {
-		return a.say("%s\n", a.words("certs.next"))
+		return a.printf("%s\n", a.message("certs.next"))
 	}
 	return nil
 }
@@ -84,36 +82,36 @@ type markedLine struct {
 	text string
 }
 
-func (a *app) certSummary(s certsSum, within string) []markedLine {
+func (a *app) certSummary(s certsSummary, within string) []markedLine {
 	var out []markedLine
 	if s.Expired > 0 {
-		out = append(out, markedLine{report.MarkBad, a.words("certs.sum.expired", s.Expired, s.Certificates)})
+		out = append(out, markedLine{report.MarkBad, a.message("certs.sum.expired", s.Expired, s.Certificates)})
 	}
 	if s.NotYetValid > 0 {
-		out = append(out, markedLine{report.MarkBad, a.words("certs.sum.future", s.NotYetValid, s.Certificates)})
+		out = append(out, markedLine{report.MarkBad, a.message("certs.sum.future", s.NotYetValid, s.Certificates)})
 	}
 	if s.Ending > 0 {
-		out = append(out, markedLine{report.MarkWarn, a.words("certs.sum.ending", s.Ending, s.Certificates, within)})
+		out = append(out, markedLine{report.MarkWarn, a.message("certs.sum.ending", s.Ending, s.Certificates, within)})
 	}
 	switch {
 	case s.Certificates == 0:
-		out = append(out, markedLine{report.MarkOpen, a.words("certs.sum.none")})
+		out = append(out, markedLine{report.MarkOpen, a.message("certs.sum.none")})
 	case len(out) == 0:
 		mark := report.MarkGood
-		if time.Until(s.First) < soon {
+		if time.Until(s.First) < expiryWarning {
 			mark = report.MarkWarn
 		}
-		out = append(out, markedLine{mark, a.words("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
+		out = append(out, markedLine{mark, a.message("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
 	}
 	return out
 }
 
-// certTroubles are the sentences beside the table.
-func (a *app) certTroubles(machines []certs.Machine) (restart, clocks, unread []string) {
+// certProblems returns the lines that are printed below the table.
+func (a *app) certProblems(machines []certs.Machine) (restart, clocks, unread []string) {
 	for _, m := range machines {
 		switch {
 		case m.List == nil && m.Gone:
-			unread = append(unread, a.words("certs.gone", m.Host))
+			unread = append(unread, a.message("certs.gone", m.Host))
 			continue
 		case m.List == nil:
 			unread = append(unread, m.Host+": "+m.Why)
@@ -123,23 +121,23 @@ func (a *app) certTroubles(machines []certs.Machine) (restart, clocks, unread []
 			unread = append(unread, m.Host+": "+u.Path+": "+u.Why)
 		}
 		for _, p := range m.Restart() {
-			restart = append(restart, a.words("certs.restart", m.Host, p))
+			restart = append(restart, a.message("certs.restart", m.Host, p))
 		}
 		switch d := time.Duration(m.Behind); {
 		case d > certs.ClocksApart:
-			clocks = append(clocks, a.words("certs.clock", m.Host, i18n.Ago(d)))
+			clocks = append(clocks, a.message("certs.clock", m.Host, i18n.Ago(d)))
 		case d < -certs.ClocksApart:
-			clocks = append(clocks, a.words("certs.ahead", m.Host, i18n.Ago(-d)))
+			clocks = append(clocks, a.message("certs.ahead", m.Host, i18n.Ago(-d)))
 		}
 	}
 	return restart, clocks, unread
 }
 
-// certRows are the certificates of all hosts, what ends first on top.
+// certRows returns the rows for all hosts, sorted by expiry time.
 func (a *app) certRows(machines []certs.Machine, within string) []certRow {
-	limit, err := timeSpan(within)
+	limit, err := parseDuration(within)
 	if err != nil {
-		limit = soon
+		limit = expiryWarning
 	}
 	var rows []certRow
 	add := func(host string, r certRow) {
@@ -162,19 +160,19 @@ func (a *app) certRows(machines []certs.Machine, within string) []certRow {
 			add(m.Host, a.certRow(m, c.Certificate, limit, a.certUsers(c), c.SelfSigned && !c.CA()))
 		}
 		for _, p := range m.Ports {
-			if p.File == "" { // the program made it for itself, and no file has it
+			if p.File == "" { // the component generated it in memory
 				c := p.Certificate
 				c.Source = p.URL
 				add(m.Host, a.certRow(m, c, limit, p.Program, true))
 			}
 		}
 	}
-	slices.SortStableFunc(rows, func(x, y certRow) int { return x.ends.Compare(y.ends) })
+	slices.SortStableFunc(rows, func(x, y certRow) int { return x.expires.Compare(y.expires) })
 	return rows
 }
 
-func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Duration, users string, own bool) certRow {
-	r := certRow{ends: c.NotAfter, ca: c.Use == "ca"}
+func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
+	r := certRow{expires: c.NotAfter, ca: c.Use == "ca"}
 	left := c.NotAfter.Sub(m.At)
 	text := strconv.Itoa(int(left / (24 * time.Hour)))
 	if left < 48*time.Hour {
@@ -182,18 +180,18 @@ func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Durati
 	}
 	switch m.State(c, within) {
 	case pki.Expired:
-		r.row.Mark, text = report.MarkBad, a.words("certs.expired", c.NotAfter.Format(time.DateOnly))
+		r.row.Mark, text = report.MarkBad, a.message("certs.expired", c.NotAfter.Format(time.DateOnly))
 	case pki.NotYetValid:
-		r.row.Mark, text = report.MarkBad, a.words("certs.future", c.NotBefore.Format(time.DateOnly))
+		r.row.Mark, text = report.MarkBad, a.message("certs.future", c.NotBefore.Format(time.DateOnly))
 	case pki.Expiring:
 		r.row.Mark = report.MarkWarn
 	default:
 		r.row.Mark = report.MarkGood
 	}
-	signer := nameOf(c.Issuer)
+	signer := commonName(c.Issuer)
 	switch {
-	case own:
-		signer = a.words("certs.itself")
+	case selfSigned:
+		signer = a.message("certs.itself")
 	case r.ca && c.Issuer == c.Subject:
 		signer = ""
 	}
@@ -201,8 +199,8 @@ func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Durati
 	return r
 }
 
-// nameOf is the common name of a distinguished name.
-func nameOf(dn string) string {
+// commonName returns the CN of a distinguished name, or dn itself if it has none.
+func commonName(dn string) string {
 	for part := range strings.SplitSeq(dn, ",") {
 		if cn, ok := strings.CutPrefix(part, "CN="); ok {
 			return cn
@@ -221,9 +219,9 @@ func (a *app) certUsers(c certs.Certificate) string {
 		slices.Sort(out)
 		return strings.Join(out, ", ")
 	case c.Embedded:
-		return a.words("certs.people")
+		return a.message("certs.people")
 	case c.CA():
 		return ""
 	}
-	return a.words("certs.nobody")
+	return a.message("certs.nobody")
 }

@@ -19,12 +19,12 @@ import (
 // TestTimeSpan: people write days.
 func TestTimeSpan(t *testing.T) {
 	for text, want := range map[string]time.Duration{"30d": 720 * time.Hour, "0d": 0, "12h": 12 * time.Hour, "1h30m": 90 * time.Minute} {
-		if got, err := timeSpan(text); err != nil || got != want {
+		if got, err := parseDuration(text); err != nil || got != want {
 			t.Errorf("%s: %s, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "30", "d", "-3d", "-2h", "1.5d", "30 d"} {
-		if got, err := timeSpan(text); err == nil {
+		if got, err := parseDuration(text); err == nil {
 			t.Errorf("%q was read as %s", text, got)
 		}
 	}
@@ -54,11 +54,11 @@ func TestCertsVerdict(t *testing.T) {
 		"given up":       {certs.Machine{Why: "no route to host", Gone: true}, nil},
 	} {
 		machines := []certs.Machine{{Host: "a", List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, k.m}
-		if got := sumOf(machines, 3*day).verdict(); !errors.Is(got, k.want) || k.want == nil && got != nil {
+		if got := summarizeCerts(machines, 3*day).exitError(); !errors.Is(got, k.want) || k.want == nil && got != nil {
 			t.Errorf("%s: %v, want %v", name, got, k.want)
 		}
 	}
-	if got := sumOf(nil, 0).verdict(); !errors.Is(got, workflow.ErrUnseen) {
+	if got := summarizeCerts(nil, 0).exitError(); !errors.Is(got, workflow.ErrUnseen) {
 		t.Errorf("without any host: %v", got)
 	}
 }

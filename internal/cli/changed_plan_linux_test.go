@@ -39,7 +39,7 @@ func TestAsked(t *testing.T) {
 			}
 		}()
 		none := diagnose.Loss{Revisions: cluster.Is(int64(0)), Proven: true}
-		_, err := a.agree(t.Context(), plan.Plan{Loss: none}, approval{})
+		_, err := a.approve(t.Context(), plan.Plan{Loss: none}, approval{})
 		if (err == nil) != c.agreed || err != nil && !errors.Is(err, errDeclined) {
 			t.Errorf("%q: %v", c.typed, err)
 		}
@@ -65,7 +65,7 @@ func TestARefusalSaysWhatToDo(t *testing.T) {
 		}
 		var said bytes.Buffer
 		a := &app{out: io.Discard, err: &said, lang: lang, output: "text"}
-		a.complain(a.refusal(err, d, casefile.Folder{Dir: "/c/x"}), codeFindings)
+		a.printError(a.refusal(err, d, casefile.Folder{Dir: "/c/x"}), codeFindings)
 		for _, s := range want {
 			if !strings.Contains(said.String(), s) {
 				t.Errorf("%s: %q is not said:\n%s", lang, s, said.String())

@@ -13,29 +13,29 @@ func (a *app) cleanupCommand() *cobra.Command {
 	var k approval
 	c := &cobra.Command{
 		Use:   "cleanup CASE",
-		Short: "Delete what a finished case has set aside, after a passed verdict",
-		Long: `Cleanup is the only command that deletes what a case has kept. It refuses a case
-without a passed verdict, and after it there is no way back: make a backup first. Of a
-case that has done nothing, such as one that was declined, it removes the backup that
-was fetched for it.
+		Short: "Delete the old data that a verified case has moved aside",
+		Long: `Delete what CASE has moved aside. No other command deletes this data, and the case
+cannot be rolled back afterwards, so take a backup first. The case must have passed
+verification. If the case never ran, for example because its plan was declined,
+only the backup that was fetched for it is removed.
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	k.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		if err := k.check(); err != nil {
+		if err := k.validate(); err != nil {
 			return err
 		}
 		if idle, ok, err := a.workflow().IdleCase(list[0]); ok {
-			return a.forget(c.Context(), idle, k)
+			return a.cleanUpIdleCase(c.Context(), idle, k)
 		} else if err != nil {
 			return err
 		}
-		if err := a.followCase(c.Context(), list[0], k, (*workflow.Workflow).PlanCleanup); err != nil {
+		if err := a.followUpCase(c.Context(), list[0], k, (*workflow.Workflow).PlanCleanup); err != nil {
 			return err
 		}
 		return a.removeBinaries(c.Context())
@@ -43,13 +43,13 @@ was fetched for it.
 	return c
 }
 
-// forget removes what was fetched for a case that has done nothing.
-func (a *app) forget(ctx context.Context, c workflow.Idle, k approval) error {
+// cleanUpIdleCase removes the backup that was fetched for a case that never ran.
+func (a *app) cleanUpIdleCase(ctx context.Context, c workflow.Idle, k approval) error {
 	w := a.workflow()
 	fleet, err := w.Fleet(c.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return a.follow(ctx, fleet, c.Folder, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
+	return a.runFollowUp(ctx, fleet, c.Folder, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
 }

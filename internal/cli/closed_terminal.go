@@ -10,25 +10,23 @@ import (
 	"time"
 )
 
-// outlive lets a command go on when whoever reads its output goes away: a closed
-// terminal, a broken connection, a pipe whose reader has ended. A repair that was
-// agreed to must not stop half-way for that; its journal and its report tell the
-// rest. An interrupt from the keyboard stays what it is.
-func (a *app) outlive() {
-	if _, already := a.out.(lasting); already {
+// surviveHangup keeps the command running if its output is no longer read, because the terminal
+// was closed, the connection broke or a pipe's reader exited. An approved repair must not stop
+// halfway for that; the journal and the report record the rest. Ctrl-C still interrupts it.
+func (a *app) surviveHangup() {
+	if _, already := a.out.(hangupWriter); already {
 		return
 	}
-	// Nobody reads the channel. The signals are asked for instead of ignored, since
-	// what is ignored stays so in the members that are started here.
+	// The channel is never read. The signals are caught rather than ignored, because child
+	// processes, such as etcd members, would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
-	a.out, a.err = lasting{a.out}, lasting{a.err}
+	a.out, a.err = hangupWriter{a.out}, hangupWriter{a.err}
 }
 
-// lasting writes to somebody who may go away: from then on nobody is told, and
-// nothing fails for it.
-type lasting struct{ io.Writer }
+// hangupWriter is a writer that silently discards output once its reader is gone.
+type hangupWriter struct{ io.Writer }
 
-func (l lasting) Write(b []byte) (int, error) {
+func (l hangupWriter) Write(b []byte) (int, error) {
 	n, err := l.Writer.Write(b)
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) && isDevice(l.Writer) {
 		return len(b), nil
@@ -36,7 +34,8 @@ func (l lasting) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// isDevice tells a terminal, also one that was hung up, from a file whose disk fails.
+// isDevice reports whether w is a character device. EIO means a hangup on a terminal, but a disk
+// failure on a regular file.
 func isDevice(w io.Writer) bool {
 	f, ok := fileOf(w)
 	if !ok {
@@ -46,35 +45,34 @@ func isDevice(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// fileOf is the file behind a stream, if there is one.
+// fileOf returns the file that w writes to, if any.
 func fileOf(w io.Writer) (*os.File, bool) {
-	if l, ok := w.(lasting); ok {
+	if l, ok := w.(hangupWriter); ok {
 		w = l.Writer
 	}
 	f, ok := w.(*os.File)
 	return f, ok
 }
 
-// patient writes without letting anybody wait: a reader that stands still, as a
-// pager or a terminal after Ctrl-S, must not hold a repair up. What it does not take
-// is dropped.
-type patient struct {
+// asyncWriter is a writer that never blocks, so that a stalled reader, such as a pager or a
+// terminal after Ctrl-S, cannot delay a repair. It drops output when its queue is full.
+type asyncWriter struct {
 	queue chan []byte
 	ended chan struct{}
 }
 
-func newPatient(w io.Writer) *patient {
-	p := &patient{queue: make(chan []byte, 1024), ended: make(chan struct{})}
+func newAsyncWriter(w io.Writer) *asyncWriter {
+	p := &asyncWriter{queue: make(chan []byte, 1024), ended: make(chan struct{})}
 	go func() {
 		defer close(p.ended)
 		for b := range p.queue {
-			_, _ = w.Write(b) // it only shows what the journal keeps
+			_, _ = w.Write(b) // the journal records the same events
 		}
 	}()
 	return p
 }
 
-func (p *patient) Write(b []byte) (int, error) {
+func (p *asyncWriter) Write(b []byte) (int, error) {
 	select {
 	case p.queue <- bytes.Clone(b):
 	default:
@@ -82,8 +80,8 @@ func (p *patient) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// end waits a moment for what was not written yet. Nothing may be written after it.
-func (p *patient) end() {
+// close waits up to a second for queued output. Write must not be called afterwards.
+func (p *asyncWriter) close() {
 	close(p.queue)
 	select {
 	case <-p.ended:

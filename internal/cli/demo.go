@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// demoOptions are the flags of the demo.
+// demoOptions holds the flags of `salvor demo`.
 type demoOptions struct {
 	scenario string
 	objects  int
@@ -32,23 +32,23 @@ func (a *app) demoCommand() *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "demo",
-		Short: "Wreck a real etcd on this machine and watch it come back",
-		Long: `Demo starts three etcd members (with mutual TLS, on loopback), fills them with
-Kubernetes objects, keeps writing, wrecks them, and lets salvor bring them back
-with the same code that works on real clusters. Every acknowledged write is
-noted in a ledger; what came back is compared with it.
+		Short: "Break a local etcd cluster and watch Salvor recover it",
+		Long: `Start three etcd members on loopback with mutual TLS, fill them with Kubernetes
+objects, and break them while a client keeps writing. Salvor then recovers them
+with the same code that it uses on real clusters. Every acknowledged write is
+recorded in a ledger, and the recovered data is compared with it.
 
 Scenarios: ` + strings.Join(all, ", ") + `, all.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().StringVar(&o.scenario, "scenario", "majority-lost", "what is wrecked, or all")
-	c.Flags().IntVar(&o.objects, "objects", demo.DefaultObjects, "how many objects etcd holds; each has about four revisions")
-	c.Flags().StringVar(&o.dir, "dir", "", "an empty folder to work in (default: a new one in the temporary folder)")
-	c.Flags().BoolVar(&o.keep, "keep", false, "keep the members' data when all went well")
+	c.Flags().StringVar(&o.scenario, "scenario", "majority-lost", "failure scenario to run, or all")
+	c.Flags().IntVar(&o.objects, "objects", demo.DefaultObjects, "number of objects to store in etcd; each has about four revisions")
+	c.Flags().StringVar(&o.dir, "dir", "", "empty directory to work in (default: a new temporary directory)")
+	c.Flags().BoolVar(&o.keep, "keep", false, "keep the members' data after a successful run")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		if c.Flags().Changed("cases") {
@@ -59,34 +59,37 @@ Scenarios: ` + strings.Join(all, ", ") + `, all.
 	return c
 }
 
-// DemoResult is what became of the scenarios, in the order in which they were played.
+// DemoResult lists the results of the scenarios, in the order in which they ran.
 type DemoResult struct {
 	Scenarios []ScenarioResult `json:"scenarios"`
 }
 
 // ScenarioResult is one scenario's outcome.
 type ScenarioResult struct {
-	// Name is what was asked for.
+	// Name is the name of the failure scenario, as passed to --scenario.
 	Name string `json:"name"`
-	// Level and Scenario are what was diagnosed, the level as "T2 D1".
+	// Level and Scenario are the diagnosis. Level has the form "T2 D1".
 	Level    string `json:"level"`
 	Scenario string `json:"scenario"`
-	// Outcome is "passed", or what was not as it should be.
+	// Outcome is "passed", or a description of what went wrong.
 	Outcome string `json:"outcome"`
-	// Acknowledged counts the writes that etcd acknowledged before the wreck and after the
-	// recovery, Lost those that did not come back: counted, not assumed.
+	// Acknowledged counts the writes that etcd acknowledged before the failure and after the
+	// recovery. Lost counts those that are missing from the recovered data.
 	Acknowledged int `json:"acknowledged"`
 	Lost         int `json:"lost"`
-	// Announced is the loss in revisions that the plan announced.
+	// Announced is the loss in revisions that the plan predicted, or -1 if it was unknown.
 	Announced int64 `json:"announced"`
-	// RTOSeconds is from the command to the passed verdict (or the refusal),
-	// OutageSeconds the longest pause between two acknowledged writes.
+	// RTOSeconds is the time from the start of the recovery to the passed verdict or the refusal.
+	// OutageSeconds is the longest pause between two acknowledged writes.
 	RTOSeconds    float64 `json:"rtoSeconds"`
 	OutageSeconds float64 `json:"outageSeconds"`
-	// Watch is what a watch from before the wreck was told.
+	// Watch is what happened to a watch that was opened before the failure.
 	Watch string `json:"watch"`
-	// Case is the case folder.
+	// Case is the case directory.
 	Case string `json:"case"`
+
+	// outcomeText is Outcome as a translatable message.
+	outcomeText i18n.Text
 }
 
 const outcomePassed = "passed"
@@ -99,36 +102,36 @@ func (a *app) runDemo(ctx context.Context, o demoOptions, all []string) (err err
 		return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 	}
 	if o.objects < 100 {
-		return usageError{i18n.Errorf("--objects %d: give at least 100", o.objects)}
+		return usageError{i18n.Errorf("invalid --objects %d: must be at least 100", o.objects)}
 	}
 	dir, err := demoDir(o.dir)
 	if err != nil {
 		return err
 	}
-	stage, err := a.newStage(ctx, dir, o)
+	runner, err := a.newDemoRunner(ctx, dir, o)
 	if err != nil {
 		return err
 	}
 	var result DemoResult
-	defer func() { err = errors.Join(err, stage.clear(o.keep || err != nil)) }()
+	defer func() { err = errors.Join(err, runner.cleanUp(o.keep || err != nil)) }()
 	for _, name := range names {
-		r, err := stage.play(ctx, name)
+		r, err := runner.runScenario(ctx, name)
 		if err != nil {
 			return i18n.Errorf("demo %s: %w", name, err)
 		}
 		result.Scenarios = append(result.Scenarios, r)
-		stage.progressf("%-14s %-6s %-14s %-8s acknowledged %d, lost %d, back in %.1f s, longest pause %.1f s\n",
-			r.Name, r.Level, r.Scenario, r.Outcome, r.Acknowledged, r.Lost, r.RTOSeconds, r.OutageSeconds)
+		runner.progressf("%-14s %-6s %-14s %s acknowledged %d, lost %d, recovered in %.1f s, longest pause %.1f s\n",
+			r.Name, r.Level, r.Scenario, report.Pad(r.outcomeText.In(a.outputLanguage()), 8), r.Acknowledged, r.Lost, r.RTOSeconds, r.OutageSeconds)
 	}
-	return a.applaud(result)
+	return a.showDemoResult(result)
 }
 
-// applaud prints the results and fails unless all passed.
-func (a *app) applaud(result DemoResult) error {
-	var failed []string
+// showDemoResult prints the results, and returns an error unless all scenarios passed.
+func (a *app) showDemoResult(result DemoResult) error {
+	var failed []i18n.Text
 	for _, r := range result.Scenarios {
 		if r.Outcome != outcomePassed {
-			failed = append(failed, r.Name+": "+r.Outcome)
+			failed = append(failed, i18n.Textf("%s: %s", r.Name, r.outcomeText))
 		}
 	}
 	if a.output == "json" {
@@ -137,28 +140,28 @@ func (a *app) applaud(result DemoResult) error {
 		}
 	} else {
 		for _, r := range result.Scenarios {
-			if err := a.say("\n%s: %s. Diagnosed %s %s. %d writes acknowledged, %d lost. From command to verdict %.1f s.\n  case: %s\n",
-				r.Name, r.Outcome, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case); err != nil {
+			if err := a.printf("\n%s: %s. Diagnosed %s %s. %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
+				r.Name, r.outcomeText, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case); err != nil {
 				return err
 			}
 		}
 	}
 	if len(failed) > 0 {
-		return i18n.Errorf("%w: %s", workflow.ErrVerdict, strings.Join(failed, "; "))
+		return i18n.Errorf("%w: %s", workflow.ErrVerdict, i18n.Join(failed, "; "))
 	}
 	return nil
 }
 
-// demoDir makes the folder in which everything happens.
+// demoDir creates the demo's working directory and returns its absolute path.
 func demoDir(dir string) (string, error) {
 	if dir == "" {
 		return os.MkdirTemp("", "salvor-demo-")
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return "", i18n.WithHint(i18n.Errorf("--dir %s is not empty", dir), "name a folder that does not exist yet")
+		return "", i18n.WithHint(i18n.Errorf("--dir %s is not empty", dir), "choose an empty or new directory")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", i18n.Errorf("make the demo's folder: %w", err)
+		return "", i18n.Errorf("create demo directory: %w", err)
 	}
 	return filepath.Abs(dir)
 }

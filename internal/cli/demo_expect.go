@@ -3,29 +3,28 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// expectation is one row of the demo's table: how a wreck must be diagnosed
-// and how it must end.
+// expectation is the expected diagnosis and outcome of a failure scenario.
 type expectation struct {
 	level    string
 	scenario diagnose.Scenario
 	kind     diagnose.CandidateKind
-	// loses says that the loss is what the ledger says and was announced.
+	// loses means that writes are lost, and that the plan must predict the same number as the ledger.
 	loses bool
-	// refused says that nothing may be touched.
+	// refused means that Salvor must refuse to recover, and change nothing.
 	refused bool
-	// serves says that writes must never pause longer than an election.
+	// serves means that writes must never pause for longer than a leader election.
 	serves bool
 	watch  demo.Watch
 }
@@ -48,109 +47,108 @@ func expectations() map[string]expectation {
 // under way has to be repeated.
 const maxElection = 5 * time.Second
 
-// account compares everything with the table; it gives what is not as it
-// should be.
-func (p *act) account(ctx context.Context, want expectation, verdict error) []string {
-	var wrong []string
-	add := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
+// check compares the results with the expectation, and returns the differences.
+func (p *scenarioRun) check(ctx context.Context, want expectation, recoverErr error) []i18n.Text {
+	var problems []i18n.Text
+	add := func(format string, args ...any) { problems = append(problems, i18n.Textf(format, args...)) }
 	if p.result.Level != want.level || p.result.Scenario != string(want.scenario) {
 		add("diagnosed as %s %s instead of %s %s", p.result.Level, p.result.Scenario, want.level, want.scenario)
 	}
 	switch {
-	case want.refused && !errors.Is(verdict, plan.ErrRefused):
-		add("not refused: %v", verdict)
+	case want.refused && !errors.Is(recoverErr, plan.ErrRefused):
+		add("the recovery was not refused: %v", recoverErr)
 	case want.refused:
-		wrong = append(wrong, p.untouched()...)
-	case verdict != nil:
-		add("recover failed: %v", verdict)
+		problems = append(problems, p.checkUntouched()...)
+	case recoverErr != nil:
+		add("recover failed: %v", recoverErr)
 	default:
-		wrong = append(wrong, p.recovered(want)...)
+		problems = append(problems, p.checkCase(want)...)
 	}
-	wrong = append(wrong, p.compare(ctx, want)...)
-	if want.serves && p.result.OutageSeconds > max(maxElection.Seconds(), p.result.RTOSeconds/2) { // a busy machine slows both
+	problems = append(problems, p.checkLedger(ctx, want)...)
+	if want.serves && p.result.OutageSeconds > max(maxElection.Seconds(), p.result.RTOSeconds/2) { // a busy host slows both
 		add("the writer paused for %.1f s, longer than an election", p.result.OutageSeconds)
 	}
-	return wrong
+	return problems
 }
 
-// recovered holds plan and verdict of the case against the table.
-func (p *act) recovered(want expectation) []string {
+// checkCase compares the case's plan and verdict with the expectation.
+func (p *scenarioRun) checkCase(want expectation) []i18n.Text {
 	c, err := casefile.Folder{Dir: p.result.Case}.Load()
 	switch {
 	case err != nil:
-		return []string{err.Error()}
+		return []i18n.Text{i18n.ErrorText(err)}
 	case c.Plan == nil || c.Verdict == nil:
-		return []string{"the case has no plan or no verdict"}
+		return []i18n.Text{i18n.Textf("the case has no plan or no verdict")}
 	}
-	var wrong []string
+	var problems []i18n.Text
 	if !c.Verdict.Passed {
-		wrong = append(wrong, "the verdict is not passed")
+		problems = append(problems, i18n.Textf("verification failed"))
 	}
 	if c.Plan.Source.Kind != want.kind {
-		wrong = append(wrong, fmt.Sprintf("recovered from %s instead of %s", c.Plan.Source.Kind, want.kind))
+		problems = append(problems, i18n.Textf("recovered from %s instead of %s", c.Plan.Source.Kind, want.kind))
 	}
 	if s := p.after.Survivor; s != "" && c.Plan.Source.Member != s && c.Plan.Source.DB != s {
-		wrong = append(wrong, fmt.Sprintf("took %s, but %s held everything", c.Plan.Source.ID, s))
+		problems = append(problems, i18n.Textf("recovered from %s, but %s had all the data", c.Plan.Source.ID, s))
 	}
 	if want.loses && p.result.Announced != int64(p.after.Newer) {
-		wrong = append(wrong, fmt.Sprintf("announced a loss of %d, the ledger says %d", p.result.Announced, p.after.Newer))
+		problems = append(problems, i18n.Textf("the plan predicted a loss of %d, but the ledger shows %d", p.result.Announced, p.after.Newer))
 	}
-	return wrong
+	return problems
 }
 
-// compare lets the writer write again, stops it, and holds etcd against the
+// checkLedger waits for writes to resume, stops the writer, and compares etcd's data with the
 // ledger.
-func (p *act) compare(ctx context.Context, want expectation) []string {
-	var wrong []string
+func (p *scenarioRun) checkLedger(ctx context.Context, want expectation) []i18n.Text {
+	var problems []i18n.Text
 	wait, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	if err := p.writer.WaitAcked(wait, warmUp/4); err != nil {
-		wrong = append(wrong, fmt.Sprintf("writes do not go on: %v", err))
+		problems = append(problems, i18n.Textf("writes did not resume: %v", err))
 	}
 	p.result.OutageSeconds = p.writer.Stats().LongestPause.Seconds()
 	if err := p.writer.Stop(); err != nil {
-		return append(wrong, err.Error())
+		return append(problems, i18n.ErrorText(err))
 	}
 	watched := p.watcher.Stop()
 	p.result.Watch = string(watched.Outcome)
 	if want.watch != "" && watched.Outcome != want.watch {
-		wrong = append(wrong, fmt.Sprintf("a watch from before was %s instead of %s", watched.Outcome, want.watch))
+		problems = append(problems, i18n.Textf("a watch opened before the failure was %s instead of %s", watched.Outcome, want.watch))
 	}
 	client, err := p.cluster.Client()
 	if err != nil {
-		return append(wrong, err.Error())
+		return append(problems, i18n.ErrorText(err))
 	}
 	defer client.Close()
 	r, err := demo.Compare(wait, client, p.cluster.LedgerPath())
 	if err != nil {
-		return append(wrong, err.Error())
+		return append(problems, i18n.ErrorText(err))
 	}
 	p.result.Acknowledged, p.result.Lost = r.Acknowledged, r.Lost
 	if lost := map[bool]int{false: 0, true: p.after.Newer}[want.loses]; r.Lost != lost || r.Mismatched > 0 {
-		wrong = append(wrong, fmt.Sprintf("lost %d writes instead of %d (%d mismatched)", r.Lost, lost, r.Mismatched))
+		problems = append(problems, i18n.Textf("lost %d writes instead of %d (%d mismatched)", r.Lost, lost, r.Mismatched))
 	}
-	return wrong
+	return problems
 }
 
-// untouched makes sure that a refusal left no trace: no case on any host, and
-// nothing set aside.
-func (p *act) untouched() []string {
-	var wrong []string
+// checkUntouched checks that a refused recovery left no trace: no host has a case, and nothing
+// was moved aside.
+func (p *scenarioRun) checkUntouched() []i18n.Text {
+	var problems []i18n.Text
 	for _, h := range p.cluster.Config().Hosts {
 		if entries, err := os.ReadDir(filepath.Join(h.State(), "cases")); err == nil && len(entries) > 0 {
-			wrong = append(wrong, "a case was opened on "+h.Name)
+			problems = append(problems, i18n.Textf("a case was opened on %s", h.Name))
 		}
 	}
 	for _, m := range p.cluster.Config().Members {
 		entries, err := os.ReadDir(filepath.Dir(m.DataDir))
 		if err != nil {
-			wrong = append(wrong, err.Error())
+			problems = append(problems, i18n.ErrorText(err))
 		}
 		for _, e := range entries {
 			if strings.Contains(e.Name(), ".salvor-") {
-				wrong = append(wrong, e.Name()+" was left behind")
+				problems = append(problems, i18n.Textf("%s was left behind", e.Name()))
 			}
 		}
 	}
-	return wrong
+	return problems
 }

@@ -16,24 +16,23 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// stage is where scenarios are played: a filled cluster to copy, and this
-// program's own recovery.
-type stage struct {
+// demoRunner runs failure scenarios, each on its own copy of a template cluster.
+type demoRunner struct {
 	app *app
 	dir string
-	// cases is the folder of all cases; without one each scenario has its own, in dir.
+	// cases is the directory for all cases. If it is empty, each scenario gets its own below dir.
 	cases    string
 	template *demo.Template
 	quiet    bool
 }
 
-func (a *app) newStage(ctx context.Context, dir string, o demoOptions) (*stage, error) {
+func (a *app) newDemoRunner(ctx context.Context, dir string, o demoOptions) (*demoRunner, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return nil, i18n.Errorf("find this program: %w", err)
+		return nil, i18n.Errorf("locate the salvor binary: %w", err)
 	}
-	s := &stage{app: a, dir: dir, cases: o.cases, quiet: o.scenario == "all" || a.output == "json"}
-	s.progressf("three etcd members in %s, %d objects, %d revisions …\n", dir, o.objects, 4*o.objects)
+	s := &demoRunner{app: a, dir: dir, cases: o.cases, quiet: o.scenario == "all" || a.output == "json"}
+	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.objects, 4*o.objects)
 	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.objects, 4*o.objects)
 	if err != nil {
 		return nil, err
@@ -41,10 +40,12 @@ func (a *app) newStage(ctx context.Context, dir string, o demoOptions) (*stage, 
 	return s, nil
 }
 
-func (s *stage) progressf(format string, args ...any) { fmt.Fprintf(s.app.err, format, args...) }
+func (s *demoRunner) progressf(format string, args ...any) {
+	fmt.Fprint(s.app.err, s.app.sprintf(format, args...))
+}
 
-// clear takes the clusters' data away and leaves the cases.
-func (s *stage) clear(keep bool) error {
+// cleanUp removes the clusters' data, unless keep is set. The cases remain.
+func (s *demoRunner) cleanUp(keep bool) error {
 	if keep {
 		return nil
 	}
@@ -55,15 +56,14 @@ func (s *stage) clear(keep bool) error {
 	return errors.Join(err, s.template.Remove())
 }
 
-// warmUp is how many writes are acknowledged before the wreck, and how many
-// more must be after the recovery.
+// warmUp is the number of writes that must be acknowledged before the failure. A quarter as many
+// must be acknowledged after the recovery.
 const warmUp = 200
 
-// play plays one scenario from the start of the cluster to the comparison with
-// the ledger.
-func (s *stage) play(ctx context.Context, name string) (ScenarioResult, error) {
+// runScenario runs one scenario, from starting the cluster to comparing its data with the ledger.
+func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResult, error) {
 	result := ScenarioResult{Name: name}
-	wreck, err := demo.FindWreck(name)
+	failure, err := demo.FindWreck(name)
 	if err != nil {
 		return result, err
 	}
@@ -72,8 +72,8 @@ func (s *stage) play(ctx context.Context, name string) (ScenarioResult, error) {
 		return result, err
 	}
 	defer func() { _ = errors.Join(c.KillAll(), c.Close()) }()
-	if wreck.Tune != nil {
-		if err := wreck.Tune(c); err != nil {
+	if failure.Tune != nil {
+		if err := failure.Tune(c); err != nil {
 			return result, err
 		}
 	}
@@ -93,13 +93,13 @@ func (s *stage) play(ctx context.Context, name string) (ScenarioResult, error) {
 	if err := writer.WaitAcked(ctx, warmUp); err != nil {
 		return result, err
 	}
-	act := act{stage: s, cluster: c, writer: writer, watcher: watcher, result: &result}
-	return result, act.run(ctx, wreck)
+	run := scenarioRun{demoRunner: s, cluster: c, writer: writer, watcher: watcher, result: &result}
+	return result, run.run(ctx, failure)
 }
 
-// act is one scenario while it is played.
-type act struct {
-	*stage
+// scenarioRun is the state of a running scenario.
+type scenarioRun struct {
+	*demoRunner
 	cluster *demo.Cluster
 	writer  *demo.Writer
 	watcher *demo.Watcher
@@ -107,9 +107,9 @@ type act struct {
 	result  *ScenarioResult
 }
 
-func (p *act) run(ctx context.Context, wreck demo.Wreck) error {
+func (p *scenarioRun) run(ctx context.Context, failure demo.Wreck) error {
 	var err error
-	if p.after, err = wreck.Do(ctx, p.cluster, p.writer); err != nil {
+	if p.after, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
 		return err
 	}
 	for _, n := range p.after.Notes {
@@ -118,31 +118,29 @@ func (p *act) run(ctx context.Context, wreck demo.Wreck) error {
 	p.watcher.Mark()
 	p.writer.ResetPause()
 	began := time.Now()
-	verdict := p.recover(ctx)
+	recoverErr := p.recover(ctx)
 	p.result.RTOSeconds = time.Since(began).Seconds()
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	want := expectations()[wreck.Name]
+	want := expectations()[failure.Name]
 	if want.refused {
-		if err := p.heal(ctx); err != nil {
+		if err := p.renewCertificates(ctx); err != nil {
 			return err
 		}
 	}
-	problems := p.account(ctx, want, verdict)
-	p.result.Outcome = outcomePassed
+	problems := p.check(ctx, want, recoverErr)
+	p.result.Outcome, p.result.outcomeText = outcomePassed, i18n.Textf("passed")
 	if len(problems) > 0 {
-		p.result.Outcome = problems[0]
-		for _, x := range problems[1:] {
-			p.result.Outcome += "; " + x
-		}
+		p.result.outcomeText = i18n.Join(problems, "; ")
+		p.result.Outcome = p.result.outcomeText.String()
 	}
 	return nil
 }
 
-// recover hands the wreck to the same code that `salvor recover` runs, with
-// the salvor.yaml of the cluster read from disk.
-func (p *act) recover(ctx context.Context) error {
+// recover runs the same code as `salvor recover` on the broken cluster, including reading its
+// salvor.yaml from disk.
+func (p *scenarioRun) recover(ctx context.Context) error {
 	path := filepath.Join(p.cluster.Dir(), "salvor.yaml")
 	if _, err := config.Save(path, p.cluster.Config(), config.SaveOptions{}); err != nil {
 		return err
@@ -154,7 +152,7 @@ func (p *act) recover(ctx context.Context) error {
 		op.out, op.output = discard{}, "text"
 		op.err = discard{}
 	}
-	cfg, err := op.load()
+	cfg, err := op.loadConfig()
 	if err != nil {
 		return err
 	}
@@ -165,21 +163,20 @@ func (p *act) recover(ctx context.Context) error {
 	defer fleet.Close()
 	err = op.recoverWith(ctx, fleet, approval{yes: true}, workflow.Recovery{})
 	if errors.Is(err, errDeclined) {
-		// It loses something, and said so. The ledger knows how much was lost:
-		// exactly that much is accepted.
+		// The plan loses data, so --yes is not enough. Accept exactly the loss that the ledger shows.
 		err = op.recoverWith(ctx, fleet, approval{acceptLoss: fmt.Sprint(p.after.Newer)}, workflow.Recovery{})
 	}
-	p.remember(op.cases)
+	p.recordCase(op.cases)
 	return err
 }
 
-// discard takes what nobody wants to read now; it is in the case folder.
+// discard drops the output of a quiet run. The case directory has the same information.
 type discard struct{}
 
 func (discard) Write(b []byte) (int, error) { return len(b), nil }
 
-// remember notes the newest case and what it says.
-func (p *act) remember(cases string) {
+// recordCase copies the path, diagnosis and predicted loss of the newest case into the result.
+func (p *scenarioRun) recordCase(cases string) {
 	entries, err := os.ReadDir(cases)
 	if err != nil || len(entries) == 0 {
 		return
@@ -205,9 +202,9 @@ func (p *act) remember(cases string) {
 	}
 }
 
-// heal repairs what salvor rightly refused to touch, so that the ledger can be
-// compared.
-func (p *act) heal(ctx context.Context) error {
+// renewCertificates repairs the cluster after an expected refusal, so that its data can be
+// compared with the ledger.
+func (p *scenarioRun) renewCertificates(ctx context.Context) error {
 	if err := p.cluster.RenewCertificates(); err != nil {
 		return err
 	}

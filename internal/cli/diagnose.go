@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// diagnosing are the flags of diagnose.
-type diagnosing struct {
+// diagnoseFlags holds the flags of `salvor diagnose`.
+type diagnoseFlags struct {
 	observe    observeFlags
 	verbose    bool
 	watch      bool
@@ -27,24 +27,27 @@ type diagnosing struct {
 }
 
 func (a *app) diagnoseCommand() *cobra.Command {
-	var d diagnosing
+	var d diagnoseFlags
 	c := &cobra.Command{
 		Use:   "diagnose",
-		Short: "Tell what broke, how bad it is, and what may and must not be done",
-		Long: "Diagnose observes every machine and member, alive or dead, and changes nothing.\n" +
-			"`salvor explain CODE` tells more of a class that it names.\n\n" + exitCodes,
-		Args: args(cobra.NoArgs),
+		Short: "Find out what is broken, how serious it is, and what to do",
+		Long: `Inspect every host and etcd member, running or not, and report the problems found,
+what to do about them and what to avoid. Nothing is changed.
+Run "salvor explain CODE" for details on a finding.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
 	d.observe.addFlags(c)
 	f := c.Flags()
-	f.BoolVarP(&d.verbose, "verbose", "v", false, "show consequences beside their causes, and all evidence")
-	f.BoolVarP(&d.watch, "watch", "w", false, "look again and again, until interrupted")
-	f.DurationVar(&d.every, "every", 5*time.Second, "with --watch: the pause between two looks")
-	f.StringVar(&d.failOn, "fail-on", "warning", "exit 3 from this severity on: warning or critical")
-	f.StringVar(&d.prometheus, "prometheus", "", "also write the findings as metrics into this file (for node_exporter's textfile collector)")
-	f.StringVar(&d.from, "from", "", "diagnose what was observed before: a case folder, an evidence file (.tgz) or a facts.json")
+	f.BoolVarP(&d.verbose, "verbose", "v", false, "show all evidence, and the findings that follow from each cause")
+	f.BoolVarP(&d.watch, "watch", "w", false, "repeat the diagnosis until interrupted")
+	f.DurationVar(&d.every, "every", 5*time.Second, "interval between diagnoses with --watch")
+	f.StringVar(&d.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
+	f.StringVar(&d.prometheus, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
+	f.StringVar(&d.from, "from", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := d.check(a); err != nil {
+		if err := d.validate(a); err != nil {
 			return err
 		}
 		if d.from != "" {
@@ -52,7 +55,7 @@ func (a *app) diagnoseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.answer(s, d)
+			return a.showDiagnosis(s, d)
 		}
 		cfg, err := d.observe.load(a)
 		if err != nil {
@@ -64,37 +67,37 @@ func (a *app) diagnoseCommand() *cobra.Command {
 		}
 		defer fleet.Close()
 		if !d.watch {
-			return a.answer(a.workflow().Look(c.Context(), fleet), d)
+			return a.showDiagnosis(a.workflow().Look(c.Context(), fleet), d)
 		}
-		return a.watchOn(c.Context(), d, func() workflow.Seen {
+		return a.watchDiagnosis(c.Context(), d, func() workflow.Seen {
 			return a.workflow().ObserveWithIdentity(c.Context(), fleet)
 		})
 	}
 	return c
 }
 
-func (d diagnosing) check(a *app) error {
-	if err := a.formats("text", "json", "md"); err != nil {
+func (d diagnoseFlags) validate(a *app) error {
+	if err := a.requireFormat("text", "json", "md"); err != nil {
 		return err
 	}
 	switch {
 	case d.failOn != string(diagnose.Warning) && d.failOn != string(diagnose.Critical):
-		return usageError{i18n.Errorf("--fail-on %s: use warning or critical", d.failOn)}
+		return usageError{i18n.Errorf("invalid --fail-on %s: use warning or critical", d.failOn)}
 	case d.observe.hash && (d.watch || d.from != ""):
-		return usageError{i18n.Errorf("--hash stalls writes: it goes with neither --watch nor --from")}
+		return usageError{i18n.Errorf("--hash stalls writes and cannot be combined with --watch or --from")}
 	case d.watch && d.from != "":
-		return usageError{i18n.Errorf("--watch looks again, --from looks back: use one of them")}
+		return usageError{i18n.Errorf("--watch and --from cannot be combined")}
 	case d.watch && a.output != "text":
-		return usageError{i18n.Errorf("--watch writes text only")}
+		return usageError{i18n.Errorf("--watch supports only text output")}
 	case d.every < time.Second:
-		return usageError{i18n.Errorf("--every %s: a second at least", d.every)}
+		return usageError{i18n.Errorf("invalid --every %s: must be at least 1s", d.every)}
 	}
 	return nil
 }
 
-// answer writes one diagnosis in every form that was asked for and gives the
-// error that stands for the exit code.
-func (a *app) answer(s workflow.Seen, d diagnosing) error {
+// showDiagnosis writes a diagnosis in every requested format, and returns the error that selects
+// the exit code.
+func (a *app) showDiagnosis(s workflow.Seen, d diagnoseFlags) error {
 	s.Diagnosis = a.withFlags(s.Diagnosis)
 	if d.prometheus != "" {
 		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
@@ -118,12 +121,12 @@ func (a *app) answer(s workflow.Seen, d diagnosing) error {
 	if err != nil {
 		return err
 	}
-	return verdictAt(s.Diagnosis, diagnose.Severity(d.failOn))
+	return diagnosisErrorAt(s.Diagnosis, diagnose.Severity(d.failOn))
 }
 
-// verdictAt is verdictOf for who only wants to be woken by something critical.
-func verdictAt(d diagnose.Diagnosis, least diagnose.Severity) error {
-	err := verdictOf(d)
+// diagnosisErrorAt is like diagnosisError, but ignores findings below the given severity.
+func diagnosisErrorAt(d diagnose.Diagnosis, least diagnose.Severity) error {
+	err := diagnosisError(d)
 	if least != diagnose.Critical || !errors.Is(err, errFindings) {
 		return err
 	}
@@ -133,33 +136,33 @@ func verdictAt(d diagnose.Diagnosis, least diagnose.Severity) error {
 		}
 	}
 	if len(d.Unknown) > 0 {
-		return workflow.ErrUnseen // something critical may be behind it
+		return workflow.ErrUnseen // an unknown fact may hide a critical problem
 	}
 	return nil
 }
 
-// clearScreen puts a terminal's cursor home and empties what follows.
+// clearScreen moves a terminal's cursor to the top left and clears the screen.
 const clearScreen = "\x1b[H\x1b[2J"
 
-// watchOn looks again and again until it is interrupted. A terminal shows the
-// last look, a file or a pipe gets one after the other.
-func (a *app) watchOn(ctx context.Context, d diagnosing, again func() workflow.Seen) error {
+// watchDiagnosis repeats the diagnosis until ctx is done. On a terminal each one replaces the
+// previous one. In a file or pipe they follow each other.
+func (a *app) watchDiagnosis(ctx context.Context, d diagnoseFlags, observe func() workflow.Seen) error {
 	between := ""
-	if canDraw(a.out) {
+	if supportsANSI(a.out) {
 		between = clearScreen
 	}
 	for {
-		s := again()
+		s := observe()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if err := a.say("%s", between); err != nil {
+		if err := a.printf("%s", between); err != nil {
 			return err
 		}
 		if between == "" {
 			between = "\n"
 		}
-		if err := a.answer(s, d); err != nil && !silent(err) {
+		if err := a.showDiagnosis(s, d); err != nil && !alreadyReported(err) {
 			return err
 		}
 		select {

@@ -195,7 +195,7 @@ func TestVerdictAt(t *testing.T) {
 		"something critical and unseen": {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: critical, Unknown: unknown}, errFindings},
 		"unreachable":                   {diagnose.Diagnosis{Scenario: diagnose.Unreachable, Findings: critical}, workflow.ErrUnseen},
 	} {
-		if err := verdictAt(c.d, diagnose.Critical); !errors.Is(err, c.want) {
+		if err := diagnosisErrorAt(c.d, diagnose.Critical); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Drills is the trend, oldest first.
+// Drills is the history of drills, oldest first.
 type Drills struct {
 	Drills []drill.Record `json:"drills"`
 }
@@ -37,20 +37,22 @@ func (a *app) drillCommand() *cobra.Command {
 	var keys vaultFlags
 	c := &cobra.Command{
 		Use:   "drill [BACKUP]",
-		Short: "Restore the newest backup into a throwaway control plane, and time it",
-		Long: `Drill starts etcd, an API server and a scheduler on a copy of a backup, on this
-machine, in a network that has only loopback: no webhook or cloud can be called.
-Where the log is shipped it is replayed, and the RPO is the age of its end.
-The copy has to accept a token of production, schedule a pod and read every object.
-The result is signed and kept in the vault; a failure or a regression exits with 3.
-The drill of a backup that you name is not kept (docs/DRILL.md).
+		Short: "Restore the newest backup into a temporary control plane and time it",
+		Long: `Start etcd, an API server and a scheduler on this host from a copy of a backup.
+They run in a network namespace with only loopback, so they cannot reach webhooks
+or cloud APIs. If there is a shipped log, it is replayed, and the RPO is the age of
+its last entry. The restored control plane must accept a production token, schedule
+a pod and read every object.
 
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+The result is signed and stored in the vault, unless you name a BACKUP. The exit
+code is 3 after a failure or a regression (docs/DRILL.md).
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
-	c.Flags().StringVar(&programs, "programs", "", "a `FOLDER` with kube-apiserver and kube-scheduler (default: those that run here, or PATH)")
-	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also play these wrecks of the demo, or all, on made-up data of the backup's size")
-	c.Flags().BoolVar(&history, "history", false, "show the last hundred drills, and make none")
+	c.Flags().StringVar(&programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
+	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
+	c.Flags().BoolVar(&history, "history", false, "list the last 100 drills instead of running one")
 	keys.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if slices.Equal(scenarios, []string{"all"}) {
@@ -64,11 +66,11 @@ The drill of a backup that you name is not kept (docs/DRILL.md).
 				return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 			}
 		}
-		cfg, err := a.load()
+		cfg, err := a.loadConfig()
 		if err == nil && (cfg.Vault != nil || len(keys.targets) > 0) {
-			cfg, err = keys.over(cfg)
+			cfg, err = keys.apply(cfg)
 		}
-		if err = cmp.Or(a.formats("text", "json"), err); err != nil {
+		if err = cmp.Or(a.requireFormat("text", "json"), err); err != nil {
 			return err
 		}
 		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)
@@ -91,7 +93,7 @@ func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id
 		return err
 	}
 	if len(scenarios) > 0 {
-		if err := a.playWrecks(ctx, cfg, &r, scenarios); ctx.Err() != nil {
+		if err := a.runDrillScenarios(ctx, cfg, &r, scenarios); ctx.Err() != nil {
 			return ctx.Err()
 		} else if err != nil {
 			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
@@ -100,31 +102,31 @@ func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id
 	if r.Judge(nil, cfg.Objectives); id == "" {
 		err = a.workflow().KeepDrill(ctx, v, cfg, &r)
 	}
-	return findings(len(r.Findings) > 0, errors.Join(a.showDrill(r), err))
+	return findingsError(len(r.Findings) > 0, errors.Join(a.showDrill(r), err))
 }
 
-// demoObjectBytes is about what one object of the demo takes in a db, with its revisions.
+// demoObjectBytes is the approximate size of one demo object in a db, including its revisions.
 const demoObjectBytes = 8 << 10
 
-func (a *app) playWrecks(ctx context.Context, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
+func (a *app) runDrillScenarios(ctx context.Context, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
 	dir, done, err := tempdir.Make(cmp.Or(workflow.Scratch(cfg), os.TempDir()), "salvor-drill-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	// Three members: the template, the wreck, and what replaces it.
+	// Leave space for three members each of the template, the broken cluster and its replacement.
 	if err := cmp.Or(drill.Room(2*r.Bytes), durable.Room(dir, 20*r.Bytes+1<<30)); err != nil {
 		return err
 	}
-	s, err := a.newStage(ctx, dir, demoOptions{scenario: "all", objects: max(300, int(r.Bytes/demoObjectBytes))})
+	s, err := a.newDemoRunner(ctx, dir, demoOptions{scenario: "all", objects: max(300, int(r.Bytes/demoObjectBytes))})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.clear(false)) }()
+	defer func() { err = errors.Join(err, s.cleanUp(false)) }()
 	for _, name := range scenarios {
-		played, err := s.play(ctx, name)
+		played, err := s.runScenario(ctx, name)
 		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
-			return i18n.Errorf("play %s: %w", name, err)
+			return i18n.Errorf("run scenario %s: %w", name, err)
 		}
 		r.Wrecks = append(r.Wrecks, drill.Phase{Name: name, Seconds: played.RTOSeconds, Error: strings.TrimPrefix(played.Outcome, outcomePassed)})
 	}
@@ -139,9 +141,9 @@ func (a *app) showDrill(r drill.Record) error {
 	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
 		row := report.Row{Mark: markOf(p.Error == ""), Cells: []string{p.Name, i18n.Took(p.Took())}}
 		if p.Skipped {
-			row = report.Row{Cells: []string{a.words("drill.no-token"), ""}}
+			row = report.Row{Cells: []string{a.message("drill.no-token"), ""}}
 		} else if i < len(r.Phases) {
-			row.Cells[0] = a.words("phase." + p.Name)
+			row.Cells[0] = a.message("phase." + p.Name)
 		}
 		t.Rows = append(t.Rows, row)
 	}
@@ -160,7 +162,7 @@ func (a *app) showDrill(r drill.Record) error {
 	for _, f := range r.Findings {
 		below = append(below, f.Text)
 	}
-	return errors.Join(report.Sheet(a.out, t, a.style()), a.lines(below...))
+	return errors.Join(report.Sheet(a.out, t, a.style()), a.printParagraphs(below...))
 }
 
 func markOf(good bool) report.Mark {
@@ -177,7 +179,7 @@ func (a *app) showDrills(all []drill.Record, err error) error {
 	case a.output == "json":
 		return report.JSON(a.out, "Drills", Drills{all})
 	case len(all) == 0:
-		return a.say("%s\n", a.words("drill.none"))
+		return a.printf("%s\n", a.message("drill.none"))
 	}
 	t := a.table("time", "machine", "rto", "rpo", "objects", "finding")
 	for _, r := range all {
@@ -191,7 +193,7 @@ func (a *app) showDrills(all []drill.Record, err error) error {
 	return report.Sheet(a.out, t, a.style())
 }
 
-// drillInsideCommand is the process in the drill's namespaces.
+// drillInsideCommand returns the hidden command that runs inside a drill's Linux namespaces.
 func (a *app) drillInsideCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "drill-inside", Hidden: true, Short: "Run the control plane of a drill",

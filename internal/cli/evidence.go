@@ -8,13 +8,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// kept is what could be seen, in a case folder.
-type kept struct {
-	// Case is the case's name, Dir its folder.
+// evidenceDocument says where the collected evidence is stored.
+type evidenceDocument struct {
+	// Case is the name of the case, and Dir is its directory.
 	Case string `json:"case"`
 	Dir  string `json:"dir"`
-	// Pack is one file (a gzipped tar) with facts, diagnosis, report, evidence and
-	// SHA256SUMS; `salvor diagnose --from` reads it.
+	// Pack is a gzipped tar file with the facts, diagnosis, report, evidence and SHA256SUMS.
+	// `salvor diagnose --from` reads it.
 	Pack string `json:"pack"`
 }
 
@@ -22,13 +22,16 @@ func (a *app) evidenceCommand() *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use:   "evidence",
-		Short: "Preserve what can be seen now in a case folder, and change nothing",
-		Long: "Evidence stores facts, diagnosis, logs, manifests, unit files, certificates, listings with digests and\n" +
-			"kernel messages in a case folder, and packs them into one file. Keys, tokens and passwords are cut out\n" +
-			"on the machine that they are on. Recover does it first, always.\n\n" + exitCodes,
-		Args: args(cobra.NoArgs),
+		Short: "Save the cluster's current state for later analysis",
+		Long: `Save the facts, diagnosis, logs, manifests, unit files, certificates, file listings
+with checksums, and kernel messages in a case directory, and pack them into one
+archive. Keys, tokens and passwords are redacted before they leave their host. The
+cluster is not changed. "salvor recover" always collects evidence first.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := a.formats("text", "json"); err != nil {
+			if err := a.requireFormat("text", "json"); err != nil {
 				return err
 			}
 			fleet, err := a.fleet()
@@ -54,11 +57,11 @@ func (a *app) evidenceCommand() *cobra.Command {
 				return err
 			}
 			if a.output == "json" {
-				return report.JSON(a.out, "Evidence", kept{folder.Name(), folder.Dir, out})
+				return report.JSON(a.out, "Evidence", evidenceDocument{folder.Name(), folder.Dir, out})
 			}
-			return a.say("%s\n%s\n", folder.Dir, out)
+			return a.printf("%s\n%s\n", folder.Dir, out)
 		},
 	}
-	c.Flags().StringVar(&out, "out", "", "write the pack here (default: evidence.tgz in the case folder)")
+	c.Flags().StringVar(&out, "out", "", "write the archive to this file (default: evidence.tgz in the case directory)")
 	return c
 }

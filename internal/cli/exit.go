@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// The exit codes; every help text lists them.
+// The exit codes. Keep exitCodesHelp in step with them.
 const (
 	codeOK          = 0
 	codeError       = 1
@@ -31,32 +31,28 @@ const (
 	codeCancelled   = 130
 )
 
-const exitCodes = `Exit codes: 0 ok · 1 error · 2 usage · 3 findings exist · 4 too little could be
-observed to say · 10 no usable candidate · 11 locked by another run · 12 plan
-stale · 13 verification failed · 20 stopped for the operator, resumable ·
-130 cancelled`
+const exitCodesHelp = `Exit codes: 0 success, 1 error, 2 invalid usage, 3 problems found, 4 not enough
+could be observed, 10 no usable source, 11 locked by another run, 12 plan is stale,
+13 verification failed, 20 stopped for the operator (resumable), 130 canceled`
 
-// Errors that stand for an exit code and nothing else.
+// These errors only select an exit code.
 var (
-	errFindings = i18n.Errorf("findings exist")
-	errDeclined = i18n.Errorf("stopped: nothing was agreed to, nothing was done")
+	errFindings = i18n.Errorf("problems were found")
+	errDeclined = i18n.Errorf("stopped: not approved, so nothing was changed")
 )
 
-// usageError is a wrong command line.
-type usageError struct{ error }
-
-// exitCode is the one place where an error becomes a number.
+// exitCode returns the exit code for an error. No other code chooses exit codes.
 func exitCode(err error) int {
 	var stopped *run.Stopped
 	var usage usageError
-	var senseless workflow.UsageError
+	var workflowUsage workflow.UsageError
 	var command commandExit
 	switch {
 	case errors.As(err, &command):
 		return command.code
 	case err == nil, errors.Is(err, plan.ErrHealthy), errors.Is(err, workflow.ErrNoneDue):
 		return codeOK
-	case errors.As(err, &usage), errors.As(err, &senseless):
+	case errors.As(err, &usage), errors.As(err, &workflowUsage):
 		return codeUsage
 	case errors.Is(err, transport.ErrLocked):
 		return codeLocked
@@ -78,30 +74,30 @@ func exitCode(err error) int {
 	return codeError
 }
 
-// silent are errors whose message was already the command's output.
-func silent(err error) bool {
+// alreadyReported reports whether the command's output has already explained err.
+func alreadyReported(err error) bool {
 	var command commandExit
 	return errors.Is(err, errFindings) || errors.Is(err, workflow.ErrUnseen) || errors.As(err, &command) && command.quiet
 }
 
-// errorDocument is an error under -o json, on standard error.
+// errorDocument is an error with -o json. It is written to standard error.
 type errorDocument struct {
 	// Code is the exit code.
 	Code int `json:"code"`
-	// Error is what happened, in English.
+	// Error is the error message, in English.
 	Error string `json:"error"`
-	// Hint is what to do about it.
+	// Hint suggests what to do next.
 	Hint string `json:"hint,omitempty"`
 }
 
-// complain tells the operator what went wrong and what to do now.
-func (a *app) complain(err error, code int) {
+// printError writes an error and its hint to standard error.
+func (a *app) printError(err error, code int) {
 	advice := i18n.Hint(err)
 	if a.output == "json" {
 		_ = report.JSON(a.err, "Error", errorDocument{code, err.Error(), advice.String()})
 		return
 	}
-	if silent(err) {
+	if alreadyReported(err) {
 		return
 	}
 	text := strings.TrimSpace(i18n.ErrorText(err).In(a.language()))
@@ -109,9 +105,9 @@ func (a *app) complain(err error, code int) {
 		text = i18n.New("error.cancelled").In(a.language())
 	}
 	if advice.IsZero() && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
-		advice = i18n.Textf("make room there, or write to another disk: --cases FOLDER for cases, the flag that names the file for others")
+		advice = i18n.Textf("free up space, or write to another disk: use --cases FOLDER for cases, or the command's own flag for its output file")
 	}
-	// Further lines are indented: a name that holds a line break forges none.
+	// Indent continuation lines, so that a name with a line break cannot fake another message.
 	text = cluster.Printable(text)
 	fmt.Fprintf(a.err, "salvor: %s\n", strings.ReplaceAll(text, "\n", "\n        "))
 	for line := range strings.Lines(advice.In(a.language())) {

@@ -19,7 +19,7 @@ func TestComplainOfAFullDisk(t *testing.T) {
 		context.Canceled: "salvor: cancelled\n",
 	} {
 		var out bytes.Buffer
-		(&app{err: &out}).complain(err, exitCode(err))
+		(&app{err: &out}).printError(err, exitCode(err))
 		if !strings.Contains(out.String(), want) || want == "" && strings.Contains(out.String(), "→") {
 			t.Errorf("%v: %q, want %q", err, out.String(), want)
 		}

@@ -7,19 +7,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// TestExplainID: an ID that somebody took from etcdctl's JSON is no class, and is
-// told for what it is, in both languages.
+// TestExplainID checks that a member ID copied from etcdctl's JSON output is recognized and
+// explained, in both languages.
 func TestExplainID(t *testing.T) {
 	for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
-		rounded, ok := explainID("18051144144060471000", lang)
-		if !ok || !strings.Contains(rounded, "jq") || !strings.Contains(rounded, "member not found") {
-			t.Errorf("%s: %q", lang, rounded)
+		rounded, ok := explainID("18051144144060471000")
+		if got := rounded.In(lang); !ok || !strings.Contains(got, "jq") || !strings.Contains(got, "member not found") {
+			t.Errorf("%s: got %q, want a warning about rounding by jq", lang, got)
 		}
-		if exact, ok := explainID("18051144144060470833", lang); !ok || !strings.Contains(exact, "fa828bf5c018d631") || strings.Contains(exact, "jq") {
-			t.Errorf("%s: %q", lang, exact)
+		exact, ok := explainID("18051144144060470833")
+		if got := exact.In(lang); !ok || !strings.Contains(got, "fa828bf5c018d631") || strings.Contains(got, "jq") {
+			t.Errorf("%s: got %q, want the hexadecimal ID and no warning about jq", lang, got)
 		}
 	}
-	if text, ok := explainID("etcd-wal-damaged", i18n.English); ok {
-		t.Errorf("%q", text)
+	if text, ok := explainID("etcd-wal-damaged"); ok {
+		t.Errorf("got %q for a finding code, want no explanation", text)
 	}
 }

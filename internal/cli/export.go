@@ -21,32 +21,33 @@ func (a *app) exportCommand() *cobra.Command {
 	var recipients []string
 	c := &cobra.Command{
 		Use:   "export SOURCE --to FOLDER",
-		Short: "Write the objects of a backup as manifests, for git and kubectl apply",
-		Long: `Export writes one file an object: definitions/, cluster/ and namespaces/, in the order
-in which they have to be applied. What an API server or a controller sets or makes by
-itself is left out. So are Secrets, unless --recipient says who may open them: then
-each is sealed as a text that age opens.
+		Short: "Export the objects of a backup as manifests for Git or kubectl apply",
+		Long: `Write one file per object into definitions/, cluster/ and namespaces/, which must
+be applied in that order. Fields and objects that the API server or a controller
+generates are omitted. Secrets are omitted too, unless you pass --recipient: then
+each one is encrypted with age.
 
 ` + sourceHelp + `
 
-Example:
+` + exitCodesHelp,
+		Example: `  # Export the newest backup
   salvor export vault:newest --to manifests/
-  age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+  # Apply a Secret that was exported with --recipient
+  age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -`,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	s.addFlags(c)
 	f := c.Flags()
-	f.StringVar(&to, "to", "", "the folder to write: a new one, or a git repository without files")
-	f.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "only these namespaces")
-	f.StringArrayVar(&recipients, "recipient", nil, "seal Secrets for this age or SSH key; may be repeated")
+	f.StringVar(&to, "to", "", "output directory; must be new, or a Git repository without files")
+	f.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "export only these namespaces")
+	f.StringArrayVar(&recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		if to == "" {
-			return usageError{i18n.Errorf("say where to: --to FOLDER")}
+			return usageError{i18n.Errorf("no output directory specified: pass --to FOLDER")}
 		}
 		for _, text := range recipients {
 			r, err := crypt.ParseRecipient(text)
@@ -69,35 +70,35 @@ Example:
 	return c
 }
 
-// exported is the JSON document of an export.
-type exported struct {
+// exportDocument is the result of an export.
+type exportDocument struct {
 	Source objects.Moment `json:"source"`
 	export.Result
 }
 
 func (a *app) showExport(m objects.Moment, r export.Result) error {
 	if a.output == "json" {
-		return report.JSON(a.out, "Export", exported{m, r})
+		return report.JSON(a.out, "Export", exportDocument{m, r})
 	}
-	if err := a.line("%s written to %s, of %s", i18n.Count(r.Written, "object"), r.Folder, shown(m)); err != nil {
+	if err := a.printLine("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(m)); err != nil {
 		return err
 	}
 	left := map[recreate.Why]int{}
 	for _, l := range r.Left {
 		left[l.Why]++
 		if l.Why == recreate.WhyUnreadable {
-			a.remark("LACKS     %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Error)
+			a.printNotice("MISSING   %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Error)
 		}
 	}
 	if n := left[export.WhySecret]; n > 0 {
-		if err := a.line("%s left out: --recipient age1… seals them into the folder", i18n.Count(n, "Secret")); err != nil {
+		if err := a.printLine("%s omitted: pass --recipient age1… to export Secrets encrypted", i18n.Plural(n, "%d Secret", "%d Secrets")); err != nil {
 			return err
 		}
 	}
 	if n := len(r.Left) - left[export.WhySecret] - left[recreate.WhyUnreadable]; n > 0 {
-		if err := a.line("%s left out, which a cluster makes by itself; -o json lists them", i18n.Count(n, "object")); err != nil {
+		if err := a.printLine("%s omitted that Kubernetes generates itself; -o json lists them", i18n.Plural(n, "%d object", "%d objects")); err != nil {
 			return err
 		}
 	}
-	return a.line("Next: cd %s && for part in %s; do kubectl apply --server-side -R -f $part; done", cmdline.QuoteShell(r.Folder), strings.Join(r.Parts, " "))
+	return a.printLine("Next: cd %s && for part in %s; do kubectl apply --server-side -R -f $part; done", cmdline.QuoteShell(r.Folder), strings.Join(r.Parts, " "))
 }

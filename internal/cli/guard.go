@@ -22,24 +22,23 @@ func (a *app) guardCommand() *cobra.Command {
 	var o vaultFlags
 	c := &cobra.Command{
 		Use:   "guard [--within 10m] -- COMMAND [ARG...]",
-		Short: "Take a proven backup, and run a dangerous command only then",
-		Long: `Guard backs the control plane up, proves the backup by restoring it, and only
-then runs the command, whose exit code it ends with. If the backup or its proof
-fails, the command is not run. What the bundle lacks is said and stops nothing.
+		Short: "Take and verify a backup, then run a risky command",
+		Long: `Back up the control plane, test-restore the backup, and then run COMMAND and exit
+with its exit code. If the backup or the test restore fails, COMMAND is not run.
+Files missing from the bundle are reported, but do not prevent it from running.
 
-Example:
-  salvor guard -- kubeadm upgrade apply v1.34.2
-
-` + exitCodes,
-		Args: args(cobra.MinimumNArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Upgrade only after a successful backup
+  salvor guard -- kubeadm upgrade apply v1.34.2`,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
 	}
-	c.Flags().SetInterspersed(false) // flags behind the command are its own
-	c.Flags().DurationVar(&within, "within", 0, "a proven backup that is no older will do")
+	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
+	c.Flags().DurationVar(&within, "within", 0, "skip the backup if a proven one is at most this old")
 	o.addIdentity(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		path, err := exec.LookPath(list[0])
 		if err != nil {
-			return usageError{err} // before anything is done
+			return usageError{err} // fail before taking a backup
 		}
 		err = a.withVault(c.Context(), &o, backup.Options{Seal: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return a.workflow().Guard(ctx, v, cfg, within)
@@ -52,20 +51,19 @@ Example:
 		}
 		run := exec.Command(path, list[1:]...)
 		run.Stdin, run.Stdout, run.Stderr = a.in, a.out, a.err
-		return runToItsEnd(run)
+		return runToCompletion(run)
 	}
 	return c
 }
 
-// runToItsEnd runs a command that must not be killed in its middle, such as an
-// upgrade: SIGTERM is passed on to it, Ctrl-C it gets from the terminal as we
-// do, and it is waited for in any case.
-func runToItsEnd(run *exec.Cmd) error {
+// runToCompletion runs a command that must not be killed halfway, such as an upgrade, and always
+// waits for it. SIGTERM is forwarded to it. Ctrl-C reaches it directly from the terminal.
+func runToCompletion(run *exec.Cmd) error {
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	defer signal.Stop(stop)
 	interrupts := make(chan os.Signal, 1)
-	signal.Notify(interrupts, os.Interrupt) // we stay until the command has ended
+	signal.Notify(interrupts, os.Interrupt) // keep running until the command exits
 	defer signal.Stop(interrupts)
 	if err := run.Start(); err != nil {
 		return err
@@ -77,14 +75,14 @@ func runToItsEnd(run *exec.Cmd) error {
 		case s := <-stop:
 			_ = run.Process.Signal(s) // it may have ended
 		case err := <-ended:
-			return exitOf(run.Path, err)
+			return commandError(run.Path, err)
 		}
 	}
 }
 
-// exitOf gives a command's end as our own exit code; 128 and more is a signal,
-// as shells have it.
-func exitOf(name string, err error) error {
+// commandError converts the error of a finished command into a commandExit. As in a shell, a
+// command that was killed by a signal gets the code 128 plus the signal number.
+func commandError(name string, err error) error {
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
 		return err
@@ -96,10 +94,10 @@ func exitOf(name string, err error) error {
 	return commandExit{error: i18n.Errorf("%s: %w", name, err), code: code}
 }
 
-// commandExit is the exit code of a command that was run for the operator.
+// commandExit is an error that makes Salvor exit with the exit code of a command that it ran.
 type commandExit struct {
 	error
 	code int
-	// quiet: the command has said itself what went wrong.
+	// quiet means that the command has printed its own error message.
 	quiet bool
 }

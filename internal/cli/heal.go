@@ -20,14 +20,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Healers are those of all control planes, by host.
+// Healers is the status of the healer on each control plane host, by host name.
 type Healers struct {
 	Healers map[string]cluster.Known[heal.Status] `json:"healers"`
 }
 
-// HealReplay is what healers would have done.
+// HealReplay lists the decisions that the healers would have made on past observations.
 type HealReplay struct {
-	// Looks is how many this machine's healer has kept of that time.
+	// Looks is the number of observations that this host's healer has stored for the period.
 	Looks     int             `json:"looks"`
 	Decisions []heal.Decision `json:"decisions"`
 }
@@ -36,18 +36,19 @@ func (a *app) healCommand() *cobra.Command {
 	var replay cluster.Span
 	c := &cobra.Command{
 		Use:   "heal",
-		Short: "Repairs that need nobody: show the healers, or what they would have done",
-		Long: `A healer runs on each control plane. It makes the repairs that heal.may in salvor.yaml
-approves, while a quorum serves and nothing can be lost; for all else it calls a
-person. Without heal.may it only watches (docs/HEAL.md).
+		Short: "Show the status of automatic repair",
+		Long: `Show the status of the healers. A healer runs on each control plane host. It
+performs the repairs listed under heal.may in salvor.yaml, but only while etcd has a
+quorum and no data can be lost. For any other problem it alerts an operator. Without
+heal.may it only observes (docs/HEAL.md).
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().TextVar(&replay, "replay", replay, "on a control plane: what would have been done in this `TIME`, such as 30d; without heal.may, if all were approved")
+	c.Flags().TextVar(&replay, "replay", replay, "on a control plane host, show what would have been repaired in this past `TIME`, such as 30d; without heal.may, assume that all repairs are allowed")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		cfg, me, err := a.healing(replay > 0)
-		switch err = cmp.Or(a.formats("text", "json"), err); {
+		cfg, me, err := a.loadHealConfig(replay > 0)
+		switch err = cmp.Or(a.requireFormat("text", "json"), err); {
 		case err != nil:
 			return err
 		case replay > 0:
@@ -56,51 +57,52 @@ person. Without heal.may it only watches (docs/HEAL.md).
 		return a.showHealers(c.Context(), cfg.ControlPlanes())
 	}
 	c.AddCommand(
-		a.healerCommand("run", "Be this machine's healer (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
-			a.outlive()
+		a.healerCommand("run", "Run the healer on this host (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
+			a.surviveHangup()
 			return a.workflow().Heal(ctx, cfg, me)
 		}),
-		a.healerCommand("off", "Throw the kill switch here: no healer begins a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
+		a.healerCommand("off", "Set the kill switch on this host, so that no healer starts a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
 			return heal.FolderOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
 		}),
-		a.healerCommand("on", "Take this machine's kill switch back", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.FolderOf(me).On() }),
+		a.healerCommand("on", "Clear the kill switch on this host", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.FolderOf(me).On() }),
 		a.peerCommand())
 	return c
 }
 
-// healing loads salvor.yaml, and gives the control plane that this is, if any. From there it
-// reaches the others as healers do.
-func (a *app) healing(here bool) (cluster.Config, cluster.Host, error) {
-	cfg, err := a.load()
+// loadHealConfig loads salvor.yaml and returns the local control plane host. If there is one, the
+// other hosts are reached with the healers' SSH key. If there is none and requireLocal is set, it
+// returns an error.
+func (a *app) loadHealConfig(requireLocal bool) (cluster.Config, cluster.Host, error) {
+	cfg, err := a.loadConfig()
 	me := cfg.ControlPlanes().Own()
 	if me.Name != "" {
-		a.reach.forced = cfg.Heal.Identity
-	} else if here && err == nil {
+		a.ssh.forced = cfg.Heal.Identity
+	} else if requireLocal && err == nil {
 		err = notOnAControlPlane()
 	}
 	return cfg, me, err
 }
 
 func notOnAControlPlane() error {
-	return i18n.WithHint(i18n.Errorf("no control plane has via: local in salvor.yaml"), "run this on one of them")
+	return i18n.WithHint(i18n.Errorf("no control plane host in salvor.yaml has via: local"), "run this command on a control plane host")
 }
 
 func (a *app) healerCommand(use, short string, do func(context.Context, cluster.Config, cluster.Host) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Long: short + ".\n\n" + exitCodes, Args: args(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
-		cfg, me, err := a.healing(true)
-		if err = cmp.Or(a.formats("text"), err); err != nil {
+	return &cobra.Command{Use: use, Short: short, Long: short + ".\n\n" + exitCodesHelp, Args: usageArgs(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
+		cfg, me, err := a.loadHealConfig(true)
+		if err = cmp.Or(a.requireFormat("text"), err); err != nil {
 			return err
 		}
 		return do(c.Context(), cfg, me)
 	}}
 }
 
-// peerCommand also answers on a machine that only has the load balancer.
+// peerCommand returns `salvor heal peer`, which also works on a host that only runs the load balancer.
 func (a *app) peerCommand() *cobra.Command {
-	const short = "Answer the healer of another machine: the forced command of heal.identity"
-	return &cobra.Command{Use: "peer", Short: short, Long: short + ".\n\n" + exitCodes, Args: args(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
-		all, err := a.load()
-		if err = cmp.Or(a.formats("text"), err); err != nil {
+	const short = "Serve requests from another host's healer (the SSH forced command for heal.identity)"
+	return &cobra.Command{Use: "peer", Short: short, Long: short + ".\n\n" + exitCodesHelp, Args: usageArgs(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
+		all, err := a.loadConfig()
+		if err = cmp.Or(a.requireFormat("text"), err); err != nil {
 			return err
 		}
 		me := all.ControlPlanes().Own()
@@ -110,11 +112,11 @@ func (a *app) peerCommand() *cobra.Command {
 		if me.Name == "" {
 			return notOnAControlPlane()
 		}
-		return a.answerPeer(c.Context(), all.Only(func(name string) bool { return name == me.Name || all.IsControlPlane(name) }), me)
+		return a.servePeer(c.Context(), all.Only(func(name string) bool { return name == me.Name || all.IsControlPlane(name) }), me)
 	}}
 }
 
-func (a *app) answerPeer(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
+func (a *app) servePeer(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
 	in, err := ssh.Greet(a.in, a.out)
 	if err != nil {
 		return err
@@ -122,7 +124,7 @@ func (a *app) answerPeer(ctx context.Context, cfg cluster.Config, me cluster.Hos
 	return transport.Serve(ctx, struct {
 		io.Reader
 		io.Writer
-	}{in, a.out}, run.PeerMethods(a.build(), cfg, me.Name), transport.ServeOptions{Version: a.build(), StateDir: me.State(), Peer: true})
+	}{in, a.out}, run.PeerMethods(a.buildID(), cfg, me.Name), transport.ServeOptions{Version: a.buildID(), StateDir: me.State(), Peer: true})
 }
 
 func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
@@ -146,33 +148,33 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 		case s.Last.Repair != "":
 			text = i18n.New("heal.need", s.Last.Repair, s.Last.Host)
 		}
-		well := text.Key == "heal.watches"
-		t.Rows, bad = append(t.Rows, report.Row{Mark: markOf(well), Cells: []string{h.Name, text.In(a.language())}}), bad || !well
+		healthy := text.Key == "heal.watches"
+		t.Rows, bad = append(t.Rows, report.Row{Mark: markOf(healthy), Cells: []string{h.Name, text.In(a.language())}}), bad || !healthy
 	}
 	if a.output == "json" {
-		return findings(bad, report.JSON(a.out, "Healers", Healers{all}))
+		return findingsError(bad, report.JSON(a.out, "Healers", Healers{all}))
 	}
-	return findings(bad, report.Sheet(a.out, t, a.style()))
+	return findingsError(bad, report.Sheet(a.out, t, a.style()))
 }
 
 func (a *app) replayHealing(c cluster.Heal, f heal.Folder, span time.Duration) error {
-	sights, err := f.Sights(time.Now().Add(-span))
-	if err != nil || len(sights) == 0 {
-		return cmp.Or(err, i18n.Errorf("no healer has run here in that time; without heal.may, `salvor heal run` only watches"))
+	observations, err := f.Sights(time.Now().Add(-span))
+	if err != nil || len(observations) == 0 {
+		return cmp.Or(err, i18n.Errorf("no healer has run on this host in that period: start one with `salvor heal run`, which only observes unless heal.may is set"))
 	}
 	if len(c.May) == 0 {
 		c.May = cluster.Repairs()
 	}
-	r := HealReplay{len(sights), heal.Replay(c, sights)}
+	r := HealReplay{len(observations), heal.Replay(c, observations)}
 	if a.output == "json" {
 		return report.JSON(a.out, "HealReplay", r)
 	}
 	for _, d := range r.Decisions {
-		text := a.words("heal.call", d.Call.In(a.language()))
+		text := a.message("heal.call", d.Call.In(a.language()))
 		if d.Act {
-			text = a.words("heal.would", d.Repair, d.Host)
+			text = a.message("heal.would", d.Repair, d.Host)
 		}
-		err = errors.Join(err, a.say("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text)))
+		err = errors.Join(err, a.printf("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text)))
 	}
-	return errors.Join(err, a.lines(i18n.New("heal.replayed", r.Looks, sights[0].At.UTC().Format(time.RFC3339))))
+	return errors.Join(err, a.printParagraphs(i18n.New("heal.replayed", r.Looks, observations[0].At.UTC().Format(time.RFC3339))))
 }

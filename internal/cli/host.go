@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/canary"
 )
 
-// hostCommand is the side that runs on machines; the coordinator starts it.
+// hostCommand returns the hidden command that the coordinator starts on each host.
 func (a *app) hostCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "host", Hidden: true, DisableFlagParsing: true,
-		Short: "Answer a coordinator on standard streams",
+		Short: "Serve a coordinator's requests on standard input and output",
 		RunE: func(c *cobra.Command, list []string) error {
 			return a.hostSide().Main(c.Context(), append([]string{"host"}, list...))
 		},
 	}
 }
 
-// demoMemberCommand is one etcd member of the demo.
+// demoMemberCommand returns the hidden command that runs one etcd member of the demo.
 func (a *app) demoMemberCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "demo-member", Hidden: true, DisableFlagParsing: true,
@@ -33,11 +33,11 @@ func (a *app) demoMemberCommand() *cobra.Command {
 	}
 }
 
-// canaryPodCommand is the program of a canary's pods.
+// canaryPodCommand returns the hidden command that runs in canary pods.
 func canaryPodCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "canary-pod WAY", Hidden: true, Args: args(cobra.ExactArgs(1)),
-		Short: "Answer in a canary's pod",
+		Use: "canary-pod WAY", Hidden: true, Args: usageArgs(cobra.ExactArgs(1)),
+		Short: "Serve HTTP requests in a canary pod",
 		RunE: func(c *cobra.Command, list []string) error {
 			var way canary.Way
 			if err := json.Unmarshal([]byte(list[0]), &way); err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"os"
 
@@ -12,63 +11,65 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
-// initResult is what init found.
+// initResult is what `salvor init` discovered.
 type initResult struct {
 	// Path is the file that was written.
 	Path string `json:"path,omitempty"`
-	// Kept is where an older file was moved.
+	// Kept is the path to which the previous file was moved.
 	Kept string `json:"kept,omitempty"`
-	// Layout names how the control plane was put there, such as "kubeadm"; empty when
-	// nothing tells.
+	// Layout is how the control plane was installed, such as "kubeadm". It is empty if unknown.
 	Layout  string               `json:"layout,omitempty"`
 	Members []config.FoundMember `json:"members"`
-	// Questions are what only the operator knows, Warnings what was left out or will
-	// surprise: sentences in English.
+	// Questions lists the settings that the operator must fill in. Warnings lists what was left
+	// out or may be unexpected. Both are English sentences.
 	Questions []string `json:"questions,omitempty"`
 	Warnings  []string `json:"warnings,omitempty"`
 }
 
 func (a *app) initCommand() *cobra.Command {
 	var o config.Options
-	var w reachFlags
+	var w sshFlags
 	var path string
 	var force, newCluster bool
 	c := &cobra.Command{
 		Use:   "init",
-		Short: "Find the control plane of these machines, or of this one, and write salvor.yaml",
-		Long: `Init finds etcd members (static pods, systemd units, processes), API servers
-and kubelets from the files of the machines, whether anything runs or not, and
-writes what a person would have written. With --host it looks at machines over
-SSH, and at those that they name; without, at this one. A machine that does not
-answer is written as its siblings are. What it cannot know it names. It changes
-nothing but that file. It records the cluster's identity, so that an empty
-cluster that replaces it is noticed.
+		Short: "Discover the control plane and write salvor.yaml",
+		Long: `Discover etcd members (static pods, systemd units or plain processes), API servers
+and kubelets from the files on the hosts, and write salvor.yaml. The cluster does
+not need to be running, and no other file is changed.
 
-Examples:
+By default only this host is inspected. With --host, the given hosts and the peers
+that they refer to are inspected over SSH. A host that does not respond is assumed
+to be set up like the others. Settings that cannot be discovered are reported for
+you to fill in. The cluster's identity is recorded too, so that Salvor notices if
+an empty cluster replaces it.
+
+` + exitCodesHelp,
+		Example: `  # Discover a three-node control plane over SSH
   salvor init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
-  salvor init --snapshots /backup/etcd
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+  # Discover this host, and record where existing snapshots are stored
+  salvor init --snapshots /backup/etcd`,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().StringVar(&path, "to", "salvor.yaml", "the file to write; - prints it")
-	c.Flags().StringVar(&o.Name, "name", "", "the cluster's name, for reports (default: this machine's)")
-	c.Flags().Var((*paths)(&o.DataDirs), "data-dir", "data dirs of members that do not run and have no unit")
-	c.Flags().Var((*paths)(&o.Snapshots), "snapshots", "folders and files that may hold etcd snapshots")
-	c.Flags().StringVar(&o.StateDir, "state-dir", "", "where salvor keeps its lock, cases and images (default: /var/lib/salvor)")
-	c.Flags().StringArrayVar(&w.hosts, "host", nil, "a machine of the control plane, as [user@]host[:port]; may be given for each, workers too")
-	c.Flags().StringArrayVar(&w.identities, "identity", nil, "private key files for --host (default: the agent's keys and ssh's usual files)")
-	c.Flags().StringArrayVar(&w.jump, "jump", nil, "machines to go through, in order, as [user@]host[:port]")
-	c.Flags().StringVar(&w.knownHosts, "known-hosts", "", "the file of known host keys (default: ssh's usual ones)")
-	c.Flags().BoolVar(&w.sudo, "sudo", false, "run everything there with sudo -n, for a user who is not root")
-	c.Flags().BoolVar(&force, "force", false, "replace an existing file; the old one is kept beside it")
+	c.Flags().StringVar(&path, "to", "salvor.yaml", "file to write, or - for standard output")
+	c.Flags().StringVar(&o.Name, "name", "", "cluster name to use in reports (default: this host's name)")
+	c.Flags().Var((*pathList)(&o.DataDirs), "data-dir", "data dirs of members that are not running and have no systemd unit")
+	c.Flags().Var((*pathList)(&o.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
+	c.Flags().StringVar(&o.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
+	c.Flags().StringArrayVar(&w.hosts, "host", nil, "control plane or worker host, as [user@]host[:port]; may be repeated")
+	c.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file for --host (default: ssh-agent and the standard key files)")
+	c.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host, as [user@]host[:port]; repeat for each hop")
+	c.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
+	c.Flags().BoolVar(&w.sudo, "sudo", false, "run remote commands with sudo -n, if the SSH user is not root")
+	c.Flags().BoolVar(&force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		if len(w.hosts) == 0 && w.set() {
-			return usageError{i18n.Errorf("--identity, --jump, --known-hosts and --sudo belong to --host")}
+		if len(w.hosts) == 0 && w.anySet() {
+			return usageError{i18n.Errorf("--identity, --jump, --known-hosts and --sudo require --host")}
 		}
 		if newCluster && !force {
 			existing := path
@@ -97,8 +98,8 @@ Examples:
 	return c
 }
 
-// writeConfig writes what was found and says what is still missing. A file
-// with gaps is written all the same: it is the place to fill them in.
+// writeConfig writes the discovered configuration and reports what is missing from it. An
+// incomplete file is written too, so that the operator can complete it.
 func (a *app) writeConfig(found config.Found, path string, force bool) error {
 	r := initResult{Path: path, Layout: found.Layout, Members: found.Members, Questions: found.Questions, Warnings: found.Warnings}
 	notes := append(append([]string{}, found.Questions...), found.Warnings...)
@@ -107,10 +108,10 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 		if err != nil {
 			return err
 		}
-		if err := a.say("%s", b); err != nil {
+		if err := a.printf("%s", b); err != nil {
 			return err
 		}
-		return a.gaps(r, "what was printed")
+		return a.reportGaps(r, i18n.Textf("the printed configuration"))
 	}
 	var err error
 	if r.Kept, err = config.Save(path, found.Config, config.SaveOptions{Force: force, Notes: notes}); err != nil {
@@ -120,41 +121,41 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 		if err := report.JSON(a.out, "Init", r); err != nil {
 			return err
 		}
-		return a.gaps(r, path)
+		return a.reportGaps(r, i18n.Verbatim(path))
 	}
 	if r.Layout != "" {
-		if err := a.say("layout: %s\n", r.Layout); err != nil {
+		if err := a.printf("layout: %s\n", r.Layout); err != nil {
 			return err
 		}
 	}
 	for _, m := range r.Members {
-		state := "does not run"
+		state := i18n.Textf("not running")
 		if m.PID != 0 {
-			state = fmt.Sprintf("process %d", m.PID)
+			state = i18n.Textf("process %d", m.PID)
 		}
-		if err := a.say("  %-16s found as %s, %s, data dir: %s\n", m.Name, m.Source, state, m.Data); err != nil {
+		if err := a.printf("  %-16s found as %s, %s, data dir: %s\n", m.Name, m.Source, state, m.Data); err != nil {
 			return err
 		}
 	}
-	if err := a.gaps(r, path); err != nil {
+	if err := a.reportGaps(r, i18n.Verbatim(path)); err != nil {
 		return err
 	}
-	return a.say("%s was written. Next: salvor diagnose\n", path)
+	return a.printf("Wrote %s. Next: salvor diagnose\n", path)
 }
 
-// gaps tells what will surprise and what only the operator knows; gaps are an
-// error.
-func (a *app) gaps(r initResult, what string) error {
+// reportGaps prints the warnings and the settings that the operator must fill in. It returns an
+// error if there are any such settings.
+func (a *app) reportGaps(r initResult, what i18n.Text) error {
 	if a.output == "text" {
 		for _, w := range r.Warnings {
-			fmt.Fprintf(a.err, "warning: %s\n", w)
+			fmt.Fprintln(a.err, a.sprintf("warning: %s", w))
 		}
 		for _, q := range r.Questions {
-			fmt.Fprintf(a.err, "to be filled in: %s\n", q)
+			fmt.Fprintln(a.err, a.sprintf("to be filled in: %s", q))
 		}
 	}
 	if len(r.Questions) == 0 {
 		return nil
 	}
-	return i18n.WithHint(errors.New(what+" has gaps that only you can fill"), "fill them in, then `salvor diagnose`")
+	return i18n.WithHint(i18n.Errorf("%s is incomplete: some settings could not be discovered", what), "fill them in, then run `salvor diagnose`")
 }

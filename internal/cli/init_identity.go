@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -17,21 +16,21 @@ import (
 // init may be running on the empty cluster that a kubelet has started.
 func (a *app) addIdentity(ctx context.Context, found *config.Found, path string, accept bool) error {
 	cfg := found.Config
-	old, _ := config.Load(path) // a file with gaps may still have an identity
+	old, _ := config.Load(path) // an incomplete file may still have an identity
 	if !accept && (old.Cluster == cfg.Cluster || cluster.SharesURL(old.PeerURLs(), cfg.PeerURLs())) {
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity
 	id, seen, err := a.workflow().Identify(ctx, cfg)
 	if err != nil {
-		found.Warnings = append(found.Warnings, fmt.Sprintf("the cluster's identity could not be read (%v); `salvor init --new-cluster` records it later", err))
+		found.Warnings = append(found.Warnings, a.sprintf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
 	}
 	switch {
 	case accept:
 		found.Config.Identity = id
 	case contradictsRecord(seen):
-		found.Warnings = append(found.Warnings, "the members hold another cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose")
+		found.Warnings = append(found.Warnings, a.sprintf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose"))
 		if kept := seen.Facts.ExpectedIdentity().KubeSystemUID; kept != cfg.Identity.KubeSystemUID {
 			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: kept}
 		}
@@ -44,8 +43,8 @@ func (a *app) addIdentity(ctx context.Context, found *config.Found, path string,
 	return nil
 }
 
-// contradictsRecord reports whether the members hold another cluster than the recorded one. An
-// earlier case may be about a cluster that was retired long ago, so it counts only if the
+// contradictsRecord reports whether the members hold a different cluster than the recorded one.
+// An earlier case may be about a cluster that was retired long ago, so it counts only if the
 // diagnosis accepts it as evidence.
 func contradictsRecord(s workflow.Seen) bool {
 	expected := s.Facts.ExpectedIdentity()
@@ -53,7 +52,7 @@ func contradictsRecord(s workflow.Seen) bool {
 	return s.Diagnosis.Replaced() || recorded && diagnose.HoldsUnexpected(s.Facts)
 }
 
-// configFile returns the path of the configuration that a.load reads, or "" if there is none.
+// configFile returns the path of the configuration that loadConfig reads, or "" if there is none.
 func (a *app) configFile() string {
 	if a.configPath != "" {
 		return a.configPath
@@ -74,33 +73,33 @@ func (a *app) recordIdentity(ctx context.Context, path string) (cluster.Config, 
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {
-		return cfg, i18n.WithHint(i18n.Errorf("no member's data has the namespace kube-system"), "`salvor diagnose` says what the cluster needs now")
+		return cfg, i18n.WithHint(i18n.Errorf("no member's data contains the kube-system namespace"), "run `salvor diagnose` to find out what the cluster needs")
 	}
 	return cfg, config.SaveIdentity(path, cfg.Identity)
 }
 
-// acceptCluster is `salvor init --new-cluster` where salvor.yaml exists.
+// acceptCluster implements `salvor init --new-cluster` for an existing salvor.yaml.
 func (a *app) acceptCluster(ctx context.Context, path string) error {
 	cfg, err := a.recordIdentity(ctx, path)
 	if err != nil {
 		return err
 	}
 	if cfg.Vault != nil {
-		a.remark("%s", a.words("next.accept-cluster", cfg.AcceptCommand()))
+		a.printNotice("%s", a.message("next.accept-cluster", cfg.AcceptCommand()))
 	}
 	if a.output == "json" {
 		return report.JSON(a.out, "Init", initResult{Path: path, Members: []config.FoundMember{}})
 	}
-	return a.say("%s\n", a.words("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
+	return a.printf("%s\n", a.message("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
 }
 
-// updateIdentity keeps a recorded identity in step with `salvor backup --new-cluster`. The vault
-// comes first in any case, so a file that cannot be written is only reported.
+// updateIdentity updates the identity in salvor.yaml after `salvor backup --new-cluster`. The
+// vault's identity takes precedence anyway, so a failure to write the file is only a warning.
 func (a *app) updateIdentity(ctx context.Context, cfg cluster.Config) {
 	if cfg.Identity.KubeSystemUID == "" {
 		return
 	}
 	if _, err := a.recordIdentity(ctx, a.configFile()); err != nil {
-		a.remark("%s", a.words("next.identity-stale", err))
+		a.printNotice("%s", a.message("next.identity-stale", err))
 	}
 }

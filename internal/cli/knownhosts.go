@@ -16,36 +16,35 @@ import (
 func (a *app) knownHostsCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use:   "known-hosts",
-		Short: "Make machines known by their SSH host keys",
-		Args:  args(cobra.NoArgs),
+		Short: "Manage trusted SSH host keys",
+		Args:  usageArgs(cobra.NoArgs),
 		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	fingerprint := ""
-	var w reachFlags
+	var w sshFlags
 	accept := &cobra.Command{
 		Use:   "accept HOST...",
-		Short: "Show the host key of a machine, and accept it if you agree",
-		Long: `Accept connects to a machine, and to those on the way to it, and shows the host
-keys that are not known yet. Compare them with what the machine itself says:
-ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub. What you agree to is added to
-the file of known host keys. A key that differs from a known one is never
-accepted.
+		Short: "Show the SSH host key of a host and trust it after confirmation",
+		Long: `Connect to HOST and its jump hosts, and show each host key that is not known yet.
+Compare it with the output of "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub" on
+that host. The keys that you confirm are added to the known_hosts file. A key that
+differs from a known one is never accepted.
 
-HOST is a host of the configuration, or [user@]host[:port].
+HOST is a host name from salvor.yaml, or [user@]host[:port].
 
-` + exitCodes,
-		Args: args(cobra.MinimumNArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
 	}
-	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not ask; accept only keys with this fingerprint (SHA256:…)")
-	accept.Flags().StringVar(&w.knownHosts, "known-hosts", "", "the file of known host keys, in the place of salvor.yaml's or ssh's own (as for `salvor init`)")
-	accept.Flags().StringArrayVar(&w.identities, "identity", nil, "private key files, in the place of salvor.yaml's or ssh's own (as for `salvor init`)")
-	accept.Flags().StringArrayVar(&w.jump, "jump", nil, "machines to go through, in order, in the place of salvor.yaml's (as for `salvor init`)")
+	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not prompt; accept only keys with this fingerprint (SHA256:…)")
+	accept.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file; overrides salvor.yaml and the standard files")
+	accept.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file; overrides salvor.yaml and the standard key files")
+	accept.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host; repeat for each hop; overrides salvor.yaml")
 	accept.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text"); err != nil {
+		if err := a.requireFormat("text"); err != nil {
 			return err
 		}
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
-			return usageError{i18n.Errorf("--fingerprint %q: one begins with SHA256: and is written as ssh-keygen -l does", fingerprint)}
+			return usageError{i18n.Errorf("invalid --fingerprint %q: use the SHA256:… form that ssh-keygen -l prints", fingerprint)}
 		}
 		for _, name := range list {
 			if err := a.acceptHost(c, name, fingerprint, w); err != nil {
@@ -58,10 +57,10 @@ HOST is a host of the configuration, or [user@]host[:port].
 	return group
 }
 
-// named finds a host by its name in the configuration, or takes the name as
-// an address.
-func (a *app) named(name string) (cluster.Host, error) {
-	cfg, cfgErr := a.load()
+// resolveHost returns the configured host with the given name, or else treats the name as an SSH
+// address.
+func (a *app) resolveHost(name string) (cluster.Host, error) {
+	cfg, cfgErr := a.loadConfig()
 	if cfgErr == nil {
 		if h, ok := cfg.Host(name); ok {
 			return h, nil
@@ -71,62 +70,62 @@ func (a *app) named(name string) (cluster.Host, error) {
 		_, err := cluster.ParseSSHAddress(name)
 		return cluster.Host{Name: name, Via: cluster.ViaSSH, Address: name}, err
 	}
-	return cluster.Host{}, i18n.Errorf("host %q is not in the configuration, and is no address", name)
+	return cluster.Host{}, i18n.Errorf("host %q is neither in the configuration nor an SSH address", name)
 }
 
-func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w reachFlags) error {
-	h, err := a.named(name)
+func (a *app) acceptHost(c *cobra.Command, name, fingerprint string, w sshFlags) error {
+	h, err := a.resolveHost(name)
 	if err != nil {
 		return usageError{err}
 	}
 	if w.knownHosts != "" {
-		h.KnownHosts = ownPath(w.knownHosts)
+		h.KnownHosts = absolutePath(w.knownHosts)
 	}
 	if len(w.identities) > 0 {
 		h.Identities = nil
 	}
 	for _, f := range w.identities {
-		h.Identities = append(h.Identities, ownPath(f))
+		h.Identities = append(h.Identities, absolutePath(f))
 	}
 	if len(w.jump) > 0 {
 		h.Jump = w.jump
 	}
 	if h.Via != cluster.ViaSSH {
-		return usageError{i18n.Errorf("host %s is not reached over SSH", name)}
+		return usageError{i18n.Errorf("host %s is not configured to use SSH", name)}
 	}
-	t, err := a.overSSH(h)
+	t, err := a.sshTransport(h)
 	if err != nil {
 		return err
 	}
 	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return a.acceptKey(c.Context(), k, fingerprint) })
 	for _, k := range accepted {
-		if err := a.say("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(a.language())); err != nil {
+		if err := a.printf("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(a.language())); err != nil {
 			return err
 		}
 	}
 	switch {
-	case errors.Is(err, ssh.ErrAuth): // the host keys are in order
+	case errors.Is(err, ssh.ErrAuth): // the host keys were verified before authentication failed
 		fmt.Fprintln(a.err, i18n.New("host-key.known-but", name, err).In(a.language()))
 	case err != nil:
 		return err
 	case len(accepted) == 0:
-		return a.say("%s\n", i18n.New("host-key.known", name).In(a.language()))
+		return a.printf("%s\n", i18n.New("host-key.known", name).In(a.language()))
 	}
 	return nil
 }
 
-// acceptKey asks, unless the flag has answered.
+// acceptKey prompts for confirmation of a host key, unless --fingerprint decides.
 func (a *app) acceptKey(ctx context.Context, k *ssh.HostKeyError, fingerprint string) (bool, error) {
 	fmt.Fprintf(a.err, "%s\n  %s %s\n", i18n.New("host-key.shown", k.Address).In(a.language()), k.Type, k.Fingerprint)
 	if fingerprint != "" {
 		if k.Fingerprint != fingerprint {
-			return false, i18n.Errorf("%w: %s shows %s, not %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
+			return false, i18n.Errorf("%w: %s presented %s, expected %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)
 		}
 		return true, nil
 	}
-	if !a.answers() {
-		return false, i18n.WithHint(errDeclined, "there is no terminal to ask on: add --fingerprint %s once you have compared it", k.Fingerprint)
+	if !a.isInteractive() {
+		return false, i18n.WithHint(errDeclined, "cannot prompt without a terminal: verify the key, then add --fingerprint %s", k.Fingerprint)
 	}
-	err := a.askFor(ctx, "yes", i18n.New("ask.type-host-key"))
+	err := a.confirm(ctx, "yes", i18n.New("ask.type-host-key"))
 	return err == nil, err
 }

@@ -7,20 +7,19 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// garbageFrom is how much memory may be in use before Go's collector works
-// harder, in bytes. It is no bound: what is needed is still taken.
-const garbageFrom = 192 << 20
+// softMemoryLimit is the memory use, in bytes, above which the garbage collector runs more often.
+// The process can still grow beyond it.
+const softMemoryLimit = 192 << 20
 
-// thrifty keeps a command's garbage small that reads or writes whole dbs beside
-// a control plane: `salvor snapshot` and the side that works on a machine.
-// GOMEMLIMIT overrules it.
-func thrifty(c *cobra.Command) {
+// setMemoryLimit limits garbage for `salvor snapshot` and `salvor host`, which process whole dbs
+// on hosts that also run a control plane. GOMEMLIMIT overrides it.
+func setMemoryLimit(c *cobra.Command) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	for ; c != nil; c = c.Parent() {
 		if c.Name() == "snapshot" || c.Name() == "host" {
-			debug.SetMemoryLimit(garbageFrom)
+			debug.SetMemoryLimit(softMemoryLimit)
 		}
 	}
 }

@@ -21,33 +21,36 @@ import (
 func (a *app) nodesCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "nodes",
-		Short: "Say whether nodes are dead, cut off or only unseen; free the volumes of dead ones",
-		Long: `Nodes asks etcd, the machines themselves, and whom the control plane can hear. When
-a third of them have failed at once it names what they share. It changes nothing,
-and exits with 3 unless all are ready and in service.
+		Short: "Show why nodes are not ready, and free the volumes of dead ones",
+		Long: `Show whether each node is ready, down, cut off from the network, or just not
+reporting. The evidence comes from etcd, from the hosts themselves, and from which
+nodes the control plane can reach. If a third of the nodes failed at once, what they
+have in common is reported. Nothing is changed. The exit code is 3 unless all nodes
+are ready and in service.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withFleet(func(fleet *rpc.Fleet) error { return a.showNodes(c.Context(), fleet) })
 		},
 	}
 	c.AddCommand(a.repairNodeCommand(), a.releaseCommand(), a.returnCommand(), a.task(&cobra.Command{
 		Use:   "hold",
-		Short: "Keep Kubernetes from evicting the pods of nodes that are down",
-		Long:  "Hold keeps the pods of many lost nodes from crowding onto the rest, until\n`salvor quarantine lift evictions`.",
-		Args:  args(cobra.NoArgs),
-	}, func(ctx context.Context, r *request) (plan.Plan, error) { return r.PlanHold(ctx, r.fleet, r.name) }), a.task(&cobra.Command{
+		Short: "Suspend pod eviction from nodes that are down",
+		Long: `Suspend pod eviction, so that the pods of many lost nodes do not overload the
+remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
+		Args: usageArgs(cobra.NoArgs),
+	}, func(ctx context.Context, r *taskRequest) (plan.Plan, error) { return r.PlanHold(ctx, r.fleet, r.name) }), a.task(&cobra.Command{
 		Use:   "replace NAME",
-		Short: "Order another machine for a node that was released",
-		Long:  "Replace runs hooks.replace of salvor.yaml.",
-		Args:  args(cobra.ExactArgs(1)),
+		Short: "Request a replacement host for a released node",
+		Long:  "Run hooks.replace from salvor.yaml for the node.",
+		Args:  usageArgs(cobra.ExactArgs(1)),
 	}, onNode(plan.Replace)))
 	return c
 }
 
 func onNode(planner func(cluster.Config, plan.Down, string) (plan.Plan, error)) taskPlanner {
-	return func(ctx context.Context, r *request) (plan.Plan, error) {
+	return func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		d, _, err := r.Down(ctx, r.fleet, r.args[0])
 		if err != nil {
 			return plan.Plan{}, err
@@ -60,15 +63,16 @@ func (a *app) releaseCommand() *cobra.Command {
 	gone := false
 	c := a.task(&cobra.Command{
 		Use:   "release NAME",
-		Short: "Prove that a node is off, then let its pods and volumes move",
-		Long: `Release needs a proof that nothing writes there any more: hooks.fence of salvor.yaml,
-a look at the machine that finds neither kubelet nor pod, or your word, --gone. Only
-then it sets the out-of-service taint, deletes the pods and waits for the volumes.`,
-		Args: args(cobra.ExactArgs(1)),
-	}, func(ctx context.Context, r *request) (plan.Plan, error) {
+		Short: "Confirm that a node is off, then let its pods and volumes move",
+		Long: `Set the out-of-service taint on a node, delete its pods, and wait for its volumes
+to detach. This requires evidence that nothing on the node can still write: a
+successful hooks.fence from salvor.yaml, an inspection of the host that finds no
+kubelet and no pods, or your confirmation with --gone.`,
+		Args: usageArgs(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		return r.PlanRelease(ctx, r.fleet, r.args[0], gone, r.name)
 	})
-	c.Flags().BoolVar(&gone, "gone", false, "you know that the machine is off; refused if it answers")
+	c.Flags().BoolVar(&gone, "gone", false, "confirm that the host is powered off; refused if it responds")
 	return c
 }
 
@@ -76,11 +80,11 @@ func (a *app) returnCommand() *cobra.Command {
 	var wait time.Duration
 	c := a.task(&cobra.Command{
 		Use:   "return NAME",
-		Short: "Take a released node into service again",
-		Long:  "Return takes the taint away once the node is Ready and runs no pod from before.",
-		Args:  args(cobra.ExactArgs(1)),
+		Short: "Return a released node to service",
+		Long:  "Remove the out-of-service taint once the node is Ready and runs none of its old pods.",
+		Args:  usageArgs(cobra.ExactArgs(1)),
 	}, onNode(plan.Return))
-	c.Flags().DurationVar(&wait, "wait", 0, "wait so long for the node to come back clean")
+	c.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become Ready without its old pods")
 	once := c.RunE
 	c.RunE = func(c *cobra.Command, list []string) error {
 		for end := time.Now().Add(wait); ; {
@@ -100,16 +104,16 @@ func (a *app) returnCommand() *cobra.Command {
 func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
 	all, unread := a.workflow().LookAtNodes(ctx, fleet)
 	if unread != nil {
-		all.Together, unread = nil, i18n.WithHint(unread, "`salvor diagnose` says what is wrong")
+		all.Together, unread = nil, i18n.WithHint(unread, "run `salvor diagnose` to find out what is wrong")
 	}
 	t := a.table("node", "state", "age", "pods", "claim", "zone", "machine")
 	var next []string
 	if len(all.Together) > 0 {
-		next = append(next, all.Cause().In(a.language()), a.words("nodes.hold"))
+		next = append(next, all.Cause().In(a.language()), a.message("nodes.hold"))
 	}
-	told := map[string]bool{}
+	advised := map[string]bool{}
 	for _, m := range all.Nodes {
-		row := report.Row{Mark: report.MarkGood, Cells: []string{m.Name, a.words("node." + string(m.State)), "", strconv.Itoa(m.Pods), "", m.Zone, ""}}
+		row := report.Row{Mark: report.MarkGood, Cells: []string{m.Name, a.message("node." + string(m.State)), "", strconv.Itoa(m.Pods), "", m.Zone, ""}}
 		if !m.Since.IsZero() {
 			row.Cells[2] = i18n.Ago(time.Since(m.Since))
 		}
@@ -118,18 +122,18 @@ func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
 			if m.Released {
 				advice = "nodes.if-released"
 			}
-			if !told[advice] {
-				told[advice], next = true, append(next, a.words(advice, m.Name))
+			if !advised[advice] {
+				advised[advice], next = true, append(next, a.message(advice, m.Name))
 			}
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	if a.output == "json" {
-		return findings(len(next) > 0, errors.Join(report.JSON(a.out, "Nodes", all.Outage), unread))
+		return findingsError(len(next) > 0, errors.Join(report.JSON(a.out, "Nodes", all.Outage), unread))
 	}
 	err := errors.Join(report.Sheet(a.out, t, a.style()), unread)
 	if err == nil && len(next) > 0 {
-		err = report.Items(a.out, a.words("nodes.next"), report.MarkWarn, next, a.style())
+		err = report.Items(a.out, a.message("nodes.next"), report.MarkWarn, next, a.style())
 	}
-	return findings(len(next) > 0, err)
+	return findingsError(len(next) > 0, err)
 }

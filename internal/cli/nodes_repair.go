@@ -12,14 +12,15 @@ func (a *app) repairNodeCommand() *cobra.Command {
 	return a.task(&cobra.Command{
 		Use:   "repair HOST",
 		Short: "Restore the lost keys and manifests of a control plane node from another node",
-		Long: `Repair gives a kubeadm control plane node the certificates, kubeconfigs and static pod
-manifests that it has lost. It copies the CAs from another node, issues new certificates,
-adapts that node's manifests, and restarts the static pods. Files that exist stay, except
-for empty ones, and a certificate or key whose other half is lost. If the node has lost
-its etcd data too, the etcd manifest is changed so that it cannot start empty;
-run ` + "`salvor recover`" + ` afterwards.`,
-		Args: args(cobra.ExactArgs(1)),
-	}, func(ctx context.Context, r *request) (p plan.Plan, err error) {
+		Long: `Restore the certificates, kubeconfigs and static pod manifests that a kubeadm control
+plane node has lost. The CAs are copied from another node, new certificates are issued,
+that node's manifests are adapted, and the static pods are restarted. Existing files
+are kept, except for empty ones and a certificate or key whose other half is lost.
+
+If the node has also lost its etcd data, the etcd manifest is changed so that it
+cannot start an empty cluster. Run "salvor recover" afterwards.`,
+		Args: usageArgs(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
 		p, r.files, err = r.PlanNodeRepair(ctx, r.fleet, r.args[0], r.name)
 		return p, err
 	})

@@ -5,22 +5,22 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// verdictOf turns a diagnosis into the error that stands for its exit code.
-func verdictOf(d diagnose.Diagnosis) error {
+// diagnosisError returns the error that selects the exit code for a diagnosis.
+func diagnosisError(d diagnose.Diagnosis) error {
 	switch {
 	case d.Scenario == diagnose.Unreachable, d.Scenario == diagnose.AllLost && d.Level.Data == diagnose.DUnknown:
 		return workflow.ErrUnseen
-	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !worrying(d):
+	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !hasWarnings(d):
 		return nil
-	case d.Scenario == diagnose.Healthy && !worrying(d):
+	case d.Scenario == diagnose.Healthy && !hasWarnings(d):
 		return workflow.ErrUnseen
 	}
 	return errFindings
 }
 
-// worrying tells whether a cluster that serves has findings all the same, such
-// as a certificate that ends soon.
-func worrying(d diagnose.Diagnosis) bool {
+// hasWarnings reports whether any finding is more than informational. Even a healthy cluster can
+// have one, such as a certificate that expires soon.
+func hasWarnings(d diagnose.Diagnosis) bool {
 	for _, f := range d.Findings {
 		if f.Severity != diagnose.Info {
 			return true

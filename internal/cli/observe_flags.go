@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// observeFlags is how a command looks: how long, what the operator gives up, and in
-// which vault.
+// observeFlags controls how a command observes the cluster: the timeout, the hosts that are lost
+// for good, changed addresses, and the vault to search for backups.
 type observeFlags struct {
 	budget time.Duration
 	gone   []string
@@ -26,22 +26,22 @@ type observeFlags struct {
 }
 
 func (s *observeFlags) addFlags(c *cobra.Command) {
-	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultBudget, "how long a look at all machines may take; more for very large data dirs")
-	c.Flags().BoolVar(&s.hash, "hash", false, "compare the members' data by hash however large it is (without it only up to 256 MiB, unless a member has failed etcd's corruption check); DANGER: each member in turn takes no writes meanwhile, for seconds where it has gigabytes")
-	c.Flags().StringSliceVar(&s.gone, "gone", nil, "machines that, with their disks, will never come back: what lay there counts as lost instead of unknown (you answer for that)")
+	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultBudget, "timeout for observing all hosts; increase it for very large data dirs")
+	c.Flags().BoolVar(&s.hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
+	c.Flags().StringSliceVar(&s.gone, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
 	c.Flags().StringSliceVar(&s.moves, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
-	c.Flags().StringArrayVar(&s.vault.targets, "target", nil, "look for backups on this target (written as for salvor vault), in the place of those of salvor.yaml; may be repeated")
+	c.Flags().StringArrayVar(&s.vault.targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
 	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
 }
 
-// load reads the configuration with what the flags say of it.
+// load reads the configuration and applies the flags to it.
 func (s observeFlags) load(a *app) (cluster.Config, error) {
-	cfg, err := a.load()
+	cfg, err := a.loadConfig()
 	if err != nil {
 		return cfg, err
 	}
 	if s.budget <= 0 {
-		return cfg, usageError{i18n.Errorf("--budget %s: give a time such as 30s", s.budget)}
+		return cfg, usageError{i18n.Errorf("invalid --budget %s: pass a positive duration such as 30s", s.budget)}
 	}
 	a.repeatFlags = s.repeated()
 	if a.budget = s.budget; s.hash {
@@ -50,7 +50,7 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 	if cfg, err = readdressed(cfg, s.moves); err != nil {
 		return cfg, err
 	}
-	if cfg, err = s.where(cfg); err != nil {
+	if cfg, err = s.applyVaultFlags(cfg); err != nil {
 		return cfg, err
 	}
 	for _, name := range s.gone {
@@ -59,7 +59,7 @@ func (s observeFlags) load(a *app) (cluster.Config, error) {
 			for _, h := range cfg.Hosts {
 				known = append(known, h.Name)
 			}
-			return cfg, usageError{i18n.Errorf("--gone %s: no host is named so (there are: %s)", name, strings.Join(known, ", "))}
+			return cfg, usageError{i18n.Errorf("--gone %s: no such host (known hosts: %s)", name, strings.Join(known, ", "))}
 		}
 		for i := range cfg.Hosts {
 			cfg.Hosts[i].Gone = cfg.Hosts[i].Gone || cfg.Hosts[i].Name == name
@@ -91,17 +91,17 @@ func (a *app) withFlags(d diagnose.Diagnosis) diagnose.Diagnosis {
 	return d
 }
 
-// where gives the configuration with the vault of the flags: on a blank machine
-// salvor.yaml describes none.
-func (s observeFlags) where(cfg cluster.Config) (cluster.Config, error) {
+// applyVaultFlags returns the configuration with --target and --identity applied. On a freshly
+// installed host, salvor.yaml has no vault.
+func (s observeFlags) applyVaultFlags(cfg cluster.Config) (cluster.Config, error) {
 	switch {
 	case s.vault.identity != "":
 		if cfg.Vault == nil && len(s.vault.targets) == 0 {
-			return cfg, usageError{i18n.Errorf("--identity: salvor.yaml describes no vault that this key could open: name a --target")}
+			return cfg, usageError{i18n.Errorf("--identity requires --target, because salvor.yaml has no vault")}
 		}
-		s.vault.identity = ownPath(s.vault.identity)
+		s.vault.identity = absolutePath(s.vault.identity)
 	case len(s.vault.targets) == 0:
 		return cfg, nil
 	}
-	return s.vault.over(cfg)
+	return s.vault.apply(cfg)
 }

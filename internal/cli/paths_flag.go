@@ -8,24 +8,24 @@ import (
 	"strings"
 )
 
-// paths is a flag that takes several paths with commas between them, and a path with
-// commas in it: one that exists, or an absolute one whose other parts lead nowhere.
-type paths []string
+// pathList is a flag value that takes comma-separated paths. A value with commas is one path if it
+// exists, or if it is absolute and none of its later parts is absolute or exists.
+type pathList []string
 
-func (p *paths) String() string { return strings.Join(*p, ",") }
+func (p *pathList) String() string { return strings.Join(*p, ",") }
 
-func (p *paths) Type() string { return "strings" }
+func (p *pathList) Type() string { return "strings" }
 
-func (p *paths) Set(value string) error {
+func (p *pathList) Set(value string) error {
 	if value == "" {
 		return nil
 	}
-	there := func(path string) bool {
+	exists := func(path string) bool {
 		_, err := os.Lstat(path)
 		return err == nil
 	}
 	parts, err := csv.NewReader(strings.NewReader(value)).Read()
-	if err != nil || there(value) || filepath.IsAbs(value) && !slices.ContainsFunc(parts[1:], func(s string) bool { return filepath.IsAbs(s) || there(s) }) {
+	if err != nil || exists(value) || filepath.IsAbs(value) && !slices.ContainsFunc(parts[1:], func(s string) bool { return filepath.IsAbs(s) || exists(s) }) {
 		parts = []string{value}
 	}
 	*p = append(*p, parts...)

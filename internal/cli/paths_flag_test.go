@@ -17,7 +17,7 @@ func TestPathsWithCommas(t *testing.T) {
 		"/a,/b": {"/a", "/b"}, "a,b": {"a", "b"}, "/a,here": {"/a", "here"}, `"/a,b",/c`: {"/a,b", "/c"},
 		"/srv/etcd,old": {"/srv/etcd,old"}, "one,two": {"one,two"}, `/a"b`: {`/a"b`}, "": nil,
 	} {
-		var got paths
+		var got pathList
 		if err := got.Set(value); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q gives %q (%v), want %q", value, got, err, want)
 		}

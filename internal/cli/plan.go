@@ -8,23 +8,23 @@ import (
 )
 
 func (a *app) planCommand() *cobra.Command {
-	var from momentFlags
+	var from recoveryPointFlags
 	var observe observeFlags
 	c := &cobra.Command{
 		Use:   "plan",
-		Short: "Say what recover would do, step by step, and keep it as a case",
-		Long: `Plan is the dry run: what it prints is what ` + "`salvor apply CASE`" + ` carries out,
-unchanged. It changes nothing but its own case folder; a backup
-of the vault from which it would recover is fetched to a member's machine.
+		Short: "Show what recover would do, and save the plan as a case",
+		Long: `Do a dry run of "salvor recover". "salvor apply CASE" runs exactly the plan that is
+printed. The cluster is not changed. Only the case directory is written and, if the
+plan uses a backup from the vault, that backup is fetched to a member's host.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
 	observe.addFlags(c)
 	from.addFlags(c)
-	a.addAftercare(c)
+	a.addPostRestoreFlags(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		source, err := from.parse(c)
@@ -40,9 +40,9 @@ of the vault from which it would recover is fetched to a member's machine.
 			return err
 		}
 		defer fleet.Close()
-		var brought string
+		var fetchedTo string
 		r, err := a.workflow().Recover(c.Context(), fleet, workflow.Recovery{Case: workflow.Case{DryRun: true}, Source: source,
-			Diagnosed: func(s workflow.Seen) error { brought = s.Brought; return nil }})
+			Diagnosed: func(s workflow.Seen) error { fetchedTo = s.Brought; return nil }})
 		if err != nil {
 			return a.explainNoPlan(err, source)
 		}
@@ -53,11 +53,11 @@ of the vault from which it would recover is fetched to a member's machine.
 		if err := report.Plan(a.out, p, a.style()); err != nil {
 			return err
 		}
-		changed := a.word("Nothing was changed.")
-		if brought != "" {
-			changed = worded(a.spoken(), "Nothing was changed but that the backup was fetched to %s.", brought)
+		changed := a.sprintf("Nothing was changed.")
+		if fetchedTo != "" {
+			changed = a.sprintf("Nothing was changed, except that the backup was fetched to %s.", fetchedTo)
 		}
-		return a.say("\n%s To carry it out:\n  salvor apply %s\n", changed, r.Folder.Dir)
+		return a.printf("\n%s To run this plan:\n  salvor apply %s\n", changed, r.Folder.Dir)
 	}
 	return c
 }

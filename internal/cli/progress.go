@@ -19,37 +19,37 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// progress shows a run on standard error: on a terminal one line that moves
-// for each step that runs, elsewhere one plain line for each event.
+// progress displays a running plan on standard error. It prints a line for each finished step.
+// On a terminal, it also shows a line for each running step, which it updates in place.
 type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
-	slow  *patient
+	async *asyncWriter
 	live  bool
 	width int
 	lang  i18n.Language
-	// number is that which a step has in the plan.
+	// number maps each step to its position in the plan, starting at 1.
 	number map[plan.StepID]int
 	paths  report.Paths
-	active []*active
+	active []*activeStep
 	drawn  int
 	quit   chan struct{}
 }
 
-// active is one step that runs now.
-type active struct {
+// activeStep is a step that is running.
+type activeStep struct {
 	step  plan.Step
 	began time.Time
 	last  *transport.Progress
 }
 
 func (a *app) newProgress(p plan.Plan) *progress {
-	slow := newPatient(a.err)
-	s := &progress{out: slow, slow: slow, lang: i18n.Language(a.lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	async := newAsyncWriter(a.err)
+	s := &progress{out: async, async: async, lang: i18n.Language(a.lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
 	for i, step := range p.Steps {
 		s.number[step.ID] = i + 1
 	}
-	if f, ok := fileOf(a.err); ok && canDraw(f) {
+	if f, ok := fileOf(a.err); ok && supportsANSI(f) {
 		s.live = true
 		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 20 {
 			s.width = w
@@ -60,8 +60,8 @@ func (a *app) newProgress(p plan.Plan) *progress {
 	return s
 }
 
-// tick draws the moving lines anew, so that the time of a step that reports
-// nothing is seen to pass.
+// tick redraws the running steps periodically, so that the elapsed time advances even if a step
+// reports no progress.
 func (s *progress) tick() {
 	t := time.NewTicker(500 * time.Millisecond)
 	defer t.Stop()
@@ -78,45 +78,45 @@ func (s *progress) tick() {
 	}
 }
 
-// update takes one event of the run.
+// update displays one event of the run.
 func (s *progress) update(u run.Update) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.erase()
 	switch u.Event {
 	case casefile.EventStarted:
-		s.note(u)
+		s.markRunning(u)
 	case casefile.EventDone:
-		s.drop(u.Step.ID)
-		mark := "done   "
+		s.markFinished(u.Step.ID)
+		status := i18n.Textf("done")
 		if u.Found {
-			mark = "found  "
+			status = i18n.Textf("found")
 		}
-		s.line(u.Step, mark, "  "+i18n.Took(u.Elapsed))
+		s.line(u.Step, status, "  "+i18n.Took(u.Elapsed))
 	case casefile.EventSkipped:
-		s.line(u.Step, "skipped ", worded(s.lang, ": %v", u.Err))
+		s.line(u.Step, i18n.Textf("skipped"), sprintfIn(s.lang, ": %v", u.Err))
 	case casefile.EventFailed:
-		s.drop(u.Step.ID)
+		s.markFinished(u.Step.ID)
 		if errors.Is(u.Err, context.Canceled) {
-			s.line(u.Step, "broken off ", "")
+			s.line(u.Step, i18n.Textf("interrupted"), "")
 			break
 		}
-		s.line(u.Step, "FAILED ", worded(s.lang, ": %v", u.Err))
+		s.line(u.Step, i18n.Textf("FAILED"), sprintfIn(s.lang, ": %v", u.Err))
 	}
 	s.draw()
 }
 
-func (s *progress) note(u run.Update) {
+func (s *progress) markRunning(u run.Update) {
 	for _, x := range s.active {
 		if x.step.ID == u.Step.ID {
 			x.last = u.Progress
 			return
 		}
 	}
-	s.active = append(s.active, &active{step: u.Step, began: time.Now(), last: u.Progress})
+	s.active = append(s.active, &activeStep{step: u.Step, began: time.Now(), last: u.Progress})
 }
 
-func (s *progress) drop(id plan.StepID) {
+func (s *progress) markFinished(id plan.StepID) {
 	for i, x := range s.active {
 		if x.step.ID == id {
 			s.active = append(s.active[:i], s.active[i+1:]...)
@@ -125,19 +125,19 @@ func (s *progress) drop(id plan.StepID) {
 	}
 }
 
-// describe is a step with its number in the plan.
-func (s *progress) describe(step plan.Step, before, after string) string {
-	return fmt.Sprintf("[%2d/%d] %s%-10s %s%s", s.number[step.ID], len(s.number), before, step.Host, s.paths.Short(step.Action.Text().In(s.lang)), after)
+// describe returns the line for a step: its number, status, host and action, followed by suffix.
+func (s *progress) describe(step plan.Step, status, suffix string) string {
+	return fmt.Sprintf("[%2d/%d] %s %-10s %s%s", s.number[step.ID], len(s.number), report.Pad(status, 6), step.Host, s.paths.Short(step.Action.Text().In(s.lang)), suffix)
 }
 
-func (s *progress) line(step plan.Step, before, after string) {
-	fmt.Fprintln(s.out, s.describe(step, worded(s.lang, before), after))
+func (s *progress) line(step plan.Step, status i18n.Text, suffix string) {
+	fmt.Fprintln(s.out, s.describe(step, status.In(s.lang), suffix))
 }
 
-// erase takes the moving lines away, draw puts them below what was printed.
+// erase removes the lines of the running steps. draw prints them again, below any new output.
 func (s *progress) erase() {
 	if s.live && s.drawn > 0 {
-		fmt.Fprintf(s.out, "\r\x1b[%dA\x1b[J", s.drawn) // \r: a typed ^C has moved the cursor
+		fmt.Fprintf(s.out, "\r\x1b[%dA\x1b[J", s.drawn) // \r, because an echoed ^C moves the cursor
 		s.drawn = 0
 	}
 }
@@ -147,12 +147,12 @@ func (s *progress) draw() {
 		return
 	}
 	for _, x := range s.active {
-		fmt.Fprintln(s.out, cut(s.describe(x.step, "...    ", "  "+left(x)), s.width-1))
+		fmt.Fprintln(s.out, truncate(s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang)), s.width-1))
 		s.drawn++
 	}
 }
 
-// end leaves nothing moving behind.
+// end erases the running steps and flushes the output.
 func (s *progress) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,29 +161,32 @@ func (s *progress) end() {
 	if s.live {
 		close(s.quit)
 	}
-	s.slow.end()
+	s.async.close()
 	s.out = io.Discard
 }
 
-// left says how far a step is and, where bytes move, how long it will take.
-func left(x *active) string {
+// stepProgress returns how far a step is. If its total is known, it includes the time remaining.
+func stepProgress(x *activeStep) i18n.Text {
 	p := x.last
 	if p == nil || p.Done == 0 {
-		return i18n.Took(time.Since(x.began))
+		return i18n.Verbatim(i18n.Took(time.Since(x.began)))
 	}
-	text := fmt.Sprintf("%d %s", p.Done, p.Unit)
-	if p.Unit == "bytes" {
-		text = i18n.Size(p.Done)
+	text := i18n.Textf("%d %s", p.Done, p.Unit)
+	switch p.Unit {
+	case "bytes":
+		text = i18n.Verbatim(i18n.Size(p.Done))
+	case "entries":
+		text = i18n.Textf("%d entries", p.Done)
 	}
 	if p.Total > p.Done {
 		rest := time.Duration(float64(time.Since(x.began)) * float64(p.Total-p.Done) / float64(p.Done))
-		return fmt.Sprintf("%s, %d%%, %s left", text, p.Done*100/p.Total, rest.Round(time.Second))
+		return i18n.Textf("%s, %d%%, %s left", text, p.Done*100/p.Total, rest.Round(time.Second))
 	}
 	return text
 }
 
-// cut shortens a line so that it does not wrap.
-func cut(s string, width int) string {
+// truncate shortens s to one line of at most width characters.
+func truncate(s string, width int) string {
 	r := []rune(strings.ReplaceAll(s, "\n", " "))
 	if width > 0 && len(r) > width {
 		return string(r[:width])

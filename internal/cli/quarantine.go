@@ -23,28 +23,30 @@ func (a *app) quarantineCommand() *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "quarantine",
-		Short: "Show what is held since a restore of old data, and let it go",
-		Long: `When recover brings back older data than the cluster had, controllers and
-operators that would delete, scale or sync by it are held. People can work, and
-Deployments run. Look at what each would do, mend what is outdated, then lift.
+		Short: "Show or resume the controllers that were suspended after a restore",
+		Long: `When a recovery restores older data than the cluster had, Salvor suspends the
+controllers and operators that would delete, scale or sync resources based on it.
+The API stays usable, and Deployments keep running. Review what each controller would
+do, fix outdated objects, and then run "salvor quarantine lift".
 
-` + exitCodes,
-		Args: args(cobra.NoArgs), RunE: show,
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs), RunE: show,
 	}
 	c.AddCommand(&cobra.Command{
 		Use:   "show",
-		Short: "Say who is held, and what each would do",
-		Long:  "Show reads the living etcd and changes nothing.\n\n" + exitCodes,
-		Args:  args(cobra.NoArgs), RunE: show,
+		Short: "Show what is suspended, and what each controller would do if resumed",
+		Long:  "Read the quarantine's state from the running etcd. Nothing is changed.\n\n" + exitCodesHelp,
+		Args:  usageArgs(cobra.NoArgs), RunE: show,
 	}, a.task(&cobra.Command{
 		Use:   "lift WAVE|OBJECT …",
-		Short: "Let go of a wave, of all, or of single objects",
-		Long: `The waves, in the best order: storage, operators, webhooks, jobs, autoscaling,
-gitops, cleanup, evictions; or all. A webhook without a backend stays parked, and a
-volume without a claim keeps Retain. An OBJECT, as show names it, is put back as it
-was, without these checks. ` + "`salvor rollback CASE`" + ` holds again what was lifted.`,
-		Args: args(cobra.MinimumNArgs(1)),
-	}, func(ctx context.Context, r *request) (plan.Plan, error) {
+		Short: "Lift the quarantine for a wave, for single objects, or for everything",
+		Long: `The waves, in the recommended order, are storage, operators, webhooks, jobs,
+autoscaling, gitops, cleanup and evictions. Pass "all" to lift every wave. A webhook
+without a backend stays disabled, and a volume without a PVC keeps the Retain policy.
+An OBJECT, named as in "salvor quarantine show", is reverted without these checks.
+"salvor rollback CASE" suspends again what was lifted.`,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
+	}, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		return r.PlanLift(ctx, r.fleet, r.args, r.name)
 	}))
 	return c
@@ -60,9 +62,9 @@ func (a *app) showQuarantine(ctx context.Context, fleet *rpc.Fleet) error {
 	case a.output == "json":
 		return report.JSON(a.out, "Quarantine", s)
 	case len(s.Waves) == 0:
-		return a.say("%s\n", a.words("quarantine.nothing"))
+		return a.printf("%s\n", a.message("quarantine.nothing"))
 	}
-	err = a.say("%s\n", a.words("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
+	err = a.printf("%s\n", a.message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
 	for _, h := range s.Waves {
 		var lines []i18n.Text
 		if len(h.Who) > 0 {
@@ -71,13 +73,13 @@ func (a *app) showQuarantine(ctx context.Context, fleet *rpc.Fleet) error {
 		for _, o := range h.Objects {
 			lines = append(lines, i18n.New("quarantine.object", o))
 		}
-		err = errors.Join(err, report.Items(a.out, string(h.Wave), report.MarkNone, a.sentences(workflow.Few(append(lines, h.Would...))), a.style()))
+		err = errors.Join(err, report.Items(a.out, string(h.Wave), report.MarkNone, a.translateAll(workflow.Few(append(lines, h.Would...))), a.style()))
 	}
-	return errors.Join(err, report.Items(a.out, a.words("quarantine.free"), report.MarkNone, []string{a.words("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))}, a.style()),
-		a.say("\n%s\n", a.words("quarantine.next", s.Waves[0].Wave)))
+	return errors.Join(err, report.Items(a.out, a.message("quarantine.free"), report.MarkNone, []string{a.message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))}, a.style()),
+		a.printf("\n%s\n", a.message("quarantine.next", s.Waves[0].Wave)))
 }
 
-func (a *app) addAftercare(c *cobra.Command) {
-	c.Flags().BoolVar(&a.noQuarantine, "no-quarantine", false, "let controllers and operators act on old data at once")
-	c.Flags().BoolVar(&a.noCanary, "no-canary", false, "send no canary pods after a restore, and restart nothing for them")
+func (a *app) addPostRestoreFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&a.noQuarantine, "no-quarantine", false, "do not suspend controllers and operators after restoring older data")
+	c.Flags().BoolVar(&a.noCanary, "no-canary", false, "skip the canary pods after a restore, and the restarts that they can trigger")
 }

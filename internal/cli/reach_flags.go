@@ -11,19 +11,19 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// reachFlags are how init is told to reach machines.
-type reachFlags struct {
+// sshFlags holds the flags that say how to reach hosts over SSH.
+type sshFlags struct {
 	hosts, identities, jump []string
 	knownHosts              string
 	sudo                    bool
 }
 
-func (w reachFlags) set() bool {
+func (w sshFlags) anySet() bool {
 	return len(w.identities)+len(w.jump) > 0 || w.knownHosts != "" || w.sudo
 }
 
-// flags writes what `salvor known-hosts accept` takes too.
-func (w reachFlags) flags() string {
+// acceptArgs returns the flags to repeat in a suggested `salvor known-hosts accept` command.
+func (w sshFlags) acceptArgs() string {
 	s := ""
 	for _, f := range w.identities {
 		s += " --identity " + f
@@ -37,9 +37,9 @@ func (w reachFlags) flags() string {
 	return s
 }
 
-// survey asks all machines that were named, then those that they name, and
-// makes one configuration of the answers.
-func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (config.Found, error) {
+// survey inspects the given hosts and the peers that they refer to, and merges the results into
+// one configuration.
+func (a *app) survey(ctx context.Context, w sshFlags, o config.Options) (config.Found, error) {
 	var next []cluster.Host
 	for _, address := range w.hosts {
 		if _, err := cluster.ParseSSHAddress(address); err != nil {
@@ -47,9 +47,9 @@ func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (confi
 		}
 		h := cluster.Host{Via: cluster.ViaSSH, Address: address, Jump: w.jump, Sudo: w.sudo, StateDir: o.StateDir}
 		for _, f := range w.identities {
-			h.Identities = append(h.Identities, ownPath(f))
+			h.Identities = append(h.Identities, absolutePath(f))
 		}
-		h.KnownHosts = ownPath(w.knownHosts)
+		h.KnownHosts = absolutePath(w.knownHosts)
 		next = append(next, h)
 	}
 	name := o.Name
@@ -65,15 +65,16 @@ func (a *app) survey(ctx context.Context, w reachFlags, o config.Options) (confi
 				fmt.Fprintf(a.err, "%s: %s\n", s.Host.Address, i18n.ErrorText(s.Err).In(a.language()))
 			}
 		}
-		if same := w.flags(); same != "" {
-			fmt.Fprintln(a.err, a.words("host-key.same-flags", same))
+		if same := w.acceptArgs(); same != "" {
+			fmt.Fprintln(a.err, a.message("host-key.same-flags", same))
 		}
 	}
 	return found, err
 }
 
-// ownPath makes a path of this machine one that a configuration file can hold.
-func ownPath(path string) string {
+// absolutePath makes a relative path absolute, so that it can be stored in a configuration file.
+// It keeps a leading "~".
+func absolutePath(path string) string {
 	if path == "" || filepath.IsAbs(path) || path[0] == '~' {
 		return path
 	}

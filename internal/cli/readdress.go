@@ -45,8 +45,8 @@ func (a *app) saveMoves(moves cluster.Moves) (err error) {
 	return err
 }
 
-// unsaveMoves restores the old addresses in salvor.yaml after the rollback of a case.
-func (a *app) unsaveMoves(caseName string) error {
+// revertMoves restores the old addresses in salvor.yaml after the rollback of a case.
+func (a *app) revertMoves(caseName string) error {
 	_, p, err := a.workflow().OpenPlan(caseName)
 	if err != nil {
 		return err
@@ -55,12 +55,12 @@ func (a *app) unsaveMoves(caseName string) error {
 }
 
 // saveCaseMoves is saveMoves for a stored plan. Such a plan has its own configuration, so
-// salvor.yaml may be missing or describe another cluster.
+// salvor.yaml may be missing or describe a different cluster.
 func (a *app) saveCaseMoves(p plan.Plan, moves cluster.Moves) error {
 	if len(moves) == 0 {
 		return nil
 	}
-	if cfg, _ := a.load(); cfg.Cluster != p.Config.Cluster {
+	if cfg, _ := a.loadConfig(); cfg.Cluster != p.Config.Cluster {
 		return nil
 	}
 	return a.saveMoves(moves)

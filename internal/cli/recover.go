@@ -16,35 +16,38 @@ import (
 
 func (a *app) recoverCommand() *cobra.Command {
 	var k approval
-	var from momentFlags
+	var from recoveryPointFlags
 	var observe observeFlags
 	c := &cobra.Command{
 		Use:   "recover",
-		Short: "Diagnose, plan, ask, repair, prove and report: the command for three in the morning",
-		Long: `Recover looks, says what it found and what it would do, asks, and does it.
-Nothing is deleted: whatever is replaced is set aside, and ` + "`salvor rollback`" + `
-puts it back. It may be interrupted at any moment; ` + "`salvor resume`" + ` goes on. A
-closed terminal or a broken connection does not stop it once it repairs.
+		Short: "Diagnose the cluster, repair it after approval, and verify the result",
+		Long: `Diagnose the cluster, show a recovery plan, and run it after you approve. Then
+verify the result and write a report.
 
-Where the agents ship etcd's log, lost data comes back up to its last second.
---at, --revision and --before put the whole cluster back to an earlier moment,
-also one that is healthy; ` + "`salvor timeline`" + ` finds the moment.
+Nothing is deleted: replaced data is moved aside, and "salvor rollback" restores it.
+You can interrupt the recovery at any time and continue with "salvor resume". Once
+the repair has started, a closed terminal or a broken connection does not stop it.
 
-Older data than the cluster had comes back in quarantine: ` + "`salvor quarantine --help`" + `.
+If the agents ship etcd's WAL, lost data is recovered up to the last second. For a
+point-in-time recovery, pass --at, --revision or --before. These restore the whole
+cluster, even a healthy one. Use "salvor timeline" to find the recovery point.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+If the recovered data is older than what the cluster had, controllers are suspended
+until you resume them. See "salvor quarantine --help".
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
 	k.addFlags(c)
 	k.addKeepPods(c)
 	observe.addFlags(c)
 	from.addFlags(c)
-	a.addAftercare(c)
+	a.addPostRestoreFlags(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		if err := k.check(); err != nil {
+		if err := k.validate(); err != nil {
 			return err
 		}
 		source, err := from.parse(c)
@@ -76,8 +79,8 @@ func (a *app) recoverCluster(ctx context.Context, observe observeFlags, k approv
 
 // recoverWith runs a recovery on a fleet and prints it. The demo calls it too.
 func (a *app) recoverWith(ctx context.Context, fleet *rpc.Fleet, k approval, r workflow.Recovery) error {
-	if k.given() {
-		a.outlive()
+	if k.preapproved() {
+		a.surviveHangup()
 	}
 	r.Approve, r.Progress = a.approver(a.textOut(), k), a.showProgress
 	if a.output == "text" {
@@ -90,12 +93,12 @@ func (a *app) recoverWith(ctx context.Context, fleet *rpc.Fleet, k approval, r w
 	if !errors.As(err, &refused) {
 		return errors.Join(a.showResult(result), err)
 	}
-	if a.output == "json" { // the diagnosis is the whole answer then
+	if a.output == "json" { // without a plan, the diagnosis is the result
 		if err := report.JSON(a.out, "Diagnosis", a.withFlags(refused.Diagnosis)); err != nil {
 			return err
 		}
 	}
-	interactive := a.answers() && !k.given() && a.output == "text"
+	interactive := a.isInteractive() && !k.preapproved() && a.output == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
 		return a.renewCerts(ctx, fleet, refused.Folder.Name(), workflow.RenewWithin, k)
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -25,37 +24,29 @@ func (a *app) explainNoPlan(err error, source cluster.Source) error {
 	return a.refusal(err, refused.Diagnosis, refused.Folder)
 }
 
-// refusal is an error of a plan that was not made, with why and what to do now: who
-// reads it has seen a long diagnosis go by.
+// refusal adds the reason and the next steps to the error of a refused recovery. They repeat the
+// diagnosis, which is long and may have scrolled off the screen.
 func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) error {
-	kept := "what was found is kept in " + folder.Dir
+	kept := i18n.Textf("the diagnosis is saved in %s", folder.Dir)
 	if errors.Is(err, plan.ErrHealthy) {
 		return i18n.WithHint(err, "%s", kept)
 	}
 	if why := d.Summary.String(); !strings.Contains(err.Error(), why) {
-		err = i18n.Errorf("%w: %s", err, why)
+		err = i18n.Errorf("%w: %s", err, d.Summary)
 	}
-	var lines []string
+	var lines []i18n.Text
 	for i, advice := range d.Allowed {
 		if i == 0 || advice.Action == diagnose.ActGiveUp {
-			lines = append(lines, advice.Text.In(a.spoken()))
+			lines = append(lines, advice.Text)
 		}
 	}
 	switch next := d.Next; {
 	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":
-		lines = append(lines, fmt.Sprintf("the next command: `%s`", a.withFlags(d).Next))
+		lines = append(lines, i18n.Textf("next, run `%s`", a.withFlags(d).Next))
 	case d.Cause != nil:
-		lines = append(lines, fmt.Sprintf("`salvor explain %s` tells more, and `salvor diagnose` looks again", d.Cause.Code))
+		lines = append(lines, i18n.Textf("run `salvor explain %s` for details, or `salvor diagnose` to check again", d.Cause.Code))
 	default:
-		lines = append(lines, "the next command: `salvor diagnose`")
+		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
 	}
-	return i18n.WithHint(err, "%s", strings.Join(append(lines, kept), "\n"))
-}
-
-// spoken is the language of what becomes part of an error: in JSON that is English.
-func (a *app) spoken() i18n.Language {
-	if a.output == "json" {
-		return i18n.English
-	}
-	return a.language()
+	return i18n.WithHint(err, "%s", i18n.Join(append(lines, kept), "\n"))
 }

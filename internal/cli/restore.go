@@ -15,30 +15,30 @@ func (a *app) restoreCommand() *cobra.Command {
 	var observe observeFlags
 	c := &cobra.Command{
 		Use:   "restore SOURCE",
-		Short: "Put the whole cluster back to a snapshot or backup, even if it is healthy",
-		Long: `Restore replaces the data of all etcd members with SOURCE. It shows what will be
-lost and asks for approval, then stops the API servers and the members itself.
-The old data dirs are renamed, so ` + "`salvor rollback CASE`" + ` undoes the restore.
+		Short: "Restore the whole cluster from a snapshot or backup, even if it is healthy",
+		Long: `Replace the data of all etcd members with SOURCE. Salvor shows what will be lost
+and asks for approval, then stops the API servers and the members itself. The old
+data dirs are renamed, so "salvor rollback CASE" undoes the restore.
 
 SOURCE is one of:
-  FILE                  a snapshot file on this machine
-  snapshot:HOST:PATH    a snapshot file on a host of salvor.yaml
+  FILE                  a snapshot file on this host
+  snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
   vault:newest          the newest proven backup in the vault (or vault:ID)
-  vault:newest@MOMENT   a moment of the shipped log, such as @15:04:05 or @end
-  any other candidate that ` + "`salvor diagnose`" + ` lists, such as survivor:MEMBER
+  vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @end
+  any other candidate that "salvor diagnose" lists, such as survivor:MEMBER
 
-The snapshot may hold other member names and addresses: those of salvor.yaml are
-used. To get back single objects and keep everything else, use ` + "`salvor undelete`" + `.
+The member names and addresses come from salvor.yaml, so those in the snapshot may
+differ. To restore single objects and keep everything else, use "salvor undelete".
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	k.addFlags(c)
 	k.addKeepPods(c)
 	observe.addFlags(c)
-	a.addAftercare(c)
+	a.addPostRestoreFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := errors.Join(a.formats("text", "json"), k.check()); err != nil {
+		if err := errors.Join(a.requireFormat("text", "json"), k.validate()); err != nil {
 			return err
 		}
 		source := cluster.ParseSource(list[0])

@@ -14,24 +14,25 @@ func (a *app) resumeCommand() *cobra.Command {
 	var from string
 	c := &cobra.Command{
 		Use:   "resume [CASE]",
-		Short: "Go on with a run that was interrupted",
-		Long: `Resume asks of every step whether it was done before it does anything. What was
-started and has ended since is started again. A machine
-that cannot be reached any more is gone on without, as long as a quorum of the
-members can be had; resume again when it is back. CASE is
-a case folder or its name; without it, the one case that was interrupted. When
-the folder is gone with the machine that held it, the mirror is taken that the
-hosts keep (salvor.yaml is needed then); --from says which host's.
+		Short: "Continue an interrupted case",
+		Long: `Continue an interrupted case. Each step first checks whether it has already taken
+effect. Anything that was started and has stopped since is started again. Unreachable
+hosts are skipped as long as a quorum of members remains; resume again when they
+are back.
 
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+CASE is a case directory or its name. It can be omitted if only one case was
+interrupted. If the directory was lost with its host, the mirror on the cluster's
+hosts is used. That requires salvor.yaml, and --from selects the host.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
-	c.Flags().StringVar(&from, "from", "", "take the case from the mirror on this host")
+	c.Flags().StringVar(&from, "from", "", "use the mirror of the case on this host")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		a.outlive() // this case was agreed to
+		a.surviveHangup() // the case is already approved
 		w, name := a.workflow(), ""
 		if len(list) > 0 {
 			name = list[0]
@@ -47,7 +48,7 @@ hosts keep (salvor.yaml is needed then); --from says which host's.
 		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil {
 			return err
 		} else if !casefile.Accepted(entries) {
-			return i18n.WithHint(i18n.Errorf("case %s was never agreed to", folder.Name()), "`salvor apply %s` asks and carries it out", folder.Dir)
+			return i18n.WithHint(i18n.Errorf("case %s was never approved", folder.Name()), "run `salvor apply %s` to approve and run it", folder.Dir)
 		}
 		fleet, err := w.Fleet(p.Config)
 		if err != nil {

@@ -18,40 +18,41 @@ func (a *app) rollbackCommand() *cobra.Command {
 	var k approval
 	c := &cobra.Command{
 		Use:   "rollback CASE",
-		Short: "Put everything back that a case has set aside",
-		Long: `Rollback takes back what a case has done. After a recovery it stops the members, sets
-what was built aside (it deletes nothing either), renames the old folders back, and
-starts what ran before. A case that has changed the members of a living etcd cannot
-be rolled back. Files and certificates that were replaced return. Objects that undelete
-has made go, unless somebody has changed them since; the volumes of claims stay.
+		Short: "Undo a case and restore what it moved aside",
+		Long: `Undo the changes of CASE. After a recovery, this stops the members, moves the new
+data dirs aside without deleting them, renames the old ones back, and starts what
+was running before. A case that changed the membership of a running etcd cluster
+cannot be rolled back.
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+Replaced files and certificates are restored. Objects that "salvor undelete" created
+are deleted, unless they have been modified since. The volumes of PVCs are kept.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	k.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		if err := k.check(); err != nil {
+		if err := k.validate(); err != nil {
 			return err
 		}
-		if err := a.followCase(c.Context(), list[0], k, (*workflow.Workflow).PlanRollback); err != nil {
+		if err := a.followUpCase(c.Context(), list[0], k, (*workflow.Workflow).PlanRollback); err != nil {
 			return err
 		}
-		return a.unsaveMoves(list[0])
+		return a.revertMoves(list[0])
 	}
 	return c
 }
 
-// planner makes the plan that follows a case.
-type planner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Folder, plan.Plan) (plan.Plan, error)
+// followUpPlanner plans the rollback or the cleanup of a case.
+type followUpPlanner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Folder, plan.Plan) (plan.Plan, error)
 
-// followCase makes the plan that rolls a case back or cleans up behind it, and carries
-// it out.
-func (a *app) followCase(ctx context.Context, arg string, k approval, make planner) error {
-	if k.given() {
-		a.outlive()
+// followUpCase opens a case, and plans and runs its rollback or cleanup.
+func (a *app) followUpCase(ctx context.Context, arg string, k approval, planner followUpPlanner) error {
+	if k.preapproved() {
+		a.surviveHangup()
 	}
 	w := a.workflow()
 	folder, p, err := w.OpenPlan(arg)
@@ -59,19 +60,19 @@ func (a *app) followCase(ctx context.Context, arg string, k approval, make plann
 		return err
 	}
 	if p.Undoes != "" {
-		return i18n.Errorf("case %s is itself the rollback or clean-up of %s", folder.Name(), p.Undoes)
+		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", folder.Name(), p.Undoes)
 	}
 	fleet, err := w.Fleet(p.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return a.follow(ctx, fleet, folder, folder.Name(), k, func() (plan.Plan, error) { return make(w, ctx, fleet, folder, p) })
+	return a.runFollowUp(ctx, fleet, folder, folder.Name(), k, func() (plan.Plan, error) { return planner(w, ctx, fleet, folder, p) })
 }
 
-// follow runs the rollback or the clean-up of a case. The hosts are locked under that case's
-// name, so nobody can resume it in the meantime.
-func (a *app) follow(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
+// runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
+// name, so that no other process can resume it in the meantime.
+func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
 	r, err := a.runCase(ctx, fleet, workflow.Case{
 		Name:    name,
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
@@ -84,5 +85,5 @@ func (a *app) follow(ctx context.Context, fleet *rpc.Fleet, folder casefile.Fold
 	if a.output == "json" {
 		return report.JSON(a.out, "Plan", r.Plan)
 	}
-	return errors.Join(a.stayed(r.Folder), a.say("Done. The journal is in %s\n", r.Folder.Dir))
+	return errors.Join(a.showLeftInPlace(r.Folder), a.printf("Done. The journal is in %s\n", r.Folder.Dir))
 }

@@ -1,5 +1,5 @@
-// Package cli is the command line: flags in, documents and texts out, and exit
-// codes in one place (exit.go).
+// Package cli implements Salvor's command line. It parses flags, prompts for approval, prints
+// results as text or JSON (output.go), and chooses the exit code (exit.go).
 package cli
 
 import (
@@ -27,7 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// app is one invocation: its streams and the flags that all commands share.
+// app holds the state of one invocation: its streams and the flags that commands share.
 type app struct {
 	in       io.Reader
 	out, err io.Writer
@@ -39,34 +39,33 @@ type app struct {
 	output     string
 	noColour   bool
 
-	reach                  reach
+	ssh                    sshState
 	noQuarantine, noCanary bool
 
-	// budget is how long a look may take; 0 is the default.
+	// budget is the timeout of an observation. Zero selects the default.
 	budget time.Duration
-	// hashes tells for a look whether members are asked for hashes.
+	// hashes controls whether an observation compares the members' data by hash.
 	hashes observe.Hashes
-	// repeatFlags are the flags that a printed next command repeats.
+	// repeatFlags are the flags to repeat in a suggested next command.
 	repeatFlags []string
-	// at is handed to run; only tests set it.
+	// at is a test hook that the runner calls around each step.
 	at func(run.Point, plan.StepID)
-	// turnTTL is how long an agent that stands still keeps its turn; 0 is the
-	// default; only tests set it.
+	// turnTTL is the TTL of the agent's lease. Zero selects the default. Only tests set it.
 	turnTTL time.Duration
-	// logRound is how often an agent merges the log, logClock its clock; only tests set them.
+	// logRound is how often the agent merges the shipped log, and logClock is its clock. Only tests
+	// set them.
 	logRound time.Duration
 	logClock func() time.Time
-	// childEnv is given to child processes; only tests set it.
+	// childEnv is added to the environment of child processes. Only tests set it.
 	childEnv []string
 }
 
-// Run carries one command line out and gives its exit code. version names the
-// build.
+// Run executes a command line and returns its exit code. version identifies the build.
 func Run(ctx context.Context, version string, args []string, in io.Reader, out, err io.Writer) int {
 	return execute(ctx, &app{in: in, out: out, err: err, version: version}, args)
 }
 
-// execute runs one command line and gives its exit code.
+// execute runs a command line with a, prints any error, and returns the exit code.
 func execute(ctx context.Context, a *app, args []string) int {
 	root := a.root()
 	root.SetArgs(args)
@@ -75,20 +74,20 @@ func execute(ctx context.Context, a *app, args []string) int {
 	root.SetErr(a.err)
 	err := root.ExecuteContext(ctx)
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
-		err = i18n.WithHint(usageError{err}, "try `salvor --help`")
+		err = i18n.WithHint(cobraError(err), "run `%s --help` for usage", root.Name())
 	}
 	code := exitCode(err)
 	if code == codeUsage {
 		a.readLanguage(args)
 	}
 	if err != nil {
-		a.complain(err, code)
+		a.printError(err, code)
 	}
 	return code
 }
 
-// readLanguage finds --lang in a wrong command line, which cobra has read only as far as
-// the mistake.
+// readLanguage finds --lang in an invalid command line. cobra stops parsing at the first error,
+// so it may not have seen the flag.
 func (a *app) readLanguage(args []string) {
 	for i, arg := range args {
 		switch value, joined := strings.CutPrefix(arg, "--lang="); {
@@ -105,25 +104,26 @@ func (a *app) readLanguage(args []string) {
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "salvor",
-		Short: "Bring a wrecked Kubernetes control plane home",
-		Long: `Salvor tells what broke in an etcd cluster, says what every way back would
-lose, repairs it on all machines at once, proves that it is repaired, and
-writes the report. It needs no API server and no second tool.
+		Short: "Disaster recovery for Kubernetes control planes",
+		Long: `Salvor is a disaster recovery tool for Kubernetes control planes. It diagnoses a
+broken etcd cluster, shows how much data each recovery option would lose, repairs
+all hosts together, verifies the result and writes a report. It needs no API server
+and no other tools.
 
-At three in the morning:   salvor diagnose   and then   salvor recover
+During an outage, run "salvor diagnose" and then "salvor recover".
 
-` + exitCodes,
+` + exitCodesHelp,
 		SilenceUsage: true, SilenceErrors: true, Version: a.version,
 	}
 	f := root.PersistentFlags()
 	f.StringVarP(&a.configPath, "config", "c", "", "configuration file (default: $SALVOR_CONFIG, ./salvor.yaml, /etc/salvor/salvor.yaml)")
-	f.StringVar(&a.cases, "cases", defaultCases(), "folder in which case folders are kept")
+	f.StringVar(&a.cases, "cases", defaultCases(), "directory in which cases are stored")
 	f.StringVar(&a.lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
-	f.StringVarP(&a.output, "output", "o", "text", "output: text or json (some commands know more)")
-	f.BoolVar(&a.noColour, "no-color", false, "never use colour (also: NO_COLOR=1, TERM=dumb)")
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	f.StringVarP(&a.output, "output", "o", "text", "output format: text or json (some commands support more)")
+	f.BoolVar(&a.noColour, "no-color", false, "disable colors (same as NO_COLOR=1 or TERM=dumb)")
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return cobraError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
-		thrifty(c)
+		setMemoryLimit(c)
 		if _, err := i18n.ParseLanguage(a.lang); err != nil {
 			return usageError{err}
 		}
@@ -139,31 +139,22 @@ At three in the morning:   salvor diagnose   and then   salvor recover
 	} {
 		root.AddCommand(c)
 	}
-	group(root)
+	addCommandGroups(root)
+	a.installHelp(root)
 	return root
 }
 
-// args makes cobra's argument errors usage errors.
-func args(check cobra.PositionalArgs) cobra.PositionalArgs {
-	return func(c *cobra.Command, list []string) error {
-		if err := check(c, list); err != nil {
-			return i18n.WithHint(usageError{err}, "try `%s --help`", c.CommandPath())
-		}
-		return nil
-	}
-}
-
-// formats refuses an output that a command does not know.
-func (a *app) formats(known ...string) error {
+// requireFormat returns a usage error unless --output is one of the given formats.
+func (a *app) requireFormat(known ...string) error {
 	for _, k := range known {
 		if a.output == k {
 			return nil
 		}
 	}
-	return usageError{errors.New("output " + a.output + " is not known here: use one of " + strings.Join(known, ", "))}
+	return usageError{i18n.Errorf("this command does not support output format %s: use one of %s", a.output, strings.Join(known, ", "))}
 }
 
-// defaultCases is the operator's own state folder.
+// defaultCases returns the default of --cases, which is in the user's state directory.
 func defaultCases() string {
 	if d := os.Getenv("SALVOR_CASES"); d != "" {
 		return d
@@ -178,33 +169,33 @@ func defaultCases() string {
 	return filepath.Join(home, ".local", "state", "salvor", "cases")
 }
 
-// load reads the configuration that the flags point to.
-func (a *app) load() (cluster.Config, error) {
+// loadConfig reads the file that --config names, or else the first one in the default locations.
+func (a *app) loadConfig() (cluster.Config, error) {
 	path := a.configPath
 	if path == "" {
 		found, err := config.Find()
 		if err != nil {
-			return cluster.Config{}, i18n.WithHint(err, "`salvor init` finds the etcd members of this machine and writes salvor.yaml; --config names one that lies elsewhere")
+			return cluster.Config{}, i18n.WithHint(err, "run `salvor init` to discover the etcd members on this host and write salvor.yaml, or pass --config with the path of an existing file")
 		}
 		path = found
 	}
 	cfg, err := config.Load(path)
 	if errors.Is(err, fs.ErrPermission) {
-		err = i18n.WithHint(err, "run salvor as root, or as who may read it")
+		err = i18n.WithHint(err, "run salvor as root, or as a user who can read the file")
 	}
 	return cfg, err
 }
 
-// fleet prepares the machines of salvor.yaml.
+// fleet returns a Fleet for the hosts in salvor.yaml.
 func (a *app) fleet() (*rpc.Fleet, error) {
-	cfg, err := a.load()
+	cfg, err := a.loadConfig()
 	if err != nil {
 		return nil, err
 	}
 	return a.workflow().Fleet(cfg)
 }
 
-// transport gives the way to a machine.
+// transport returns the transport that connects to a host.
 func (a *app) transport(h cluster.Host) (transport.Transport, error) {
 	switch h.Via {
 	case cluster.ViaLocal:
@@ -212,46 +203,46 @@ func (a *app) transport(h cluster.Host) (transport.Transport, error) {
 	case cluster.ViaChild:
 		return transport.Child{Name: h.Name, Env: a.childEnv}, nil
 	case cluster.ViaSSH:
-		return a.overSSH(h)
+		return a.sshTransport(h)
 	}
-	return nil, i18n.WithHint(errors.New("the transport "+string(h.Via)+" is not known"), "use ssh, local or child")
+	return nil, i18n.WithHint(i18n.Errorf("unknown transport %s", h.Via), "use ssh, local or child")
 }
 
-// hostSide is the half of salvor that answers on a machine.
+// hostSide returns the server that handles the coordinator's requests on a host.
 func (a *app) hostSide() transport.Command {
-	return transport.Command{Version: a.build(), Sources: rpc.Sources(),
-		Methods: func(string) transport.Methods { return run.Methods(a.build()) }}
+	return transport.Command{Version: a.buildID(), Sources: rpc.Sources(),
+		Methods: func(string) transport.Methods { return run.Methods(a.buildID()) }}
 }
 
-// build names this build exactly, so that two sides can tell whether they are
-// the same.
-func (a *app) build() string {
+// buildID identifies this exact build, so that the coordinator and a host can check that they
+// run the same one.
+func (a *app) buildID() string {
 	if info, ok := debug.ReadBuildInfo(); ok && a.version == "dev" {
 		return a.version + "+" + info.Main.Version
 	}
 	return a.version
 }
 
-// onTerminal tells whether somebody reads the output as it is written.
+// onTerminal reports whether standard output is a terminal.
 func (a *app) onTerminal() bool {
 	f, ok := fileOf(a.out)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// canDraw tells whether a stream is a terminal that understands escape sequences:
-// colours, and lines that move. Serial consoles and editors' shells say TERM=dumb.
-func canDraw(w io.Writer) bool {
+// supportsANSI reports whether w is a terminal that understands escape sequences for colors and
+// cursor movement. Serial consoles and shells in editors set TERM=dumb.
+func supportsANSI(w io.Writer) bool {
 	f, ok := fileOf(w)
 	kind := os.Getenv("TERM")
 	return ok && kind != "" && kind != "dumb" && term.IsTerminal(int(f.Fd()))
 }
 
-// style is how text is written for this terminal and language.
+// style returns the rendering options for this terminal and language.
 func (a *app) style() report.Options {
 	width := 100
 	colour := false
 	if f, ok := fileOf(a.out); ok && a.onTerminal() {
-		colour = canDraw(a.out) && !a.noColour && os.Getenv("NO_COLOR") == ""
+		colour = supportsANSI(a.out) && !a.noColour && os.Getenv("NO_COLOR") == ""
 		if w, _, err := term.GetSize(int(f.Fd())); err == nil {
 			width = w
 		}

@@ -11,14 +11,14 @@ import (
 func (a *app) runbookCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "runbook",
-		Short: "Write this cluster's own handbook for a disaster",
-		Long: `Runbook writes whom to call, the commands for each disaster with this cluster's names
-in them, its machines, where its keys lie and the order of power: as Markdown, or with
--o html as a page to print. With runbook.keep in salvor.yaml every backup leaves it on
-all targets of the vault.
+		Short: "Generate a disaster recovery runbook for this cluster",
+		Long: `Print a runbook with the contacts, the commands for each kind of disaster with this
+cluster's names filled in, the hosts, the locations of the keys, and the power-on
+order. The output is Markdown, or a printable page with -o html. If salvor.yaml sets
+runbook.keep, every backup also stores the runbook on all targets of the vault.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withFleetIn([]string{"text", "md", "html"}, func(fleet *rpc.Fleet) error {
 				book := workflow.Runbook(c.Context(), fleet)

@@ -11,38 +11,42 @@ import (
 )
 
 func (a *app) snapshotCheckCommand() *cobra.Command {
-	o := datadir.CheckOptions{Decode: judge}
+	o := datadir.CheckOptions{Decode: decodeObject}
 	var level string
 	c := &cobra.Command{
 		Use:   "check PATH",
-		Short: "Prove, rung by rung, that a snapshot, a db file or a data dir is whole",
-		Long: `Check climbs a ladder and reports each rung: L0 size and shape, L1 digest,
-L2 the structure of every page and of the log, L3 the content: every record, and
-every value as the Kubernetes object that its key promises, and what etcd reads
-at its start, L4 a real etcd, built in, that starts on a copy. It exits with 3
-when a rung fails, as L3 does for a db of an etcd that is newer than Salvor.
+		Short: "Check the integrity of a snapshot, db file or data dir",
+		Long: `Run the checks up to --level, and report each one:
+  L0  file size and format
+  L1  checksum
+  L2  structure of every db page and of the WAL
+  L3  every record, every value as the Kubernetes object that its key implies,
+      and the metadata that etcd reads at startup
+  L4  start a built-in etcd on a copy
 
-Example:
-  salvor snapshot check /backup/etcd/snap.db --level L3
+The exit code is 3 if a level fails. L3 also fails for a db from a newer etcd than
+this version of Salvor supports.
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Check a snapshot, including every object in it
+  salvor snapshot check /backup/etcd/snap.db --level L3`,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	addWALDir(c, &o.WALDir)
 	f := c.Flags()
-	f.StringVar(&level, "level", "L3", "the highest rung: L0, L1, L2, L3 or L4")
-	f.StringVar(&o.SHA256, "sha256", "", "the digest that the whole file must have, from a manifest")
-	f.StringVar(&o.Scratch, "scratch", "", "folder for L4's copy (default: the temporary folder)")
+	f.StringVar(&level, "level", "L3", "highest level to check: L0, L1, L2, L3 or L4")
+	f.StringVar(&o.SHA256, "sha256", "", "expected SHA-256 checksum of the whole file, for example from a manifest")
+	f.StringVar(&o.Scratch, "scratch", "", "directory for the copy that L4 needs (default: the system's temporary directory)")
 	f.BoolVar(&o.SkipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		var err error
 		if o.Level, err = datadir.ParseLevel(level); err != nil {
 			return usageError{err}
 		}
-		s, err := newSubject(list[0], o.WALDir)
+		s, err := newEtcdInput(list[0], o.WALDir)
 		if err != nil {
 			return err
 		}
@@ -61,8 +65,8 @@ Example:
 	return c
 }
 
-// judge reads a stored value as the Kubernetes object that its key promises.
-func judge(key, value []byte) (encrypted bool, err error) {
+// decodeObject checks that a stored value is the Kubernetes object that its key implies.
+func decodeObject(key, value []byte) (encrypted bool, err error) {
 	o, err := kube.Decode(string(key), value)
 	return o.Encoding == kube.Encrypted, err
 }
@@ -72,28 +76,28 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 		return report.JSON(a.out, "SnapshotCheck", r)
 	}
 	for _, x := range r.Rungs {
-		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.words("rung."+string(x.State)), a.words("rung."+x.Name, x.What))
+		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.message("rung."+string(x.State)), a.message("rung."+x.Name, x.What))
 		if x.Note != "" {
 			line += ": " + x.Note
 		}
-		if err := a.line("%s", line); err != nil {
+		if err := a.printLine("%s", line); err != nil {
 			return err
 		}
 		for _, d := range x.Damage {
 			at := ""
 			if d.Offset >= 0 {
-				at = a.words("rung.at", d.Offset)
+				at = a.message("rung.at", d.Offset)
 			}
-			if err := a.line("    %s: %s%s: %s", d.Kind, d.File, at, d.What); err != nil {
+			if err := a.printLine("    %s: %s%s: %s", d.Kind, d.File, at, d.What); err != nil {
 				return err
 			}
 		}
 	}
 	if !r.Passed && !r.Damaged() {
-		return a.line("%s", a.words("rung.not-proven", r.Path))
+		return a.printLine("%s", a.message("rung.not-proven", r.Path))
 	}
 	if !r.Passed {
-		return a.line("%s", a.words("rung.not-whole", r.Path))
+		return a.printLine("%s", a.message("rung.not-whole", r.Path))
 	}
-	return a.line("%s", a.words("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
+	return a.printLine("%s", a.message("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
 }

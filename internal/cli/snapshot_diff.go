@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
-// diffOptions are the flags of snapshot diff.
+// diffOptions holds the flags of `salvor snapshot diff`.
 type diffOptions struct {
 	scratch    scratchFlag
 	vault      vaultFlags
@@ -25,43 +25,45 @@ func (a *app) snapshotDiffCommand() *cobra.Command {
 	var o diffOptions
 	c := &cobra.Command{
 		Use:   "diff A B",
-		Short: "Tell what each of two snapshots, data dirs or backups has that the other has not",
-		Long: `Diff lists, by resource, namespace and name, what was created (+), changed (~)
-and deleted (-) on the way from A to B, with revisions, the images of pods and, where
-the stored object carries them, times. What restoring A instead of B would lose is
-what it lists; with --no-routine, what somebody would have to make good of it. -o csv
-gives a table for a spreadsheet, one object a line. It exits with 3 when the two
-differ.
+		Short: "Compare two snapshots, data dirs or backups",
+		Long: `List the objects that were created (+), changed (~) and deleted (-) between A and B,
+by resource, namespace and name, with their revisions, pod images and any timestamps
+that they carry. This is what you lose by restoring A instead of B. With --no-routine,
+only changes that would have to be redone by hand are listed. Use -o csv to get one
+row per object. The exit code is 3 if A and B differ.
 
 A and B can also be a backup (vault:newest, vault:ID, velero:FILE), the running etcd
 (live), or a source that diagnose lists (survivor:MEMBER, snapshot:HOST:PATH,
 copy:HOST:PATH). For these, only Kubernetes objects are compared.
 
-Where no disk is left, B may be containers (the pods that run on the machines now) or
-containers:CASE (those that ran when the case was opened); then only pods are compared.
+If no etcd data survives, B can be "containers" (the pods running on the hosts now) or
+containers:CASE (those running when the case was opened). Then only pods are compared.
 
-Examples:
+` + exitCodesHelp,
+		Example: `  # Compare the pods in the newest backup with the running containers
   salvor snapshot diff vault:newest containers
-  salvor snapshot diff --no-routine vault:newest live
-  salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
-  salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv
 
-` + exitCodes,
-		Args: args(cobra.ExactArgs(2)),
+  # Show what restoring the newest backup would lose
+  salvor snapshot diff --no-routine vault:newest live
+
+  # Compare a snapshot with a data dir, as text or for a spreadsheet
+  salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
+  salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv`,
+		Args: usageArgs(cobra.ExactArgs(2)),
 	}
 	f := c.Flags()
-	f.BoolVar(&o.summary, "summary", false, "only the counts by resource")
-	f.BoolVar(&o.noRoutine, "no-routine", false, "leave out what Kubernetes writes by itself and makes again: events, leases, status, objects of controllers")
+	f.BoolVar(&o.summary, "summary", false, "print only the counts by resource")
+	f.BoolVar(&o.noRoutine, "no-routine", false, "omit what Kubernetes recreates itself: events, leases, status and objects owned by controllers")
 	f.Int64Var(&o.revA, "revision-a", 0, "compare A as it was at this revision (default: the newest)")
 	f.Int64Var(&o.revB, "revision-b", 0, "compare B as it was at this revision (default: the newest)")
-	f.StringVar(&o.walA, "wal-dir-a", "", "folder of A's log, when its data dir does not hold it")
-	f.StringVar(&o.walB, "wal-dir-b", "", "folder of B's log, when its data dir does not hold it")
-	f.StringVar(&o.encryption, "encryption-config", "", "file with the API server's encryption keys, to compare what is encrypted (default: the backup's own, or the machines')")
-	f.StringArrayVar(&o.vault.targets, "target", nil, "find a backup on this target, in the place of those of salvor.yaml; may be repeated")
+	f.StringVar(&o.walA, "wal-dir-a", "", "WAL directory of A, if it is outside the data dir")
+	f.StringVar(&o.walB, "wal-dir-b", "", "WAL directory of B, if it is outside the data dir")
+	f.StringVar(&o.encryption, "encryption-config", "", encryptionConfigUsage)
+	f.StringArrayVar(&o.vault.targets, "target", nil, sourceTargetUsage)
 	o.vault.addIdentity(c)
 	o.scratch.add(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json", "csv"); err != nil {
+		if err := a.requireFormat("text", "json", "csv"); err != nil {
 			return err
 		}
 		return a.diff(c, list[0], list[1], o)
@@ -69,14 +71,14 @@ Examples:
 	return c
 }
 
-// comparison is a form in which a comparison is told.
-type comparison interface {
+// diffWriter writes the result of a comparison in one output format.
+type diffWriter interface {
 	Change(objectdiff.Change) error
 	Summary(objectdiff.Summary) error
 }
 
 func (a *app) diff(c *cobra.Command, nameA, nameB string, o diffOptions) error {
-	w := a.comparison(o.summary)
+	w := a.newDiffWriter(o.summary)
 	visit := func(c objectdiff.Change) error {
 		if o.summary || o.noRoutine && c.Routine {
 			return nil
@@ -104,26 +106,26 @@ func (a *app) diff(c *cobra.Command, nameA, nameB string, o diffOptions) error {
 	return nil
 }
 
-// diffFiles compares everything that two dbs hold.
+// diffFiles compares all keys of two snapshots, db files or data dirs.
 func (a *app) diffFiles(c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
-	left, doneA, err := a.side(c.Context(), pathA, o.walA, o.revA, o.scratch.dir)
+	left, doneA, err := a.diffSide(c.Context(), pathA, o.walA, o.revA, o.scratch.dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
 	defer doneA()
-	right, doneB, err := a.side(c.Context(), pathB, o.walB, o.revB, o.scratch.dir)
+	right, doneB, err := a.diffSide(c.Context(), pathB, o.walB, o.revB, o.scratch.dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
 	defer doneB()
 	sum, err := diff.Compare(c.Context(), left, right, visit)
 	if err != nil {
-		return sum, i18n.WithHint(err, "`salvor snapshot check` tells whether a file is whole")
+		return sum, i18n.WithHint(err, "run `salvor snapshot check` to see whether the files are intact")
 	}
 	return sum, nil
 }
 
-func (a *app) comparison(summary bool) comparison {
+func (a *app) newDiffWriter(summary bool) diffWriter {
 	switch {
 	case a.output == "json":
 		return objectdiff.NewJSON(a.out)
@@ -135,14 +137,14 @@ func (a *app) comparison(summary bool) comparison {
 	return objectdiff.NewText(a.out)
 }
 
-func (a *app) side(ctx context.Context, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
-	s, err := newSubject(path, wal)
+func (a *app) diffSide(ctx context.Context, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
+	s, err := newEtcdInput(path, wal)
 	if err != nil {
 		return objectdiff.Side{}, nil, err
 	}
 	if revision < 0 {
-		return objectdiff.Side{}, nil, usageError{i18n.Errorf("a revision is not negative")}
+		return objectdiff.Side{}, nil, usageError{i18n.Errorf("a revision must not be negative")}
 	}
-	db, done, err := a.image(ctx, s, scratch)
+	db, done, err := a.completeDB(ctx, s, scratch)
 	return objectdiff.Side{Path: db, Revision: revision}, done, err
 }

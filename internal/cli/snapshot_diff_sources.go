@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// isFile tells whether a source is a path, whatever lies there. What a name could also
-// mean is a file if there is one.
+// isFile reports whether a source name is a path. An existing file takes precedence over any other
+// meaning of the name.
 func isFile(name string) bool {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return true
@@ -25,12 +25,12 @@ func isFile(name string) bool {
 
 func isVelero(name string) bool { return cluster.ParseSource(name).Kind == cluster.SourceVelero }
 
-// source gives the flags of one side.
+// source returns the source flags for one side of the comparison.
 func (o diffOptions) source(wal string, revision int64) *sourceFlags {
 	return &sourceFlags{vault: o.vault, scratch: o.scratch, wal: wal, options: objects.Options{Revision: revision, EncryptionConfig: o.encryption}}
 }
 
-// diffSources compares the objects of any two sources, decrypted where there are keys.
+// diffSources compares the objects of any two sources. It decrypts them if keys are available.
 func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	left, err := a.openSource(c, nameA, o.source(o.walA, o.revA))
 	if err != nil {
@@ -48,8 +48,8 @@ func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, 
 	return sum, err
 }
 
-// streamOf gives a source's objects to be compared: as they are stored, or, beside a
-// tarball that has them from an API server, as one serves them.
+// streamOf returns the objects of a source for comparison. If served is set, they are converted to
+// the JSON that an API server returns, which is the form that a Velero backup has.
 func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Object) error) error {
 		return s.Each(ctx, prefix, func(o objects.Object) error {
@@ -68,7 +68,7 @@ func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
 	}
 }
 
-// asServed gives an object as JSON without its revision, which is etcd's.
+// asServed returns an object as JSON, without the resourceVersion that comes from etcd.
 func asServed(o objects.Object) ([]byte, error) {
 	m, err := o.Map()
 	if err != nil {

@@ -18,38 +18,38 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// inspection is what a data dir or a file holds.
+// inspection describes the contents of a data dir or a snapshot file.
 type inspection struct {
-	// Path is what was asked for.
+	// Path is the path that was inspected.
 	Path string `json:"path"`
-	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text;
-	// so are all fields of that kind.
+	// PathBytes is the exact path if it is not valid UTF-8, which a JSON string cannot hold.
+	// Other fields that end in Bytes and accompany a string work the same way.
 	PathBytes []byte                 `json:"pathBytes,omitempty"`
 	DataDir   *cluster.DataDir       `json:"dataDir,omitempty"`
 	Snapshot  *cluster.SnapshotFacts `json:"snapshot,omitempty"`
-	// OpenedBy says which etcd minors can open the data, in English.
+	// OpenedBy describes which etcd minor versions can open the data, in English.
 	OpenedBy string `json:"openedBy,omitempty"`
-	// Verified tells that every page and record was read, and a file's digest. Otherwise
-	// sizes in use are 0, damage is found only where the facts lie, and of a file the
-	// trailer is unread and its keys are not counted.
+	// Verified is true if every page and record was read, and for a file also its checksum. If it
+	// is false, in-use sizes are 0, damage is found only in the parts that were read, and a
+	// file's trailer is not checked and its keys are not counted.
 	Verified bool `json:"verified"`
-	// Content is there with --content only.
+	// Content is present only with --content.
 	Content *inventory `json:"content,omitempty"`
 }
 
 // inventory counts live keys.
 type inventory struct {
-	Keys       int64   `json:"keys"`
-	LiveBytes  int64   `json:"liveBytes"`
-	Leased     int64   `json:"leased"`
-	Unreadable int64   `json:"unreadable"`
-	Resources  []share `json:"resources"`
-	// Fattest are the ten prefixes (resource and namespace) with most bytes.
-	Fattest []share `json:"fattest"`
+	Keys       int64         `json:"keys"`
+	LiveBytes  int64         `json:"liveBytes"`
+	Leased     int64         `json:"leased"`
+	Unreadable int64         `json:"unreadable"`
+	Resources  []prefixUsage `json:"resources"`
+	// Fattest lists the ten largest prefixes (resource and namespace) by bytes.
+	Fattest []prefixUsage `json:"fattest"`
 }
 
-// share is what one resource or prefix has of the content.
-type share struct {
+// prefixUsage counts the keys and bytes of one resource or prefix.
+type prefixUsage struct {
 	Prefix      string `json:"prefix"`
 	PrefixBytes []byte `json:"prefixBytes,omitempty"`
 	Keys        int64  `json:"keys"`
@@ -63,36 +63,35 @@ func (a *app) snapshotInspectCommand() *cobra.Command {
 	var content, full bool
 	c := &cobra.Command{
 		Use:   "inspect PATH",
-		Short: "Tell what a snapshot, a db file or a data dir holds, and what is wrong with it",
-		Long: `Inspect tells identity, members, versions, revisions, how far log and db reach,
-alarms, sizes, and every damage with file and offset. It exits with 3 when
-something is damaged. Of a db above 256 MiB only what tells this is read, in well
-under a second; --full reads and verifies every page and record.
+		Short: "Show the metadata of a snapshot, db file or data dir, and any damage",
+		Long: `Show the cluster and member IDs, members, versions, revisions, the last entries of the
+WAL and the db, alarms and sizes. Damage is listed with its file and offset, and the
+exit code is 3 if there is any. For a db larger than 256 MiB, only the metadata is
+read, which takes less than a second. Use --full to verify every page and record.
 
-Example:
-  salvor snapshot inspect /var/lib/etcd --content
-
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Inspect a data dir and count its keys by resource
+  salvor snapshot inspect /var/lib/etcd --content`,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
 	addWALDir(c, &wal)
-	c.Flags().BoolVar(&full, "full", false, "read and verify every page and record, also of a large db")
-	c.Flags().BoolVar(&content, "content", false, "also count keys and bytes by resource, and the ten fattest prefixes")
+	c.Flags().BoolVar(&full, "full", false, "read and verify every page and record, even in a large db")
+	c.Flags().BoolVar(&content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
-		s, err := newSubject(list[0], wal)
+		s, err := newEtcdInput(list[0], wal)
 		if err != nil {
 			return err
 		}
-		i, damage, err := inspectSubject(c.Context(), s, full)
+		i, damage, err := inspectInput(c.Context(), s, full)
 		if err != nil {
 			return err
 		}
 		if content {
 			if i.Content, err = takeInventory(c.Context(), s.db); err != nil {
-				a.remark("the content cannot be counted: %v", err)
+				a.printNotice("cannot count the keys: %v", err)
 			}
 		}
 		if err := a.showInspection(i, damage); err != nil {
@@ -106,60 +105,62 @@ Example:
 	return c
 }
 
-// glanceFrom is the size of a db from which on only --full reads all of it.
-const glanceFrom = 256 << 20
+// largeDBSize is the size from which a db is read completely only with --full.
+const largeDBSize = 256 << 20
 
-func inspectSubject(ctx context.Context, s subject, full bool) (inspection, []cluster.Damage, error) {
-	if info, err := os.Stat(s.db); err != nil || info.Size() < glanceFrom {
+func inspectInput(ctx context.Context, s etcdInput, full bool) (inspection, []cluster.Damage, error) {
+	if info, err := os.Stat(s.db); err != nil || info.Size() < largeDBSize {
 		full = true
 	}
 	i := inspection{Path: s.path, PathBytes: cluster.Inexact(s.path), Verified: full}
-	if s.dir {
+	if s.isDataDir {
 		d, err := datadir.InspectFolder(ctx, s.path, s.wal, !full)
-		i.DataDir, i.OpenedBy = &d, openedBy(d.DB)
+		i.DataDir, i.OpenedBy = &d, compatibleVersions(d.DB).String()
 		return i, d.Damage, err
 	}
-	look := datadir.GlanceSnapshot
+	inspect := datadir.GlanceSnapshot
 	if full {
-		look = datadir.InspectSnapshot
+		inspect = datadir.InspectSnapshot
 	}
-	f, err := look(ctx, s.path)
-	i.Snapshot, i.OpenedBy = &f, openedBy(f.DB)
+	f, err := inspect(ctx, s.path)
+	i.Snapshot, i.OpenedBy = &f, compatibleVersions(f.DB).String()
 	return i, f.Damage, err
 }
 
-// unusable tells whether what was inspected holds no db that can be read, or a
-// file that is not what was saved.
+// unusable reports whether the db is unreadable, or the snapshot does not match its checksum.
 func unusable(i inspection) bool {
 	return !readable(i) || (i.Snapshot != nil && i.Snapshot.Trailer == cluster.TrailerWrong)
 }
 
-func readable(i inspection) bool {
+func readable(i inspection) bool { return i.db().OK }
+
+// db returns the db of the inspected data dir or snapshot.
+func (i inspection) db() cluster.Known[cluster.DB] {
 	if i.DataDir != nil {
-		return i.DataDir.DB.OK
+		return i.DataDir.DB
 	}
-	return i.Snapshot.DB.OK
+	return i.Snapshot.DB
 }
 
-// openedBy says which etcd minors open a db: a server refuses a cluster or
-// storage version above its own (server/etcdserver/version/downgrade.go,
-// MustDetectDowngrade; server/storage/schema/schema.go, Validate).
-func openedBy(db cluster.Known[cluster.DB]) string {
+// compatibleVersions describes which etcd minor versions can open a db. A server refuses a cluster
+// or storage version above its own (server/etcdserver/version/downgrade.go, MustDetectDowngrade;
+// server/storage/schema/schema.go, Validate).
+func compatibleVersions(db cluster.Known[cluster.DB]) i18n.Text {
 	if !db.OK {
-		return ""
+		return i18n.Text{}
 	}
-	newest := minor(db.Value.ClusterVersion)
-	if s := minor(db.Value.StorageVersion); s > newest {
+	newest := minorVersion(db.Value.ClusterVersion)
+	if s := minorVersion(db.Value.StorageVersion); s > newest {
 		newest = s
 	}
 	if newest == 0 {
-		return ""
+		return i18n.Text{}
 	}
-	return fmt.Sprintf("etcd 3.%d, or the next minors one after the other; older ones only after restore --target-version", newest)
+	return i18n.Textf("etcd 3.%d, or later versions one minor at a time; older versions need restore --target-version", newest)
 }
 
-// minor reads the second number of "3.6.0" or "3.6"; 0 when there is none.
-func minor(version string) int {
+// minorVersion returns the minor version of "3.6.0" or "3.6", or 0 if it is not an etcd 3 version.
+func minorVersion(version string) int {
 	var major, m int
 	if _, err := fmt.Sscanf(version, "%d.%d", &major, &m); err != nil || major != 3 {
 		return 0
@@ -167,14 +168,14 @@ func minor(version string) int {
 	return m
 }
 
-// takeInventory counts what lives in a db.
+// takeInventory counts the live keys of a db.
 func takeInventory(ctx context.Context, db string) (*inventory, error) {
 	v := &inventory{}
-	resources, prefixes := map[string]*share{}, map[string]*share{}
-	add := func(m map[string]*share, prefix string, kv *mvccpb.KeyValue) {
+	resources, prefixes := map[string]*prefixUsage{}, map[string]*prefixUsage{}
+	add := func(m map[string]*prefixUsage, prefix string, kv *mvccpb.KeyValue) {
 		s := m[prefix]
 		if s == nil {
-			s = &share{Prefix: prefix, PrefixBytes: cluster.Inexact(prefix)}
+			s = &prefixUsage{Prefix: prefix, PrefixBytes: cluster.Inexact(prefix)}
 			m[prefix] = s
 		}
 		s.Keys++
@@ -201,18 +202,18 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 		add(prefixes, prefix, kv)
 		return nil
 	})
-	v.Resources, v.Fattest = sorted(resources), sorted(prefixes)
+	v.Resources, v.Fattest = largestFirst(resources), largestFirst(prefixes)
 	v.Fattest = v.Fattest[:min(10, len(v.Fattest))]
 	return v, err
 }
 
-// sorted gives shares, fattest first.
-func sorted(m map[string]*share) []share {
-	out := []share{}
+// largestFirst returns the values of m, sorted by size in descending order.
+func largestFirst(m map[string]*prefixUsage) []prefixUsage {
+	out := []prefixUsage{}
 	for _, s := range m {
 		out = append(out, *s)
 	}
-	slices.SortFunc(out, func(a, b share) int {
+	slices.SortFunc(out, func(a, b prefixUsage) int {
 		if a.Bytes != b.Bytes {
 			return int(min(max(b.Bytes-a.Bytes, -1), 1))
 		}
@@ -225,47 +226,47 @@ func (a *app) showInspection(i inspection, damage []cluster.Damage) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "SnapshotInspection", i)
 	}
-	s := sheet{lang: a.spoken()}
-	s.row("path", "%s", i.Path)
+	s := sheet{lang: a.outputLanguage()}
+	s.row(i18n.Textf("path"), "%s", i.Path)
 	switch {
 	case i.DataDir != nil:
 		s.dataDir(*i.DataDir)
 	default:
-		s.row("size", "%s", i18n.Size(i.Snapshot.Size))
-		s.row("sha256", "%s", a.word(orUnread(i.Snapshot.SHA256)))
-		s.row("trailer", "%s", a.word(trailerText(i.Snapshot.Trailer)))
+		s.row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
+		s.row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
+		s.row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))
 		s.db(i.Snapshot.DB)
 		if i.Verified {
-			s.row("live keys", "%d", i.Snapshot.Keys)
+			s.row(i18n.Textf("live keys"), "%d", i.Snapshot.Keys)
 		}
-		s.row("modified", "%s", i.Snapshot.Modified.UTC().Format(time.RFC3339))
+		s.row(i18n.Textf("modified"), "%s", i.Snapshot.Modified.UTC().Format(time.RFC3339))
 	}
 	if i.OpenedBy != "" {
-		s.row("opened by", "%s", i.OpenedBy)
+		s.row(i18n.Textf("compatible with"), "%s", compatibleVersions(i.db()))
 	}
 	s.damage(damage)
 	if !i.Verified {
-		s.row("verified", "no: --full reads every page and record")
+		s.row(i18n.Textf("verified"), "no: use --full to read every page and record")
 	}
 	s.inventory(i.Content)
-	return a.text("%s", s.String())
+	return a.printEscaped("%s", s.String())
 }
 
-func trailerText(t cluster.Trailer) string {
+func trailerText(t cluster.Trailer) i18n.Text {
 	switch t {
 	case cluster.TrailerGood:
-		return "good: the file is what the server sent"
+		return i18n.Textf("good: the checksum matches what the server sent")
 	case cluster.TrailerUnread:
-		return "not read: --full does"
+		return i18n.Textf("not checked: use --full")
 	case cluster.TrailerWrong:
-		return "WRONG: the file is not what the server sent"
+		return i18n.Textf("WRONG: the checksum does not match what the server sent")
 	}
-	return "missing: nothing proves that the file is whole (a db file has none)"
+	return i18n.Textf("missing: there is no checksum to verify (normal for a db file)")
 }
 
-func orUnread(sum string) string {
+func checksumText(sum string) i18n.Text {
 	if sum == "" {
-		return "not computed: --full does"
+		return i18n.Textf("not computed: use --full")
 	}
-	return sum
+	return i18n.Verbatim(sum)
 }

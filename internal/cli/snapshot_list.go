@@ -20,23 +20,23 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// readOptions are the flags of snapshot ls and get.
+// readOptions holds the flags of `salvor snapshot ls` and `salvor snapshot get`.
 type readOptions struct {
 	sourceFlags
 	raw bool
 }
 
-// keyLine is one key with what its value says of itself.
+// keyLine is one key, with metadata decoded from its value.
 type keyLine struct {
 	Key string `json:"key"`
-	// KeyBytes is the key where it is no UTF-8, which JSON cannot carry as text.
+	// KeyBytes is the exact key if it is not valid UTF-8, which a JSON string cannot hold.
 	KeyBytes       []byte `json:"keyBytes,omitempty"`
 	CreateRevision int64  `json:"createRevision"`
 	ModRevision    int64  `json:"modRevision"`
 	Version        int64  `json:"version"`
 	Lease          int64  `json:"lease,omitempty"`
 	Bytes          int    `json:"bytes"`
-	// Encoding is that of the value; "unreadable" when it is none of these.
+	// Encoding is the encoding of the value, or "unreadable" if it cannot be decoded.
 	Encoding   string    `json:"encoding"`
 	APIVersion string    `json:"apiVersion,omitempty"`
 	Kind       string    `json:"objectKind,omitempty"`
@@ -44,11 +44,11 @@ type keyLine struct {
 	Name       string    `json:"name,omitempty"`
 	UID        string    `json:"uid,omitempty"`
 	Created    time.Time `json:"created,omitzero"`
-	// Provider is that of an encrypted value.
+	// Provider is the encryption provider of an encrypted value.
 	Provider string `json:"encryptedWith,omitempty"`
-	// Unreadable says why the value is not what its key promises.
+	// Unreadable says why the value is not the object that its key implies.
 	Unreadable string `json:"unreadable,omitempty"`
-	// Value is there when one key was asked for, and not in a list.
+	// Value is present for `snapshot get`, but not in a list.
 	Value []byte `json:"value,omitempty"`
 }
 
@@ -78,21 +78,22 @@ func (a *app) snapshotListCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ls SOURCE [PREFIX]",
 		Short: "List the live keys of a snapshot, data dir or backup",
-		Long: `Ls lists keys in byte order with modification revision, version, size and kind.
-PREFIX begins with / or is a path below /registry.
+		Long: `List keys in byte order, with their modification revision, version, size and kind.
+A PREFIX that does not start with / is relative to /registry.
 
 ` + sourceHelp + `
 
-Examples:
+` + exitCodesHelp,
+		Example: `  # List the Secrets of one namespace in a snapshot
   salvor snapshot ls /backup/etcd/snap.db secrets/kube-system/
-  salvor snapshot ls vault:newest configmaps/
 
-` + exitCodes,
-		Args: args(cobra.RangeArgs(1, 2)),
+  # List all ConfigMaps in the newest backup
+  salvor snapshot ls vault:newest configmaps/`,
+		Args: usageArgs(cobra.RangeArgs(1, 2)),
 	}
-	o.addPlace(c)
+	o.addLocationFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		prefix := ""
@@ -106,7 +107,7 @@ Examples:
 		if a.output == "json" {
 			w = &jsonList{w: a.out}
 		}
-		err := a.read(c, list[0], &o, func(kv *mvccpb.KeyValue) error {
+		err := a.eachKey(c, list[0], &o, func(kv *mvccpb.KeyValue) error {
 			if !strings.HasPrefix(string(kv.Key), prefix) {
 				return nil
 			}
@@ -120,8 +121,8 @@ Examples:
 	return c
 }
 
-// read visits every live key of a source, with its value as etcd has it.
-func (a *app) read(c *cobra.Command, name string, o *readOptions, visit func(*mvccpb.KeyValue) error) error {
+// eachKey calls visit for every live key of a source, with its value as stored in etcd.
+func (a *app) eachKey(c *cobra.Command, name string, o *readOptions, visit func(*mvccpb.KeyValue) error) error {
 	if !isFile(name) {
 		source, err := a.openSource(c, name, &o.sourceFlags)
 		if err != nil {
@@ -130,11 +131,11 @@ func (a *app) read(c *cobra.Command, name string, o *readOptions, visit func(*mv
 		defer source.Close()
 		return source.Records(c.Context(), visit)
 	}
-	s, err := newSubject(name, o.wal)
+	s, err := newEtcdInput(name, o.wal)
 	if err != nil {
 		return err
 	}
-	db, done, err := a.image(c.Context(), s, o.scratch.dir)
+	db, done, err := a.completeDB(c.Context(), s, o.scratch.dir)
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func (a *app) read(c *cobra.Command, name string, o *readOptions, visit func(*mv
 	return datadir.Each(c.Context(), db, o.options.Revision, visit)
 }
 
-// fullKey puts /registry before what is given without it.
+// fullKey prepends /registry/ to a relative key.
 func fullKey(s string) string {
 	if s == "" || strings.HasPrefix(s, "/") || s == "compact_rev_key" {
 		return s
@@ -153,14 +154,14 @@ func fullKey(s string) string {
 type textList struct{ w io.Writer }
 
 func (t textList) line(l keyLine) error {
-	_, err := fmt.Fprintf(t.w, "%12d %8d %10d  %-24s %s\n", l.ModRevision, l.Version, l.Bytes, cluster.PrintableLine(l.what()), cluster.PrintableKey(l.Key))
+	_, err := fmt.Fprintf(t.w, "%12d %8d %10d  %-24s %s\n", l.ModRevision, l.Version, l.Bytes, cluster.PrintableLine(l.valueKind()), cluster.PrintableKey(l.Key))
 	return err
 }
 
 func (t textList) end() error { return nil }
 
-// what names the kind of a value.
-func (l keyLine) what() string {
+// valueKind returns the kind of the object, or else the encoding of the value.
+func (l keyLine) valueKind() string {
 	switch {
 	case l.Kind != "":
 		return l.Kind
@@ -170,7 +171,7 @@ func (l keyLine) what() string {
 	return l.Encoding
 }
 
-// jsonList writes a list key by key, whatever its length.
+// jsonList streams a key list as JSON, so that the list need not fit in memory.
 type jsonList struct {
 	w     io.Writer
 	lines int
@@ -198,6 +199,7 @@ func (j *jsonList) end() error {
 	return err
 }
 
+// errFound stops the iteration once the key is found.
 var errFound = i18n.Errorf("found")
 
 func (a *app) snapshotGetCommand() *cobra.Command {
@@ -205,27 +207,27 @@ func (a *app) snapshotGetCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get SOURCE KEY",
 		Short: "Print one key of a snapshot, data dir or backup",
-		Long: `Get prints what is known of a key and, when it is text, its value. --raw writes
-the value's bytes and nothing else, ready for etcdctl put. KEY begins with / or
-is a path below /registry. An object as YAML: ` + "`salvor browse SOURCE -- kubectl get`" + `.
+		Long: `Print the metadata of a key, and its value if that is text. With --raw, print only
+the bytes of the value, suitable for "etcdctl put". A KEY that does not start with /
+is relative to /registry. To see an object as YAML, use
+"salvor browse SOURCE -- kubectl get".
 
 ` + sourceHelp + `
 
-Example:
-  salvor snapshot get /backup/etcd/snap.db configmaps/kube-system/coredns --raw
-
-` + exitCodes,
-		Args: args(cobra.ExactArgs(2)),
+` + exitCodesHelp,
+		Example: `  # Print the stored bytes of a ConfigMap
+  salvor snapshot get /backup/etcd/snap.db configmaps/kube-system/coredns --raw`,
+		Args: usageArgs(cobra.ExactArgs(2)),
 	}
-	o.addPlace(c)
-	c.Flags().BoolVar(&o.raw, "raw", false, "write the value's bytes and nothing else")
+	o.addLocationFlags(c)
+	c.Flags().BoolVar(&o.raw, "raw", false, "print only the bytes of the value")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		key := fullKey(list[1])
 		var found keyLine
-		err := a.read(c, list[0], &o, func(kv *mvccpb.KeyValue) error {
+		err := a.eachKey(c, list[0], &o, func(kv *mvccpb.KeyValue) error {
 			if string(kv.Key) != key && string(kv.Key) != list[1] {
 				return nil
 			}
@@ -234,7 +236,7 @@ Example:
 			return errFound
 		})
 		if err == nil {
-			return i18n.WithHint(i18n.Errorf("no key %q lives there", key), "`salvor snapshot ls %s` lists what does", list[0])
+			return i18n.WithHint(i18n.Errorf("key %q not found", key), "run `salvor snapshot ls %s` to list the keys", list[0])
 		}
 		if !errors.Is(err, errFound) {
 			return err
@@ -252,27 +254,34 @@ func (a *app) showKey(l keyLine, raw bool) error {
 	case a.output == "json":
 		return report.JSON(a.out, "SnapshotKey", l)
 	}
-	text := fmt.Sprintf("key              %s\nkind             %s\ncreate revision  %d\nmod revision     %d\nversion          %d\n",
-		cluster.PrintableKey(l.Key), cluster.PrintableLine(strings.TrimSpace(l.what()+" "+strings.Trim(l.APIVersion, "/"))), l.CreateRevision, l.ModRevision, l.Version)
+	var text string
+	row := func(name i18n.Text, value any) {
+		text += fmt.Sprintf("%s %v\n", report.Pad(name.In(a.outputLanguage()), 16), value)
+	}
+	row(i18n.Textf("key"), cluster.PrintableKey(l.Key))
+	row(i18n.Textf("kind"), cluster.PrintableLine(strings.TrimSpace(l.valueKind()+" "+strings.Trim(l.APIVersion, "/"))))
+	row(i18n.Textf("create revision"), l.CreateRevision)
+	row(i18n.Textf("mod revision"), l.ModRevision)
+	row(i18n.Textf("version"), l.Version)
 	if l.Lease != 0 {
-		text += fmt.Sprintf("lease            %x\n", l.Lease)
+		row(i18n.Textf("lease"), fmt.Sprintf("%x", l.Lease))
 	}
 	if !l.Created.IsZero() {
-		text += fmt.Sprintf("created          %s\n", l.Created.Format(time.RFC3339))
+		row(i18n.Textf("created"), l.Created.Format(time.RFC3339))
 	}
 	if l.Unreadable != "" {
-		text += fmt.Sprintf("unreadable       %s\n", cluster.PrintableLine(l.Unreadable))
+		row(i18n.Textf("unreadable"), cluster.PrintableLine(l.Unreadable))
 	}
-	text += fmt.Sprintf("bytes            %d\n", l.Bytes)
+	row(i18n.Textf("bytes"), l.Bytes)
 	if isText(l.Value) {
 		text += "\n" + strings.TrimSuffix(string(l.Value), "\n") + "\n"
 	} else {
-		text += "\nThe value is binary: --raw writes it.\n"
+		text += "\n" + a.sprintf("The value is binary. Use --raw to print it.") + "\n"
 	}
-	return a.text("%s", text)
+	return a.printEscaped("%s", text)
 }
 
-// isText tells whether a value can be shown on a terminal.
+// isText reports whether a value is safe to print on a terminal.
 func isText(b []byte) bool {
 	if !utf8.Valid(b) {
 		return false

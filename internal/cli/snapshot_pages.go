@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -12,26 +11,25 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// scavenged is a snapshot of records that were collected page by page: what of it is
-// certain and what is not.
-type scavenged struct {
+// recoveredPagesDocument describes a snapshot that was rebuilt from the pages of a damaged db,
+// and says which of its data is certain.
+type recoveredPagesDocument struct {
 	datadir.RecoveredPages
-	ImageBytes []byte `json:"imageBytes,omitempty"` // the image's path where it is no UTF-8
+	ImageBytes []byte `json:"imageBytes,omitempty"` // the exact path of the image, if it is not valid UTF-8
 	// DB and WAL are the files that were read.
 	DB  string `json:"db"`
 	WAL string `json:"walDir"`
-	// Rejected are the data dirs and pairs that did not serve, with the reason.
+	// Rejected lists the data dirs and db/WAL pairs that could not be used, with the reason.
 	Rejected []string `json:"rejected,omitempty"`
 }
 
-// scavenge takes the first db, best pairs first, of which anything can be
-// collected.
-func (a *app) scavenge(ctx context.Context, pairs []pairing, out string, rejected []string) error {
+// recoverPages recovers records page by page from the first usable db. pairs is sorted best first.
+func (a *app) recoverPages(ctx context.Context, pairs []pairing, out string, rejected []string) error {
 	var errs []error
 	for _, p := range pairs {
-		r, err := datadir.RecoverPages(ctx, p.source, out, a.bytesProgress("scavenge"))
+		r, err := datadir.RecoverPages(ctx, p.source, out, a.bytesProgress(i18n.Textf("scanning pages")))
 		if err == nil {
-			return a.showRecoveredPages(scavenged{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected})
+			return a.showRecoveredPages(recoveredPagesDocument{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected})
 		}
 		if ctx.Err() != nil {
 			return err
@@ -41,85 +39,86 @@ func (a *app) scavenge(ctx context.Context, pairs []pairing, out string, rejecte
 	return errors.Join(errs...)
 }
 
-func (a *app) showRecoveredPages(s scavenged) error {
+func (a *app) showRecoveredPages(s recoveredPagesDocument) error {
 	if a.output == "json" {
 		if err := report.JSON(a.out, "SnapshotScavenge", s); err != nil {
 			return err
 		}
-		return s.verdict()
+		return s.exitError()
 	}
-	var t sheet
-	t.row("snapshot", "%s", s.Image)
-	t.row("sha256", "%s", s.SHA256)
-	t.row("size", "%s", i18n.Size(s.Bytes))
-	t.row("revision", "%d, %d keys; all before it is compacted", s.Revision, s.Keys)
-	t.row("from", "%s and %s", s.DB, orNone(s.WAL))
-	t.row("tree", "root: %s; %d leaves in it, %d outside, %d pages broken", s.Tree, s.Leaves, s.Strays, s.Broken)
-	t.row("records", "%d, of which %d only outside the tree; %d with copies that differ", s.Records, s.StrayRecords, s.Conflicts)
-	t.row("proven", "%d objects", s.Proven)
-	t.row("probable", "%d objects, which may be outdated, deleted or damaged", s.Probable)
-	t.row("missing", "%d revisions above %d, the compacted one; below it they cannot be counted", s.Missing, s.CompactRevision)
-	rows(&t, "missing", s.MissingRanges, span)
-	rows(&t, "broken", s.LostRanges, func(r datadir.RevisionRange) string { return "pages that held " + span(r) })
+	t := sheet{lang: a.outputLanguage()}
+	t.row(i18n.Textf("snapshot"), "%s", s.Image)
+	t.row(i18n.Verbatim("sha256"), "%s", s.SHA256)
+	t.row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
+	t.row(i18n.Verbatim("revision"), "%d, %d keys; earlier revisions are compacted", s.Revision, s.Keys)
+	t.row(i18n.Textf("from"), "%s and %s", s.DB, nameOrNone(s.WAL))
+	t.row(i18n.Textf("tree"), "root: %s; %d leaf pages in the tree, %d outside it, %d damaged pages", s.Tree, s.Leaves, s.Strays, s.Broken)
+	t.row(i18n.Textf("records"), "%d, of which %d were found only outside the tree; %d have conflicting copies", s.Records, s.StrayRecords, s.Conflicts)
+	t.row(i18n.Textf("proven"), "%d objects", s.Proven)
+	t.row(i18n.Textf("probable"), "%d objects, which may be outdated, deleted or damaged", s.Probable)
+	t.row(i18n.Textf("missing"), "%d revisions after the compacted revision %d; earlier ones cannot be counted", s.Missing, s.CompactRevision)
+	listRows(&t, i18n.Textf("missing"), s.MissingRanges, describeRange)
+	listRows(&t, i18n.Textf("damaged"), s.LostRanges, func(r datadir.RevisionRange) i18n.Text { return i18n.Textf("pages that held %s", describeRange(r)) })
 	if s.Unbound > 0 {
-		t.row("leases", "%d objects lost their lease and will not expire", s.Unbound)
+		t.row(i18n.Textf("leases"), "%d objects lost their lease and will not expire", s.Unbound)
 	}
 	for _, b := range s.LostBuckets {
-		t.row("lost", "what the db held besides keys: %s", b)
+		t.row(i18n.Textf("lost"), "db metadata: %s", b)
 	}
-	t.row("entries", "%s", s.entries())
-	rows(&t, "DAMAGE", s.Damage, func(d cluster.Damage) string {
-		return fmt.Sprintf("%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
+	t.row(i18n.Textf("entries"), "%s", s.describeEntries())
+	listRows(&t, i18n.Textf("DAMAGE"), s.Damage, func(d cluster.Damage) i18n.Text {
+		return i18n.Textf("%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
 	})
-	rows(&t, "probable", s.ProbableKeys, func(k string) string { return k })
-	t.row("report", "%s.json", filepath.Clean(s.Image))
-	if err := a.text("%s", t.String()); err != nil {
+	listRows(&t, i18n.Textf("probable"), s.ProbableKeys, i18n.Verbatim)
+	t.row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
+	if err := a.printEscaped("%s", t.String()); err != nil {
 		return err
 	}
-	return s.verdict()
+	return s.exitError()
 }
 
-// shownRows is how much of a list is shown; the report has more.
-const shownRows = 10
+// maxListRows is the number of list items that are printed. The report file has more.
+const maxListRows = 10
 
-func rows[T any](t *sheet, name string, list []T, text func(T) string) {
+func listRows[T any](t *sheet, name i18n.Text, list []T, text func(T) i18n.Text) {
 	for i, x := range list {
-		if i == shownRows {
-			t.row("", "and more, in the report")
+		if i == maxListRows {
+			t.row(i18n.Text{}, "see the report for more")
 			return
 		}
 		t.row(name, "%s", text(x))
 	}
 }
 
-// verdict is the finding that not everything is proven.
-func (s scavenged) verdict() error {
+// exitError returns errFindings unless all data is proven.
+func (s recoveredPagesDocument) exitError() error {
 	if s.Missing > 0 || s.Probable > 0 || s.Broken > 0 || len(s.LostBuckets) > 0 || s.LogProblem != "" {
 		return errFindings
 	}
 	return nil
 }
 
-func (s scavenged) entries() string {
+// describeEntries describes which raft entries the snapshot includes.
+func (s recoveredPagesDocument) describeEntries() i18n.Text {
 	switch {
 	case s.LogProblem != "":
-		return "the log was not applied: " + s.LogProblem
+		return i18n.Textf("the WAL was not applied: %s", s.LogProblem)
 	case !s.IndexProven:
-		return "it is not known which was applied last"
+		return i18n.Textf("the last applied entry is unknown")
 	case s.Applied > 0:
-		text := fmt.Sprintf("the db had applied %d; %d more from the log, to %d", s.Index, s.Applied, s.LastIndex)
+		text := i18n.Textf("the db had applied %d; %d more replayed from the WAL, up to %d", s.Index, s.Applied, s.LastIndex)
 		if s.Missing > 0 || s.Probable > 0 {
-			text += "; because of the holes before them, their revisions may differ from those that clients saw"
+			text = i18n.Textf("%s; earlier data is incomplete, so their revisions may differ from those that clients saw", text)
 		}
 		return text
 	}
-	return fmt.Sprintf("the db had applied %d", s.Index)
+	return i18n.Textf("the db had applied %d", s.Index)
 }
 
-// span names revisions.
-func span(r datadir.RevisionRange) string {
+// describeRange describes a range of revisions.
+func describeRange(r datadir.RevisionRange) i18n.Text {
 	if r.Last == 0 {
-		return fmt.Sprintf("revision %d and all that followed", r.First)
+		return i18n.Textf("revision %d and later", r.First)
 	}
-	return fmt.Sprintf("revisions %d to %d", r.First, r.Last)
+	return i18n.Textf("revisions %d to %d", r.First, r.Last)
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// bytesProgress shows bytes and the time left on a terminal, on one line that
-// moves; elsewhere nothing.
-func (a *app) bytesProgress(what string) func(done, total int64) {
+// bytesProgress returns a callback that shows the bytes done and the time remaining on one line
+// of standard error. It returns nil if that is not a terminal, or if the output is JSON.
+func (a *app) bytesProgress(what i18n.Text) func(done, total int64) {
 	f, ok := fileOf(a.err)
-	if !ok || a.output == "json" || !canDraw(f) {
+	if !ok || a.output == "json" || !supportsANSI(f) {
 		return nil
 	}
 	began, shown := time.Now(), time.Time{}
@@ -21,12 +21,12 @@ func (a *app) bytesProgress(what string) func(done, total int64) {
 			return
 		}
 		shown = now
-		rest := ""
+		line := a.sprintf("%s: %s of %s", what, i18n.Size(done), i18n.Size(total))
 		if done > 0 && done < total {
 			d := time.Duration(float64(now.Sub(began)) * float64(total-done) / float64(done))
-			rest = ", " + d.Round(time.Second).String() + " left"
+			line = a.sprintf("%s, %s left", line, d.Round(time.Second))
 		}
-		fmt.Fprintf(f, "\r\x1b[K%s: %s of %s%s", what, i18n.Size(done), i18n.Size(total), rest)
+		fmt.Fprint(f, "\r\x1b[K"+line)
 		if done >= total {
 			fmt.Fprint(f, "\r\x1b[K")
 		}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 
@@ -16,7 +15,7 @@ import (
 
 // salvageInput is a data dir or snapshot file from the command line.
 type salvageInput struct {
-	subject
+	etcdInput
 	facts cluster.DataDir
 }
 
@@ -26,14 +25,14 @@ type pairing struct {
 	replay cluster.Replay
 }
 
-// salvaged is a snapshot that was made from what is left of data dirs.
-type salvaged struct {
+// salvageDocument describes a snapshot that was salvaged from data dirs.
+type salvageDocument struct {
 	datadir.Report
-	ImageBytes []byte `json:"imageBytes,omitempty"` // the image's path where it is no UTF-8
+	ImageBytes []byte `json:"imageBytes,omitempty"` // the exact path of the image, if it is not valid UTF-8
 	// DB and WAL are the files that were read.
 	DB  string `json:"db"`
 	WAL string `json:"walDir"`
-	// Rejected are the data dirs and pairs that did not serve, with the reason.
+	// Rejected lists the data dirs and db/WAL pairs that could not be used, with the reason.
 	Rejected []string `json:"rejected,omitempty"`
 	// Unused lists the inputs whose db has a higher revision than the snapshot.
 	Unused []string `json:"unused,omitempty"`
@@ -44,39 +43,37 @@ func (a *app) snapshotSalvageCommand() *cobra.Command {
 	var lastResort bool
 	c := &cobra.Command{
 		Use:   "salvage DIR... --to FILE",
-		Short: "Make the best clean snapshot from one or several damaged data dirs",
-		Long: `Salvage reads the data dirs of members of one cluster, takes the log that leads
-furthest by (term, index) and a db that it goes on from, also of another member,
-and replays it into a clean snapshot with a valid trailer. Nothing in the data
-dirs is changed. The report lies beside the snapshot as FILE.json.
+		Short: "Build the best possible snapshot from damaged data dirs",
+		Long: `Read the data dirs of one cluster's members, and choose the WAL with the highest
+(term, index) and a db that it continues, which may be another member's. Replay the
+WAL on that db to produce a snapshot with a valid checksum. The data dirs are not
+changed. A report is written next to the snapshot as FILE.json.
 
 An input can also be a snapshot file. If the latest term lacks writes that another
-input has applied, as after members went back to old disks, salvage prefers the
-highest revision. It warns about every input with a higher revision than the result.
+input has applied, as after members were reverted to old disks, the highest revision
+is preferred. You are warned about every input with a higher revision than the result.
 
-With --last-resort, and only where nothing else serves, the records of the keys
-are collected page by page from a db whose tree is broken. Its report says what
-is proven, what is only probable and what is missing, and the exit code is 3
-unless everything is proven.
+With --last-resort, if no db is usable, records are recovered page by page from a db
+whose tree is damaged. The report then says which data is proven, which is only
+probable and which is missing. The exit code is 3 unless all data is proven.
 
-Example:
-  salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db
-
-` + exitCodes,
-		Args: args(cobra.MinimumNArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Salvage a snapshot from the disks of two members
+  salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db`,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
 	}
-	c.Flags().StringVar(&out, "to", "", "the snapshot file to write (must not exist)")
-	c.Flags().BoolVar(&lastResort, "last-resort", false, "where no db holds, collect records from the pages of a broken one; what is only probable is told apart (exit code 3)")
+	c.Flags().StringVar(&out, "to", "", "snapshot file to write (must not exist)")
+	c.Flags().BoolVar(&lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
 	addWALDir(c, &wal)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		if out == "" {
-			return usageError{i18n.Errorf("--to is missing: name the snapshot file to write")}
+			return usageError{i18n.Errorf("no output file specified: pass --to FILE")}
 		}
 		if wal != "" && len(list) > 1 {
-			return usageError{i18n.Errorf("--wal-dir fits one data dir only")}
+			return usageError{i18n.Errorf("--wal-dir can only be used with a single data dir")}
 		}
 		return a.salvage(c.Context(), list, wal, out, lastResort)
 	}
@@ -90,42 +87,42 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 	}
 	pairs := pairings(inputs)
 	if p, found := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); found {
-		a.remark("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
+		a.printNotice("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
 	}
 	for _, p := range pairs {
-		r, err := datadir.Salvage(ctx, p.source, out, a.bytesProgress("salvage"))
+		r, err := datadir.Salvage(ctx, p.source, out, a.bytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
-			return a.showSalvaged(salvaged{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected, a.warnOfUnused(inputs, r.Revision)})
+			return a.showSalvaged(salvageDocument{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, inEnglish(rejected), a.warnOfUnused(inputs, r.Revision)}, rejected)
 		}
 		if ctx.Err() != nil {
 			return err
 		}
-		rejected = append(rejected, fmt.Sprintf("%s with %s: %v", p.source.DB, p.source.WALDir, err))
+		rejected = append(rejected, i18n.Textf("%s with %s: %v", p.source.DB, p.source.WALDir, err))
 	}
 	for _, r := range rejected {
-		a.remark("rejected: %s", r)
+		a.printNotice("rejected: %s", r)
 	}
 	if lastResort {
-		return a.scavenge(ctx, pairs, out, rejected)
+		return a.recoverPages(ctx, pairs, out, inEnglish(rejected))
 	}
-	return i18n.WithHint(i18n.Errorf("no db and log of these data dirs belong together and hold"),
-		"give the data dirs of all members, also damaged ones, or a snapshot; only when there is nothing else: --last-resort")
+	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
+		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")
 }
 
 // inspectInputs reads each input, and describes the damage that it finds.
-func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []salvageInput, damage []string, err error) {
+func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []salvageInput, damage []i18n.Text, err error) {
 	for _, path := range paths {
 		in := salvageInput{}
-		if in.subject, err = newSubject(path, wal); err != nil {
+		if in.etcdInput, err = newEtcdInput(path, wal); err != nil {
 			return nil, nil, err
 		}
-		if !in.dir {
+		if !in.isDataDir {
 			in.facts = snapshotAsDataDir(ctx, path)
 		} else if in.facts, err = datadir.InspectFolder(ctx, in.path, in.wal, false); err != nil {
 			return nil, nil, err
 		}
 		for _, x := range in.facts.Damage {
-			damage = append(damage, fmt.Sprintf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.What))
+			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.What))
 		}
 		inputs = append(inputs, in)
 	}
@@ -159,42 +156,42 @@ func pairings(inputs []salvageInput) []pairing {
 func (a *app) warnOfUnused(inputs []salvageInput, revision int64) (paths []string) {
 	for _, in := range inputs {
 		if db := in.facts.DB.Value; db.Revision > revision {
-			a.remark("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.path, db.Revision, revision)
+			a.printNotice("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.path, db.Revision, revision)
 			paths = append(paths, in.path)
 		}
 	}
 	return paths
 }
 
-func (a *app) showSalvaged(s salvaged) error {
+func (a *app) showSalvaged(s salvageDocument, rejected []i18n.Text) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "SnapshotSalvage", s)
 	}
-	t := sheet{lang: a.spoken()}
-	t.row("snapshot", "%s", s.Image)
-	t.row("sha256", "%s", s.SHA256)
-	t.row("size", "%s", i18n.Size(s.Bytes))
-	t.row("revision", "%d, %d keys", s.Revision, s.Keys)
+	t := sheet{lang: a.outputLanguage()}
+	t.row(i18n.Textf("snapshot"), "%s", s.Image)
+	t.row(i18n.Verbatim("sha256"), "%s", s.SHA256)
+	t.row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
+	t.row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
 	if s.LogAlone != "" {
-		t.row("from", "%s alone, which goes back to the first entry", s.WAL)
-		t.row("not from", "%s: %s", s.DB, s.LogAlone)
+		t.row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
+		t.row(i18n.Textf("not used"), "%s: %s", s.DB, s.LogAlone)
 	} else {
-		t.row("from", "%s and %s", s.DB, orNone(s.WAL))
+		t.row(i18n.Textf("from"), "%s and %s", s.DB, nameOrNone(s.WAL))
 	}
-	t.row("entries", "the db had applied %d; %d more from the log, to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
-	t.row("proven", "up to entry %d, which the log knows as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
+	t.row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
+	t.row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
 	if s.AboveCommit > 0 {
-		t.row("probable", "%d entries above it, which may have been acknowledged", s.AboveCommit)
+		t.row(i18n.Textf("probable"), "%d later entries, which may have been acknowledged", s.AboveCommit)
 	}
 	if s.Membership > 0 || s.V2 > 0 {
-		t.row("left out", "%d entries about members or versions, %d of the v2 API", s.Membership, s.V2)
+		t.row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)
 	}
 	for _, d := range s.Damage {
-		t.row("DAMAGE", "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
+		t.row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
 	}
-	for _, r := range s.Rejected {
-		t.row("found", "%s", r)
+	for _, r := range rejected {
+		t.row(i18n.Textf("found"), "%s", r)
 	}
-	t.row("report", "%s.json", filepath.Clean(s.Image))
-	return a.text("%s", t.String())
+	t.row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
+	return a.printEscaped("%s", t.String())
 }

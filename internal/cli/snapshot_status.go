@@ -17,21 +17,20 @@ func (a *app) snapshotStatusCommand() *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use:   "status FILE",
-		Short: "Print what `etcdutl snapshot status` prints, for people's scripts",
-		Long: `Status prints hash, revision, keys, size and storage version in etcdutl's own
-forms. Like etcdutl it does not look at the sha256 trailer and it misses what
-decodes: to know whether a file can be trusted, use salvor snapshot check.
-Given a data dir, it reads the db in it and leaves the log aside.
+		Short: "Print the same output as \"etcdutl snapshot status\", for existing scripts",
+		Long: `Print the hash, revision, number of keys, size and storage version in etcdutl's
+formats. Like etcdutl, this ignores the sha256 trailer and misses damage that still
+decodes. To find out whether a file is intact, use "salvor snapshot check". For a
+data dir, only the db is read, and the WAL is ignored.
 
-Example:
-  salvor snapshot status -w table /backup/etcd/snap.db
-
-` + exitCodes,
-		Args: args(cobra.ExactArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Print the status as a table
+  salvor snapshot status -w table /backup/etcd/snap.db`,
+		Args: usageArgs(cobra.ExactArgs(1)),
 	}
-	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output: simple, table, json or fields")
+	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		if a.output == "json" && !c.Flags().Changed("write-out") {
@@ -39,28 +38,28 @@ Example:
 		}
 		write, ok := statusFormats()[format]
 		if !ok {
-			return usageError{i18n.Errorf("--write-out %s is not known here: use one of simple, table, json, fields", format)}
+			return usageError{i18n.Errorf("unsupported --write-out %s: use one of simple, table, json, fields", format)}
 		}
-		s, err := newSubject(list[0], "")
+		s, err := newEtcdInput(list[0], "")
 		if err != nil {
 			return err
 		}
 		st, err := datadir.StatusOf(c.Context(), s.db)
 		if err != nil {
-			return i18n.WithHint(err, "`salvor snapshot check %s` tells more", list[0])
+			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", list[0])
 		}
-		return a.text("%s", write(st))
+		return a.printEscaped("%s", write(st))
 	}
 	return c
 }
 
-// statusFormats are etcdutl's printers (etcdutl/etcdutl/printer*.go).
+// statusFormats returns printers that match etcdutl's (etcdutl/etcdutl/printer*.go).
 func statusFormats() map[string]func(datadir.Status) string {
 	return map[string]func(datadir.Status) string{
 		"simple": func(s datadir.Status) string { return strings.Join(statusRow(s), ", ") + "\n" },
 		"table":  func(s datadir.Status) string { return statusTable(statusRow(s)) },
 		"json": func(s datadir.Status) string {
-			b, _ := json.Marshal(s) // plain numbers and strings
+			b, _ := json.Marshal(s) // cannot fail for plain numbers and strings
 			return string(b) + "\n"
 		},
 		"fields": func(s datadir.Status) string {
@@ -77,7 +76,7 @@ func statusRow(s datadir.Status) []string {
 	}
 }
 
-// statusTable draws the table of etcdutl 3.7.
+// statusTable draws the same table as etcdutl 3.7.
 func statusTable(row []string) string {
 	head := []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"}
 	lines := make([]strings.Builder, 5)
@@ -85,9 +84,9 @@ func statusTable(row []string) string {
 		width := max(utf8.RuneCountInString(head[i]), utf8.RuneCountInString(row[i]))
 		bar := strings.Repeat("─", width+2)
 		edge := [][2]string{{"┌", "┬"}, {"│", "│"}, {"├", "┼"}, {"│", "│"}, {"└", "┴"}}
-		room := width - len(head[i])
+		padding := width - len(head[i])
 		cells := []string{
-			bar, " " + strings.Repeat(" ", room/2) + head[i] + strings.Repeat(" ", room-room/2) + " ",
+			bar, " " + strings.Repeat(" ", padding/2) + head[i] + strings.Repeat(" ", padding-padding/2) + " ",
 			bar, " " + strings.Repeat(" ", width-len(row[i])) + row[i] + " ", bar,
 		}
 		for n := range lines {

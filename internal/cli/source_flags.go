@@ -11,14 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// sourceHelp tells how a source of objects is named, wherever one is.
-const sourceHelp = `SOURCE is a snapshot file, a data dir (also one that a recovery has set aside),
-vault:newest or vault:ID for a sealed backup, live for the etcd that runs, or
-velero:FILE for a backup of Velero. Where the log is shipped, vault:newest@MOMENT
-is any moment: @15:04:05, @REVISION, @delete/namespaces/NAME (just before) or @end.
-survivor:MEMBER, snapshot:HOST:PATH and copy:HOST:PATH are read from their hosts.`
+// sourceHelp is the help paragraph that all commands with a SOURCE argument share.
+const sourceHelp = `SOURCE is one of:
+  PATH                 a snapshot file or a data dir, even one that was moved aside
+  live                 the running etcd cluster
+  vault:newest         the newest backup in the vault (or vault:ID)
+  vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
+                       @delete/namespaces/NAME for just before that deletion
+  velero:FILE          a Velero backup
+  survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH   data on one of the hosts`
 
-// sourceFlags are what the commands that read objects know of their source.
+// These flag usages are shared with `salvor snapshot diff`.
+const (
+	encryptionConfigUsage = "API server's EncryptionConfiguration file, to decrypt objects (default: the one in the backup or on the hosts)"
+	sourceTargetUsage     = "read the backup from this target instead of those in salvor.yaml; may be repeated"
+)
+
+// sourceFlags holds the flags that locate and decrypt a source of Kubernetes objects.
 type sourceFlags struct {
 	vault   vaultFlags
 	scratch scratchFlag
@@ -27,21 +36,21 @@ type sourceFlags struct {
 }
 
 func (s *sourceFlags) addFlags(c *cobra.Command) {
-	s.addPlace(c)
-	c.Flags().StringVar(&s.options.EncryptionConfig, "encryption-config", "", "file with the API server's encryption keys (default: the backup's own, or the machines')")
+	s.addLocationFlags(c)
+	c.Flags().StringVar(&s.options.EncryptionConfig, "encryption-config", "", encryptionConfigUsage)
 }
 
-// addPlace adds the flags that find a source, without those that open what is encrypted.
-func (s *sourceFlags) addPlace(c *cobra.Command) {
+// addLocationFlags adds the flags that locate a source, but not --encryption-config.
+func (s *sourceFlags) addLocationFlags(c *cobra.Command) {
 	f := c.Flags()
-	f.Int64Var(&s.options.Revision, "revision", 0, "as it was at this revision, back to the last compaction (default: the newest)")
-	f.StringArrayVar(&s.vault.targets, "target", nil, "find the backup on this target, in the place of those of salvor.yaml; may be repeated")
+	f.Int64Var(&s.options.Revision, "revision", 0, "read the data as of this revision, which must not be compacted (default: the newest)")
+	f.StringArrayVar(&s.vault.targets, "target", nil, sourceTargetUsage)
 	s.vault.addIdentity(c)
 	addWALDir(c, &s.wal)
 	s.scratch.add(c)
 }
 
-// open opens a source and says what it is.
+// openSource opens the named source of objects.
 func (a *app) openSource(c *cobra.Command, name string, s *sourceFlags) (*objects.Source, error) {
 	o, err := a.sourceOptions(s)
 	if err != nil {
@@ -50,18 +59,18 @@ func (a *app) openSource(c *cobra.Command, name string, s *sourceFlags) (*object
 	return objects.Open(c.Context(), name, o)
 }
 
-// sourceOptions turns the flags into what opens a source.
+// sourceOptions converts the flags into options for objects.Open.
 func (a *app) sourceOptions(s *sourceFlags) (objects.Options, error) {
 	if s.options.Revision < 0 {
-		return objects.Options{}, usageError{i18n.Errorf("a revision is not negative")}
+		return objects.Options{}, usageError{i18n.Errorf("a revision must not be negative")}
 	}
 	o := s.options
 	o.WALDir, o.Scratch, o.Fleet = s.wal, s.scratch.dir, a.workflow().Fleet
-	o.Remark = func(line string) { a.remark("%s", line) }
+	o.Remark = func(line string) { a.printNotice("%s", line) }
 	o.Config = func() (cluster.Config, error) {
 		cfg, err := a.vaultConfig(&s.vault)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = i18n.WithHint(err, "`salvor init` writes salvor.yaml; a backup is found without it with --target and --identity")
+			err = i18n.WithHint(err, "run `salvor init` to create salvor.yaml, or pass --target and --identity to read a backup without it")
 		}
 		return cfg, err
 	}

@@ -16,71 +16,72 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh"
 )
 
-// reach is what the machines that are reached over SSH share.
-type reach struct {
-	keys     *ssh.Keys
-	binary   *ssh.Binary
-	machines []*ssh.Transport
-	// forced is the only key to use, which machines bind to a command; mostly empty.
+// sshState is the state that all SSH connections of an invocation share.
+type sshState struct {
+	keys       *ssh.Keys
+	binary     *ssh.Binary
+	transports []*ssh.Transport
+	// forced is the only key to use, if set. The hosts restrict it to a forced command.
 	forced string
 }
 
-// overSSH prepares a machine; nothing is dialled yet.
-func (a *app) overSSH(h cluster.Host) (*ssh.Transport, error) {
+// sshTransport returns the SSH transport for a host. It does not connect yet.
+func (a *app) sshTransport(h cluster.Host) (*ssh.Transport, error) {
 	home, err := os.UserHomeDir()
 	if err != nil {
-		return nil, i18n.Errorf("find the folder of known host keys: %w", err)
+		return nil, i18n.Errorf("locate the home directory for known_hosts: %w", err)
 	}
-	if a.reach.keys == nil {
-		a.reach.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: a.asker()}
-		a.reach.binary = ssh.ThisBinary()
+	if a.ssh.keys == nil {
+		a.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: a.passphrasePrompt()}
+		a.ssh.binary = ssh.ThisBinary()
 	}
 	o := ssh.Options{
-		Name: h.Name, KnownHosts: ssh.DefaultKnownHosts(home), Keys: a.reach.keys,
-		Sudo: h.Sudo, StateDir: h.State(), Binary: a.reach.binary, Placed: a.placed,
+		Name: h.Name, KnownHosts: ssh.DefaultKnownHosts(home), Keys: a.ssh.keys,
+		Sudo: h.Sudo, StateDir: h.State(), Binary: a.ssh.binary, Placed: a.reportUpload,
 	}
-	if o.Address, err = address(h.Address); err != nil {
+	if o.Address, err = parseSSHAddress(h.Address); err != nil {
 		return nil, err
 	}
 	for _, j := range h.Jump {
-		hop, err := address(j)
+		hop, err := parseSSHAddress(j)
 		if err != nil {
 			return nil, err
 		}
 		o.Jump = append(o.Jump, hop)
 	}
 	for _, f := range h.Identities {
-		o.Identities = append(o.Identities, below(home, f))
+		o.Identities = append(o.Identities, expandHome(home, f))
 	}
-	if a.reach.forced != "" {
-		o.Forced, o.Identities, o.Keys = true, []string{below(home, a.reach.forced)}, &ssh.Keys{Home: home}
+	if a.ssh.forced != "" {
+		o.Forced, o.Identities, o.Keys = true, []string{expandHome(home, a.ssh.forced)}, &ssh.Keys{Home: home}
 	}
 	if h.KnownHosts != "" {
-		o.KnownHosts = []string{below(home, h.KnownHosts)}
+		o.KnownHosts = []string{expandHome(home, h.KnownHosts)}
 	}
 	t, err := ssh.New(o)
 	if err != nil {
 		return nil, err
 	}
-	a.reach.machines = append(a.reach.machines, t)
+	a.ssh.transports = append(a.ssh.transports, t)
 	return t, nil
 }
 
-func address(s string) (ssh.Address, error) {
+func parseSSHAddress(s string) (ssh.Address, error) {
 	p, err := cluster.ParseSSHAddress(s)
 	return ssh.Address{User: p.User, Host: p.Host, Port: p.Port}, err
 }
 
-// below resolves "~/".
-func below(home, path string) string {
+// expandHome replaces a leading "~/" with the home directory.
+func expandHome(home, path string) string {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok {
 		return filepath.Join(home, rest)
 	}
 	return path
 }
 
-// asker reads passphrases from the terminal; nil without one.
-func (a *app) asker() func(string) ([]byte, error) {
+// passphrasePrompt returns a function that reads a passphrase from the terminal, or nil if there
+// is no terminal.
+func (a *app) passphrasePrompt() func(string) ([]byte, error) {
 	terminal, ok := a.in.(*os.File)
 	if !ok || !term.IsTerminal(int(terminal.Fd())) {
 		return nil
@@ -92,26 +93,26 @@ func (a *app) asker() func(string) ([]byte, error) {
 	}
 }
 
-// placed tells that salvor has travelled to a machine.
-func (a *app) placed(machine string, p ssh.Placement) {
+// reportUpload reports that the salvor binary was uploaded to a host.
+func (a *app) reportUpload(host string, p ssh.Placement) {
 	if a.output == "json" {
 		return
 	}
-	note := ""
+	text := i18n.Textf("%s: uploaded salvor: %.1f MB in %s", host, float64(p.Sent)/1e6, p.Took.Round(100*time.Millisecond))
 	if p.Resumed > 0 {
-		note = ", the rest of an earlier attempt"
+		text = i18n.Textf("%s, resuming an earlier upload", text)
 	}
 	if p.Replaced {
-		note += ", in the place of something else, which is kept beside it"
+		text = i18n.Textf("%s; a different file at that path was moved aside", text)
 	}
-	fmt.Fprintf(a.err, "%s: salvor was placed there: %.1f MB in %s%s\n", machine, float64(p.Sent)/1e6, p.Took.Round(100*time.Millisecond), note)
+	a.printProgress("%s", text)
 }
 
-// removeBinaries removes salvor's own binary from every machine that it was
-// prepared for. Connections that are open go on.
+// removeBinaries removes the uploaded salvor binary from every host that has an SSH transport.
+// Open connections keep working.
 func (a *app) removeBinaries(ctx context.Context) error {
 	var all error
-	for _, m := range a.reach.machines {
+	for _, m := range a.ssh.transports {
 		all = errors.Join(all, m.Remove(ctx))
 	}
 	return all

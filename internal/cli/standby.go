@@ -20,18 +20,18 @@ import (
 func (a *app) standbyCommand() *cobra.Command {
 	c := a.onStandby(&cobra.Command{
 		Use:   "standby",
-		Short: "A second control plane: how far behind it is, and whether it could take over",
-		Long: `A standby is a control plane of its own with the first one's keys. Its salvor.yaml
-names the first one's as standby.of. Run all of these commands on one machine, which
-keeps the copy (docs/STANDBY.md).`,
+		Short: "Show how far behind the standby is, and whether it can take over",
+		Long: `A standby is a separate control plane that has the primary's keys. In its
+salvor.yaml, standby.of names the primary's salvor.yaml. Run all standby commands on
+the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
 	}, a.showStandby)
 	var f taskFlags
 	unfence := a.onStandby(&cobra.Command{
 		Use:   "unfence",
-		Short: "Let the first control plane run again, after a takeover that was given up",
-		Long:  "Unfence refuses while the standby serves the first one's data.",
+		Short: "Let the primary run again after an abandoned takeover",
+		Long:  "Undo the fencing of the primary. This is refused while the standby serves the\nprimary's data.",
 	}, func(ctx context.Context, s *workflow.Standby) error {
-		return a.taskOn(ctx, s.First, f, func(ctx context.Context, r *request) (plan.Plan, error) {
+		return a.runTaskOn(ctx, s.First, f, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 			r.before = s.MarkUnfenced
 			return s.PlanUnfence(ctx, r.name)
 		})
@@ -39,18 +39,19 @@ keeps the copy (docs/STANDBY.md).`,
 	f.addFlags(unfence)
 	c.AddCommand(a.takeoverCommand(), a.gateCommand(), a.gateUnitCommand(), unfence, a.onStandby(&cobra.Command{
 		Use:   "follow",
-		Short: "Keep taking the first one's proven backups and log",
-		Long: `Follow runs under systemd (packaging/salvor-standby.service). After a takeover it
-disables the first one's machines as they come back.`,
-	}, func(ctx context.Context, s *workflow.Standby) error { a.outlive(); s.Follow(ctx); return nil }))
+		Short: "Continuously copy the primary's proven backups and shipped log",
+		Long: `Keep the standby's copy up to date. Run this under systemd
+(packaging/salvor-standby.service). After a takeover, it disables the primary's hosts
+as they come back.`,
+	}, func(ctx context.Context, s *workflow.Standby) error { a.surviveHangup(); s.Follow(ctx); return nil }))
 	return c
 }
 
 func (a *app) onStandby(c *cobra.Command, do func(context.Context, *workflow.Standby) error) *cobra.Command {
-	c.Args, c.Long = args(cobra.NoArgs), c.Long+"\n\n"+exitCodes
+	c.Args, c.Long = usageArgs(cobra.NoArgs), c.Long+"\n\n"+exitCodesHelp
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		cfg, err := a.load()
-		if err = cmp.Or(a.formats("text", "json"), err); err != nil {
+		cfg, err := a.loadConfig()
+		if err = cmp.Or(a.requireFormat("text", "json"), err); err != nil {
 			return err
 		}
 		s, err := a.workflow().OpenStandby(cfg)
@@ -63,25 +64,27 @@ func (a *app) onStandby(c *cobra.Command, do func(context.Context, *workflow.Sta
 }
 
 func (a *app) showStandby(ctx context.Context, s *workflow.Standby) error {
-	now, err := s.Standing(ctx)
+	status, err := s.Standing(ctx)
 	if err != nil {
 		return err
 	}
-	bad, lines := len(now.Obstacles)+len(now.Pending) > 0 || !now.Serves && (now.Stale || !now.Fenced.IsZero()), now.Obstacles
+	// Until a takeover completes, a stale copy or a fenced primary needs attention.
+	staleOrHalfway := !status.Serves && (status.Stale || !status.Fenced.IsZero())
+	bad, lines := len(status.Obstacles)+len(status.Pending) > 0 || staleOrHalfway, status.Obstacles
 	switch {
 	case a.output == "json":
-		return findings(bad, report.JSON(a.out, "Standby", now))
-	case now.Serves:
+		return findingsError(bad, report.JSON(a.out, "Standby", status))
+	case status.Serves:
 		lines = append(lines, i18n.New("standby.serves"))
-	case !now.Fenced.IsZero():
+	case !status.Fenced.IsZero():
 		lines = append(lines, i18n.New("standby.halfway"))
-	case now.Backup != "" && (now.Behind > 0 || len(lines) == 0):
-		lines = append(lines, now.Text())
+	case status.Backup != "" && (status.Behind > 0 || len(lines) == 0):
+		lines = append(lines, status.Text())
 	}
-	if len(now.Pending) > 0 {
-		lines = append(lines, i18n.New("standby.pending", strings.Join(now.Pending, ", ")))
+	if len(status.Pending) > 0 {
+		lines = append(lines, i18n.New("standby.pending", strings.Join(status.Pending, ", ")))
 	}
-	return findings(bad, a.lines(lines...))
+	return findingsError(bad, a.printParagraphs(lines...))
 }
 
 func (a *app) takeoverCommand() *cobra.Command {
@@ -89,13 +92,14 @@ func (a *app) takeoverCommand() *cobra.Command {
 	var gone []string
 	c := a.onStandby(&cobra.Command{
 		Use:   "takeover",
-		Short: "Fence the first control plane, and serve its data",
-		Long: `Takeover shows two plans, and asks for each. The first disables the first control
-plane, or switches it off by hooks.fence: silence is no proof. The second restores
-the copy into the standby, in quarantine, and sends the load balancer there.`,
+		Short: "Fail over: fence the primary and serve its data from the standby",
+		Long: `Fail over with two plans, each of which needs approval. The first fences the primary
+by disabling its control plane, or by powering it off with hooks.fence. A host that
+merely does not respond is not considered fenced. The second restores the copy into
+the standby, suspends its controllers, and points the load balancer at it.`,
 	}, func(ctx context.Context, s *workflow.Standby) error {
 		if f.acceptLoss != "" && f.acceptLoss != "unknown" {
-			return usageError{i18n.Errorf("nobody can count what a takeover loses: give --accept-loss unknown")}
+			return usageError{i18n.Errorf("the data loss of a takeover cannot be counted: pass --accept-loss unknown")}
 		}
 		for _, name := range gone {
 			i := slices.IndexFunc(s.First.Hosts, func(h cluster.Host) bool { return h.Name == name })
@@ -106,33 +110,33 @@ the copy into the standby, in quarantine, and sends the load balancer there.`,
 		}
 		return a.takeOver(ctx, s, f)
 	})
-	c.Flags().StringVar(&f.acceptLoss, "accept-loss", "", "`unknown`: do not ask")
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "check the standby, show the first plan, and change no cluster")
-	c.Flags().StringSliceVar(&gone, "gone", nil, "your word that these `HOSTS` of the first one are off")
+	c.Flags().StringVar(&f.acceptLoss, "accept-loss", "", "do not prompt; the only accepted value is `unknown`")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "check the standby and show the first plan, without changing either cluster")
+	c.Flags().StringSliceVar(&gone, "gone", nil, "confirm that these `HOSTS` of the primary are powered off")
 	f.addKeepPods(c)
-	a.addAftercare(c)
+	a.addPostRestoreFlags(c)
 	return c
 }
 
 func (a *app) takeOver(ctx context.Context, s *workflow.Standby, f taskFlags) error {
-	now, err := s.Ready(ctx)
+	status, err := s.Ready(ctx)
 	if err != nil {
 		return err
 	}
 	var off []string
 	fenced := false
-	err = a.taskOn(ctx, s.First, f, func(ctx context.Context, r *request) (p plan.Plan, err error) {
-		r.before = func() error { fenced = true; return s.MarkFenced(now.Pending) }
+	err = a.runTaskOn(ctx, s.First, f, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
+		r.before = func() error { fenced = true; return s.MarkFenced(status.Pending) }
 		r.after = func(casefile.Folder) error { return s.MarkFenced(off) }
-		p, off, err = s.PlanFence(ctx, r.fleet, now, r.name)
+		p, off, err = s.PlanFence(ctx, r.fleet, status, r.name)
 		return p, err
 	})
 	if err != nil || f.dry {
 		return err
 	}
-	err = a.taskOn(ctx, s.Joined(), f, func(ctx context.Context, r *request) (plan.Plan, error) {
+	err = a.runTaskOn(ctx, s.Joined(), f, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		r.before = func() (err error) {
-			if !fenced { // all are gone, which took no plan
+			if !fenced { // all hosts were declared gone, so no fencing plan ran
 				err = s.MarkFenced(off)
 			}
 			return cmp.Or(err, s.MarkRestoring(r.name))
@@ -140,9 +144,9 @@ func (a *app) takeOver(ctx context.Context, s *workflow.Standby, f taskFlags) er
 		return s.PlanTakeover(ctx, r.fleet, r.name)
 	})
 	if fenced && (errors.Is(err, errDeclined) || errors.Is(err, plan.ErrRefused)) {
-		a.remark("%s", a.words("standby.halfway"))
+		a.printNotice("%s", a.message("standby.halfway"))
 	} else if err == nil && len(off) > 0 {
-		a.remark("%s", a.words("standby.pending", strings.Join(off, ", ")))
+		a.printNotice("%s", a.message("standby.pending", strings.Join(off, ", ")))
 	}
 	return err
 }

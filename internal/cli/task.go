@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -15,49 +14,49 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// request is what a command's planner is given.
-type request struct {
+// taskRequest is the input of a task's planner, and holds the hooks that the planner sets.
+type taskRequest struct {
 	*workflow.Workflow
 	fleet *rpc.Fleet
 	args  []string
-	// name is that of the new case.
+	// name is the name of the new case.
 	name string
-	// files are those that the planner wants on the machines once its plan is agreed to.
+	// files are uploaded to the hosts once the plan is approved.
 	files plan.Rekeying
-	// before runs once the plan is agreed to, after once it has passed; both may be nil.
+	// before runs once the plan is approved, and after runs once it has succeeded. Both may be nil.
 	before func() error
 	after  func(casefile.Folder) error
 }
 
-// taskFlags are those of every command that makes a plan of its own.
+// taskFlags holds the flags that all task commands share.
 type taskFlags struct {
 	approval
 	dry bool
 }
 
 func (f *taskFlags) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "show the plan, and do nothing")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not prompt for approval")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "show the plan without running it")
 }
 
-type taskPlanner func(context.Context, *request) (plan.Plan, error)
+type taskPlanner func(context.Context, *taskRequest) (plan.Plan, error)
 
-// task makes a command plan, show, ask and carry out.
+// task makes c a command that plans a task, shows the plan, asks for approval and runs it.
 func (a *app) task(c *cobra.Command, planner taskPlanner) *cobra.Command {
 	var f taskFlags
 	f.addFlags(c)
-	c.Long += "\n\n" + exitCodes
-	c.RunE = func(c *cobra.Command, list []string) error { return a.doTask(c.Context(), f, list, planner) }
+	c.Long += "\n\n" + exitCodesHelp
+	c.RunE = func(c *cobra.Command, list []string) error { return a.runTask(c.Context(), f, list, planner) }
 	return c
 }
 
-// withFleet runs a command that writes text or JSON on the machines of salvor.yaml.
+// withFleet calls do with the hosts in salvor.yaml, for a command that prints text or JSON.
 func (a *app) withFleet(do func(*rpc.Fleet) error) error {
 	return a.withFleetIn([]string{"text", "json"}, do)
 }
 
 func (a *app) withFleetIn(formats []string, do func(*rpc.Fleet) error) error {
-	if err := a.formats(formats...); err != nil {
+	if err := a.requireFormat(formats...); err != nil {
 		return err
 	}
 	fleet, err := a.fleet()
@@ -68,25 +67,25 @@ func (a *app) withFleetIn(formats []string, do func(*rpc.Fleet) error) error {
 	return do(fleet)
 }
 
-func (a *app) doTask(ctx context.Context, f taskFlags, list []string, planner taskPlanner) error {
-	return a.withFleet(func(fleet *rpc.Fleet) error { return a.taskWith(ctx, fleet, f, list, planner) })
+func (a *app) runTask(ctx context.Context, f taskFlags, list []string, planner taskPlanner) error {
+	return a.withFleet(func(fleet *rpc.Fleet) error { return a.runTaskWith(ctx, fleet, f, list, planner) })
 }
 
-// taskOn does a task on the machines of another configuration than salvor.yaml.
-func (a *app) taskOn(ctx context.Context, cfg cluster.Config, f taskFlags, planner taskPlanner) error {
+// runTaskOn runs a task on the hosts of cfg instead of those in salvor.yaml.
+func (a *app) runTaskOn(ctx context.Context, cfg cluster.Config, f taskFlags, planner taskPlanner) error {
 	fleet, err := a.workflow().Fleet(cfg)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return a.taskWith(ctx, fleet, f, nil, planner)
+	return a.runTaskWith(ctx, fleet, f, nil, planner)
 }
 
-func (a *app) taskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, list []string, planner taskPlanner) error {
-	if f.given() {
-		a.outlive()
+func (a *app) runTaskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, list []string, planner taskPlanner) error {
+	if f.preapproved() {
+		a.surviveHangup()
 	}
-	r := &request{Workflow: a.workflow(), fleet: fleet, args: list}
+	r := &taskRequest{Workflow: a.workflow(), fleet: fleet, args: list}
 	result, err := a.runCase(ctx, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
 			r.name = name
@@ -98,13 +97,13 @@ func (a *app) taskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, list 
 	})
 	switch {
 	case errors.Is(err, plan.ErrNothingToDo):
-		a.complain(err, codeOK)
+		a.printError(err, codeOK)
 		return nil
 	case result.Folder.Dir != "":
 		if err == nil && r.after != nil {
 			err = r.after(result.Folder)
 		}
-		return errors.Join(err, a.stayed(result.Folder))
+		return errors.Join(err, a.showLeftInPlace(result.Folder))
 	case err != nil:
 		return err
 	case a.output == "json":
@@ -113,41 +112,26 @@ func (a *app) taskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, list 
 	return report.Plan(a.out, result.Plan, a.style())
 }
 
-// prepare does what the planner has asked for between the approval and the run.
-func (r *request) prepare(ctx context.Context) error {
+// prepare uploads the planner's files and calls its hook, after approval and before the run.
+func (r *taskRequest) prepare(ctx context.Context) error {
 	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil || r.before == nil {
 		return err
 	}
 	return r.before()
 }
 
-// table begins one with some columns of the catalogue.
+// table returns an empty table whose headers are the messages "column.NAME".
 func (a *app) table(columns ...string) (t report.Table) {
 	for _, c := range columns {
-		t.Head = append(t.Head, a.words("column."+c))
+		t.Head = append(t.Head, a.message("column."+c))
 	}
 	return t
 }
 
-func (a *app) sentences(all []i18n.Text) (out []string) {
-	for _, t := range all {
-		out = append(out, t.In(a.language()))
-	}
-	return out
-}
-
-// findings is the exit code of a command that has shown some.
-func findings(some bool, err error) error {
-	if err == nil && some {
+// findingsError returns err if it is not nil, and otherwise errFindings if found is set.
+func findingsError(found bool, err error) error {
+	if err == nil && found {
 		return errFindings
-	}
-	return err
-}
-
-// lines writes sentences that may quote others, each after an empty line.
-func (a *app) lines(all ...i18n.Text) (err error) {
-	for _, s := range a.sentences(all) {
-		err = errors.Join(err, a.say("\n%s\n", cluster.PrintableLine(s)))
 	}
 	return err
 }

@@ -37,8 +37,8 @@ func TestColoursOnlyWhereTheyAreWanted(t *testing.T) {
 		t.Setenv("TERM", c.kind)
 		t.Setenv("NO_COLOR", c.noColour)
 		a := &app{in: program, out: program, err: program, lang: "en"}
-		if got := a.style().Colour; got != c.colour || canDraw(program) != c.draws {
-			t.Errorf("TERM=%s NO_COLOR=%s: colour %v, draws %v", c.kind, c.noColour, got, canDraw(program))
+		if got := a.style().Colour; got != c.colour || supportsANSI(program) != c.draws {
+			t.Errorf("TERM=%s NO_COLOR=%s: colour %v, draws %v", c.kind, c.noColour, got, supportsANSI(program))
 		}
 	}
 }

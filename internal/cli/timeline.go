@@ -18,11 +18,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
-// timelineDocument is what happened when.
+// timelineDocument summarizes the writes in the shipped log.
 type timelineDocument struct {
-	// Reaches are the times of which every moment can be recovered.
+	// Reaches lists the time ranges in which point-in-time recovery is possible.
 	Reaches []pitr.Reach `json:"reaches"`
-	// Since is from when on the log was read.
+	// Since is the time from which the shipped log was read.
 	Since time.Time `json:"since"`
 	timeline.Summary
 }
@@ -36,22 +36,29 @@ func (a *app) timelineCommand() *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "timeline",
-		Short: "Show what happened when, from the shipped log, to find the moment before a mistake",
-		Long: `Timeline reads etcd's log from the vault, where the agents ship it (vault.log in
-salvor.yaml), and lists deletions, bursts of writes and who wrote most. It needs
-the private key and no cluster. Each line has a revision from just before it:
+		Short: "Show recent changes from the shipped log, to find a recovery point",
+		Long: `List deletions, bursts of writes and the busiest writers. The data comes from the WAL
+that the agents ship to the vault (vault.log in salvor.yaml), so this needs the private
+key but no running cluster. Each event shows the revision just before it.
 
-  salvor browse vault:newest@REVISION -- kubectl get pods -A    # look at it
-  salvor undelete --from vault:newest@REVISION --all-in shop    # bring objects back
-  salvor recover --revision REVISION                            # put all back to then
+` + exitCodesHelp,
+		Example: `  # Find the revision just before the mistake
+  salvor timeline --since 2h
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+  # Look at the cluster as of that revision
+  salvor browse vault:newest@REVISION -- kubectl get pods -A
+
+  # Restore one namespace from that revision
+  salvor undelete --from vault:newest@REVISION --all-in shop
+
+  # Restore the whole cluster to that revision
+  salvor recover --revision REVISION`,
+		Args: usageArgs(cobra.NoArgs),
 	}
 	o.addFlags(c)
-	c.Flags().StringVar(&since, "since", "", "from this time on: 15:04, 2006-01-02T15:04:05Z, or how long ago (default: the last hour of the log)")
-	c.Flags().StringVar(&until, "until", "", "up to this time (default: the end of the log)")
-	c.Flags().BoolVar(&all, "all", false, "list every event, also where they are more than a screen")
+	c.Flags().StringVar(&since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
+	c.Flags().StringVar(&until, "until", "", "end time (default: the end of the shipped log)")
+	c.Flags().BoolVar(&all, "all", false, "list all events, even if they do not fit on one screen")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		from, errFrom := timeFlag("since", since)
 		to, errTo := timeFlag("until", until)
@@ -59,7 +66,7 @@ the private key and no cluster. Each line has a revision from just before it:
 			return err
 		}
 		if !to.IsZero() && to.Before(from) {
-			return usageError{i18n.Errorf("--until lies before --since")}
+			return usageError{i18n.Errorf("--until must not be earlier than --since")}
 		}
 		return a.withVault(c.Context(), &o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			d, err := a.readTimeline(ctx, v, cfg.Cluster, from, to)
@@ -81,7 +88,7 @@ func (a *app) readTimeline(ctx context.Context, v *backup.Vault, name string, si
 		return d, err
 	}
 	for _, t := range log.Down {
-		a.remark("target %s does not answer: it may hold more of the log", t)
+		a.printNotice("target %s does not respond: it may have more of the shipped log", t)
 	}
 	if d.Reaches, d.Since = log.Reaches(), since; since.IsZero() && len(d.Reaches) > 0 {
 		end := d.Reaches[len(d.Reaches)-1].To
@@ -99,14 +106,14 @@ func (a *app) readTimeline(ctx context.Context, v *backup.Vault, name string, si
 func (a *app) showTimeline(d timelineDocument, all bool) error {
 	local := func(t time.Time) string { return t.Local().Format(time.DateTime) }
 	for _, r := range d.Reaches {
-		fmt.Fprintln(a.out, a.words("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
+		fmt.Fprintln(a.out, a.message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
 	}
-	fmt.Fprintf(a.out, "%s\n\n", a.words("timeline.read", d.Writes, local(d.Since)))
+	fmt.Fprintf(a.out, "%s\n\n", a.message("timeline.read", d.Writes, local(d.Since)))
 	events := d.Events
 	if !all {
-		events = notable(events)
+		events = notableEvents(events)
 	}
-	t := report.Table{Head: []string{a.words("timeline.column.when"), a.words("timeline.column.before"), a.words("timeline.column.what")}}
+	t := report.Table{Head: []string{a.message("timeline.column.when"), a.message("timeline.column.before"), a.message("timeline.column.what")}}
 	for _, e := range events {
 		before := "?"
 		if e.RevisionBefore > 0 {
@@ -114,29 +121,30 @@ func (a *app) showTimeline(d timelineDocument, all bool) error {
 		}
 		t.Rows = append(t.Rows, report.Row{Cells: []string{local(e.At), before, a.eventText(e)}})
 	}
-	w := report.Table{Head: []string{a.words("timeline.column.writes"), a.words("timeline.column.writer")}}
+	w := report.Table{Head: []string{a.message("timeline.column.writes"), a.message("timeline.column.writer")}}
 	for _, one := range d.Writers {
 		w.Rows = append(w.Rows, report.Row{Cells: []string{strconv.Itoa(one.Writes), cluster.PrintableLine(one.String())}})
 	}
 	for _, table := range []report.Table{t, w} {
 		if len(table.Rows) > 0 {
-			if err := errors.Join(report.Sheet(a.out, table, a.style()), a.say("\n")); err != nil {
+			if err := errors.Join(report.Sheet(a.out, table, a.style()), a.printf("\n")); err != nil {
 				return err
 			}
 		}
 	}
 	if hidden := len(d.Events) - len(events); hidden > 0 {
-		fmt.Fprintln(a.out, a.words("timeline.hidden", hidden))
+		fmt.Fprintln(a.out, a.message("timeline.hidden", hidden))
 	}
 	if len(events) == 0 {
-		return a.say("%s\n", a.words("timeline.none"))
+		return a.printf("%s\n", a.message("timeline.none"))
 	}
-	return a.say("%s\n", a.words("timeline.next"))
+	return a.printf("%s\n", a.message("timeline.next"))
 }
 
-// notable cuts events down to a screen: pods go first, then the oldest of the small
-// ones. Namespaces and ranges always stay.
-func notable(all []timeline.Event) []timeline.Event {
+// notableEvents trims the events to one screen. It first drops small routine events, such as pod
+// deletions, and then bursts and other small deletions, oldest first. Deletions of namespaces and
+// key ranges always stay.
+func notableEvents(all []timeline.Event) []timeline.Event {
 	all = slices.Clone(all)
 	for _, minor := range []func(timeline.Event) bool{
 		func(e timeline.Event) bool { return e.Routine() && e.Count < 20 },
@@ -160,13 +168,13 @@ func (a *app) eventText(e timeline.Event) string {
 	subject := cluster.PrintableLine(e.Subject)
 	switch {
 	case e.Kind == timeline.RangeDeleted:
-		return a.words("timeline.range-deleted", subject)
+		return a.message("timeline.range-deleted", subject)
 	case e.Kind == timeline.Burst:
-		return a.words("timeline.burst", e.Count, max(time.Second, e.Until.Sub(e.At).Round(time.Second)), subject)
+		return a.message("timeline.burst", e.Count, max(time.Second, e.Until.Sub(e.At).Round(time.Second)), subject)
 	case e.Kind == timeline.NamespaceDeleted:
-		return a.words("timeline.namespace-deleted", subject, e.Count)
+		return a.message("timeline.namespace-deleted", subject, e.Count)
 	case e.Count > 1:
-		return a.words("timeline.deleted-many", subject, e.Count-1)
+		return a.message("timeline.deleted-many", subject, e.Count-1)
 	}
-	return a.words("timeline.deleted", subject)
+	return a.message("timeline.deleted", subject)
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
-// undeleteFlags are those of undelete.
+// undeleteFlags holds the flags of `salvor undelete`.
 type undeleteFlags struct {
 	undelete.Wanted
 	from, at, to, conflict string
@@ -34,44 +34,50 @@ func (a *app) undeleteCommand() *cobra.Command {
 	f := undeleteFlags{conflict: string(recreate.Skip)}
 	c := &cobra.Command{
 		Use:   "undelete [KIND/NAME …]",
-		Short: "List what was deleted lately, and bring Kubernetes objects back",
-		Long: `Without arguments, undelete lists what was deleted in the last minutes, from etcd's
-own history: no backup is needed. That history is compacted every few minutes.
+		Short: "List recently deleted Kubernetes objects, or restore them",
+		Long: `Without arguments, list the objects that were deleted in the last few minutes. They
+are read from etcd's own history, so no backup is needed. That history is compacted
+every few minutes.
 
-With KIND/NAME, -l or --all-in it brings objects back, with what they stand on: their
-namespace, definition, Secrets, claims. The API server first says what would become of
-each (a dry run); that is the plan, which is shown and asked for. Owners are linked anew,
-volumes are found again, and what controllers make is left to them. It is a case like any
-other: resume goes on with it, rollback takes it back.
+With KIND/NAME, -l or --all-in, restore objects together with what they depend on: their
+namespace, CRD, Secrets and PVCs. Owner references are relinked, volumes are bound
+again, and objects that controllers create are left to the controllers. The plan comes
+from a server-side dry run. It is shown for approval and saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
 
-Examples:
+` + exitCodesHelp,
+		Example: `  # List recently deleted objects
   salvor undelete
-  salvor undelete deploy/web -n shop
-  salvor undelete --all-in shop
-  salvor undelete --from vault:newest configmap/coredns -n kube-system
 
-` + exitCodes,
+  # Restore a Deployment
+  salvor undelete deploy/web -n shop
+
+  # Restore a namespace with everything in it
+  salvor undelete --all-in shop
+
+  # Restore a ConfigMap from the newest backup
+  salvor undelete --from vault:newest configmap/coredns -n kube-system`,
 	}
 	l := c.Flags()
-	l.StringVarP(&f.Namespace, "namespace", "n", "", "only what was in this namespace")
-	l.StringVarP(&f.Labels, "selector", "l", "", "only what has these labels, as kubectl takes them")
-	l.StringVar(&f.AllIn, "all-in", "", "bring back a namespace with everything in it")
-	l.StringVar(&f.from, "from", "", "take the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
-	l.StringVar(&f.at, "at", "", "as they were at this `TIME` (15:04, 2026-01-02T15:04:05Z, or 10m ago as 10m); with --from vault:newest the newest backup of then")
-	l.StringVar(&f.to, "to", "", "bring them into the cluster of this kubeconfig")
-	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do with an object that is there and differs: skip, merge or replace")
-	l.BoolVar(&f.WithChildren, "with-children", false, "also what controllers make by themselves: ReplicaSets, Pods, Jobs of a CronJob")
-	l.BoolVar(&f.dry, "dry-run", false, "show what would be done, and do nothing")
+	l.StringVarP(&f.Namespace, "namespace", "n", "", "only objects in this namespace")
+	l.StringVarP(&f.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
+	l.StringVar(&f.AllIn, "all-in", "", "restore this namespace with everything in it")
+	l.StringVar(&f.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
+	l.StringVar(&f.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
+	l.StringVar(&f.to, "to", "", "restore into the cluster of this kubeconfig file")
+	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do if an object exists and differs: skip, merge or replace")
+	l.BoolVar(&f.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
+	l.BoolVar(&f.dry, "dry-run", false, "show what would be restored without changing anything")
 	f.source.addFlags(c)
 	f.approval.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		f.Names = list
-		if err := errors.Join(a.formats("text", "json"), f.check()); err != nil {
+		if err := errors.Join(a.requireFormat("text", "json"), f.validate()); err != nil {
 			return err
 		}
 		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
-			if f.from+f.at+f.to != "" || f.dry || f.approval.given() {
-				return i18n.WithHint(usageError{i18n.Errorf("it is not said what is to come back")}, "name it (KIND/NAME), or take -l LABELS or --all-in NAMESPACE")
+			if f.from+f.at+f.to != "" || f.dry || f.approval.preapproved() {
+				return i18n.WithHint(usageError{i18n.Errorf("no resources specified")}, "pass KIND/NAME, -l LABELS or --all-in NAMESPACE")
 			}
 			return a.listDeleted(c.Context(), f)
 		}
@@ -80,26 +86,26 @@ Examples:
 	return c
 }
 
-func (f undeleteFlags) check() error {
+func (f undeleteFlags) validate() error {
 	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(f.conflict)) {
-		return usageError{i18n.Errorf("--conflict %s: use skip, merge or replace", f.conflict)}
+		return usageError{i18n.Errorf("invalid --conflict %s: use skip, merge or replace", f.conflict)}
 	}
 	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
-		return usageError{i18n.Errorf("--all-in takes a whole namespace: leave out -n and names")}
+		return usageError{i18n.Errorf("--all-in restores a whole namespace and cannot be combined with -n or KIND/NAME")}
 	}
 	if o := f.source.options; f.from == "" && (o.Revision != 0 || o.EncryptionConfig+f.source.wal != "" || len(f.source.vault.targets) > 0) {
-		return usageError{i18n.Errorf("--revision, --target, --wal-dir and --encryption-config need --from SOURCE")}
+		return usageError{i18n.Errorf("--revision, --target, --wal-dir and --encryption-config require --from SOURCE")}
 	}
 	if f.at != "" && f.source.options.Revision != 0 {
-		return usageError{i18n.Errorf("--at and --revision both choose the moment: leave one out")}
+		return usageError{i18n.Errorf("--at and --revision are mutually exclusive")}
 	}
-	return f.approval.check()
+	return f.approval.validate()
 }
 
-// undelete finds, tries, asks and brings back.
+// undelete selects the objects, previews them with a dry run, and restores them after approval.
 func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
-	if f.approval.given() {
-		a.outlive()
+	if f.approval.preapproved() {
+		a.surviveHangup()
 	}
 	from, err := a.openPool(ctx, f)
 	if err != nil {
@@ -153,7 +159,7 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 // errNoChanges ends an undelete whose objects all exist already.
 var errNoChanges = i18n.Errorf("no object needs to be created")
 
-// openPool opens what the objects are to be taken from.
+// openPool opens the source of the objects.
 func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, error) {
 	at, err := timeFlag("at", f.at)
 	if err != nil {
@@ -164,18 +170,18 @@ func (a *app) openPool(ctx context.Context, f undeleteFlags) (*undelete.Opened, 
 		return nil, err
 	}
 	if f.from == "" {
-		o.Config = a.load // no vault can stand in for it
+		o.Config = a.loadConfig // reading etcd's history needs salvor.yaml; --target is not enough
 	}
 	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(f.from), At: at, Options: o})
 }
 
-// undeleteTarget prepares the machines of the cluster that gets the objects: for one that a
-// kubeconfig leads to, this machine.
+// undeleteTarget returns the hosts of the cluster to restore into. With --to, that is only this
+// host, which reaches the cluster through the kubeconfig.
 func (a *app) undeleteTarget(f undeleteFlags) (*rpc.Fleet, error) {
 	var cfg cluster.Config
 	var err error
 	if f.to == "" {
-		cfg, err = a.load()
+		cfg, err = a.loadConfig()
 	} else {
 		cfg, err = undelete.Elsewhere(f.to, filepath.Join(filepath.Dir(a.cases), "state"))
 	}
@@ -189,7 +195,7 @@ func (a *app) undeleteTarget(f undeleteFlags) (*rpc.Fleet, error) {
 func (a *app) previewUndelete(from undelete.Pool, p undelete.Preview, dry bool) error {
 	switch {
 	case dry && a.output == "json":
-		return report.JSON(a.out, "Undelete", undeleteDocument(from, p))
+		return report.JSON(a.out, "Undelete", newUndeletePreview(from, p))
 	case dry:
 		return a.showPreview(a.out, from, p)
 	}

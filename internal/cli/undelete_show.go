@@ -18,37 +18,37 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
-// deletedLine is an object that was deleted, in a list.
+// deletedLine is one deleted object.
 type deletedLine struct {
 	recreate.Ref
 	Revision int64 `json:"revision"`
-	// At is the estimate; After and Before are what it lies between.
+	// At is the estimated time of the deletion. Between gives its earliest and latest possible time.
 	At      time.Time          `json:"at,omitzero"`
 	Between deletions.Span     `json:"between"`
 	By      *deletions.Request `json:"by,omitempty"`
 	Bytes   int                `json:"bytes"`
 	Child   bool               `json:"child,omitempty"`
-	Why     string             `json:"why,omitempty"` // its content cannot be read
+	Why     string             `json:"why,omitempty"` // why its content cannot be read
 }
 
-// deletedDocument is what was deleted lately.
+// deletedDocument lists recently deleted objects.
 type deletedDocument struct {
-	// FromRevision is the revision from which on the history of etcd is known.
+	// FromRevision is the oldest revision in etcd's history.
 	FromRevision int64 `json:"fromRevision"`
-	// Since is about when that was written.
+	// Since is the approximate time of that revision.
 	Since time.Time `json:"since"`
-	// Audited tells that audit logs were found, which say who has deleted what.
+	// Audited is true if audit logs were found. They show who deleted each object.
 	Audited bool `json:"audited"`
-	// Unasked are the machines whose audit logs could not be read, with the reason.
+	// Unasked lists the hosts whose audit logs could not be read, with the reason.
 	Unasked []string `json:"unasked"`
-	// Hidden counts the objects that controllers make and remove by themselves; they are
-	// left out unless they are asked for.
+	// Hidden counts the omitted objects that controllers create and delete themselves.
+	// --with-children includes them.
 	Hidden int `json:"hidden"`
-	// Objects are what was deleted, the newest first.
+	// Objects lists the deleted objects, newest first.
 	Objects []deletedLine `json:"objects"`
 }
 
-// listDeleted shows what was deleted lately.
+// listDeleted prints the recently deleted objects.
 func (a *app) listDeleted(ctx context.Context, f undeleteFlags) error {
 	fleet, err := a.fleet()
 	if err != nil {
@@ -78,36 +78,36 @@ func (a *app) listDeleted(ctx context.Context, f undeleteFlags) error {
 
 func (a *app) showDeleted(r undelete.Recent, lines []deletedLine, children int) error {
 	since := r.Since.Local().Format(time.TimeOnly)
-	notes := []string{a.words("undelete.reach", since)}
+	notes := []string{a.message("undelete.reach", since)}
 	if len(lines) == 0 {
-		notes = []string{a.words("undelete.none", since)}
+		notes = []string{a.message("undelete.none", since)}
 	} else {
-		t := report.Table{Head: []string{a.words("undelete.column.when"), a.words("undelete.column.object"), a.words("undelete.column.by"), a.words("undelete.column.size")}}
+		t := report.Table{Head: []string{a.message("undelete.column.when"), a.message("undelete.column.object"), a.message("undelete.column.by"), a.message("undelete.column.size")}}
 		for _, l := range lines {
-			t.Rows = append(t.Rows, report.Row{Cells: []string{a.when(l.Between), l.String(), asker(l.By), strconv.Itoa(l.Bytes)}})
+			t.Rows = append(t.Rows, report.Row{Cells: []string{a.deletionTime(l.Between), l.String(), requester(l.By), strconv.Itoa(l.Bytes)}})
 		}
 		if err := report.Sheet(a.out, t, a.style()); err != nil {
 			return err
 		}
-		notes = append(notes, a.words("undelete.times"))
+		notes = append(notes, a.message("undelete.times"))
 		if !r.Audited {
-			notes = append(notes, a.words("undelete.no-audit"))
+			notes = append(notes, a.message("undelete.no-audit"))
 		}
 	}
 	if children > 0 {
-		notes = append(notes, a.words("undelete.children", children))
+		notes = append(notes, a.message("undelete.children", children))
 	}
 	for _, u := range r.Unasked {
-		notes = append(notes, a.words("undelete.unasked", u))
+		notes = append(notes, a.message("undelete.unasked", u))
 	}
 	if err := report.Items(a.out, "", report.MarkNone, notes, a.style()); err != nil || len(lines) == 0 {
 		return err
 	}
-	return a.say("%s\n", a.words("undelete.next", argument(lines[0].Ref)))
+	return a.printf("%s\n", a.message("undelete.next", undeleteArgs(lines[0].Ref)))
 }
 
-// argument names an object as undelete takes it.
-func argument(r recreate.Ref) string {
+// undeleteArgs returns the arguments of `salvor undelete` that select an object.
+func undeleteArgs(r recreate.Ref) string {
 	if r.Kind == "Namespace" {
 		return "--all-in " + r.Name
 	}
@@ -118,18 +118,18 @@ func argument(r recreate.Ref) string {
 	return out
 }
 
-func (a *app) when(s deletions.Span) string {
+func (a *app) deletionTime(s deletions.Span) string {
 	switch {
 	case s.After.IsZero() && s.Before.IsZero():
 		return ""
 	case s.After.IsZero():
-		return a.words("undelete.before", s.Before.Local().Format(time.TimeOnly))
+		return a.message("undelete.before", s.Before.Local().Format(time.TimeOnly))
 	}
-	return a.words("undelete.about", s.Middle().Local().Format(time.TimeOnly))
+	return a.message("undelete.about", s.Middle().Local().Format(time.TimeOnly))
 }
 
-// asker names who asked for a deletion, in a few words.
-func asker(q *deletions.Request) string {
+// requester returns a short description of who requested a deletion.
+func requester(q *deletions.Request) string {
 	if q == nil {
 		return ""
 	}
@@ -143,32 +143,32 @@ func asker(q *deletions.Request) string {
 	return name
 }
 
-// undeleteLine is what would become of one object.
+// undeleteLine describes what would happen to one object.
 type undeleteLine struct {
 	recreate.Ref
 	Change recreate.Change `json:"change,omitempty"`
-	// Why nothing is done, Detail what the API server says to that.
+	// Why is the reason why the object is skipped. Detail is the API server's message about it.
 	Why    recreate.Why `json:"why,omitempty"`
 	Detail string       `json:"detail,omitempty"`
-	// Notes are what a person has to know of it.
+	// Notes are warnings for the operator about this object.
 	Notes []string `json:"notes,omitempty"`
-	// Differences are those of an object that is there; of a Secret only lengths.
+	// Differences lists how the existing object differs. For a Secret, only lengths are shown.
 	Differences []recreate.Difference `json:"differences,omitempty"`
 }
 
-// undeletePreview is what would become of objects, as the API server says.
+// undeletePreview is the result of the server-side dry run.
 type undeletePreview struct {
-	// Source names what they are taken from.
+	// Source describes where the objects come from.
 	Source string `json:"source"`
-	// At is when they were so; a history has each as it was last.
+	// At is the source's point in time. From etcd's history, each object comes in its last version.
 	At time.Time `json:"at,omitzero"`
-	// Changes are the objects that would be made or changed, Left those that would not.
+	// Changes lists the objects that would be created or changed, and Left those that are skipped.
 	Changes []undeleteLine `json:"changes"`
 	Left    []undeleteLine `json:"left"`
 }
 
-// undeleteDocument is what would be done, without the objects' contents.
-func undeleteDocument(from undelete.Pool, p undelete.Preview) undeletePreview {
+// newUndeletePreview returns the JSON document of a preview. It omits the objects' contents.
+func newUndeletePreview(from undelete.Pool, p undelete.Preview) undeletePreview {
 	lines := func(all []recreate.Tried) []undeleteLine {
 		out := []undeleteLine{}
 		for _, t := range all {
@@ -183,13 +183,12 @@ func undeleteDocument(from undelete.Pool, p undelete.Preview) undeletePreview {
 	return undeletePreview{from.What, from.At, lines(p.Changes), lines(p.Left)}
 }
 
-// showPreview says what would be created and changed, what is left alone and why, and what
-// one has to know of it.
+// showPreview prints the objects that would be created, changed or skipped, and notes on them.
 func (a *app) showPreview(w io.Writer, from undelete.Pool, p undelete.Preview) error {
 	what := from.What
-	source := a.words("undelete.source", what)
+	source := a.message("undelete.source", what)
 	if !from.At.IsZero() {
-		source = a.words("undelete.source-at", what, from.At.Local().Format(time.DateTime))
+		source = a.message("undelete.source-at", what, from.At.Local().Format(time.DateTime))
 	}
 	var created, changed []recreate.Tried
 	var notes []string
@@ -209,10 +208,10 @@ func (a *app) showPreview(w io.Writer, from undelete.Pool, p undelete.Preview) e
 		texts []string
 	}{
 		{source, report.MarkNone, nil},
-		{a.words("undelete.head.create", len(created)), report.MarkGood, a.byKind(created)},
-		{a.words("undelete.head.change", len(changed)), report.MarkWarn, a.differences(changed)},
-		{a.words("undelete.head.left", len(p.Left)), report.MarkNone, a.leftAlone(p.Left)},
-		{a.words("undelete.head.notes"), report.MarkWarn, notes},
+		{a.message("undelete.head.create", len(created)), report.MarkGood, a.byKind(created)},
+		{a.message("undelete.head.change", len(changed)), report.MarkWarn, a.differences(changed)},
+		{a.message("undelete.head.left", len(p.Left)), report.MarkNone, a.describeSkipped(p.Left)},
+		{a.message("undelete.head.notes"), report.MarkWarn, notes},
 	}
 	for i, s := range parts {
 		if i > 0 && len(s.texts) == 0 {
@@ -226,10 +225,10 @@ func (a *app) showPreview(w io.Writer, from undelete.Pool, p undelete.Preview) e
 	return err
 }
 
-// namesShown is how many names stand behind a kind.
+// namesShown is the maximum number of names that are printed for one kind.
 const namesShown = 12
 
-// byKind names objects, a kind of a namespace in each line.
+// byKind returns the names of the objects, with one line for each namespace and kind.
 func (a *app) byKind(all []recreate.Tried) []string {
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(x, y recreate.Tried) int {
@@ -242,7 +241,7 @@ func (a *app) byKind(all []recreate.Tried) []string {
 			names = append(names, sorted[i].Name)
 		}
 		if more := len(names) - namesShown; more > 0 {
-			names = append(names[:namesShown], a.words("undelete.more", more))
+			names = append(names[:namesShown], a.message("undelete.more", more))
 		}
 		first.Name = strings.Join(names, ", ")
 		out = append(out, first.String())
@@ -250,10 +249,10 @@ func (a *app) byKind(all []recreate.Tried) []string {
 	return out
 }
 
-// fieldsShown is how many fields of an object stand behind it.
+// fieldsShown is the maximum number of changed fields that are printed for one object.
 const fieldsShown = 20
 
-// differences says of each object what would change in it.
+// differences returns a line for each object, with the fields that would change.
 func (a *app) differences(all []recreate.Tried) []string {
 	var out []string
 	for _, t := range all {
@@ -268,7 +267,7 @@ func (a *app) differences(all []recreate.Tried) []string {
 			case d.After == "":
 				key, args = "undelete.field.gone", []any{d.Path, d.Before}
 			}
-			lines = append(lines, a.words(key, args...))
+			lines = append(lines, a.message(key, args...))
 			if i == fieldsShown {
 				break
 			}
@@ -278,13 +277,13 @@ func (a *app) differences(all []recreate.Tried) []string {
 	return out
 }
 
-// leftAlone names what nothing is done with, by the reason.
-func (a *app) leftAlone(all []recreate.Tried) []string {
+// describeSkipped returns the skipped objects, grouped by reason.
+func (a *app) describeSkipped(all []recreate.Tried) []string {
 	by := map[string][]recreate.Tried{}
 	var reasons []string
 	var out []string
 	for _, t := range all {
-		why := a.words("undelete.why."+string(t.Why), t.Detail)
+		why := a.message("undelete.why."+string(t.Why), t.Detail)
 		if len(t.Differences) > 0 {
 			out = append(out, why+": "+a.differences([]recreate.Tried{t})[0])
 			continue
@@ -300,8 +299,8 @@ func (a *app) leftAlone(all []recreate.Tried) []string {
 	return out
 }
 
-// stayed says what a way back has left, because somebody has changed it since.
-func (a *app) stayed(folder casefile.Folder) error {
+// showLeftInPlace prints the objects that a case did not touch because they were modified since.
+func (a *app) showLeftInPlace(folder casefile.Folder) error {
 	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
 	if err != nil || a.output == "json" {
 		return err
@@ -311,7 +310,7 @@ func (a *app) stayed(folder casefile.Folder) error {
 			Left []string `json:"left"`
 		}
 		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &r) == nil && len(r.Left) > 0 {
-			return report.Items(a.out, a.words("undelete.head.stays", len(r.Left)), report.MarkWarn, r.Left, a.style())
+			return report.Items(a.out, a.message("undelete.head.stays", len(r.Left)), report.MarkWarn, r.Left, a.style())
 		}
 	}
 	return nil

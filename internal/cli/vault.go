@@ -15,24 +15,24 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// vaultFlags say which vault, on a machine that has no salvor.yaml too.
+// vaultFlags selects the vault. With these flags, no salvor.yaml is needed.
 type vaultFlags struct {
 	targets    []string
 	identity   string
 	signingKey string
 }
 
-const identityUsage = "file of the private key that opens backups (age identity or SSH key)"
+const identityUsage = "private key file that decrypts backups (age identity or SSH key)"
 
-// addIdentity adds the one flag of a command that proves backups.
+// addIdentity adds only --identity, for commands that use the vault in salvor.yaml.
 func (o *vaultFlags) addIdentity(c *cobra.Command) {
 	c.Flags().StringVar(&o.identity, "identity", "", identityUsage)
 }
 
-// addFlags adds those that reading a vault needs.
+// addFlags adds the flags for reading a vault.
 func (o *vaultFlags) addFlags(c *cobra.Command) {
 	f := c.PersistentFlags()
-	f.StringArrayVar(&o.targets, "target", nil, "a target of the vault, in the place of those of salvor.yaml; may be repeated")
+	f.StringArrayVar(&o.targets, "target", nil, "use this vault target instead of those in salvor.yaml; may be repeated")
 	f.StringVar(&o.identity, "identity", "", identityUsage)
 }
 
@@ -40,49 +40,55 @@ func (a *app) vaultCommand() *cobra.Command {
 	var o vaultFlags
 	c := &cobra.Command{
 		Use:   "vault",
-		Short: "Look after the backups: list, judge, prove, copy, prune and fetch them",
-		Long: `Vault works on all targets of salvor.yaml at once. On a blank machine, name the
-targets and the private key instead:
+		Short: "List, verify, copy, prune and fetch backups",
+		Long: `These commands work on all targets in salvor.yaml. On a host without salvor.yaml,
+pass the targets with --target and the private key with --identity.
 
+A target is one of:
+  DIRECTORY
+  s3://BUCKET[/PREFIX]?endpoint=URL   with keys from the environment
+                                      (AWS_ACCESS_KEY_ID) or from credentials=FILE
+  sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE
+
+` + exitCodesHelp,
+		Example: `  # List the backups in an S3 bucket
   salvor vault ls --target 's3://BUCKET/PREFIX?endpoint=https://HOST' --identity KEY.txt
+
+  # Fetch the etcd snapshot and the control plane's files
   salvor vault get --target /mnt/tape --identity KEY.txt --snapshot snap.db --bundle plane/
-  salvor vault put-back --target /mnt/tape --identity KEY.txt     # keys and manifests, onto bare machines
 
-A target is a folder, s3://BUCKET[/PREFIX]?endpoint=URL (keys from the
-environment, AWS_ACCESS_KEY_ID, or credentials=FILE) or
-sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE.
-
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+  # Restore keys and manifests to reinstalled hosts
+  salvor vault put-back --target /mnt/tape --identity KEY.txt`,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	f := c.PersistentFlags()
 	o.addFlags(c)
-	f.StringVar(&o.signingKey, "signing-key", "", "file of the key that signs manifests")
+	f.StringVar(&o.signingKey, "signing-key", "", "key file that signs backup manifests")
 	c.AddCommand(a.vaultInitCommand(&o), a.vaultListCommand(&o), a.vaultStatusCommand(&o), a.vaultGetCommand(&o), a.vaultPutBackCommand(&o), a.vaultCheckCommand(&o),
 		a.vaultProveCommand(&o), a.vaultPruneCommand(&o), a.vaultHoldCommand(&o), a.vaultReleaseCommand(&o), a.vaultCompleteCommand(&o), a.vaultKeyCommand(&o))
 	return c
 }
 
-// vaultConfig gives the vault of the flags, else that of salvor.yaml. The
-// configuration is empty where there is no file and none is needed.
+// vaultConfig returns the configuration with the vault flags applied. With --target, salvor.yaml
+// is optional, and the rest of the configuration is empty without it.
 func (a *app) vaultConfig(o *vaultFlags) (cluster.Config, error) {
-	cfg, err := a.load()
+	cfg, err := a.loadConfig()
 	if err != nil {
-		// A file that cannot be read does not stand in the way of flags.
+		// With --target, continue without the file, unless --config names one that exists but is unusable.
 		if len(o.targets) == 0 && a.configPath == "" && errors.Is(err, fs.ErrNotExist) {
-			return cfg, i18n.WithHint(err, "on a machine that has none, say where the vault is: --target FOLDER, s3://… or sftp://…, with --identity KEY.txt to open its backups")
+			return cfg, i18n.WithHint(err, "without salvor.yaml, pass the vault's location with --target (a directory, s3://… or sftp://…) and the private key with --identity KEY.txt")
 		}
 		if len(o.targets) == 0 || (a.configPath != "" && !errors.Is(err, fs.ErrNotExist)) {
 			return cfg, err
 		}
 		cfg = cluster.Config{}
 	}
-	return o.over(cfg)
+	return o.apply(cfg)
 }
 
-// over puts what the flags say in the place of what the configuration says.
-func (o *vaultFlags) over(cfg cluster.Config) (cluster.Config, error) {
+// apply returns cfg with its vault settings overridden by the flags.
+func (o *vaultFlags) apply(cfg cluster.Config) (cluster.Config, error) {
 	if cfg.Vault == nil {
 		cfg.Vault = &cluster.Vault{}
 	} else {
@@ -108,7 +114,7 @@ func (o *vaultFlags) over(cfg cluster.Config) (cluster.Config, error) {
 	return cfg, nil
 }
 
-// openVault opens the vault of the flags, else that of salvor.yaml.
+// openVault opens the vault that the flags or salvor.yaml describe.
 func (a *app) openVault(o *vaultFlags, b backup.Options) (*backup.Vault, cluster.Config, error) {
 	cfg, err := a.vaultConfig(o)
 	if err != nil {
@@ -118,9 +124,9 @@ func (a *app) openVault(o *vaultFlags, b backup.Options) (*backup.Vault, cluster
 	return v, cfg, err
 }
 
-// withVault runs a command on the vault.
+// withVault checks the output format, opens the vault, calls do, and closes the vault.
 func (a *app) withVault(ctx context.Context, o *vaultFlags, b backup.Options, formats []string, do func(context.Context, *backup.Vault, cluster.Config) error) error {
-	if err := a.formats(formats...); err != nil {
+	if err := a.requireFormat(formats...); err != nil {
 		return err
 	}
 	v, cfg, err := a.openVault(o, b)
@@ -130,8 +136,8 @@ func (a *app) withVault(ctx context.Context, o *vaultFlags, b backup.Options, fo
 	return errors.Join(do(ctx, v, cfg), v.Close())
 }
 
-// warn names what is wrong in the vault, on standard error.
-func (a *app) warn(problems []vault.Problem) {
+// printVaultProblems writes the vault's problems to standard error, unless the output is JSON.
+func (a *app) printVaultProblems(problems []vault.Problem) {
 	if a.output == "json" {
 		return
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// checkedLine is one copy that was read.
+// checkedLine is the result of checking one copy of a backup.
 type checkedLine struct {
 	Backup string `json:"backup"`
 	Target string `json:"target"`
@@ -26,7 +25,7 @@ type checkedLine struct {
 	Why    string `json:"why,omitempty"`
 }
 
-// checkDocument is what became of all that were read.
+// checkDocument lists the results of `salvor vault check`.
 type checkDocument struct {
 	Copies   []checkedLine `json:"copies"`
 	Problems []problemLine `json:"problems"`
@@ -38,15 +37,15 @@ func (a *app) vaultCheckCommand(o *vaultFlags) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "check [BACKUP...]",
-		Short: "Read every byte of every copy and hold it against the manifests",
-		Long: `Check reads the newest backup, the named ones, or --all, from every target, and
-compares each chunk's digest. It needs no key. It exits with 3 when a byte is
-wrong; ` + "`salvor vault complete`" + ` then makes that copy anew from another one.
-It also reads the shipped log that follows those backups, up to the next backup.
+		Short: "Verify the checksums of every copy of a backup",
+		Long: `Read the newest backup, the named backups or --all from every target, and compare the
+checksum of each chunk with the manifest. The shipped log that follows each backup is
+read too, up to the next backup. No key is needed. The exit code is 3 if a copy is
+damaged. Run "salvor vault complete" to repair it from another copy.
 
-` + exitCodes,
+` + exitCodesHelp,
 	}
-	c.Flags().BoolVar(&all, "all", false, "all backups")
+	c.Flags().BoolVar(&all, "all", false, "check all backups")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			var cat vault.Catalogue
@@ -59,7 +58,7 @@ It also reads the shipped log that follows those backups, up to the next backup.
 			if err != nil {
 				return err
 			}
-			entries, err := chosen(cat, list, all)
+			entries, err := selectBackups(cat, list, all)
 			if err != nil {
 				return err
 			}
@@ -69,8 +68,8 @@ It also reads the shipped log that follows those backups, up to the next backup.
 	return c
 }
 
-// chosen gives the named backups, all, or the newest.
-func chosen(cat vault.Catalogue, names []string, all bool) ([]catalog.Entry, error) {
+// selectBackups returns all backups, the named ones, or else the newest.
+func selectBackups(cat vault.Catalogue, names []string, all bool) ([]catalog.Entry, error) {
 	if all {
 		return cat.Entries, nil
 	}
@@ -90,16 +89,16 @@ func chosen(cat vault.Catalogue, names []string, all bool) ([]catalog.Entry, err
 
 func (a *app) vaultCheck(ctx context.Context, v *backup.Vault, cat vault.Catalogue, entries []catalog.Entry) error {
 	lines := []checkedLine{}
-	bad := wrong(cat) != nil
+	bad := catalogError(cat) != nil
 	for _, e := range entries {
 		for _, c := range v.Check(ctx, e) {
 			l := checkedLine{Backup: e.Manifest.ID, Target: c.Target, OK: c.Err == nil}
-			word := "right"
+			status := i18n.Textf("intact")
 			if c.Err != nil {
-				l.Why, bad, word = c.Err.Error(), true, "WRONG: "+c.Err.Error()
+				l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
 			}
 			lines = append(lines, l)
-			if err := a.tell("%-28s %-14s %s\n", l.Backup, l.Target, word); err != nil {
+			if err := a.printUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Target, status); err != nil {
 				return err
 			}
 		}
@@ -119,18 +118,18 @@ func (a *app) vaultCheck(ctx context.Context, v *backup.Vault, cat vault.Catalog
 			return err
 		}
 	}
-	a.warn(cat.Problems)
+	a.printVaultProblems(cat.Problems)
 	if bad || slices.ContainsFunc(log, logFailed) {
 		return errFindings
 	}
 	return nil
 }
 
-// proveOptions are the flags of vault prove.
+// proveOptions holds the flags of `salvor vault prove`.
 type proveOptions struct {
-	from    []string
-	scratch string
-	missing bool
+	from       []string
+	scratch    string
+	ifUnproven bool
 	// log also checks the shipped log that follows the backup.
 	log bool
 }
@@ -139,20 +138,20 @@ func (a *app) vaultProveCommand(o *vaultFlags) *cobra.Command {
 	p := proveOptions{log: true}
 	c := &cobra.Command{
 		Use:   "prove [BACKUP]",
-		Short: "Prove a backup by restoring it: fetch, unseal, restore, start an etcd on it",
-		Long: `Prove fetches the newest backup, or the named one, unseals it, restores it into a
-scratch folder, climbs the ladder of ` + "`salvor snapshot check`" + ` up to an etcd that
-serves it, and holds the bundle against the data. The result is stored, signed,
-beside the backup. It then reads and decrypts the shipped log that follows the
-backup. It exits with 13 when the backup does not pass, or when no target has
-that log intact.
+		Short: "Test-restore a backup: fetch, decrypt and restore it, and start etcd on it",
+		Long: `Fetch the newest backup or the named one, decrypt it, and restore it into a scratch
+directory. Run all levels of "salvor snapshot check", including starting etcd, and
+check the bundle against the data. The result is signed and stored with the backup,
+which then counts as proven. The shipped log that follows the backup is read and
+decrypted too. The exit code is 13 if the backup fails the test, or if no target has
+an intact copy of that log.
 
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
 	c.Flags().StringArrayVar(&p.from, "from", nil, "fetch from this target only; may be repeated")
-	c.Flags().StringVar(&p.scratch, "scratch", "", "folder for copies, with room for three times a snapshot (default: backup.scratch, else scratch in the agent's folder)")
-	c.Flags().BoolVar(&p.missing, "if-unproven", false, "do nothing if the backup is proven already")
+	c.Flags().StringVar(&p.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
+	c.Flags().BoolVar(&p.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		name := ""
 		if len(list) == 1 {
@@ -167,7 +166,7 @@ that log intact.
 			if err != nil {
 				return err
 			}
-			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.missing {
+			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.ifUnproven {
 				return a.showProof(proof, nil)
 			}
 			return a.proveBackup(ctx, v, cfg, e, p)
@@ -176,12 +175,12 @@ that log intact.
 	return c
 }
 
-// proveBackup proves a backup and shows the result.
+// proveBackup test-restores a backup and prints the result.
 func (a *app) proveBackup(ctx context.Context, v *backup.Vault, cfg cluster.Config, e catalog.Entry, p proveOptions) error {
 	if p.scratch == "" {
 		p.scratch = workflow.Scratch(cfg)
 	}
-	proof, err := v.Prove(ctx, e, backup.Proving{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: a.progressSay()})
+	proof, err := v.Prove(ctx, e, backup.Proving{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: a.printProgress})
 	if err != nil && !errors.Is(err, backup.ErrProof) {
 		return err
 	}
@@ -203,10 +202,10 @@ func (a *app) proveBackup(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 	return nil
 }
 
-// proofDocument is a proof, with its notes in words.
+// proofDocument is the result of a test restore, with the text of its notes.
 type proofDocument struct {
 	Notes []noteLine `json:"notes"`
-	// Proof is as it was signed.
+	// Proof is the signed result.
 	Proof catalog.Proof `json:"proof"`
 	// Log is the shipped log that follows the backup, on each target. It is not part of
 	// the signed proof.
@@ -217,62 +216,52 @@ func (a *app) showProof(p catalog.Proof, log []backup.LogCheck) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "VaultProof", proofDocument{a.noteLines(p.Notes), p, log})
 	}
-	verdict := "PROVEN"
+	verdict := i18n.Textf("PROVEN")
 	if !p.Passed {
-		verdict = "NOT PROVEN"
+		verdict = i18n.Textf("NOT PROVEN")
 	}
-	if err := a.say("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", a.word(verdict), p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
+	if err := a.printf("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", verdict, p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
 		p.When.Format(time.RFC3339)); err != nil {
 		return err
 	}
-	if err := a.sayNotes("  ", p.Notes); err != nil {
+	if err := a.printNotes("  ", p.Notes); err != nil {
 		return err
 	}
 	return a.showLogChecks(log)
-}
-
-// progressSay writes what goes on to standard error.
-func (a *app) progressSay() func(format string, args ...any) {
-	return func(format string, args ...any) {
-		if a.output != "json" {
-			fmt.Fprintln(a.err, worded(a.spoken(), format, args...))
-		}
-	}
 }
 
 func (a *app) vaultKeyCommand(o *vaultFlags) *cobra.Command {
 	n := 3
 	check := &cobra.Command{
 		Use:   "check",
-		Short: "Try whether the private key opens the newest backups: before the disaster",
-		Long: `Check fetches the beginning of every part of the newest backups and decrypts it.
-It also decrypts the shipped log that follows the newest backup. It exits with 3
-when any of these does not open. Run it where the key is kept, after every change
-of keys.
+		Short: "Check that the private key decrypts the newest backups",
+		Long: `Fetch and decrypt the start of every part of the newest backups, and the shipped log
+that follows the newest one. The exit code is 3 if any of them cannot be decrypted.
+Run this on the host where the key is stored, after every key change.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return a.keyCheck(ctx, v, n)
 			})
 		},
 	}
-	check.Flags().IntVar(&n, "backups", n, "how many of the newest to try")
-	c := &cobra.Command{Use: "key", Short: "Look after the keys of the vault", Args: args(cobra.NoArgs),
+	check.Flags().IntVar(&n, "backups", n, "number of recent backups to check")
+	c := &cobra.Command{Use: "key", Short: "Check the vault's keys", Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() }}
 	c.AddCommand(check)
 	return c
 }
 
-// keyCheckDocument is what the private key opens.
+// keyCheckDocument lists what the private key can decrypt.
 type keyCheckDocument struct {
 	Parts []keyCheckLine `json:"parts"`
 	// Log is the shipped log that follows the newest backup, on each target.
 	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
-// keyCheckLine is one part that was tried.
+// keyCheckLine is the result for one part of a backup.
 type keyCheckLine struct {
 	Backup string `json:"backup"`
 	Part   string `json:"part"`
@@ -293,15 +282,15 @@ func (a *app) keyCheck(ctx context.Context, v *backup.Vault, n int) error {
 	lines, bad := []keyCheckLine{}, false
 	for _, k := range tried {
 		l := keyCheckLine{Backup: k.Backup, Part: k.Part, Plain: k.Plain, OK: k.Err == nil}
-		word := "opens"
+		status := i18n.Textf("decrypts")
 		if k.Plain {
-			word = "is not encrypted"
+			status = i18n.Textf("not encrypted")
 		}
 		if k.Err != nil {
-			l.Why, bad, word = k.Err.Error(), true, "DOES NOT OPEN: "+k.Err.Error()
+			l.Why, bad, status = k.Err.Error(), true, i18n.Textf("CANNOT DECRYPT: %v", k.Err)
 		}
 		lines = append(lines, l)
-		if err := a.tell("%-28s %-14s %s\n", l.Backup, l.Part, word); err != nil {
+		if err := a.printUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Part, status); err != nil {
 			return err
 		}
 	}

@@ -16,18 +16,18 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// getOptions are the flags of vault get.
+// getOptions holds the flags of `salvor vault get`.
 type getOptions struct {
 	snapshot, bundle, config string
 	of                       string
 	any                      bool
 }
 
-// fetchedDocument is what was fetched.
+// fetchedDocument describes a fetched backup.
 type fetchedDocument struct {
 	Backup backup.Candidate `json:"backup"`
-	// Bundle is the folder with the rest of the control plane, SalvorYAML the file of the
-	// backup's configuration; each is there where it was asked for.
+	// Bundle is the directory with the control plane's files, and SalvorYAML is the path of the
+	// backup's configuration. Each is present only if it was requested.
 	Bundle     string          `json:"bundle,omitempty"`
 	SalvorYAML string          `json:"salvorYAML,omitempty"`
 	Snapshot   *backup.Fetched `json:"snapshot,omitempty"`
@@ -37,33 +37,32 @@ func (a *app) vaultGetCommand(o *vaultFlags) *cobra.Command {
 	var g getOptions
 	c := &cobra.Command{
 		Use:   "get [BACKUP]",
-		Short: "Fetch a backup: its etcd snapshot, its bundle, its salvor.yaml",
-		Long: `Get fetches the newest proven backup, or the one that is named: in parallel
-ranges from the fastest copies, from another copy where a byte is wrong,
-unsealed and verified on the way. Nothing that exists is overwritten. Where the
-vault holds backups of several clusters, --of says which is meant.
+		Short: "Fetch a backup's etcd snapshot, control plane files or salvor.yaml",
+		Long: `Fetch the newest proven backup or the named one. It is downloaded in parallel from the
+fastest copies, and decrypted and verified on the way. A damaged chunk is fetched from
+another copy. Existing files are never overwritten. If the vault has backups of several
+clusters, select one with --of.
 
-Example:
-  salvor vault get --snapshot /var/lib/salvor/snap.db --bundle plane/
-
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+` + exitCodesHelp,
+		Example: `  # Fetch the etcd snapshot and the control plane's files
+  salvor vault get --snapshot /var/lib/salvor/snap.db --bundle plane/`,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
 	f := c.Flags()
 	f.StringVar(&g.snapshot, "snapshot", "", "write the etcd snapshot to this file")
-	f.StringVar(&g.bundle, "bundle", "", "write the rest of the control plane into this new folder (it holds secrets)")
+	f.StringVar(&g.bundle, "bundle", "", "write the control plane's files, which include secrets, to this new directory")
 	f.StringVar(&g.config, "salvor-yaml", "", "write the backup's salvor.yaml to this file")
-	f.StringVar(&g.of, "of", "", "the cluster that is meant: its kube-system UID, or its etcd cluster ID")
-	f.BoolVar(&g.any, "any-cluster", false, "take a backup of whatever cluster")
+	f.StringVar(&g.of, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
+	f.BoolVar(&g.any, "any-cluster", false, "accept a backup of any cluster")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if g.snapshot == "" && g.bundle == "" && g.config == "" {
-			return usageError{i18n.Errorf("say what to fetch: --snapshot FILE, --bundle DIR, --salvor-yaml FILE")}
+			return usageError{i18n.Errorf("nothing to fetch: pass --snapshot FILE, --bundle DIR or --salvor-yaml FILE")}
 		}
 		name := ""
 		if len(list) == 1 && list[0] != cluster.NewestBackup {
 			name = list[0]
 		}
-		t := &workflow.Transfer{Show: a.bytesProgress("fetch")}
+		t := &workflow.Transfer{Show: a.bytesProgress(i18n.Textf("fetching"))}
 		return a.withVault(c.Context(), o, backup.Options{Progress: t.Moved}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			return a.vaultGet(ctx, v, name, g, t)
 		})
@@ -71,7 +70,8 @@ Example:
 	return c
 }
 
-// choice says which backup is meant; --of is an identity of Kubernetes or of etcd.
+// choice returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
+// and otherwise an etcd cluster ID.
 func (g getOptions) choice(name string) workflow.Choice {
 	c := workflow.Choice{Name: name, Of: catalog.Cluster{ID: g.of}, Any: g.any}
 	if len(g.of) == 36 {
@@ -87,7 +87,7 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 	}
 	for _, path := range []string{g.snapshot, g.bundle, g.config} {
 		if _, err := os.Lstat(path); path != "" && err == nil {
-			return i18n.Errorf("%s exists, and nothing is overwritten: choose another name", path)
+			return i18n.Errorf("%s already exists and will not be overwritten: choose another name", path)
 		}
 	}
 	result := fetchedDocument{Backup: c}
@@ -98,7 +98,7 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 			return workflow.AdviseFetch(err)
 		}
 		result.Snapshot = &got
-		if err := a.tell("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took)); err != nil {
+		if err := a.printUnlessJSON("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took)); err != nil {
 			return err
 		}
 	}
@@ -110,17 +110,17 @@ func (a *app) vaultGet(ctx context.Context, v *backup.Vault, name string, g getO
 	if a.output == "json" {
 		return report.JSON(a.out, "VaultGet", result)
 	}
-	state := a.word("never proven")
+	state := a.sprintf("never proven")
 	if c.Proven != nil {
-		state = a.word("proven ") + c.Proven.When.Format(time.RFC3339)
+		state = a.sprintf("proven %s", c.Proven.When.Format(time.RFC3339))
 	} else if c.Failed {
-		state = a.word("its last proof FAILED")
+		state = a.sprintf("its last test restore FAILED")
 	}
-	if err := a.say("backup    %s of cluster %s, made %s (%s ago), revision %d, %s\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
+	if err := a.printf("backup    %s of cluster %s, taken %s (%s ago), revision %d, %s\n", c.ID, nameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
 		i18n.Ago(c.Age), c.Revision, state); err != nil {
 		return err
 	}
-	return a.sayNotes(a.word("LACKS     "), c.Missing)
+	return a.printNotes(report.Pad(a.sprintf("MISSING"), 10), c.Missing)
 }
 
 func (a *app) getBundle(ctx context.Context, v *backup.Vault, c backup.Candidate, g getOptions, result *fetchedDocument) error {
@@ -133,7 +133,7 @@ func (a *app) getBundle(ctx context.Context, v *backup.Vault, c backup.Candidate
 			return err
 		}
 		result.Bundle = g.bundle
-		if err := a.tell("bundle    %s\n", g.bundle); err != nil {
+		if err := a.printUnlessJSON("bundle    %s\n", g.bundle); err != nil {
 			return err
 		}
 	}
@@ -149,13 +149,5 @@ func (a *app) getBundle(ctx context.Context, v *backup.Vault, c backup.Candidate
 		return err
 	}
 	result.SalvorYAML = g.config
-	return a.tell("salvor.yaml  %s\n", g.config)
-}
-
-// tell is say for text output only.
-func (a *app) tell(format string, args ...any) error {
-	if a.output == "json" {
-		return nil
-	}
-	return a.say(format, args...)
+	return a.printUnlessJSON("%s  %s\n", "salvor.yaml", g.config)
 }

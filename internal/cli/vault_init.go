@@ -18,23 +18,23 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// vaultInitOptions are the flags of vault init.
+// vaultInitOptions holds the flags of `salvor vault init`.
 type vaultInitOptions struct {
 	identity string
 	label    string
 	medium   string
 }
 
-// vaultInitDocument is a vault that was prepared.
+// vaultInitDocument describes an initialized vault.
 type vaultInitDocument struct {
-	// Made tells that the signing key is new.
+	// Made is true if the signing key was newly generated.
 	Made bool `json:"made"`
-	// Others are verification keys that lie in the vault and are not trusted here.
+	// Others lists the verification keys that are in the vault but not trusted on this host.
 	Others []string `json:"others"`
-	// Recipient is that of the private key that was made.
+	// Recipient is the public key of the newly generated private key.
 	Recipient string       `json:"recipient,omitempty"`
 	Targets   []targetLine `json:"targets"`
-	// Verify is the verification key of this machine's backups.
+	// Verify is the verification key for this host's backups.
 	Verify string `json:"verify"`
 }
 
@@ -42,23 +42,26 @@ func (a *app) vaultInitCommand(o *vaultFlags) *cobra.Command {
 	var i vaultInitOptions
 	c := &cobra.Command{
 		Use:   "init",
-		Short: "Make the signing key, and write instructions and verification key to all targets",
-		Long: `Init makes the file of vault.signingKey if it is not there, tries every target,
-and writes to each the page of instructions for a person without Salvor, and the
-verification key. Doing it again is harmless. With --new-identity it also makes a
-private key that opens backups: print it, and keep it away from the cluster.
-Where several machines back up, each with a key of its own, it names the keys of
-the others that vault.trusted lacks here, and the line to be written.
-With --label it makes the medium that is in a removable target one of the vault.
+		Short: "Create the signing key and initialize all targets",
+		Long: `Create the file that vault.signingKey names, if it does not exist. Test every target,
+and write to it the verification key and instructions for restoring without Salvor.
+It is safe to run this again.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+With --new-identity, also create the private key that decrypts backups. Print it, and
+store it away from the cluster. With --label, add the medium that is inserted in a
+removable target to the vault.
+
+If several hosts take backups, each with its own signing key, the keys that are missing
+from vault.trusted are listed, along with the line to add.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().StringVar(&i.identity, "new-identity", "", "make an age identity, write it to this new file, and print its recipient")
-	c.Flags().StringVar(&i.label, "label", "", "label the medium that is in")
-	c.Flags().StringVar(&i.medium, "medium", "", "the removable target, if there are several")
+	c.Flags().StringVar(&i.identity, "new-identity", "", "generate an age identity, write it to this new file, and print its recipient")
+	c.Flags().StringVar(&i.label, "label", "", "give the inserted medium this label")
+	c.Flags().StringVar(&i.medium, "medium", "", "removable target to label, if there are several")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := a.formats("text", "json"); err != nil {
+		if err := a.requireFormat("text", "json"); err != nil {
 			return err
 		}
 		cfg, err := a.vaultConfig(o)
@@ -77,27 +80,30 @@ func (a *app) vaultInit(ctx context.Context, cfg cluster.Config, i vaultInitOpti
 		if result.Recipient, err = backup.NewIdentity(i.identity, time.Now()); err != nil {
 			return err
 		}
-		if err := a.tell("private key   %s: print it, keep it away from the cluster, and try it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
+		if err := a.printUnlessJSON("private key   %s: print it, store it away from the cluster, and test it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
 			i.identity, result.Recipient); err != nil {
 			return err
 		}
 	}
 	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
 		who := cmp.Or(result.Recipient, "age1…")
-		if err := a.tell("%s\n  recipients: [%s]\n", a.words("vault.no-recipient"), who); err != nil {
+		if err := a.printUnlessJSON("%s\n  recipients: [%s]\n", a.message("vault.no-recipient"), who); err != nil {
 			return err
 		}
 	}
 	if cfg.Vault.SigningKey == "" {
-		return i18n.WithHint(i18n.Errorf("no file for the signing key is named"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or give --signing-key")
+		return i18n.WithHint(i18n.Errorf("no signing key file is configured"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or pass --signing-key")
 	}
 	public, made, err := backup.SigningKey(cfg.Vault.SigningKey)
 	if err != nil {
 		return err
 	}
 	result.Verify, result.Made = public, made
-	if err := a.tell("signing key   %s%s\nverify with   %s (for vault.trusted, on every machine)\n", cfg.Vault.SigningKey,
-		map[bool]string{true: ", made now", false: ""}[made], public); err != nil {
+	keyFile := i18n.Verbatim(cfg.Vault.SigningKey)
+	if made {
+		keyFile = i18n.Textf("%s, newly created", keyFile)
+	}
+	if err := a.printUnlessJSON("signing key   %s\nverify with   %s (for vault.trusted, on every host)\n", keyFile, public); err != nil {
 		return err
 	}
 	v, err := backup.Open(cfg.Vault, backup.Options{Write: true})
@@ -110,16 +116,15 @@ func (a *app) vaultInit(ctx context.Context, cfg cluster.Config, i vaultInitOpti
 			return err
 		}
 	}
-	said := v.Prepare(ctx)
+	results := v.Prepare(ctx)
 	if err := a.showTrust(v.Keys(ctx), cfg.Vault.Trusted, public, &result); err != nil {
 		return err
 	}
-	return a.showVaultInit(said, result)
+	return a.showVaultInit(results, result)
 }
 
-// showTrust names the keys that other machines sign with and that salvor.yaml
-// does not trust. It does not trust them by itself: whoever can write to a target
-// can put a key there.
+// showTrust prints the signing keys in the vault that salvor.yaml does not trust. It never trusts
+// them automatically, because anyone who can write to a target can add a key.
 func (a *app) showTrust(inVault []ed25519.PublicKey, trusted []string, own string, result *vaultInitDocument) error {
 	known := map[string]bool{own: true}
 	for _, text := range trusted {
@@ -133,13 +138,13 @@ func (a *app) showTrust(inVault []ed25519.PublicKey, trusted []string, own strin
 	}
 	result.Others = others
 	if missing := !slices.Contains(trusted, own); missing && len(trusted) > 0 {
-		if err := a.tell("NOT TRUSTED   vault.trusted does not name this machine's own key: others will not believe its backups\n"); err != nil {
+		if err := a.printUnlessJSON("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n"); err != nil {
 			return err
 		}
 		list = append(list, own)
 	}
 	for _, text := range others {
-		if err := a.tell("another key   %s lies in the vault and is not trusted here\n", text); err != nil {
+		if err := a.printUnlessJSON("another key   %s is in the vault but is not trusted on this host\n", text); err != nil {
 			return err
 		}
 	}
@@ -150,24 +155,24 @@ func (a *app) showTrust(inVault []ed25519.PublicKey, trusted []string, own strin
 		list = append(list, own)
 	}
 	list = slices.Concat(trusted, list, others)
-	return a.tell("If all of them are of machines of yours, put this under vault, on every machine:\n  trusted: [%s]\n", strings.Join(list, ", "))
+	return a.printUnlessJSON("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))
 }
 
-func (a *app) showVaultInit(said map[string]error, result vaultInitDocument) error {
+func (a *app) showVaultInit(results map[string]error, result vaultInitDocument) error {
 	var names []string
-	for n := range said {
+	for n := range results {
 		names = append(names, n)
 	}
 	sort.Strings(names)
 	lines, bad := []targetLine{}, false
 	for _, n := range names {
-		l := targetLine{Target: n, OK: said[n] == nil}
-		word := "ready"
-		if err := said[n]; err != nil {
-			l.Why, bad, word = err.Error(), true, "NOT READY: "+err.Error()
+		l := targetLine{Target: n, OK: results[n] == nil}
+		status := i18n.Textf("ready")
+		if err := results[n]; err != nil {
+			l.Why, bad, status = err.Error(), true, i18n.Textf("NOT READY: %v", err)
 		}
 		lines = append(lines, l)
-		if err := a.tell("%-13s %s\n", n, word); err != nil {
+		if err := a.printUnlessJSON("%-13s %s\n", n, status); err != nil {
 			return err
 		}
 	}

@@ -18,8 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-func (a *app) language() i18n.Language { return i18n.Language(a.lang) }
-
 // backupLine is one backup in a list.
 type backupLine struct {
 	ID       string          `json:"id"`
@@ -28,11 +26,11 @@ type backupLine struct {
 	Revision int64           `json:"revision"`
 	Salvaged bool            `json:"salvaged,omitempty"`
 	Source   string          `json:"source,omitempty"`
-	// Bytes is the size of all parts, Sealed what they take on a target.
+	// Bytes is the total size of all parts. Sealed is their size as stored on a target.
 	Bytes  int64          `json:"bytes"`
 	Sealed int64          `json:"sealed"`
 	Copies []catalog.Copy `json:"copies"`
-	// Proven is the newest proof, if it passed.
+	// Proven is the newest test restore, if it passed.
 	Proven *catalog.Proof `json:"proven,omitempty"`
 	// Proof is "none", "passed" or "failed".
 	Proof   string           `json:"proof"`
@@ -42,19 +40,19 @@ type backupLine struct {
 	Members []catalog.Member `json:"members,omitempty"`
 }
 
-// listDocument is all that lies in a vault.
+// listDocument lists the backups in a vault and its problems.
 type listDocument struct {
 	Backups  []backupLine  `json:"backups"`
 	Problems []problemLine `json:"problems"`
 }
 
-// problemLine is something that is wrong in a vault.
+// problemLine is one problem in a vault.
 type problemLine struct {
 	Code   vault.ProblemCode `json:"code"`
 	Target string            `json:"target,omitempty"`
 	Backup string            `json:"backup,omitempty"`
 	Object string            `json:"object,omitempty"`
-	// Text says it in the language of --lang.
+	// Text describes the problem in the language of --lang.
 	Text string `json:"text"`
 }
 
@@ -84,13 +82,13 @@ func (a *app) problemLines(problems []vault.Problem) []problemLine {
 func (a *app) vaultListCommand(o *vaultFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
-		Short: "List the backups of all targets, and what is wrong with them",
-		Long: `Ls rebuilds the catalogue from the manifests that lie on the targets. It needs
-no key. It exits with 3 when something is wrong: a target that does not answer,
-a damaged or forged manifest, a copy that is gone; with 4 when no target answers.
+		Short: "List the backups on all targets, and any problems",
+		Long: `List the backups from the manifests on the targets. No key is needed. The exit code
+is 3 if there is a problem, such as an unreachable target, a damaged or forged manifest,
+or a missing copy. It is 4 if no target responds.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json"}, a.vaultList)
 		},
@@ -111,64 +109,88 @@ func (a *app) vaultList(ctx context.Context, v *backup.Vault, _ cluster.Config) 
 		if err := report.JSON(a.out, "VaultList", listDocument{lines, a.problemLines(cat.Problems)}); err != nil {
 			return err
 		}
-		return wrong(cat)
+		return catalogError(cat)
 	}
 	if len(lines) == 0 {
-		text := "no backup"
-		if unseen(cat) {
-			text = "no target answers: what there is, nobody knows"
+		text := i18n.Textf("no backups")
+		if noTargetResponded(cat) {
+			text = i18n.Textf("cannot list backups: no target responds")
 		}
-		if err := a.say("%s\n", a.word(text)); err != nil {
+		if err := a.printf("%s\n", text); err != nil {
 			return err
 		}
-	} else if err := a.backupRow(a.word("BACKUP"), a.word("AGE"), "REVISION", a.word("SEALED"), a.word("PROOF"), a.word("LACKS"), a.word("COPIES")); err != nil {
+	} else if err := a.backupRow(a.sprintf("BACKUP"), a.sprintf("AGE"), "REVISION", a.sprintf("SIZE"), a.sprintf("PROOF"), a.sprintf("MISSING"), a.sprintf("COPIES")); err != nil {
 		return err
 	}
 	of := ""
 	for _, l := range lines {
 		if k := l.Cluster.Key(); severalClusters(lines) && k != of {
 			of = k
-			if err := a.say("cluster %s (%s)\n", orNone(l.Cluster.Name), k); err != nil {
+			if err := a.printf("cluster %s (%s)\n", nameOrNone(l.Cluster.Name), k); err != nil {
 				return err
 			}
 		}
-		if err := a.backupRow(l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), a.word(l.Proof),
-			fmt.Sprint(len(l.Missing)), a.copies(l)); err != nil {
+		if err := a.backupRow(l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(a.outputLanguage()),
+			fmt.Sprint(len(l.Missing)), a.describeCopies(l)); err != nil {
 			return err
 		}
 	}
-	if len(lines) > 10 && !severalClusters(lines) { // the first lines have left the screen
-		if err := a.say("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), a.newestProven(lines)); err != nil {
+	if len(lines) > 10 && !severalClusters(lines) { // the first lines have probably scrolled off the screen
+		if err := a.printf("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), a.newestProven(lines)); err != nil {
 			return err
 		}
 	}
-	a.warn(cat.Problems)
-	return wrong(cat)
+	a.printVaultProblems(cat.Problems)
+	return catalogError(cat)
 }
 
-// backupRow writes one line of the list.
+// proofText returns the Proof field as a translatable message.
+func (l backupLine) proofText() i18n.Text {
+	switch l.Proof {
+	case "passed":
+		return i18n.Textf("passed")
+	case "failed":
+		return i18n.Textf("failed")
+	}
+	return i18n.Textf("none")
+}
+
+// backupRow prints one row of the backup table.
 func (a *app) backupRow(cells ...string) error {
 	for i, width := range []int{28, 10, -10, -10, 8, 7} {
 		cells[i] = report.Pad(cells[i], width)
 	}
-	return a.say("%s\n", strings.Join(cells, " "))
+	return a.printf("%s\n", strings.Join(cells, " "))
 }
 
 func (a *app) newestProven(lines []backupLine) string {
 	i := slices.IndexFunc(lines, func(l backupLine) bool { return l.Proven != nil })
 	if i < 0 {
-		return a.word("none proven")
+		return a.sprintf("none proven")
 	}
-	return worded(a.spoken(), "the newest proven %s (%s ago)", lines[i].ID, i18n.Ago(max(0, time.Since(lines[i].Created))))
+	return a.sprintf("the newest proven %s (%s ago)", lines[i].ID, i18n.Ago(max(0, time.Since(lines[i].Created))))
 }
 
-// severalClusters tells whether the backups are of more than one cluster.
+// severalClusters reports whether the backups belong to more than one cluster.
 func severalClusters(lines []backupLine) bool {
 	return slices.ContainsFunc(lines, func(l backupLine) bool { return l.Cluster.Key() != lines[0].Cluster.Key() })
 }
 
-// copies writes where a backup lies.
-func (a *app) copies(l backupLine) string {
+// copyStateText returns the state of an unusable copy as a translatable message.
+func copyStateText(s catalog.CopyState) i18n.Text {
+	switch s {
+	case catalog.Damaged:
+		return i18n.Textf("damaged")
+	case catalog.Partly:
+		return i18n.Textf("incomplete")
+	case catalog.Away:
+		return i18n.Textf("unavailable")
+	}
+	return i18n.Verbatim(string(s))
+}
+
+// describeCopies lists the targets that store a backup, and whether it is held or salvaged.
+func (a *app) describeCopies(l backupLine) string {
 	var all []string
 	for _, c := range l.Copies {
 		text := c.Target
@@ -176,23 +198,23 @@ func (a *app) copies(l backupLine) string {
 			text += "/" + c.Medium
 		}
 		if c.State != catalog.Whole {
-			text += fmt.Sprintf(" (%s)", a.word(string(c.State)))
+			text += fmt.Sprintf(" (%s)", copyStateText(c.State).In(a.outputLanguage()))
 		}
 		all = append(all, text)
 	}
 	if len(l.Holds) > 0 {
-		all = append(all, a.word("held"))
+		all = append(all, a.sprintf("held"))
 	}
 	if l.Salvaged {
-		all = append(all, a.word("salvaged"))
+		all = append(all, a.sprintf("salvaged"))
 	}
 	return strings.Join(all, ", ")
 }
 
-// wrong is findings, if anything is wrong in a catalogue; unseen, if no target
-// answered: then nobody knows what there is.
-func wrong(cat vault.Catalogue) error {
-	if unseen(cat) {
+// catalogError returns the error that selects the exit code: ErrUnseen if no target responded,
+// or errFindings if the vault has a problem that needs attention.
+func catalogError(cat vault.Catalogue) error {
+	if noTargetResponded(cat) {
 		return workflow.ErrUnseen
 	}
 	if slices.ContainsFunc(cat.Problems, func(p vault.Problem) bool {
@@ -203,12 +225,11 @@ func wrong(cat vault.Catalogue) error {
 	return nil
 }
 
-func unseen(cat vault.Catalogue) bool {
+func noTargetResponded(cat vault.Catalogue) bool {
 	return !slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err == nil })
 }
 
-// absentMedium tells a removable medium that is not in from a target that is
-// down.
+// absentMedium reports whether a problem is only a removable medium that is not inserted.
 func absentMedium(cat vault.Catalogue, p vault.Problem) bool {
 	return p.Code == vault.TargetDown && slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool {
 		return t.Name == p.Target && t.Properties.Absent

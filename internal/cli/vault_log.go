@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var errLogUnproven = i18n.Errorf("the backup is intact, but the log after it cannot be replayed")
+var errLogUnproven = i18n.Errorf("the backup is intact, but the shipped log after it cannot be replayed")
 
 func logFailed(c backup.LogCheck) bool { return !c.OK }
 
@@ -17,17 +17,17 @@ func (a *app) showLogChecks(all []backup.LogCheck) error {
 	var lines []string
 	for _, c := range all {
 		if c.OK {
-			lines = append(lines, a.words("log.checked", c.Target, c.First, c.Last))
+			lines = append(lines, a.message("log.checked", c.Target, c.First, c.Last))
 		}
 		for _, problem := range c.Problems {
-			lines = append(lines, a.words("log.check-failed", c.Target, problem))
+			lines = append(lines, a.message("log.check-failed", c.Target, problem))
 		}
 	}
 	if slices.ContainsFunc(all, logFailed) {
-		lines = append(lines, a.words("log.check-advice"))
+		lines = append(lines, a.message("log.check-advice"))
 	}
 	for _, line := range lines {
-		if err := a.tell("%s\n", cluster.PrintableLine(line)); err != nil {
+		if err := a.printUnlessJSON("%s\n", cluster.PrintableLine(line)); err != nil {
 			return err
 		}
 	}

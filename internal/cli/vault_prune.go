@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -19,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// verdictLine is what becomes of one backup.
+// verdictLine is the retention decision for one backup.
 type verdictLine struct {
 	Backup  string      `json:"backup"`
 	Keep    bool        `json:"keep"`
@@ -27,14 +26,14 @@ type verdictLine struct {
 	Reasons []noteLine  `json:"reasons"`
 }
 
-// removedLine is what was removed of a backup on a target.
+// removedLine is the removal of a backup from one target.
 type removedLine struct {
 	Backup string `json:"backup"`
 	Target string `json:"target"`
-	Why    string `json:"why,omitempty"` // it failed
+	Why    string `json:"why,omitempty"` // why the removal failed
 }
 
-// pruneDocument is what became of all backups.
+// pruneDocument lists the retention decisions and the removals.
 type pruneDocument struct {
 	Backups []verdictLine `json:"backups"`
 	DryRun  bool          `json:"dryRun"`
@@ -45,17 +44,17 @@ func (a *app) vaultPruneCommand(o *vaultFlags) *cobra.Command {
 	dry := false
 	c := &cobra.Command{
 		Use:   "prune",
-		Short: "Drop the backups that no tier keeps any more, with a reason for each",
-		Long: `Prune keeps what the tiers of salvor.yaml keep, and in any case the last proven
-backup, all that is newer, and what is held or locked. With --dry-run it only
-says what it would do. While a target does not answer it drops nothing: a hold
-or a proof may lie there. What interrupted uploads and prunes have left is
-removed too, and so is the shipped log that is older than vault.log.keep.
+		Short: "Delete the backups that the retention policy no longer keeps",
+		Long: `Delete the backups that no retention tier in salvor.yaml keeps, and print the reason
+for each decision. The last proven backup, all newer backups, and held or locked backups
+are always kept. While a target does not respond, nothing is deleted, because it may
+store a hold or a test restore result. Leftovers of interrupted uploads and prunes are
+removed too, as is the shipped log older than vault.log.keep.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 	}
-	c.Flags().BoolVar(&dry, "dry-run", false, "say what would be dropped and why, and drop nothing")
+	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be deleted and why, without deleting it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withVault(c.Context(), o, backup.Options{Write: !dry}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if err := a.vaultPrune(ctx, v, dry); err != nil {
@@ -63,9 +62,9 @@ removed too, and so is the shipped log that is older than vault.log.keep.
 			}
 			n, err := v.PruneLog(ctx, cfg.Cluster, time.Now(), dry)
 			if n > 0 && dry {
-				a.remark("would drop %s of the log", i18n.Count(n, "segment"))
+				a.printNotice("would delete %s of the shipped log", i18n.Plural(n, "%d segment", "%d segments"))
 			} else if n > 0 {
-				a.remark("dropped %s of the log", i18n.Count(n, "segment"))
+				a.printNotice("deleted %s of the shipped log", i18n.Plural(n, "%d segment", "%d segments"))
 			}
 			return err
 		})
@@ -94,7 +93,7 @@ func (a *app) vaultPrune(ctx context.Context, v *backup.Vault, dry bool) error {
 			l.Why = x.Err.Error()
 		}
 		if errors.Is(x.Err, target.ErrLocked) {
-			a.remark("%s is kept for now: %v", x.Backup, x.Err)
+			a.printNotice("%s is kept for now: %v", x.Backup, x.Err)
 		} else {
 			failed = errors.Join(failed, x.Err)
 		}
@@ -124,27 +123,27 @@ func (a *app) showPrune(lines []verdictLine, removed []removedLine, dry bool) er
 	}
 	drops := 0
 	for _, l := range lines {
-		word := "keep"
+		decision := i18n.Textf("keep")
 		if !l.Keep {
-			word, drops = "DROP", drops+1
+			decision, drops = i18n.Textf("DROP"), drops+1
 		}
 		var why []string
 		for _, r := range l.Reasons {
 			why = append(why, r.Text)
 		}
-		if err := a.say("%s  %-28s %s\n", word, l.Backup, strings.Join(why, "; ")); err != nil {
+		if err := a.printf("%s  %-28s %s\n", decision, l.Backup, strings.Join(why, "; ")); err != nil {
 			return err
 		}
 	}
 	for _, r := range removed {
 		if r.Why == "" {
-			if err := a.say("removed %s from %s\n", r.Backup, r.Target); err != nil {
+			if err := a.printf("removed %s from %s\n", r.Backup, r.Target); err != nil {
 				return err
 			}
 		}
 	}
 	if dry {
-		return a.say("%d of %d would be dropped; nothing was changed\n", drops, len(lines))
+		return a.printf("%d of %d would be deleted; nothing was changed\n", drops, len(lines))
 	}
 	return nil
 }
@@ -153,19 +152,19 @@ func (a *app) vaultHoldCommand(o *vaultFlags) *cobra.Command {
 	why := ""
 	c := &cobra.Command{
 		Use:   "hold BACKUP --why TEXT",
-		Short: "Keep a backup from being pruned, until it is released",
-		Args:  args(cobra.ExactArgs(1)),
+		Short: "Protect a backup from pruning until it is released",
+		Args:  usageArgs(cobra.ExactArgs(1)),
 	}
-	c.Flags().StringVar(&why, "why", "", "the reason, for whoever finds it in a year")
+	c.Flags().StringVar(&why, "why", "", "reason for the hold, which is stored with it")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if why == "" {
-			return usageError{i18n.Errorf("--why is missing: say it for whoever finds the hold in a year")}
+			return usageError{i18n.Errorf("--why is required: state the reason for the hold")}
 		}
-		return a.onBackup(c.Context(), o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+		return a.withBackup(c.Context(), o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
 			if err := v.Hold(ctx, catalog.Hold{Backup: e.Manifest.ID, Who: workflow.Operator(), When: time.Now().UTC(), Why: why}); err != nil {
 				return err
 			}
-			return a.say("held: %s\n", e.Manifest.ID)
+			return a.printf("held: %s\n", e.Manifest.ID)
 		})
 	}
 	return c
@@ -174,21 +173,21 @@ func (a *app) vaultHoldCommand(o *vaultFlags) *cobra.Command {
 func (a *app) vaultReleaseCommand(o *vaultFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "release BACKUP",
-		Short: "End all holds on a backup",
-		Args:  args(cobra.ExactArgs(1)),
+		Short: "Remove all holds from a backup",
+		Args:  usageArgs(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, list []string) error {
-			return a.onBackup(c.Context(), o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+			return a.withBackup(c.Context(), o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
 				if err := v.Release(ctx, e.Manifest.ID); err != nil {
 					return err
 				}
-				return a.say("released: %s\n", e.Manifest.ID)
+				return a.printf("released: %s\n", e.Manifest.ID)
 			})
 		},
 	}
 }
 
-// onBackup runs a command on one backup, with the signing key.
-func (a *app) onBackup(ctx context.Context, o *vaultFlags, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
+// withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
+func (a *app) withBackup(ctx context.Context, o *vaultFlags, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
 	return a.withVault(ctx, o, backup.Options{Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 		cat, err := v.ListFor(ctx, name)
 		if err != nil {
@@ -202,20 +201,20 @@ func (a *app) onBackup(ctx context.Context, o *vaultFlags, name string, do func(
 	})
 }
 
-// copiedLine is one copy that was made, or made right.
+// copiedLine is one copy that was created or repaired.
 type copiedLine struct {
 	Backup string `json:"backup"`
-	// Object is the one document that was damaged, or could not be copied; empty when it
-	// is about the whole copy.
+	// Object is the single document that was damaged or could not be copied. It is empty if the
+	// line is about the whole copy.
 	Object string `json:"object,omitempty"`
 	OK     bool   `json:"ok"`
-	// Resumed is how many bytes were there already.
+	// Resumed is the number of bytes that an earlier upload had already stored.
 	Resumed int64  `json:"resumed"`
 	Target  string `json:"target"`
 	Why     string `json:"why,omitempty"`
 }
 
-// copiesDocument is what was copied.
+// copiesDocument lists the copies that were created or repaired.
 type copiesDocument struct {
 	Copies []copiedLine `json:"copies"`
 }
@@ -223,14 +222,13 @@ type copiesDocument struct {
 func (a *app) vaultCompleteCommand(o *vaultFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "complete",
-		Short: "Make the copies that are missing: on targets that were down, on media that were put in",
-		Long: `Complete copies every backup that the tiers keep to every target that has no
-whole copy of it, going on where an upload stopped, and makes damaged copies
-anew. Run it after a medium was put in. It exits with 3 when a copy could not be
-made.
+		Short: "Copy backups to the targets that lack them, and repair damaged copies",
+		Long: `Copy every retained backup to every target that has no intact copy of it. Interrupted
+uploads are resumed, and damaged copies are replaced. Run this after a target was down,
+or after you insert a removable medium. The exit code is 3 if a copy fails.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withVault(c.Context(), o, backup.Options{Write: true}, []string{"text", "json"}, a.vaultComplete)
 		},
@@ -245,18 +243,18 @@ func (a *app) vaultComplete(ctx context.Context, v *backup.Vault, _ cluster.Conf
 	lines, bad := []copiedLine{}, false
 	for _, c := range done {
 		l := copiedLine{Backup: c.Backup, Object: c.Object, OK: c.Err == nil, Resumed: c.Resumed, Target: c.Target}
-		word := "copied"
+		status := i18n.Textf("copied")
 		if c.Resumed > 0 {
-			word = fmt.Sprintf("copied, %s were there", i18n.Size(c.Resumed))
+			status = i18n.Textf("copied, resumed after %s", i18n.Size(c.Resumed))
 		}
 		if c.Object != "" {
-			word = "made right: " + c.Object
+			status = i18n.Textf("repaired: %s", c.Object)
 		}
 		if c.Err != nil {
-			l.Why, bad, word = c.Err.Error(), true, "FAILED: "+c.Err.Error()
+			l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
 		}
 		lines = append(lines, l)
-		if err := a.tell("%-28s %-14s %s\n", c.Backup, c.Target, word); err != nil {
+		if err := a.printUnlessJSON("%-28s %-14s %s\n", c.Backup, c.Target, status); err != nil {
 			return err
 		}
 	}
@@ -265,7 +263,7 @@ func (a *app) vaultComplete(ctx context.Context, v *backup.Vault, _ cluster.Conf
 			return err
 		}
 	} else if len(done) == 0 {
-		if err := a.say("nothing to copy: every target that answers has all\n"); err != nil {
+		if err := a.printf("nothing to copy: every reachable target has all backups\n"); err != nil {
 			return err
 		}
 	}

@@ -19,21 +19,21 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// putBackOptions are the flags of vault put-back.
+// putBackOptions holds the flags of `salvor vault put-back`.
 type putBackOptions struct {
 	getOptions
 	hosts, at, replace []string
 	dry, yes, other    bool
 }
 
-// putBackDocument is what became of the files of a backup.
+// putBackDocument describes the files that were restored from a backup.
 type putBackDocument struct {
 	Backup string `json:"backup"`
-	// Case is the name of the case; empty where nothing was to be done.
+	// Case is the name of the case. It is empty if nothing was written.
 	Case   string                  `json:"case"`
 	DryRun bool                    `json:"dryRun"`
 	Hosts  []*workflow.PutBackLine `json:"hosts"`
-	// SalvorYAML is the configuration that was written; empty where one was there.
+	// SalvorYAML is the path of the configuration that was written. It is empty if one existed.
 	SalvorYAML string `json:"salvorYAML"`
 }
 
@@ -41,35 +41,35 @@ func (a *app) vaultPutBackCommand(o *vaultFlags) *cobra.Command {
 	var p putBackOptions
 	c := &cobra.Command{
 		Use:   "put-back [BACKUP]",
-		Short: "Put keys, manifests and units back onto machines that were installed anew",
-		Long: `Put-back takes the bundle of the newest proven backup, or of the one that is
-named, and compares it with every machine. It shows the difference, asks, and
-writes what is missing, with owners and modes. What is there and differs stays,
-unless --replace names it: then it is set aside first, in replaced/ of the
-machine's state folder. It is a case like any other: resume goes on with it, rollback
-takes it back. A kubelet is stopped before anything is written, so that
-it starts no etcd without data; recover starts it. A machine on which etcd runs
-is left alone. No data of etcd is touched: that is what recover does, afterwards.
+		Short: "Restore keys, manifests and systemd units to reinstalled hosts",
+		Long: `Compare the bundle of the newest proven backup, or of the named one, with every host.
+Show the differences and, after approval, write the missing files with their owners and
+modes. A file that exists and differs is kept, unless --replace names it. Then it is
+first moved to replaced/ in the host's state directory. This is saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
 
-Without a salvor.yaml that of the backup is taken, and written here. A machine
-that it calls local is another one now: say where it is with --at.
+The kubelet is stopped before anything is written, so that it cannot start an empty
+etcd. A host on which etcd is running is skipped. etcd's data is not touched: run
+"salvor recover" afterwards to restore it and start the kubelet.
 
-Example:
+If there is no salvor.yaml, the backup's is used and written to the current directory.
+A host that it describes as local may now be remote: pass its address with --at.
+
+` + exitCodesHelp,
+		Example: `  # Restore the files, and then etcd's data
   salvor vault put-back --target "$T" --identity KEY.txt
-  salvor recover        --target "$T" --identity KEY.txt
-
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+  salvor recover        --target "$T" --identity KEY.txt`,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
 	f := c.Flags()
-	f.StringArrayVar(&p.hosts, "host", nil, "this host of salvor.yaml only; may be repeated")
-	f.StringArrayVar(&p.at, "at", nil, "where a host is now, over SSH: NAME=[user@]host[:port]; may be repeated")
-	f.StringArrayVar(&p.replace, "replace", nil, "replace this file, or all below this folder, where it differs; may be repeated")
-	f.BoolVar(&p.dry, "dry-run", false, "show the difference and write nothing")
-	f.BoolVar(&p.yes, "yes", false, "do not ask")
-	f.BoolVar(&p.other, "other-machine", false, "accept a machine that has neither the name nor an address of the host")
-	f.StringVar(&p.of, "of", "", "the cluster that is meant: its kube-system UID, or its etcd cluster ID")
-	f.BoolVar(&p.any, "any-cluster", false, "take a backup of whatever cluster")
+	f.StringArrayVar(&p.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
+	f.StringArrayVar(&p.at, "at", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
+	f.StringArrayVar(&p.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
+	f.BoolVar(&p.dry, "dry-run", false, "show the differences without writing anything")
+	f.BoolVar(&p.yes, "yes", false, "do not prompt for approval")
+	f.BoolVar(&p.other, "other-machine", false, "accept a host whose name and addresses all differ from those in the backup")
+	f.StringVar(&p.of, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
+	f.BoolVar(&p.any, "any-cluster", false, "accept a backup of any cluster")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		name := ""
 		if len(list) == 1 && list[0] != cluster.NewestBackup {
@@ -91,16 +91,16 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 	if err != nil {
 		return workflow.AdviseFetch(err)
 	}
-	ours := len(cfg.Hosts) == 0
-	if ours {
-		if cfg, err = config.Parse("salvor.yaml of backup "+c.ID, b.Config); err != nil {
-			return i18n.WithHint(err, "write a salvor.yaml, for example with `salvor init --host …`, and run this again")
+	useBackupConfig := len(cfg.Hosts) == 0
+	if useBackupConfig {
+		if cfg, err = config.Parse(a.sprintf("salvor.yaml of backup %s", c.ID), b.Config); err != nil {
+			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
 		}
 	}
 	if err := workflow.PlaceAt(&cfg, p.at); err != nil {
 		return err
 	}
-	if err := a.tell("backup  %s of cluster %s, made %s (%s ago)\n", c.ID, orNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
+	if err := a.printUnlessJSON("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, nameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
 		return err
 	}
 	fleet, err := a.workflow().Fleet(cfg)
@@ -124,7 +124,7 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 	if result.Verdict != nil {
 		caseName = result.Plan.Case
 	}
-	return a.putBackEnd(lines, c.ID, caseName, cfg, b, p, ours)
+	return a.finishPutBack(lines, c.ID, caseName, cfg, b, p, useBackupConfig)
 }
 
 // putBackApprover asks for approval of the differences that showPutBack has printed.
@@ -134,19 +134,18 @@ func (a *app) putBackApprover(yes bool) workflow.Approver {
 		switch {
 		case yes:
 			return accepted, nil
-		case !a.answers():
-			return "", i18n.WithHint(errDeclined, "to write without being asked, add --yes")
+		case !a.isInteractive():
+			return "", i18n.WithHint(errDeclined, "to write the files without a prompt, add --yes")
 		}
-		return accepted, a.askFor(ctx, "yes", i18n.New("ask.type-files"))
+		return accepted, a.confirm(ctx, "yes", i18n.New("ask.type-files"))
 	}
 }
 
-// putBackEnd says what was done and what comes next, and writes salvor.yaml where
-// there was none.
-func (a *app) putBackEnd(lines []*workflow.PutBackLine, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, ours bool) error {
+// finishPutBack writes salvor.yaml if there was none, and prints the result and the next steps.
+func (a *app) finishPutBack(lines []*workflow.PutBackLine, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, useBackupConfig bool) error {
 	written := ""
-	if ours && !p.dry {
-		err := writeOwn("salvor.yaml", cfg, b.Config, len(p.at) > 0)
+	if useBackupConfig && !p.dry {
+		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(p.at) > 0)
 		switch {
 		case errors.Is(err, fs.ErrExist):
 		case err != nil:
@@ -159,7 +158,7 @@ func (a *app) putBackEnd(lines []*workflow.PutBackLine, id, caseName string, cfg
 		if err := report.JSON(a.out, "VaultPutBack", putBackDocument{id, caseName, p.dry, lines, written}); err != nil {
 			return err
 		}
-	} else if err := a.sayPutBack(lines, written, caseName, p.dry); err != nil {
+	} else if err := a.showPutBackResult(lines, written, caseName, p.dry); err != nil {
 		return err
 	}
 	failed := 0
@@ -177,9 +176,9 @@ func (a *app) putBackEnd(lines []*workflow.PutBackLine, id, caseName string, cfg
 	return errFindings
 }
 
-// writeOwn writes the backup's salvor.yaml here, with what --at has changed. One
-// that is there stays: the error is fs.ErrExist then.
-func writeOwn(path string, cfg cluster.Config, text []byte, changed bool) error {
+// writeBackupConfig writes the backup's salvor.yaml to path, with the changes from --at. It returns
+// fs.ErrExist rather than replace an existing file.
+func writeBackupConfig(path string, cfg cluster.Config, text []byte, changed bool) error {
 	if changed {
 		_, err := config.Save(path, cfg, config.SaveOptions{})
 		return err

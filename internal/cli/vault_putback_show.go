@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -13,17 +15,17 @@ import (
 func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error {
 	for _, l := range lines {
 		if l.Why != "" {
-			continue // said in the end
+			continue // showPutBackResult reports it
 		}
 		count := map[hostfiles.Standing]int{}
 		for _, s := range l.Files {
 			count[s.Standing]++
 		}
-		if err := a.tell("%s (%s): %d missing, %d as in the backup, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs]); err != nil {
+		if err := a.printUnlessJSON("%s (%s): %d missing, %d identical, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs]); err != nil {
 			return err
 		}
 		if count[hostfiles.Missing] > 0 {
-			if err := a.tell("  write    %s\n", folders(l.Files)); err != nil {
+			if err := a.printUnlessJSON("  write    %s\n", summarizeMissing(l.Files)); err != nil {
 				return err
 			}
 		}
@@ -31,16 +33,16 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 			if s.Standing != hostfiles.Differs {
 				continue
 			}
-			word := "stays  "
+			action := i18n.Textf("keep")
 			if hostfiles.Covered(s.Path, replace) {
-				word = "REPLACE"
+				action = i18n.Textf("REPLACE")
 			}
-			if err := a.tell("  %s  %s: %s\n", a.word(word), s.Path, s.Why); err != nil {
+			if err := a.printUnlessJSON("  %s  %s: %s\n", report.Pad(action.In(a.outputLanguage()), 7), s.Path, s.Why); err != nil {
 				return err
 			}
 		}
 		if l.Changes(replace) && l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed" {
-			if err := a.tell("  STOP     the kubelet, which is %s\n", l.Kubelet); err != nil {
+			if err := a.printUnlessJSON("  STOP     the kubelet, which is %s\n", l.Kubelet); err != nil {
 				return err
 			}
 		}
@@ -48,8 +50,8 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 	return nil
 }
 
-// folders counts missing files by the first two parts of their paths.
-func folders(files []hostfiles.State) string {
+// summarizeMissing counts the missing files by the first two components of their paths.
+func summarizeMissing(files []hostfiles.State) string {
 	var names []string
 	n := map[string]int{}
 	for _, s := range files {
@@ -74,12 +76,12 @@ func folders(files []hostfiles.State) string {
 	return strings.Join(names, ", ")
 }
 
-// sayPutBack says how it went and what comes next.
-func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string, dry bool) error {
+// showPutBackResult prints the result for each host, and the next steps.
+func (a *app) showPutBackResult(lines []*workflow.PutBackLine, written, caseName string, dry bool) error {
 	stays, done := false, 0
 	for _, l := range lines {
 		if l.Why != "" {
-			if err := a.say("NOT DONE  %s: %s\n", l.Host, l.Why); err != nil {
+			if err := a.printf("NOT DONE  %s: %s\n", l.Host, l.Why); err != nil {
 				return err
 			}
 			continue
@@ -100,25 +102,25 @@ func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string
 			continue
 		}
 		done++
-		if err := a.say("%s: %d written, %d replaced\n", l.Host, wrote, replaced); err != nil {
+		if err := a.printf("%s: %d written, %d replaced\n", l.Host, wrote, replaced); err != nil {
 			return err
 		}
 		if aside != "" {
-			if err := a.say("  what was there lies in %s\n", aside); err != nil {
+			if err := a.printf("  the previous files are in %s\n", aside); err != nil {
 				return err
 			}
 		}
 	}
 	if stays {
-		if err := a.say("What differs stays; --replace PATH takes the backup's and sets the machine's own aside.\n"); err != nil {
+		if err := a.printf("Files that differ were kept. Use --replace PATH to move one aside and restore it from the backup.\n"); err != nil {
 			return err
 		}
 	}
 	if dry {
-		return a.say("nothing was changed\n")
+		return a.printf("nothing was changed\n")
 	}
 	if written != "" {
-		if err := a.say("%s was written, as it was in the backup: look through it.\n", written); err != nil {
+		if err := a.printf("Wrote %s from the backup. Review it before you continue.\n", written); err != nil {
 			return err
 		}
 	}
@@ -126,9 +128,9 @@ func (a *app) sayPutBack(lines []*workflow.PutBackLine, written, caseName string
 		return nil
 	}
 	if caseName != "" {
-		if err := a.say("`salvor rollback %s` takes it back.\n", caseName); err != nil {
+		if err := a.printf("To undo this, run `salvor rollback %s`.\n", caseName); err != nil {
 			return err
 		}
 	}
-	return a.say("Next: `salvor recover` with the same --target and --identity. Then, on machines that were installed anew, `systemctl enable` the kubelet, and etcd where it is a unit.\n")
+	return a.printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
 }

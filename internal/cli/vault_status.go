@@ -18,32 +18,34 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// statusDocument is how a vault stands.
+// statusDocument is the status of a vault.
 type statusDocument struct {
 	Clusters []policy.Status `json:"clusters"`
-	// Objectives are what it is judged by.
+	// Objectives are the goals that the vault is compared with.
 	Objectives policy.Objectives `json:"objectives"`
-	// OK is true when every objective is met and nothing is wrong.
+	// OK is true if every objective is met and there are no problems.
 	OK       bool          `json:"ok"`
 	Problems []problemLine `json:"problems"`
-	// Log is how the shipped log stands on each target; absent where none is shipped.
+	// Log is the status of the shipped log on each target. It is absent if no log is shipped.
 	Log []raftlog.Standing `json:"log,omitempty"`
-	// Velero are its newest backups, where an API server told them in time. They are not judged.
+	// Velero lists Velero's newest backups, if an API server responded in time. They do not affect OK.
 	Velero []volumes.VeleroBackup `json:"velero,omitempty"`
 }
 
 func (a *app) vaultStatusCommand(o *vaultFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Judge the vault by 3-2-1 and by the age that salvor.yaml allows",
-		Long: `Status says of the newest backup and of the newest proven one: copies, media,
-offsite, offline, under a lock, age; and what is missing. It exits with 0 only
-if nothing is, and with 3 otherwise: fit for cron. -o prometheus writes metrics.
-Where the log is shipped, it has to be current on every target, and readable
-from the newest backup on. The newest backup must be of the expected cluster.
+		Short: "Check that the backups meet the 3-2-1 rule and the age limits in salvor.yaml",
+		Long: `Show the age of the newest backup and of the newest proven backup, and count their
+copies, media, and offsite, offline and locked copies. The newest backup must belong to
+the expected cluster. If the WAL is shipped, the shipped log must be up to date on every
+target, and readable from the newest backup on.
 
-` + exitCodes,
-		Args: args(cobra.NoArgs),
+The exit code is 0 if every objective is met, and 3 otherwise, so this is suitable for
+cron. Use -o prometheus to get metrics.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withVault(c.Context(), o, backup.Options{}, []string{"text", "json", "prometheus"}, a.vaultStatus)
 		},
@@ -64,15 +66,15 @@ func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 	}
 	switch a.output {
 	case "prometheus":
-		if err := a.say("%s", s.Metrics()+backup.LogMetrics(log)); err != nil {
+		if err := a.printf("%s", s.Metrics()+backup.LogMetrics(log)); err != nil {
 			return err
 		}
 	case "json":
-		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems), log, a.velero(ctx, cfg)}); err != nil {
+		if err := report.JSON(a.out, "VaultStatus", statusDocument{s.Clusters, v.Objectives, s.OK, a.problemLines(s.Problems), log, a.veleroBackups(ctx, cfg)}); err != nil {
 			return err
 		}
 	default:
-		for _, b := range a.velero(ctx, cfg) {
+		for _, b := range a.veleroBackups(ctx, cfg) {
 			fmt.Fprintln(a.out, cluster.PrintableLine(b.Text(time.Now()).In(a.language())))
 		}
 		if err := a.showStatus(v, s, log); err != nil {
@@ -85,8 +87,9 @@ func (a *app) vaultStatus(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 	return nil
 }
 
-// velero asks for its backups, briefly: the vault's state must not wait for a dead cluster.
-func (a *app) velero(ctx context.Context, cfg cluster.Config) []volumes.VeleroBackup {
+// veleroBackups lists Velero's backups. Its timeout is short, so that a cluster that is down does
+// not delay the vault's status.
+func (a *app) veleroBackups(ctx context.Context, cfg cluster.Config) []volumes.VeleroBackup {
 	if len(cfg.APIServers()) == 0 {
 		return nil
 	}
@@ -99,7 +102,7 @@ func (a *app) velero(ctx context.Context, cfg cluster.Config) []volumes.VeleroBa
 	defer cancel()
 	all, err := fleet.Velero(ctx)
 	if err != nil && a.output == "text" {
-		fmt.Fprintln(a.out, a.words("velero.unknown"))
+		fmt.Fprintln(a.out, a.message("velero.unknown"))
 	}
 	return all
 }
@@ -111,21 +114,21 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standin
 			name = c.Cluster.Key()
 		}
 		if c.Newest.Backup != "" {
-			if err := a.say("cluster %s\n", name); err != nil {
+			if err := a.printf("cluster %s\n", name); err != nil {
 				return err
 			}
 		}
-		var t sheet
+		t := sheet{lang: a.outputLanguage()}
 		for _, row := range []struct {
-			what string
+			what i18n.Text
 			of   policy.Standing
-		}{{"newest", c.Newest}, {"newest proven", c.Proven}, {"newest offline", c.LastOffline}} {
-			t.standing(row.what, row.of)
+		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
+			t.backupStatus(row.what, row.of)
 		}
-		if err := a.say("%s", t.String()); err != nil {
+		if err := a.printf("%s", t.String()); err != nil {
 			return err
 		}
-		if err := a.missing(c); err != nil {
+		if err := a.showUnmetObjectives(c); err != nil {
 			return err
 		}
 	}
@@ -140,26 +143,26 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standin
 			serious = append(serious, p)
 		}
 	}
-	a.warn(serious)
-	verdict := "OK: every objective is met"
+	a.printVaultProblems(serious)
+	verdict := i18n.Textf("OK: every objective is met")
 	if !s.OK {
-		verdict = "NOT OK"
+		verdict = i18n.Textf("NOT OK")
 	}
-	return a.say("%s (%s)\n", verdict, objectives(v.Objectives))
+	return a.printf("%s (%s)\n", verdict, describeObjectives(v.Objectives))
 }
 
-// missing says what is missing, and to which backup if it is one's.
-func (a *app) missing(c policy.Status) error {
-	newest, proven := "the newest: ", "the newest proven: "
+// showUnmetObjectives prints the unmet objectives, and which backup each one concerns.
+func (a *app) showUnmetObjectives(c policy.Status) error {
+	newest, proven := a.sprintf("newest backup: "), a.sprintf("newest proven backup: ")
 	if c.Newest.Backup == c.Proven.Backup {
-		newest, c.Proven.Missing = "", nil // one backup, said once
+		newest, c.Proven.Missing = "", nil // it is the same backup, so report it once
 	}
 	for _, of := range []struct {
 		what  string
 		notes []noteLine
 	}{{"", a.noteLines(c.Lacks)}, {newest, a.noteLines(c.Newest.Missing)}, {proven, a.noteLines(c.Proven.Missing)}} {
 		for _, n := range of.notes {
-			if err := a.say("MISSING  %s%s\n", of.what, n.Text); err != nil {
+			if err := a.printf("MISSING  %s%s\n", of.what, n.Text); err != nil {
 				return err
 			}
 		}
@@ -167,17 +170,17 @@ func (a *app) missing(c policy.Status) error {
 	return nil
 }
 
-func (t *sheet) standing(what string, s policy.Standing) {
+func (t *sheet) backupStatus(what i18n.Text, s policy.Standing) {
 	if s.Backup == "" {
 		t.row(what, "none")
 		return
 	}
 	t.row(what, "%s, %s old", s.Backup, i18n.Ago(s.Age))
-	t.row("", "%d copies on %d media (%s); offsite %d, offline %d, under a lock %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
+	t.row(i18n.Text{}, "%d copies on %d media (%s); offsite %d, offline %d, locked %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
 		s.Offsite, s.Offline, s.Immutable)
 }
 
-func objectives(o policy.Objectives) string {
-	return fmt.Sprintf("wanted: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
+func describeObjectives(o policy.Objectives) i18n.Text {
+	return i18n.Textf("objectives: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
 		i18n.Ago(o.RPO), i18n.Ago(o.ProofAge))
 }

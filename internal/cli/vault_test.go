@@ -347,7 +347,7 @@ func TestIntegrationVaultStandardPrograms(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 	}
-	r, err := datadir.Check(t.Context(), filepath.Join(work, "snapshot.db"), datadir.CheckOptions{Level: datadir.L3, Decode: judge})
+	r, err := datadir.Check(t.Context(), filepath.Join(work, "snapshot.db"), datadir.CheckOptions{Level: datadir.L3, Decode: decodeObject})
 	check(t, err)
 	h, err := datadir.HashKVOf(t.Context(), filepath.Join(work, "snapshot.db"), revision)
 	check(t, err)

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// noteLine is a note with its sentence, in the language of --lang.
+// noteLine is a note with its text, in the language of --lang.
 type noteLine struct {
 	Code string            `json:"code"`
 	Args map[string]string `json:"args,omitempty"`
@@ -21,10 +21,10 @@ func (a *app) noteLines(notes []catalog.Note) []noteLine {
 	return all
 }
 
-// sayNotes writes notes, one a line.
-func (a *app) sayNotes(head string, notes []catalog.Note) error {
+// printNotes prints each note on a line that starts with prefix.
+func (a *app) printNotes(prefix string, notes []catalog.Note) error {
 	for _, n := range notes {
-		if err := a.say("%s%s\n", head, backup.NoteText(n).In(i18n.Language(a.lang))); err != nil {
+		if err := a.printf("%s%s\n", prefix, backup.NoteText(n).In(i18n.Language(a.lang))); err != nil {
 			return err
 		}
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// verifyFlags are those of verify.
+// verifyFlags holds the flags of `salvor verify`.
 type verifyFlags struct {
-	long, every time.Duration
-	canary      bool
+	duration, every time.Duration
+	canary          bool
 	taskFlags
 }
 
@@ -26,41 +26,42 @@ func (a *app) verifyCommand() *cobra.Command {
 	var f verifyFlags
 	c := &cobra.Command{
 		Use:   "verify [CASE]",
-		Short: "Hold a cluster against what it should be, or a case against what its plan expects",
-		Long: `Verify observes anew. With a case it stores the verdict there and renews its
-reports; without one it holds the living cluster against salvor.yaml: one
-leader, all members, equal hashes, no alarm. It changes nothing on any host.
+		Short: "Verify cluster health, or the result of a recovery",
+		Long: `Without CASE, compare the running cluster with salvor.yaml: it must have one leader,
+all members, equal hashes and no alarms. With CASE, compare it with what the case's plan
+expects, store the verdict in the case and update its reports. No host is changed.
 
---for 24h keeps looking, also at API, nodes, pods, applications and all that diagnose
-finds. What is wrong twice in a row is told, also to backup.webhookFile.
+With --for, keep checking for that long, including the API, nodes, pods, applications
+and everything that diagnose detects. A problem that appears twice in a row is reported,
+and sent to the webhook in backup.webhookFile.
 
---canary is a plan, shown and asked for: a pod on every node tries a Service, its DNS
-name and an Ingress, and what is in its way is restarted.
+With --canary, run a pod on every node that tests a Service, its DNS name and an
+Ingress, and restart the components that block it. This is a plan that needs approval.
 
-` + exitCodes,
-		Args: args(cobra.MaximumNArgs(1)),
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 	}
-	c.Flags().DurationVar(&f.long, "for", 0, "keep looking for so long")
-	c.Flags().DurationVar(&f.every, "every", 5*time.Minute, "the pause between two looks of --for")
-	c.Flags().BoolVar(&f.canary, "canary", false, "send a canary over all nodes")
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask before --canary")
+	c.Flags().DurationVar(&f.duration, "for", 0, "keep checking for this long")
+	c.Flags().DurationVar(&f.every, "every", 5*time.Minute, "interval between checks with --for")
+	c.Flags().BoolVar(&f.canary, "canary", false, "test networking with a canary pod on every node")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not prompt for approval of --canary")
 	c.RunE = func(c *cobra.Command, list []string) error {
 		switch {
-		case f.long < 0 || f.every <= 0:
-			return usageError{i18n.Errorf("--for and --every take a time above 0, such as 24h")}
-		case f.canary && f.long > 0, len(list) > 0 && (f.canary || f.long > 0):
-			return usageError{i18n.Errorf("give only one of CASE, --for and --canary")}
+		case f.duration < 0 || f.every <= 0:
+			return usageError{i18n.Errorf("--for and --every must be positive durations, such as 24h")}
+		case f.canary && f.duration > 0, len(list) > 0 && (f.canary || f.duration > 0):
+			return usageError{i18n.Errorf("CASE, --for and --canary are mutually exclusive")}
 		case f.canary:
-			return a.doTask(c.Context(), f.taskFlags, nil, planCanary)
+			return a.runTask(c.Context(), f.taskFlags, nil, planCanary)
 		case len(list) > 0:
 			return a.verifyCase(c.Context(), list[0])
 		}
-		return a.withFleet(func(fleet *rpc.Fleet) error { return a.verifyLiving(c.Context(), fleet, f) })
+		return a.withFleet(func(fleet *rpc.Fleet) error { return a.verifyLive(c.Context(), fleet, f) })
 	}
 	return c
 }
 
-func planCanary(ctx context.Context, r *request) (plan.Plan, error) {
+func planCanary(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 	h, err := r.fleet.API(ctx)
 	if err != nil {
 		return plan.Plan{}, err
@@ -69,7 +70,7 @@ func planCanary(ctx context.Context, r *request) (plan.Plan, error) {
 }
 
 func (a *app) verifyCase(ctx context.Context, name string) error {
-	if err := a.formats("text", "json"); err != nil {
+	if err := a.requireFormat("text", "json"); err != nil {
 		return err
 	}
 	folder, p, err := a.workflow().OpenPlan(name)
@@ -85,18 +86,18 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.showVerdict(folder, v), a.afterRenewal(p), workflow.Outcome(folder, p, v))
+	return errors.Join(a.showVerdict(folder, v), a.showRenewalFollowUp(p), workflow.Outcome(folder, p, v))
 }
 
-// verifyLiving holds the cluster against the configuration alone.
-func (a *app) verifyLiving(ctx context.Context, fleet *rpc.Fleet, f verifyFlags) (err error) {
+// verifyLive compares the running cluster with the configuration, without a case.
+func (a *app) verifyLive(ctx context.Context, fleet *rpc.Fleet, f verifyFlags) (err error) {
 	var v casefile.Verdict
-	if f.long == 0 {
+	if f.duration == 0 {
 		v = workflow.VerifyLiving(ctx, fleet)
 	} else {
-		a.outlive()
-		a.remark("%s", a.words("verify.baking", f.long, min(f.every, f.long/4)))
-		v, err = a.workflow().Bake(ctx, fleet, f.long, min(f.every, f.long/4))
+		a.surviveHangup()
+		a.printNotice("%s", a.message("verify.baking", f.duration, min(f.every, f.duration/4)))
+		v, err = a.workflow().Bake(ctx, fleet, f.duration, min(f.every, f.duration/4))
 	}
 	switch {
 	case err != nil:
@@ -106,7 +107,7 @@ func (a *app) verifyLiving(ctx context.Context, fleet *rpc.Fleet, f verifyFlags)
 		err = report.Verdict(a.out, v, a.style())
 	}
 	if err == nil && !v.Passed {
-		err = i18n.WithHint(workflow.ErrVerdict, "`salvor diagnose` says what is wrong")
+		err = i18n.WithHint(workflow.ErrVerdict, "run `salvor diagnose` to find out what is wrong")
 	}
 	return err
 }

@@ -19,10 +19,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
-// volumesDocument is all claims and volumes of a source.
+// volumesDocument lists the PVCs and volumes of a source.
 type volumesDocument struct {
 	Volumes []volumes.Volume `json:"volumes"`
-	// Unread counts those that are missing here, since they are encrypted or damaged.
+	// Unread counts the PVCs and volumes that are not listed because they are encrypted or damaged.
 	Unread int `json:"unread,omitempty"`
 }
 
@@ -30,11 +30,14 @@ func (a *app) volumesCommand() *cobra.Command {
 	var source sourceFlags
 	c := &cobra.Command{
 		Use:   "volumes [SOURCE]",
-		Short: "Say where the data of each claim lies and who has a copy, also with everything down",
-		Long:  "Volumes reads etcd's data, by default the living one, and asks no API server.\n\n" + sourceHelp + "\n\n" + exitCodes,
-		Args:  args(cobra.MaximumNArgs(1)),
+		Short: "Show where each PVC's data is stored and whether it has a backup",
+		Long: `List the PVCs and their volumes from etcd's data. No API server is needed, so this also
+works while the cluster is down. SOURCE defaults to the running etcd cluster.
+
+` + sourceHelp + "\n\n" + exitCodesHelp,
+		Args: usageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(c *cobra.Command, list []string) error {
-			if err := a.formats("text", "json"); err != nil {
+			if err := a.requireFormat("text", "json"); err != nil {
 				return err
 			}
 			s, err := a.openSource(c, append(list, string(cluster.SourceLive))[0], &source)
@@ -59,71 +62,74 @@ func (a *app) showVolumes(d volumesDocument) error {
 		return report.JSON(a.out, "Volumes", d)
 	}
 	t := a.table("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
-	bare, endangered := 0, 0
+	withoutCopy, endangered := 0, 0
 	for _, v := range d.Volumes {
-		mark, copied := report.MarkWarn, a.words("volumes.nobody")
+		mark, copied := report.MarkWarn, a.message("volumes.nobody")
 		if len(v.Copies) > 0 {
 			c := v.Copies[0]
 			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
 		} else {
-			bare++
+			withoutCopy++
 		}
 		if v.Endangered {
 			mark, endangered = report.MarkBad, endangered+1
 		}
 		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{v.Claim, v.Volume, v.Phase, v.Driver, v.Handle, strings.Join(v.Nodes, ","), v.Zone, v.Reclaim, copied}})
 	}
-	return errors.Join(report.Sheet(a.out, t, a.style()), a.say("%s\n", a.words("volumes.sum", len(d.Volumes), bare, endangered, d.Unread)))
+	return errors.Join(report.Sheet(a.out, t, a.style()), a.printf("%s\n", a.message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread)))
 }
 
 func (a *app) rebindCommand() *cobra.Command {
 	var to volumes.Disk
 	c := a.task(&cobra.Command{
 		Use:   "rebind NAMESPACE/CLAIM --to HANDLE",
-		Short: "Put a claim on a disk that was restored elsewhere",
-		Long: `Rebind makes a volume like the claim's own for the other disk, and the claim anew
-on it. No pod may use the claim meanwhile. Both disks are retained, and
-` + "`salvor rollback CASE`" + ` puts the claim back on the old one.`,
-		Args: args(cobra.ExactArgs(1)),
-	}, func(ctx context.Context, r *request) (plan.Plan, error) {
+		Short: "Bind a PVC to a disk that was restored elsewhere",
+		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
+the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
+"salvor rollback CASE" binds the PVC to the old one again.`,
+		Args: usageArgs(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		if to.Handle == "" {
-			return plan.Plan{}, usageError{i18n.Errorf("--to HANDLE is missing: the disk, as `salvor volumes` names others")}
+			return plan.Plan{}, usageError{i18n.Errorf("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")}
 		}
 		return r.PlanRebind(ctx, r.fleet, r.args[0], to, r.name)
 	})
-	c.Flags().StringVar(&to.Handle, "to", "", "the disk as its driver names it: a volume handle, a path")
-	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "a CSI volume attribute that differs, as `NAME=VALUE`")
-	c.Flags().StringVar(&to.Zone, "zone", "", "the disk's zone, if it is another")
-	c.Flags().StringVar(&to.Node, "node", "", "the disk's node, if it is another")
+	c.Flags().StringVar(&to.Handle, "to", "", "the new disk, as its driver identifies it: a volume handle or a path")
+	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
+	c.Flags().StringVar(&to.Zone, "zone", "", "zone of the new disk, if it differs")
+	c.Flags().StringVar(&to.Node, "node", "", "node of the new disk, if it differs")
 	return c
 }
 
 func (a *app) veleroCommand() *cobra.Command {
 	var f taskFlags
 	var from string
-	var do, webhooks bool
-	planner := func(ctx context.Context, r *request) (plan.Plan, error) {
+	var run, webhooks bool
+	planner := func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		return r.PlanVelero(ctx, r.fleet, r.args, from, webhooks, r.name)
 	}
 	c := &cobra.Command{
 		Use:   "restore NAMESPACE …",
-		Short: "Print, or make, the Restore by which Velero brings claims and their data back",
-		Long:  "Restore takes Velero's newest backup with data of these namespaces. Velero leaves\nalone what exists, claims too.\n\n" + exitCodes,
-		Args:  args(cobra.MinimumNArgs(1)),
+		Short: "Print or run a Velero Restore for PVCs and their data",
+		Long: `Print a Velero Restore for the newest Velero backup that has data for these namespaces,
+or create it with --run. Velero skips objects that already exist, including PVCs.
+
+` + exitCodesHelp,
+		Args: usageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, list []string) error {
-			if f.dry = !do; do || a.output == "json" {
-				return a.doTask(c.Context(), f, list, planner)
+			if f.dry = !run; run || a.output == "json" {
+				return a.runTask(c.Context(), f, list, planner)
 			}
 			return a.withFleet(func(fleet *rpc.Fleet) error {
-				p, err := planner(c.Context(), &request{Workflow: a.workflow(), fleet: fleet, args: list, name: time.Now().String()})
+				p, err := planner(c.Context(), &taskRequest{Workflow: a.workflow(), fleet: fleet, args: list, name: time.Now().String()})
 				return cmp.Or(err, a.printRestores(p))
 			})
 		},
 	}
-	c.Flags().StringVar(&from, "backup", "", "take this backup of Velero")
-	c.Flags().BoolVar(&webhooks, "webhooks", false, "afterwards restore the backup's admission webhooks, of all namespaces")
-	c.Flags().BoolVar(&do, "run", false, "make the Restore and wait for it")
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	c.Flags().StringVar(&from, "backup", "", "use this Velero backup")
+	c.Flags().BoolVar(&webhooks, "webhooks", false, "then restore the backup's admission webhooks, for all namespaces")
+	c.Flags().BoolVar(&run, "run", false, "create the Restore and wait for it to finish")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not prompt for approval")
 	return c
 }
 
@@ -135,7 +141,7 @@ func (a *app) printRestores(p plan.Plan) error {
 	}
 	for _, e := range p.Edits() {
 		text, err := kube.YAML(e.Body)
-		if err = cmp.Or(err, a.say("---\n%s", text)); err != nil {
+		if err = cmp.Or(err, a.printf("---\n%s", text)); err != nil {
 			return err
 		}
 	}
