@@ -12,15 +12,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestAgentMakesRoom: an agent whose only target is full drops what may go, and its
-// next backup fits. Nobody has to come.
+// TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full prunes expired
+// backups by itself, so that its next backup fits.
 func TestAgentMakesRoom(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	disk := k.path("disk1")
 	if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=64m"); err != nil {
 		t.Skipf("mounting needs root: %v", err)
 	}
-	t.Cleanup(func() { _ = unix.Unmount(disk, unix.MNT_DETACH) }) // it may be gone
+	t.Cleanup(func() { _ = unix.Unmount(disk, unix.MNT_DETACH) }) // it may be unmounted already
 	k.configure(func(c *cluster.Config) {
 		c.Vault.Targets = c.Vault.Targets[:1]
 		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Second)}}
@@ -32,7 +32,7 @@ func TestAgentMakesRoom(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(disk, "ballast"), make([]byte, 64<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		t.Fatalf("the disk is not full: %v", err)
 	}
-	time.Sleep(time.Second) // until the tier is over
-	k.must(codeError, "agent", "--once").says(t, "no space left")
+	time.Sleep(time.Second) // wait for the backups to expire
+	k.must(codeError, "agent", "--once").wantStderr(t, "no space left")
 	k.must(codeOK, "agent", "--once")
 }

@@ -25,18 +25,18 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestTwoAgents runs two agents on one cluster, whose first backup is due at
-// once: one of them makes it, and both are well.
+// TestTwoAgents runs two agents whose first backup is due immediately. Only one must take it, and
+// both must be healthy.
 func TestTwoAgents(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
-	var agents []*running
+	var agents []*agentProcess
 	for i := range 2 {
-		agents = append(agents, k.agent(i, orders{}, func(b *cluster.Backup) { b.Schedule = "0 * * * *" }))
+		agents = append(agents, k.agent(i, faults{}, func(b *cluster.Backup) { b.Schedule = "0 * * * *" }))
 	}
 	for _, a := range agents {
-		k.eventually(a.well)
+		k.eventually(a.healthy)
 	}
 	for _, a := range agents {
 		a.stop()
@@ -52,35 +52,35 @@ func TestTwoAgents(t *testing.T) {
 		}
 	}
 	if len(list.Backups) == 0 || len(list.Backups) != len(hours) {
-		t.Errorf("%d backups of %d hours", len(list.Backups), len(hours))
+		t.Errorf("got %d backups in %d distinct hours, want one per hour", len(list.Backups), len(hours))
 	}
 
-	// The vault goes away: told once, and so is its return.
+	// An unavailable vault is notified once, and so is its recovery.
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d), k.path(d+"-away")))
 	}
-	k.must(codeError, "agent", "--once").says(t, "no target can be written to")
+	k.must(codeError, "agent", "--once").wantStderr(t, "no target can be written to")
 	k.must(codeError, "agent", "--once")
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d+"-away"), k.path(d)))
 	}
 	k.must(codeOK, "agent", "--once")
-	// One of the targets goes away: backups are made all the same, and that is
-	// told once, and so is its return.
+	// With one target unavailable, backups still succeed. The failure and the recovery are each
+	// notified once.
 	check(t, os.Rename(k.path("disk2"), k.path("disk2-away")))
-	k.must(codeOK, "agent", "--once").says(t, "no copy on target disk2")
-	other := func() { k.blankWith([]string{"agent", "--once", "--config", k.path("1.yaml")}).must(t, codeOK) }
-	other() // it knows what the first has told
+	k.must(codeOK, "agent", "--once").wantStderr(t, "no copy on target disk2")
+	other := func() { k.execWithoutConfig([]string{"agent", "--once", "--config", k.path("1.yaml")}).must(t, codeOK) }
+	other() // it must know that the first agent has sent the notification
 	check(t, os.Rename(k.path("disk2-away"), k.path("disk2")))
 	other()
 	k.must(codeOK, "agent", "--once")
 	if want := []string{"demo failure", "demo recovery", "demo target-failure disk2", "demo target-recovery disk2"}; !slices.Equal(told(), want) {
-		t.Errorf("told %q", told())
+		t.Errorf("got notifications %q, want %q", told(), want)
 	}
 }
 
-// webhook listens to what agents tell, and gives it in a few words.
-func (k *keeping) webhook() func() []string {
+// webhook starts a webhook server, and returns a function that lists the events it has received.
+func (k *vaultFixture) webhook() func() []string {
 	k.t.Helper()
 	var mu sync.Mutex
 	var told []string
@@ -102,18 +102,18 @@ func (k *keeping) webhook() func() []string {
 	}
 }
 
-// running is an agent, a process of its own.
-type running struct {
-	*keeping
+// agentProcess is an agent that runs as a separate process.
+type agentProcess struct {
+	*vaultFixture
 	cmd     *exec.Cmd
 	address string
 	log     string
 }
 
-// agent starts one, with a configuration and a memory of its own.
-func (k *keeping) agent(i int, o orders, change func(*cluster.Backup)) *running {
+// agent starts an agent with its own configuration file and state directory.
+func (k *vaultFixture) agent(i int, o faults, change func(*cluster.Backup)) *agentProcess {
 	k.t.Helper()
-	r := &running{keeping: k, address: fmt.Sprint("http://127.0.0.1:", ports.Free(k.t)), log: k.path(fmt.Sprint(i, ".log"))}
+	r := &agentProcess{vaultFixture: k, address: fmt.Sprint("http://127.0.0.1:", ports.Free(k.t)), log: k.path(fmt.Sprint(i, ".log"))}
 	k.configure(func(c *cluster.Config) {
 		c.Backup.Listen, c.Backup.WebhookFile, c.Backup.StateDir = strings.TrimPrefix(r.address, "http://"), k.path("hook"), k.path(fmt.Sprint("agent", i))
 		change(c.Backup)
@@ -125,29 +125,29 @@ func (k *keeping) agent(i int, o orders, change func(*cluster.Backup)) *running 
 	text, err := json.Marshal(o)
 	check(k.t, err)
 	r.cmd = exec.Command(self, "agent", "--rank", fmt.Sprint(i), "--config", file)
-	r.cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
+	r.cmd.Env = append(os.Environ(), faultsEnv+"="+string(text))
 	log, err := os.Create(r.log)
 	check(k.t, err)
 	r.cmd.Stderr = log
 	check(k.t, r.cmd.Start())
 	check(k.t, log.Close())
 	k.t.Cleanup(func() {
-		_ = r.cmd.Process.Kill() // it may have ended
+		_ = r.cmd.Process.Kill() // it may have exited
 		if k.t.Failed() {
-			k.t.Logf("agent %d:\n%s", i, r.said())
+			k.t.Logf("agent %d:\n%s", i, r.logText())
 		}
 	})
 	return r
 }
 
-func (r *running) said() string {
+func (r *agentProcess) logText() string {
 	b, err := os.ReadFile(r.log)
 	check(r.t, err)
 	return string(b)
 }
 
-// well tells why an agent is not, or has seen no backup yet.
-func (r *running) well() error {
+// healthy returns an error if the agent is unhealthy or has not seen a backup yet.
+func (r *agentProcess) healthy() error {
 	if _, err := get(r.address + "/healthz"); err != nil {
 		return err
 	}
@@ -158,21 +158,21 @@ func (r *running) well() error {
 	return err
 }
 
-func (r *running) stop() {
+func (r *agentProcess) stop() {
 	r.t.Helper()
 	check(r.t, r.cmd.Process.Signal(syscall.SIGTERM))
 	check(r.t, r.cmd.Wait())
 }
 
-// TestIntegrationAgentThatStoodStill stops the agent that has the turn in the middle of its
-// upload, for longer than its turn lasts. Another makes the backup; the first,
-// when it goes on, makes none beside it, touches nothing, and sounds no alarm.
+// TestIntegrationStalledAgentYields stops the agent that holds the lease in the middle of an upload,
+// until the lease expires. Another agent takes the backup. When the first one continues, it must
+// not take a second backup, change any file or send an alert.
 func TestIntegrationAgentThatStoodStill(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
-	first := k.agent(0, orders{TurnTTL: 3 * time.Second}, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
+	first := k.agent(0, faults{TurnTTL: 3 * time.Second}, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
 	var upload string
 	k.eventually(func() error {
 		found, err := filepath.Glob(k.path("disk1", "backups", "*", "*etcd.snapshot.*"))
@@ -184,40 +184,40 @@ func TestIntegrationAgentThatStoodStill(t *testing.T) {
 	})
 	check(t, first.cmd.Process.Signal(syscall.SIGSTOP))
 	if exists(k.path("disk1", "backups", upload, "manifest.json")) {
-		t.Fatal("the upload was done before it was stopped: this proves nothing")
+		t.Fatal("the upload finished before the agent was stopped, so the test is invalid")
 	}
-	second := k.agent(1, orders{}, yearly) // with the default TTL, so that a busy machine does not cost it the turn
-	k.eventually(second.well)
+	second := k.agent(1, faults{}, yearly) // default TTL, so that it keeps the lease on a busy host
+	k.eventually(second.healthy)
 	second.stop()
 	before := k.tree("disk1")
 
 	check(t, first.cmd.Process.Signal(syscall.SIGCONT))
 	k.eventually(func() error {
-		if !strings.Contains(first.said(), "another has made the backup meanwhile") {
-			return errors.New("it does not give way")
+		if !strings.Contains(first.logText(), "another has made the backup meanwhile") {
+			return errors.New("the stalled agent has not yielded")
 		}
-		return first.well()
+		return first.healthy()
 	})
 	first.stop()
 	check(t, os.Rename(k.path("0.yaml"), k.path("salvor.yaml")))
 	var list struct{ Backups []backupLine }
 	k.document(codeOK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].ID == upload || list.Backups[0].Proof != "passed" {
-		t.Errorf("stopped was %s; there are %+v", upload, list.Backups)
+		t.Errorf("got backups %+v, want one proven backup other than the stalled %s", list.Backups, upload)
 	}
 	after := k.tree("disk1")
 	for name, sum := range before {
 		if now, is := after[name]; !strings.Contains(name, upload) && (!is || now != sum) {
-			t.Errorf("%s is not what it was", name)
+			t.Errorf("%s was changed or removed", name)
 		}
 	}
 	if len(told()) != 0 {
-		t.Errorf("told %q", told())
+		t.Errorf("got notifications %q, want none", told())
 	}
 }
 
-// tree gives the digests of all files below a folder.
-func (k *keeping) tree(dir string) map[string]string {
+// tree returns the checksums of all files below a directory.
+func (k *vaultFixture) tree(dir string) map[string]string {
 	k.t.Helper()
 	all := map[string]string{}
 	check(k.t, filepath.WalkDir(k.path(dir), func(path string, d fs.DirEntry, err error) error {
@@ -231,22 +231,22 @@ func (k *keeping) tree(dir string) map[string]string {
 	return all
 }
 
-// TestAgentProvesWhatWasNeverProven leaves a backup without a proof, as a kill
-// between the two would: the agent proves it, and makes no other.
+// TestAgentTestsUnprovenBackup leaves a backup without a test restore, as a kill between the two
+// would. The agent must test it rather than take another backup.
 func TestAgentProvesWhatWasNeverProven(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.configure(func(c *cluster.Config) { c.Backup.Schedule, c.Backup.StateDir = "0 0 1 1 *", k.path("agent") })
 	id := k.backUp(codeOK)
 	self, err := os.Executable()
 	check(t, err)
 	cmd := exec.Command(self, "agent", "--config", k.path("salvor.yaml"))
-	cmd.Env = append(os.Environ(), ordersEnv+"={}")
+	cmd.Env = append(os.Environ(), faultsEnv+"={}")
 	check(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have ended
+	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have exited
 	k.eventually(func() error {
-		if l := k.source(id); l.Proof != "passed" {
-			return fmt.Errorf("it is not proven: %+v", l)
+		if l := k.listedBackup(id); l.Proof != "passed" {
+			return fmt.Errorf("the backup is not proven: %+v", l)
 		}
 		return nil
 	})
@@ -255,10 +255,10 @@ func TestAgentProvesWhatWasNeverProven(t *testing.T) {
 	var list struct{ Backups []backupLine }
 	k.document(codeOK, &list, "vault", "ls")
 	if len(list.Backups) != 1 {
-		t.Errorf("another one was made: %+v", list)
+		t.Errorf("got %+v, want exactly one backup", list)
 	}
 	if info, err := os.Stat(k.path("agent", "scratch")); err != nil || info.Mode().Perm() != 0o700 {
-		t.Errorf("the scratch folder: %v, %v", info, err)
+		t.Errorf("scratch directory: got %v, %v, want mode 0700", info, err)
 	}
 }
 
@@ -275,7 +275,7 @@ func get(url string) (string, error) {
 	return string(b), err
 }
 
-func (k *keeping) eventually(ok func() error) {
+func (k *vaultFixture) eventually(ok func() error) {
 	k.t.Helper()
 	for last := range wait.Attempts() {
 		if err := ok(); err == nil || last {
@@ -285,64 +285,64 @@ func (k *keeping) eventually(ok func() error) {
 	}
 }
 
-// TestGuard runs a command only behind a proven backup.
+// TestGuard checks that the command runs only after a proven backup.
 func TestGuard(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	mark := k.path("ran")
 	dangerous := []string{"--", "sh", "-c", "echo done; touch " + mark + "; exit 7"}
-	k.salvorBefore("guard", dangerous...).says(t, "salvor vault init")
+	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "salvor vault init")
 	k.must(codeOK, "vault", "init")
 	if exists(mark) {
 		t.Fatal("the command ran without a backup")
 	}
-	e := k.salvorBefore("guard", dangerous...)
+	e := k.runWithConfigFirst("guard", dangerous...)
 	if e.code != 7 || !exists(mark) || !strings.Contains(e.out, "done") {
 		t.Fatalf("code %d: %s%s", e.code, e.out, e.err)
 	}
 	check(t, os.Remove(mark))
-	k.salvorBefore("guard", append([]string{"--within", "1h"}, dangerous...)...).says(t, "and proven")
+	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and proven")
 	var list struct{ Backups []backupLine }
 	k.document(codeOK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {
-		t.Errorf("%+v", list)
+		t.Errorf("got %+v, want one proven backup", list)
 	}
 	check(t, os.Remove(mark))
 	check(t, os.Rename(k.path("key.txt"), k.path("usb.txt")))
-	k.salvorBefore("guard", dangerous...).says(t, "could not be proven here", "was NOT run")
-	k.must(codeError, "backup", "--prove").says(t, "could not be proven here")
+	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "could not be proven here", "was NOT run")
+	k.must(codeError, "backup", "--prove").wantStderr(t, "cannot test-restore backups on this host")
 	if k.document(codeOK, &list, "vault", "ls"); exists(mark) || len(list.Backups) != 1 {
-		t.Errorf("the command ran behind a backup that is not proven, or one was made for nothing: %+v", list)
+		t.Errorf("without the key, the command ran or a new backup was taken: %+v", list)
 	}
-	k.salvorBefore("guard", append([]string{"--identity", k.path("usb.txt")}, dangerous...)...)
+	k.runWithConfigFirst("guard", append([]string{"--identity", k.path("usb.txt")}, dangerous...)...)
 	if !exists(mark) {
-		t.Error("the key was named, and the command did not run")
+		t.Error("the command did not run with --identity")
 	}
 }
 
-// TestGuardedCommandIsNotKilled sends both signals to salvor while the command
-// runs: it can end in its own way, and its exit code is ours.
+// TestGuardedCommandIsNotKilled sends SIGINT and SIGTERM to salvor while the command runs. The
+// command must be able to finish, and salvor must exit with its exit code.
 func TestGuardedCommandIsNotKilled(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	self, err := os.Executable()
 	check(t, err)
 	cmd := exec.Command(self, "guard", "--config", k.path("salvor.yaml"), "--", "sh", "-c",
 		"trap 'touch "+k.path("told")+"' TERM; touch "+k.path("begun")+"; while [ ! -e "+k.path("told")+" ]; do sleep 0.05; done; sleep 0.3; touch "+k.path("whole")+"; exit 7")
-	cmd.Env = append(os.Environ(), ordersEnv+"={}")
+	cmd.Env = append(os.Environ(), faultsEnv+"={}")
 	cmd.Stderr = os.Stderr
 	check(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have ended
+	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it may have exited
 	k.eventually(func() error { _, err := os.Stat(k.path("begun")); return err })
 	check(t, cmd.Process.Signal(syscall.SIGINT))
 	check(t, cmd.Process.Signal(syscall.SIGTERM))
-	_ = cmd.Wait() // the code tells
+	_ = cmd.Wait() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != 7 || !exists(k.path("whole")) {
-		t.Errorf("code %d; the command came to its end: %v", code, exists(k.path("whole")))
+		t.Errorf("got exit code %d and finished = %v, want 7 and true", code, exists(k.path("whole")))
 	}
 }
 
-// salvorBefore runs a command line with the common flags before the rest.
-func (k *keeping) salvorBefore(command string, rest ...string) ended {
+// runWithConfigFirst runs a command with --config placed before the other arguments.
+func (k *vaultFixture) runWithConfigFirst(command string, rest ...string) processResult {
 	k.t.Helper()
-	return k.blankWith(append([]string{command, "--config", k.path("salvor.yaml")}, rest...))
+	return k.execWithoutConfig(append([]string{command, "--config", k.path("salvor.yaml")}, rest...))
 }

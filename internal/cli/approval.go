@@ -172,5 +172,5 @@ func approvalHint(l diagnose.Loss) i18n.Text {
 	if lossConfirmation(l) == "unknown" {
 		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
 	}
-	return i18n.Textf("the plan loses %[1]s revisions: to accept that, add --accept-loss %[1]s", lossConfirmation(l))
+	return i18n.Textf("the plan loses %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
 }

@@ -15,25 +15,25 @@ import (
 
 func TestIntegrationAuditAndRunbook(t *testing.T) {
 	t.Parallel()
-	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--runtime-config=networking.k8s.io/v1beta1=true")
+	s := newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"), "--runtime-config=networking.k8s.io/v1beta1=true")
 	s.send(http.MethodGet, "/apis/networking.k8s.io/v1beta1/servicecidrs", nil)
-	s.configured(`runbook: {keep: true, contacts: [{name: Boss, reach: "2", after: 30m}, {name: "<b>李伟</b>", reach: "1"}]}`)
-	s.configured("heal: {approvedBy: me, may: [clear-space]}")
-	s.says(codeOK, "vault init")
-	s.says(codeFindings, "audit", "no drill within", "No healer runs on here")
-	s.says(codeUsage, "audit --fail-on pass")
-	s.says(codeFindings, "audit", "No recent backup is proven", "--unsafe-no-fsync", "v1beta1 servicecidrs is in use, and goes with Kubernetes 1.", "goes with one machine", "✓ Every claim")
-	s.says(codeFindings, "backup --prove")
-	s.says(codeFindings, "backup")
-	s.says(codeFindings, "audit -o html --lang zh", "<h1>test 巡检报告", "!近期没有通过验证的备份")
+	s.appendConfig(`runbook: {keep: true, contacts: [{name: Boss, reach: "2", after: 30m}, {name: "<b>李伟</b>", reach: "1"}]}`)
+	s.appendConfig("heal: {approvedBy: me, may: [clear-space]}")
+	s.wantOutput(codeOK, "vault init")
+	s.wantOutput(codeFindings, "audit", "no drill within", "No healer runs on here")
+	s.wantOutput(codeUsage, "audit --fail-on pass")
+	s.wantOutput(codeFindings, "audit", "No recent backup is proven", "--unsafe-no-fsync", "v1beta1 servicecidrs is in use, and goes with Kubernetes 1.", "goes with one machine", "✓ Every claim")
+	s.wantOutput(codeFindings, "backup --prove")
+	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(codeFindings, "audit -o html --lang zh", "<h1>test 巡检报告", "!近期没有通过验证的备份")
 
 	cfg, err := config.Load(s.at("salvor.yaml"))
 	check(t, err)
 	disk := cfg.Vault.Targets[0].Dir
-	s.says(codeOK, "runbook", "`salvor recover --target "+disk+"`", "--gone here", "| 1 | | | after 30", s.server.URL)
+	s.wantOutput(codeOK, "runbook", "`salvor recover --target "+disk+"`", "--gone here", "| 1 | | | after 30", s.server.URL)
 	kept, _ := filepath.Glob(disk + "/runbooks/*")
 	if len(kept) != 4 {
-		t.Fatalf("two backups have left %v", kept)
+		t.Fatalf("got runbooks %v after two backups, want 4", kept)
 	}
 	if page, _ := os.ReadFile(kept[2]); !bytes.Contains(page, []byte("&lt;b&gt;李伟")) || !bytes.Contains(page, []byte("应急手册")) {
 		t.Errorf("%s:\n%s", kept[2], page)

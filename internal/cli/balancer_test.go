@@ -13,7 +13,7 @@ import (
 
 func TestIntegrationBalancer(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
-	r := registry{TB: t, dir: t.TempDir()}
+	r := etcdFixture{TB: t, dir: t.TempDir()}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: new, via: local, stateDir: %[1]s/state}]
 members: [{name: m, host: new, dataDir: /d, clientURLs: ["http://127.0.0.1:1"], peerURLs: ["http://127.0.0.1:2"], run: {systemd: etcd}}]
@@ -24,18 +24,18 @@ balancer: {hosts: [new], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1
 	holds := func(name, want string) {
 		t.Helper()
 		if got, _ := os.ReadFile(r.at(name)); string(got) != want {
-			t.Fatalf("%s: %q", name, got)
+			t.Fatalf("%s: got %q, want %q", name, got, want)
 		}
 	}
 	check(t, os.WriteFile(r.at("haproxy.cfg"), []byte(before+"nonsense\n"), 0o600))
-	r.says(codeFindings, "balancer --yes", "--force")
-	r.says(codeStopped, "balancer --force --yes", "unknown keyword")
+	r.wantOutput(codeFindings, "balancer --yes", "--force")
+	r.wantOutput(codeStopped, "balancer --force --yes", "unknown keyword")
 	holds("haproxy.cfg", before+"nonsense\n")
 	check(t, errors.Join(os.WriteFile(r.at("haproxy.cfg"), []byte(before), 0o600), os.RemoveAll(r.at("cases"))))
-	r.says(codeOK, "balancer --force --yes")
+	r.wantOutput(codeOK, "balancer --force --yes")
 	holds("loaded", strings.Replace(before, "old 127.0.0.1:5 check disabled # was", "new 127.0.0.1:3 check", 1))
-	r.says(codeOK, "balancer --force --yes", "nothing to do")
+	r.wantOutput(codeOK, "balancer --force --yes", "nothing to do")
 	cases, _ := filepath.Glob(r.at("cases/*"))
-	r.says(codeOK, "rollback --yes "+cases[0])
+	r.wantOutput(codeOK, "rollback --yes "+cases[0])
 	holds("loaded", before)
 }

@@ -16,26 +16,26 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// answered is what a command line has come to.
-type answered struct {
+// commandResult is the result of a command line that ran in this process.
+type commandResult struct {
 	code     int
 	out, err string
 }
 
-func ran(t *testing.T, list ...string) answered {
+func runInProcess(t *testing.T, list ...string) commandResult {
 	t.Helper()
 	var out, err strings.Builder
 	code := execute(t.Context(), &app{in: strings.NewReader(""), out: &out, err: &err, version: version}, list)
-	return answered{code, out.String(), err.String()}
+	return commandResult{code, out.String(), err.String()}
 }
 
 func TestIntegrationBrowse(t *testing.T) {
 	w := objectstest.New(t)
 	file, program := w.Snapshot(), integration.Program(t, "kubectl")
-	t.Setenv("HOME", t.TempDir()) // kubectl keeps what it has discovered
+	t.Setenv("HOME", t.TempDir()) // kubectl caches discovery data there
 	browse := func(want int, command ...string) string {
 		t.Helper()
-		r := ran(t, append([]string{"browse", file, "--encryption-config", w.Keys, "--", program}, command...)...)
+		r := runInProcess(t, append([]string{"browse", file, "--encryption-config", w.Keys, "--", program}, command...)...)
 		if r.code != want {
 			t.Errorf("kubectl %s: exit code %d, want %d: %s", strings.Join(command, " "), r.code, want, r.err)
 		}
@@ -55,25 +55,25 @@ func TestIntegrationBrowse(t *testing.T) {
 		t.Errorf("delete: %s", got)
 	}
 	var config struct{ Clusters []any }
-	r := ran(t, "browse", file, "--", "/bin/sh", "-c", `stat -c %a "$KUBECONFIG" >&2; cat "$KUBECONFIG"; echo "$KUBECONFIG" >`+filepath.Join(w.TempDir(), "path")+"; exit 7")
+	r := runInProcess(t, "browse", file, "--", "/bin/sh", "-c", `stat -c %a "$KUBECONFIG" >&2; cat "$KUBECONFIG"; echo "$KUBECONFIG" >`+filepath.Join(w.TempDir(), "path")+"; exit 7")
 	if err := json.Unmarshal([]byte(r.out), &config); err != nil || len(config.Clusters) != 1 || r.code != 7 || !strings.HasPrefix(r.err, "600\n") {
 		t.Errorf("exit code %d, %v: %s%s", r.code, err, r.out, r.err)
 	}
 	if left, err := filepath.Glob(filepath.Join(os.TempDir(), "salvor-browse-*", "kubeconfig")); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
-	for want, command := range map[string][]string{"behind --": {"browse", file, "kubectl"}, "not found": {"browse", file, "--", "no-such-program"}, "negative": {"browse", file, "--revision", "-1"}} {
-		if r := ran(t, command...); r.code != codeUsage || !strings.Contains(r.err, want) {
+	for want, command := range map[string][]string{"after --": {"browse", file, "kubectl"}, "not found": {"browse", file, "--", "no-such-program"}, "negative": {"browse", file, "--revision", "-1"}} {
+		if r := runInProcess(t, command...); r.code != codeUsage || !strings.Contains(r.err, want) {
 			t.Errorf("%v: exit code %d: %s", command, r.code, r.err)
 		}
 	}
 }
 
-// TestBrowseWaits where there is neither a command nor a terminal, until a signal comes.
+// TestBrowseWaits checks that without a command and a terminal, browse waits for a signal.
 func TestBrowseWaits(t *testing.T) {
 	w := objectstest.New(t)
 	cmd := exec.Command(os.Args[0], "browse", w.Snapshot())
-	cmd.Env = append(os.Environ(), ordersEnv+"={}")
+	cmd.Env = append(os.Environ(), faultsEnv+"={}")
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -94,9 +94,9 @@ func TestBrowseWaits(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("its end: %v", err)
+		t.Errorf("browse exited with %v, want success", err)
 	}
 	if _, err := os.Stat(config); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the kubeconfig is left: %v", err)
+		t.Errorf("the kubeconfig was not removed: %v", err)
 	}
 }

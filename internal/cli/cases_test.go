@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// TestACaseOfANewerSalvorIsListed: it cannot be read here, but nobody is to think that it is
-// not there.
+// TestCaseFromNewerVersionIsListed checks that a case in an unknown format is listed as
+// unreadable rather than hidden.
 func TestACaseOfANewerSalvorIsListed(t *testing.T) {
 	parent := t.TempDir()
 	f, err := casefile.Create(parent, "20270101-000000-prod-abcd")

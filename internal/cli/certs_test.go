@@ -16,21 +16,21 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// TestTimeSpan: people write days.
+// TestParseDuration checks that days are accepted in addition to Go's units.
 func TestTimeSpan(t *testing.T) {
 	for text, want := range map[string]time.Duration{"30d": 720 * time.Hour, "0d": 0, "12h": 12 * time.Hour, "1h30m": 90 * time.Minute} {
 		if got, err := parseDuration(text); err != nil || got != want {
-			t.Errorf("%s: %s, %v", text, got, err)
+			t.Errorf("parseDuration(%q) = %s, %v, want %s", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "30", "d", "-3d", "-2h", "1.5d", "30 d"} {
 		if got, err := parseDuration(text); err == nil {
-			t.Errorf("%q was read as %s", text, got)
+			t.Errorf("parseDuration(%q) = %s, want an error", text, got)
 		}
 	}
 }
 
-// TestCertsVerdict: only a list without a fault, of all hosts, is fine.
+// TestCertsExitError checks that success requires valid certificates on all hosts.
 func TestCertsVerdict(t *testing.T) {
 	now := time.Now()
 	cert := func(from, to time.Duration) certs.Certificate {
@@ -42,8 +42,8 @@ func TestCertsVerdict(t *testing.T) {
 		m    certs.Machine
 		want error
 	}{
-		"well":          {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, nil},
-		"ends soon":     {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, 2*day)}}}, errFindings},
+		"valid":         {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, nil},
+		"expires soon":  {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, 2*day)}}}, errFindings},
 		"expired":       {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, -time.Hour)}}}, errFindings},
 		"from tomorrow": {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(day, 10*day)}}}, errFindings},
 		"not loaded": {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Ports: []certs.Port{{Program: "kubelet", File: "/x", Former: true}}}},
@@ -63,8 +63,7 @@ func TestCertsVerdict(t *testing.T) {
 	}
 }
 
-// TestCertsCommand lists the files of a member that does not run, in both languages
-// and all forms.
+// TestCertsCommand lists the certificates of a stopped member, in both languages and all formats.
 func TestCertsCommand(t *testing.T) {
 	dir := t.TempDir()
 	authority, err := pki.NewAuthority("etcd-ca", time.Now())
@@ -87,10 +86,10 @@ members:
 	}
 	run := func(code int, args ...string) string {
 		t.Helper()
-		var out, complaint strings.Builder
-		a := &app{in: strings.NewReader(""), out: &out, err: &complaint, version: "dev"}
+		var out, stderr strings.Builder
+		a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "dev"}
 		if got := execute(t.Context(), a, append([]string{"certs", "-c", at("salvor.yaml")}, args...)); got != code {
-			t.Errorf("certs %q: exit code %d, want %d: %s%s", args, got, code, out.String(), complaint.String())
+			t.Errorf("certs %q: exit code %d, want %d: %s%s", args, got, code, out.String(), stderr.String())
 		}
 		return out.String()
 	}
@@ -106,7 +105,7 @@ members:
 		t.Errorf("certs --fail-on 30d:\n%s", got)
 	}
 	if got := run(codeOK); !strings.Contains(got, "! 10 ") || !strings.Contains(got, "! All 2") {
-		t.Errorf("ten days before the end nothing is marked:\n%s", got)
+		t.Errorf("a certificate that expires in ten days is not highlighted:\n%s", got)
 	}
 	run(codeUsage, "--fail-on", "soon")
 	run(codeUsage, "-o", "yaml")

@@ -12,26 +12,26 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// wantChinese fails on a line that holds English, outside of commands, flags and paths.
-func wantChinese(t *testing.T, what, said string) {
+// wantChinese fails if a line contains English outside of commands, flags and paths.
+func wantChinese(t *testing.T, what, output string) {
 	t.Helper()
 	commands := regexp.MustCompile("`[^`]*`|--[a-z-]+|\"salvor [^\"]*\"|standby\\.of|\\S*/\\S*|SHA256:\\S+")
 	english := regexp.MustCompile(`(?i)\b(the|an?|is|are|was|not|no [a-z]+|it|its|of|to|in|on|at|as|and|or|with|has|does|give|use|read|write)\b|\b[a-z]+ [a-z]+ [a-z]+\b`)
-	for line := range strings.Lines(said) {
+	for line := range strings.Lines(output) {
 		if word := english.FindString(commands.ReplaceAllString(line, "…")); word != "" {
 			t.Errorf("%s: %q is English in: %s", what, word, line)
 		}
 	}
-	if !strings.ContainsFunc(said, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
-		t.Errorf("%s: no Chinese in %q", what, said)
+	if !strings.ContainsFunc(output, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
+		t.Errorf("%s: no Chinese in %q", what, output)
 	}
 }
 
-// mistaken makes a folder the current one in which there are snapshots, a salvor.yaml
-// without a vault whose member is down, and files that are not what they are taken for.
-func mistaken(t *testing.T) {
+// chdirToBadInputs changes to a directory with snapshots, invalid configuration files, and a
+// salvor.yaml that has no vault and whose member is down.
+func chdirToBadInputs(t *testing.T) {
 	t.Helper()
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	port := ports.Several(t, 2)
 	cfg := fmt.Sprintf(`cluster: t
 hosts:
@@ -49,27 +49,27 @@ members:
 	t.Setenv("SALVOR_CASES", r.path("cases"))
 }
 
-// TestMistakesInChinese: --lang comes last, behind the mistake. What libraries and
-// etcdutl say stays English.
+// TestErrorsInChinese passes --lang last, after the invalid argument. Messages from libraries and
+// those that imitate etcdutl stay in English.
 func TestMistakesInChinese(t *testing.T) {
-	mistaken(t)
+	chdirToBadInputs(t)
 	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "", `time: invalid duration "x"`, "")
-	for _, line := range mistakes() {
-		var said bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &said, err: &said, version: version}
+	for _, line := range invalidCommandLines() {
+		var output bytes.Buffer
+		a := &app{in: strings.NewReader(""), out: &output, err: &output, version: version}
 		if code := execute(t.Context(), a, strings.Fields(line+" --lang zh")); code == codeOK {
-			t.Errorf("%s: it is no mistake: %s", line, said.String())
+			t.Errorf("%s: got exit code 0, want an error: %s", line, output.String())
 		}
-		wantChinese(t, line, foreign.Replace(said.String()))
+		wantChinese(t, line, foreign.Replace(output.String()))
 	}
-	var said bytes.Buffer
-	execute(t.Context(), &app{out: &said, err: &said}, strings.Fields("snapshot restore bare.db --data-dir new --lang=zh"))
-	if want := "Error: snapshot missing hash but --skip-hash-check=false\n"; !strings.Contains(said.String(), want) {
-		t.Errorf("the words of etcdutl, %q, are not in: %s", want, said.String())
+	var output bytes.Buffer
+	execute(t.Context(), &app{out: &output, err: &output}, strings.Fields("snapshot restore bare.db --data-dir new --lang=zh"))
+	if want := "Error: snapshot missing hash but --skip-hash-check=false\n"; !strings.Contains(output.String(), want) {
+		t.Errorf("output lacks etcdutl's message %q: %s", want, output.String())
 	}
 }
 
-func mistakes() []string {
+func invalidCommandLines() []string {
 	return []string{
 		"diagnos", "snapshot nope", "diagnose --nope", "diagnose -Z", "diagnose --budget x", "diagnose -o xml", "diagnose --fail-on x",
 		"diagnose -c gbk.yaml", "diagnose -c typo.yaml", "diagnose -c wrong.yaml", "diagnose -c nope", "diagnose -c used", "diagnose --from nope",
@@ -91,10 +91,10 @@ func mistakes() []string {
 	}
 }
 
-// TestARecoveryInChinese: all disks are lost, and everything on the way from the vault to a
-// living cluster can be read without English.
+// TestRecoveryInChinese loses all disks, and checks that no output on the way from the vault to a
+// running cluster is in English.
 func TestARecoveryInChinese(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.backUp(codeOK)
 	check(t, k.cluster.KillAll())
@@ -115,6 +115,6 @@ func TestARecoveryInChinese(t *testing.T) {
 	inChinese("vault", "get", "--snapshot", k.path("got.db"))
 	inChinese("snapshot", "inspect", k.path("got.db"))
 	inChinese("plan")
-	inChinese("apply", k.folder().Name(), "--accept-loss", "unknown")
+	inChinese("apply", k.newestCase().Name(), "--accept-loss", "unknown")
 	inChinese("cases")
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// document parses what -o json wrote.
+// document parses the output of -o json.
 func document(t *testing.T, text string) map[string]any {
 	t.Helper()
 	var doc map[string]any
@@ -33,13 +33,13 @@ func document(t *testing.T, text string) map[string]any {
 	return doc
 }
 
-// TestEvidencePack looks at a real wreck, packs what was seen, and diagnoses
-// the pack, the case and the facts: each gives the bytes of the live run.
+// TestEvidencePack collects evidence from a broken cluster. Diagnosing the archive, the case or the
+// facts file must give exactly the same result as the live run.
 func TestEvidencePack(t *testing.T) {
-	s := newScene(t, "majority-lost")
+	s := newFixture(t, "majority-lost")
 	pack := s.path("pack.tgz")
 	s.must(0, "evidence", "--out", pack)
-	folder := s.folder()
+	folder := s.newestCase()
 	var want diagnose.Diagnosis
 	check(t, folder.Read(casefile.DiagnosisFile, &want))
 	stored, err := os.ReadFile(folder.Path(casefile.DiagnosisFile))
@@ -55,11 +55,11 @@ func TestEvidencePack(t *testing.T) {
 		as, err := json.Marshal(live)
 		check(t, err)
 		if !bytes.Equal(got, as) {
-			t.Errorf("--from %s gives another diagnosis than the live run:\n%s\n%s", from, got, as)
+			t.Errorf("--from %s differs from the live diagnosis:\n%s\n%s", from, got, as)
 		}
 	}
 	if want.Scenario != diagnose.MajorityLost || want.Cause == nil || want.Cause.Code != diagnose.DataDirLost {
-		t.Errorf("%s, cause %+v", want.Scenario, want.Cause)
+		t.Errorf("got scenario %s and cause %+v, want a majority lost with its data dirs", want.Scenario, want.Cause)
 	}
 	if info, err := os.Stat(pack); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the pack is readable by others: %v %v", info.Mode(), err)
@@ -68,18 +68,18 @@ func TestEvidencePack(t *testing.T) {
 	for _, line := range strings.Split(strings.TrimSpace(sums), "\n") {
 		sum, name, _ := strings.Cut(line, "  ")
 		if got := sha256.Sum256(files[name]); hex.EncodeToString(got[:]) != sum {
-			t.Errorf("%s has another digest than the list says", name)
+			t.Errorf("%s does not match SHA256SUMS", name)
 		}
 		delete(files, name)
 	}
 	if len(files) > 0 {
-		t.Errorf("%d files are not in the list of digests", len(files))
+		t.Errorf("%d files are missing from SHA256SUMS", len(files))
 	}
 	if !strings.Contains(sums, "-log.txt") || !strings.Contains(sums, "-files.json") || !strings.Contains(sums, casefile.FactsFile) {
 		t.Errorf("the pack lacks logs, listings or facts:\n%s", sums)
 	}
-	if e := s.salvor(orders{}, "diagnose", "--from", s.path("salvor.yaml")); e.code != 1 {
-		t.Errorf("a file without facts gives %d", e.code)
+	if e := s.salvor(faults{}, "diagnose", "--from", s.path("salvor.yaml")); e.code != 1 {
+		t.Errorf("--from a file without facts: got exit code %d, want 1", e.code)
 	}
 }
 
@@ -108,9 +108,9 @@ func unpack(t *testing.T, file string) (sums string, files map[string][]byte) {
 	}
 }
 
-// TestDiagnoseFlags: exit codes by severity, metrics, Markdown, watching.
+// TestDiagnoseFlags checks --fail-on, --prometheus, Markdown output and --watch.
 func TestDiagnoseFlags(t *testing.T) {
-	s := newScene(t, "stopped")
+	s := newFixture(t, "stopped")
 	metrics := s.path("salvor.prom")
 	s.must(3, "diagnose", "--prometheus", metrics, "--fail-on", "critical")
 	b, err := os.ReadFile(metrics)
@@ -127,16 +127,16 @@ func TestDiagnoseFlags(t *testing.T) {
 	for _, wrong := range [][]string{{"--fail-on", "info"}, {"--watch", "-o", "json"}, {"--watch", "--from", "x"}, {"--every", "1ms"}} {
 		s.must(2, append([]string{"diagnose"}, wrong...)...)
 	}
-	p, finish := s.start(orders{}, "diagnose", "--watch", "--every", "1s", "--prometheus", metrics)
+	p, finish := s.start(faults{}, "diagnose", "--watch", "--every", "1s", "--prometheus", metrics)
 	for range 2 {
 		last := modified(t, metrics)
 		wait.For(t, "the next diagnosis", func() bool { return modified(t, metrics).After(last) })
 	}
 	check(t, p.Signal(syscall.SIGINT))
 	if e := finish(); e.code != 130 || strings.Count(e.out, "T3 D0") < 2 {
-		t.Errorf("watching ended with %d after %d looks:\n%s", e.code, strings.Count(e.out, "T3 D0"), e.err)
+		t.Errorf("--watch: got exit code %d after %d diagnoses, want 130 after at least 2:\n%s", e.code, strings.Count(e.out, "T3 D0"), e.err)
 	} else if strings.Contains(e.out, "\x1b") || !strings.Contains(e.err, "salvor: cancelled") {
-		t.Errorf("watching into a pipe moves a terminal's cursor (%t), and ends with %q", strings.Contains(e.out, "\x1b"), e.err)
+		t.Errorf("--watch into a pipe: got escape sequences = %t and standard error %q, want none and a cancellation", strings.Contains(e.out, "\x1b"), e.err)
 	}
 }
 
@@ -147,7 +147,7 @@ func modified(t *testing.T, path string) time.Time {
 	return info.ModTime()
 }
 
-// TestExplain shows one page, all codes, and refuses what is none.
+// TestExplain checks each page, the list of codes, and unknown codes.
 func TestExplain(t *testing.T) {
 	run := func(args ...string) (int, string) {
 		var out, stderr bytes.Buffer
@@ -168,18 +168,18 @@ func TestExplain(t *testing.T) {
 		t.Errorf("%d %s", code, text)
 	}
 	if code, text := run("etcd-nospce-alrm"); code != 2 || !strings.Contains(text, "did you mean etcd-nospace-alarm") {
-		t.Errorf("nearly a code: %d %s", code, text)
+		t.Errorf("misspelled code: %d %s", code, text)
 	}
 	if code, text := run("[Disk-Full]"); code != 0 || !strings.HasPrefix(text, "## `disk-full` ") {
-		t.Errorf("as it is shown, in capitals: %d %s", code, text)
+		t.Errorf("code with brackets and capitals: %d %s", code, text)
 	}
 	if code, text := run("disk-full", "-o", "json"); code != 0 || document(t, text)["code"] != "disk-full" {
 		t.Errorf("%d %s", code, text)
 	}
 }
 
-// TestVerdictAt: who only wants to be woken by something critical still hears
-// that too little was seen.
+// TestDiagnosisErrorAtCritical checks that --fail-on critical ignores warnings, but still reports
+// an incomplete observation.
 func TestVerdictAt(t *testing.T) {
 	warning := []diagnose.Finding{{Severity: diagnose.Warning}}
 	critical := append([]diagnose.Finding{{Severity: diagnose.Critical}}, warning...)

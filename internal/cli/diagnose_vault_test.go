@@ -16,7 +16,7 @@ import (
 
 func TestIntegrationDiagnosisListsTheVaultOnce(t *testing.T) {
 	s3 := s3server.Start(t)
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	client, err := minio.New(s3.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	check(t, err)
 	check(t, client.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{}))
@@ -52,7 +52,7 @@ func TestIntegrationDiagnosisListsTheVaultOnce(t *testing.T) {
 	}
 
 	hangs.Store(true)
-	e := k.salvor(orders{}, "diagnose", "-o", "json")
+	e := k.salvor(faults{}, "diagnose", "-o", "json")
 	if !strings.Contains(e.out, "target cloud does not answer within") || strings.Contains(e.out, "vault:"+id) {
 		t.Errorf("the vault is not reported as unknown:\n%s%s", e.out, e.err)
 	}

@@ -24,30 +24,30 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// drillable is a shop whose backups hold the manifest of its API server.
-func drillable(t testing.TB) shop {
-	s := shopOn(t, filepath.Join(t.TempDir(), "etcd"), "--watch-cache=false")
+// newDrillFixture returns a cluster whose backups include the manifest of its API server.
+func newDrillFixture(t testing.TB) apiFixture {
+	s := newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"), "--watch-cache=false")
 	text, err := os.ReadFile(s.at("salvor.yaml"))
 	check(t, err)
 	check(t, os.WriteFile(s.at("salvor.yaml"), bytes.Replace(text, []byte("/m/a.yaml"), []byte(s.at("api.yaml")), 1), 0o600))
 	s.manifest()
-	s.configured("drill: {schedule: '* * * * *', programs: " + filepath.Dir(apiserver.Program(t)) + "}")
-	s.make(`/api/v1/nodes {"metadata": {"name": "n"}, "status": {"capacity": {"pods": "110"}}}`,
+	s.appendConfig("drill: {schedule: '* * * * *', programs: " + filepath.Dir(apiserver.Program(t)) + "}")
+	s.create(`/api/v1/nodes {"metadata": {"name": "n"}, "status": {"capacity": {"pods": "110"}}}`,
 		`/api/v1/namespaces/kube-system/serviceaccounts {"metadata": {"name": "default"}}`,
 		`/api/v1/namespaces/default/secrets {"metadata": {"name": "sealed"}}`)
-	s.says(codeOK, "vault init")
+	s.wantOutput(codeOK, "vault init")
 	return s
 }
 
-func (s shop) manifest(replace ...string) {
+func (s apiFixture) manifest(replace ...string) {
 	check(s.TB, os.WriteFile(s.at("api.yaml"), []byte("apiVersion: v1\nkind: Pod\nmetadata: {name: kube-apiserver}\nspec:\n  containers:\n  - name: api\n    image: api\n    command:\n    - kube-apiserver\n    - "+
 		strings.NewReplacer(replace...).Replace(strings.Join(s.server.Flags, "\n    - "))), 0o600))
 }
 
 const hats = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/hats.example.com"
 
-// outside gives the shop webhooks on a port of this machine, and counts who calls there.
-func (s shop) outside() *atomic.Int32 {
+// addExternalWebhooks registers webhooks on a local port, and returns a count of their connections.
+func (s apiFixture) addExternalWebhooks() *atomic.Int32 {
 	var calls atomic.Int32
 	hook := httptest.NewUnstartedServer(nil)
 	hook.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context { calls.Add(1); return ctx }
@@ -57,7 +57,7 @@ func (s shop) outside() *atomic.Int32 {
 	version := func(name string, stored bool) string {
 		return fmt.Sprintf(`{"name": %q, "served": true, "storage": %t, "schema": {"openAPIV3Schema": {"type": "object"}}}`, name, stored)
 	}
-	s.make(filepath.Dir(hats)+` {"metadata": {"name": "hats.example.com"}, "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "Hat", "plural": "hats"}, "versions": [`+version("v1", true)+`]}}`,
+	s.create(filepath.Dir(hats)+` {"metadata": {"name": "hats.example.com"}, "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "Hat", "plural": "hats"}, "versions": [`+version("v1", true)+`]}}`,
 		`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations {"metadata": {"name": "all"}, "webhooks": [{"name": "a.example.com", `+to+`, "sideEffects": "None",
 		"admissionReviewVersions": ["v1"], "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["pods"]}]}]}`)
 	do := func(method, path, body string) bool {
@@ -75,27 +75,27 @@ func (s shop) outside() *atomic.Int32 {
 
 func TestIntegrationDrill(t *testing.T) {
 	t.Parallel()
-	s := drillable(t)
-	calls := s.outside()
-	s.says(codeOK, "drill --history", "no drill yet")
-	s.says(codeUsage, "drill --scenario flood")
-	s.says(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
-	s.says(codeError, "drill-inside", "has a network")
-	s.says(codeFindings, "backup")
-	s.says(codeError, "drill --identity /none/KEY.txt", "read identity")
-	s.says(codeError, "drill --target "+t.TempDir(), "!Restoring")
-	s.says(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
+	s := newDrillFixture(t)
+	calls := s.addExternalWebhooks()
+	s.wantOutput(codeOK, "drill --history", "no drill yet")
+	s.wantOutput(codeUsage, "drill --scenario flood")
+	s.wantOutput(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
+	s.wantOutput(codeError, "drill-inside", "has a network")
+	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(codeError, "drill --identity /none/KEY.txt", "read identity")
+	s.wantOutput(codeError, "drill --target "+t.TempDir(), "!Restoring")
+	s.wantOutput(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
 
 	s.manifest("kubernetes.default.svc", "other.example")
-	s.says(codeFindings, "backup")
-	s.says(codeFindings, "drill", "refuses a token of production", "✓ A pod is scheduled", "!RTO")
+	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(codeFindings, "drill", "refuses a token of production", "✓ A pod is scheduled", "!RTO")
 	s.manifest("--encryption-provider-config", "--forgotten")
-	s.says(codeFindings, "backup")
-	s.says(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
-	s.says(codeFindings, "audit", "The drill has failed at api", "!no drill within")
-	s.says(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
+	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
+	s.wantOutput(codeFindings, "audit", "The drill has failed at api", "!no drill within")
+	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
 	if n := calls.Load(); n > 0 {
-		t.Errorf("%d calls have left the drill", n)
+		t.Errorf("got %d webhook calls from the drill, want 0", n)
 	}
 
 	cfg, err := config.Load(s.at("salvor.yaml"))
@@ -103,12 +103,12 @@ func TestIntegrationDrill(t *testing.T) {
 	kept, _ := filepath.Glob(cfg.Vault.Targets[0].Dir + "/drills/*/*")
 	text, err := os.ReadFile(kept[1])
 	check(t, errors.Join(err, os.WriteFile(kept[1], bytes.ReplaceAll(text, []byte("failed"), []byte("passed")), 0o600)))
-	s.says(codeOK, "drill --history", "no trusted key has signed it", "!passed")
+	s.wantOutput(codeOK, "drill --history", "no trusted key has signed it", "!passed")
 }
 
-// BenchmarkDrill drills with 10,000 pods and 90,000 ConfigMaps, put straight into etcd.
+// BenchmarkDrill drills with 10,000 pods and 90,000 ConfigMaps, written directly to etcd.
 func BenchmarkDrill(t *testing.B) {
-	s := drillable(t)
+	s := newDrillFixture(t)
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.server.Etcd}})
 	check(t, err)
 	defer c.Close()
@@ -125,27 +125,27 @@ func BenchmarkDrill(t *testing.B) {
 		_, err := c.Txn(t.Context()).Then(puts...).Commit()
 		check(t, err)
 	}
-	s.says(codeFindings, "backup")
+	s.wantOutput(codeFindings, "backup")
 	for t.Loop() {
 		t.Log(s.salvor(codeOK, "drill"))
 	}
-	s.says(codeOK, "drill --history -o json", `"pods": 10000,`)
+	s.wantOutput(codeOK, "drill --history -o json", `"pods": 10000,`)
 }
 
-// TestIntegrationDrillWithTheLog finds in the copy what was written after the backup.
+// TestIntegrationDrillReplaysShippedLog checks that the drill includes writes made after the backup.
 func TestIntegrationDrillWithTheLog(t *testing.T) {
 	t.Parallel()
-	s := drillable(t)
+	s := newDrillFixture(t)
 	text, err := os.ReadFile(s.at("salvor.yaml"))
 	text = []byte(strings.NewReplacer("vault: {", "vault: {log: {every: 1s}, ", "backup: {", "backup: {schedule: '0 0 1 1 *', ", "schedule: '* * * * *', ", "").Replace(string(text)))
 	check(t, errors.Join(err, os.WriteFile(s.at("salvor.yaml"), text, 0o600)))
-	s.says(codeFindings, "backup")
-	s.says(codeOK, "drill", "No shipped log goes on from this backup", "!is replayed")
-	// A drill that is slower than earlier ones is a finding, and the machine's load varies.
+	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(codeOK, "drill", "No shipped log goes on from this backup", "!is replayed")
+	// A drill that is slower than earlier ones is a finding, and the host's load varies.
 	cfg, err := config.Load(s.at("salvor.yaml"))
 	check(t, err)
 	check(t, os.RemoveAll(filepath.Join(cfg.Vault.Targets[0].Dir, "drills")))
-	s.says(codeOK, "drill --history", "no drill yet")
+	s.wantOutput(codeOK, "drill --history", "no drill yet")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var agent sync.WaitGroup
@@ -162,8 +162,8 @@ func TestIntegrationDrillWithTheLog(t *testing.T) {
 		})
 	}
 	shipped("/registry/secrets/default/sealed")
-	s.make(`/api/v1/namespaces/default/secrets {"metadata": {"name": "later"}}`)
+	s.create(`/api/v1/namespaces/default/secrets {"metadata": {"name": "later"}}`)
 	shipped("/registry/secrets/default/later")
-	s.says(codeOK, "drill", "✓ The shipped log is replayed", "the backup alone would lose")
-	s.says(codeOK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
+	s.wantOutput(codeOK, "drill", "✓ The shipped log is replayed", "the backup alone would lose")
+	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
 }

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestComplainOfAFullDisk: what could not be written for want of room says where
-// else it may go.
+// TestFullDiskHint checks that an error about a full or read-only disk suggests another location.
 func TestComplainOfAFullDisk(t *testing.T) {
 	for err, want := range map[error]string{
 		fmt.Errorf("write /var/x: %w", syscall.ENOSPC): "--cases FOLDER",

@@ -12,16 +12,16 @@ import (
 func TestExport(t *testing.T) {
 	w := objectstest.New(t)
 	file, folder := w.Snapshot(), filepath.Join(t.TempDir(), "a b")
-	r := ran(t, "export", file, "--to", folder)
-	for _, want := range []string{"8 objects written to " + folder, "1 Secret left out", "for part in definitions cluster namespaces; do kubectl apply"} {
+	r := runInProcess(t, "export", file, "--to", folder)
+	for _, want := range []string{"8 objects written to " + folder, "1 Secret omitted", "for part in definitions cluster namespaces; do kubectl apply"} {
 		if r.code != 0 || !strings.Contains(r.out, want) {
 			t.Errorf("exit code %d: %s%s\nwant %s", r.code, r.out, r.err, want)
 		}
 	}
-	if !strings.Contains(r.err, "LACKS     Secret shop/password: open") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a plugin") {
-		t.Errorf("unreadable ones: %s", r.err)
+	if !strings.Contains(r.err, "MISSING   Secret shop/password: open") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a plugin") {
+		t.Errorf("unreadable objects are not reported: %s", r.err)
 	}
-	if r := ran(t, "export", file, "--to", folder); r.code != codeError || !strings.Contains(r.err, "nothing is overwritten") {
+	if r := runInProcess(t, "export", file, "--to", folder); r.code != codeError || !strings.Contains(r.err, "nothing is overwritten") {
 		t.Errorf("a second time: exit code %d: %s", r.code, r.err)
 	}
 	var d struct {
@@ -30,12 +30,12 @@ func TestExport(t *testing.T) {
 		Source  struct{ Revision int64 }
 		Left    []struct{ ObjectKind, Name, Why string }
 	}
-	r = ran(t, "export", file, "--to", filepath.Join(t.TempDir(), "x"), "-n", "shop", "-o", "json")
+	r = runInProcess(t, "export", file, "--to", filepath.Join(t.TempDir(), "x"), "-n", "shop", "-o", "json")
 	if err := json.Unmarshal([]byte(r.out), &d); err != nil || d.Kind != "Export" || d.Written == 0 || d.Source.Revision != w.Newest || len(d.Left) == 0 {
 		t.Errorf("%v: %s", err, r.out)
 	}
 	for _, wrong := range [][]string{{"export", file}, {"export", file, "--to", "x", "--recipient", "age1nobody"}} {
-		if r := ran(t, wrong...); r.code != codeUsage {
+		if r := runInProcess(t, wrong...); r.code != codeUsage {
 			t.Errorf("%v: exit code %d: %s", wrong, r.code, r.err)
 		}
 	}

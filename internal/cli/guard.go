@@ -101,3 +101,6 @@ type commandExit struct {
 	// quiet means that the command has printed its own error message.
 	quiet bool
 }
+
+// Text returns the message of the embedded error, so that it stays translatable.
+func (e commandExit) Text() i18n.Text { return i18n.ErrorText(e.error) }

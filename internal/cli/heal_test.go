@@ -14,12 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
-// healers runs one for each member. It gives what runs a command on m2.
-func (s *scene) healers(c cluster.Heal, changes ...func(*cluster.Config)) func(code int, args ...string) string {
+// healers starts a healer for each member. It returns a function that runs a command on m2.
+func (s *fixture) healers(c cluster.Heal, changes ...func(*cluster.Config)) func(code int, args ...string) string {
 	c.ApprovedBy, c.Every, c.DespiteLogins = "Li Wei", cluster.Duration(2*time.Second), true
 	on := func(name string, args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(s.t.Context(), os.Args[0], append(args, "--config", s.path(name+".yaml"), "--cases", s.path("cases"))...)
-		cmd.Env = append(os.Environ(), ordersEnv+"={}")
+		cmd.Env = append(os.Environ(), faultsEnv+"={}")
 		return cmd
 	}
 	for i, name := range demo.Names() {
@@ -47,7 +47,7 @@ func (s *scene) healers(c cluster.Heal, changes ...func(*cluster.Config)) func(c
 }
 
 func TestHealMember(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	awaits, onM2 := k.events(), k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
 	wipe := func(name string) { check(t, errors.Join(k.cluster.Kill(name), os.RemoveAll(k.cluster.DataDir(name)))) }
 	replays := func(want string) {
@@ -64,7 +64,7 @@ func TestHealMember(t *testing.T) {
 	replays("switched off on m2")
 	onM2(codeFindings, "heal")
 	if _, err := os.Stat(k.cluster.DataDir("m3")); err == nil {
-		t.Fatal("healed against the kill switch")
+		t.Fatal("the member was repaired despite the kill switch")
 	}
 	onM2(codeOK, "heal", "on")
 	awaits("healed", "replace-member")
@@ -75,22 +75,22 @@ func TestHealMember(t *testing.T) {
 }
 
 func TestIntegrationHealSpace(t *testing.T) {
-	s := newScene(t, "no-space")
-	awaits := (&keeping{scene: s}).events()
+	s := newFixture(t, "no-space")
+	awaits := (&vaultFixture{fixture: s}).events()
 	s.healers(cluster.Heal{May: []cluster.Repair{cluster.ClearSpace}})
 	awaits("healed", "clear-space")
 	if saved, _ := filepath.Glob(s.cluster.Dir() + "/hosts/*/state/cases/*/before.db"); len(saved) != 1 {
-		t.Errorf("the history is in %v", saved)
+		t.Errorf("got saved snapshots %v, want one", saved)
 	}
 }
 
 func TestIntegrationHealLeavesTwoFaultsAlone(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	check(t, errors.Join(k.cluster.Kill("m2"), k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
 	awaits := k.events()
 	k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
 	awaits("heal", ": Self-healing leaves this to a person. Only 0 of 3 members are seen to serve: `salvor diagnose`.")
 	if cases, _ := filepath.Glob(k.path("cases", "*")); len(cases) > 0 {
-		t.Errorf("begun: %v", cases)
+		t.Errorf("got cases %v, want none", cases)
 	}
 }

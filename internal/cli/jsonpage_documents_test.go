@@ -33,13 +33,13 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-// documents are all that Salvor writes as JSON for others to read, in the order of the page.
+// documents returns all JSON documents that Salvor writes, in the order of docs/JSON.md.
 func documents() []jsondoc.Document {
 	return []jsondoc.Document{
 		{Of: reflect.TypeFor[cluster.Known[int64]]()},
 		{Of: reflect.TypeFor[textForm]()},
 		{Kind: "Facts", By: "the file `facts.json` of a case", Of: reflect.TypeFor[cluster.Facts]()},
-		{Kind: "Diagnosis", By: "`diagnose`; `recover`, where no plan could be made", Of: reflect.TypeFor[diagnose.Diagnosis]()},
+		{Kind: "Diagnosis", By: "`diagnose`; `recover`, if no plan could be made", Of: reflect.TypeFor[diagnose.Diagnosis]()},
 		{Kind: "Plan", By: "`plan`, `rollback`, `cleanup`", Of: reflect.TypeFor[plan.Plan]()},
 		{Of: reflect.TypeFor[casefile.Entry]()},
 		{Kind: "Verdict", By: "`verify` without a case; the file `verdict.json` of a case", Of: reflect.TypeFor[casefile.Verdict]()},
@@ -67,7 +67,7 @@ func documents() []jsondoc.Document {
 		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[inspection]()},
 		{Kind: "SnapshotCheck", By: "`snapshot check`", Of: reflect.TypeFor[datadir.CheckReport]()},
 		{Kind: "SnapshotSalvage", By: "`snapshot salvage`", Of: reflect.TypeFor[salvageDocument]()},
-		{Kind: "SnapshotScavenge", By: "`snapshot salvage --last-resort`, where it came to that", Of: reflect.TypeFor[recoveredPagesDocument]()},
+		{Kind: "SnapshotScavenge", By: "`snapshot salvage --last-resort`, if records were recovered from pages", Of: reflect.TypeFor[recoveredPagesDocument]()},
 		{Kind: "SnapshotRestore", By: "`snapshot restore`", Of: reflect.TypeFor[restoreDocument]()},
 		{Kind: "SnapshotDiff", By: "`snapshot diff`", Of: reflect.TypeFor[objectdiff.Document]()},
 		{Kind: "SnapshotKeys", By: "`snapshot ls`", Of: reflect.TypeFor[keyList]()},
@@ -90,7 +90,7 @@ func documents() []jsondoc.Document {
 	}
 }
 
-// forms are those of types that write their JSON by themselves.
+// forms describes the types that have their own JSON encoding.
 func forms() map[reflect.Type]jsondoc.Form {
 	var steps []jsondoc.Kind
 	for _, a := range action.Each() {
@@ -108,13 +108,14 @@ func forms() map[reflect.Type]jsondoc.Form {
 	}
 }
 
-// textForm is a sentence. The key and the arguments are stable, the words may change.
+// textForm is a translatable message. Its English wording may change between versions.
 type textForm struct {
-	// Key names the sentence, for example "finding.etcd-data-dir-lost".
+	// Key identifies the message. It is either a stable ID, such as "finding.etcd-data-dir-lost", or
+	// the English format string.
 	Key string `json:"key"`
-	// Args are what was put into it, always as strings.
+	// Args are the message's arguments, always as strings.
 	Args []string `json:"args,omitempty"`
-	// EN is the sentence in English, for people.
+	// EN is the message in English, for display.
 	EN string `json:"en"`
 }
 
@@ -122,24 +123,24 @@ type textForm struct {
 type stepForm struct {
 	// ID is stable within a plan: "KIND@SUBJECT".
 	ID plan.StepID `json:"id"`
-	// Host is where it runs.
+	// Host is the host that the step runs on.
 	Host string `json:"host"`
-	// Kind is what is done, and Do what that kind needs for it.
+	// Kind is the kind of action, and Do has its parameters.
 	Kind string        `json:"kind"`
 	Do   action.Action `json:"do"`
-	// Text says in a sentence what is done.
+	// Text describes the step.
 	Text i18n.Text   `json:"text"`
 	Risk action.Risk `json:"risk"`
-	// Needs are the steps that must be done before.
+	// Needs lists the steps that must finish first.
 	Needs []plan.StepID `json:"needs,omitempty"`
-	// Spare tells that the plan can do without it: when it fails the run goes on, as long
-	// as a quorum of members can be had.
+	// Spare is true for an optional step. If it fails, the run continues as long as a quorum of
+	// members is still possible.
 	Spare bool `json:"spare,omitempty"`
-	// Why are the findings that it answers.
+	// Why lists the findings that the step addresses.
 	Why []diagnose.Code `json:"why,omitempty"`
 }
 
-// lists are the values of fields that are plain strings.
+// lists returns where to find the possible values of fields that are plain strings.
 func lists() map[string]jsondoc.List {
 	return map[string]jsondoc.List{
 		"cluster.APIServer.Layer":   {Begin: "Layer"},
@@ -151,8 +152,7 @@ func lists() map[string]jsondoc.List {
 	}
 }
 
-// names are headings where a type's own name would say too little here, or the same as
-// another's.
+// names returns headings for the types whose Go name is unclear or ambiguous on the page.
 func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
@@ -189,12 +189,12 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[report.Run]():              "Run",
 		reflect.TypeFor[certs.Machine]():           "Certificates of a host",
 		reflect.TypeFor[certs.Certificate]():       "Certificate in a file",
-		reflect.TypeFor[certsSummary]():            "Sum of certificates",
+		reflect.TypeFor[certsSummary]():            "Certificate summary",
 		reflect.TypeFor[objectdiff.Version]():      "Key on one side",
 		reflect.TypeFor[catalog.Manifest]():        "Manifest of a backup",
 		reflect.TypeFor[catalog.Cluster]():         "Cluster of a backup",
 		reflect.TypeFor[catalog.Member]():          "Member in a backup",
-		reflect.TypeFor[noteLine]():                "Note in words",
+		reflect.TypeFor[noteLine]():                "Note with text",
 		reflect.TypeFor[targetLine]():              "Target",
 		reflect.TypeFor[backupLine]():              "Backup in a list",
 		reflect.TypeFor[problemLine]():             "Problem",
@@ -202,7 +202,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[policy.Code]():             "Reason to keep or drop",
 		reflect.TypeFor[backup.Candidate]():        "Backup to recover from",
 		reflect.TypeFor[workflow.PutBackLine]():    "Files of a host",
-		reflect.TypeFor[hostfiles.Standing]():      "Standing of a file",
+		reflect.TypeFor[hostfiles.Standing]():      "Status of a file",
 		reflect.TypeFor[workflow.CaseLine]():       "Case",
 		reflect.TypeFor[copiedLine]():              "Copy that was made",
 		reflect.TypeFor[agent.Event]():             "The webhook",

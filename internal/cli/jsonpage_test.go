@@ -20,10 +20,10 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-var update = flag.Bool("update", false, "write docs/JSON.md anew")
+var update = flag.Bool("update", false, "regenerate docs/JSON.md and help.po")
 
-// TestJSONPage holds docs/JSON.md against the types of the documents. What is written by
-// hand of it is testdata/json.md.
+// TestJSONPage checks that docs/JSON.md matches the document types. Its handwritten parts are in
+// testdata/json.md.
 func TestJSONPage(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "json.md"))
 	if err != nil {
@@ -48,11 +48,11 @@ func TestJSONPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Error("docs/JSON.md is not what the types say: go test ./internal/cli -run TestJSONPage -update")
+		t.Error("docs/JSON.md is out of date: run go test ./internal/cli -run TestJSONPage -update")
 	}
 }
 
-// TestJSONPageKinds: every kind that a command writes is among the documents.
+// TestJSONPageKinds checks that every kind that a command writes is documented.
 func TestJSONPageKinds(t *testing.T) {
 	told := map[string]bool{}
 	for _, d := range documents() {
@@ -72,10 +72,10 @@ func TestJSONPageKinds(t *testing.T) {
 		for _, m := range kind.FindAllStringSubmatch(string(text), -1) {
 			found++
 			if !told[m[1]] {
-				t.Errorf("%s writes a %s, which is not among the documents of the page", path, m[1])
+				t.Errorf("%s writes a %s, which is missing from documents()", path, m[1])
 			}
 			if strings.HasPrefix(m[2], "map[") {
-				t.Errorf("%s writes a %s that has no type: nobody can tell its fields", path, m[1])
+				t.Errorf("%s writes a %s as a map: use a struct, so that its fields can be documented", path, m[1])
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func TestJSONPageKinds(t *testing.T) {
 	}
 }
 
-// TestJSONPageExitCodes: the table of exit codes, which is written by hand, has all of them.
+// TestJSONPageExitCodes checks that the handwritten table lists every exit code.
 func TestJSONPageExitCodes(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("testdata", "json.md"))
 	if err != nil {
@@ -105,8 +105,8 @@ func TestJSONPageExitCodes(t *testing.T) {
 	}
 }
 
-// TestJSONPageForms holds the forms that stand for types which write their JSON by
-// themselves against what these write.
+// TestJSONPageForms checks that each form has the same fields as the custom JSON encoding that it
+// documents.
 func TestJSONPageForms(t *testing.T) {
 	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Spare: true, Why: []diagnose.Code{"b"}}
 	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", "argument"), textForm{}}} {
@@ -132,8 +132,7 @@ func TestJSONPageForms(t *testing.T) {
 	}
 }
 
-// TestJSONPageStreams: documents that are written piece by piece have the fields of their
-// types, and no others.
+// TestJSONPageStreams checks that streamed documents have exactly the fields of their types.
 func TestJSONPageStreams(t *testing.T) {
 	var changes, keys bytes.Buffer
 	d, k := objectdiff.NewJSON(&changes), jsonList{w: &keys}
@@ -156,12 +155,12 @@ func TestJSONPageStreams(t *testing.T) {
 		}
 	}
 	if comparison.Kind != "SnapshotDiff" || len(comparison.Changes) != 1 || list.Kind != "SnapshotKeys" || len(list.Keys) != 1 {
-		t.Errorf("they are not what their types say: %+v, %+v", comparison, list)
+		t.Errorf("the streamed documents do not match their types: %+v, %+v", comparison, list)
 	}
 }
 
-// TestJSONPageChecks: the names of a verdict's checks have no type of their own, and the
-// page has each that package verify gives.
+// TestJSONPageChecks checks that the page lists the name of every check in package verify. The
+// names are plain strings, so they are found by searching the source.
 func TestJSONPageChecks(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "JSON.md"))
 	if err != nil {
@@ -185,7 +184,7 @@ func TestJSONPageChecks(t *testing.T) {
 		}
 		for _, m := range name.FindAllStringSubmatch(string(text), -1) {
 			if found[m[1]] = true; !strings.Contains(chapter, "`"+m[1]+"`") {
-				t.Errorf("a verdict may have the check %s, which casefile.Check.Name does not tell", m[1])
+				t.Errorf("the check %s is missing from the comment of casefile.Check.Name", m[1])
 			}
 		}
 	}

@@ -18,29 +18,28 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// wrecks are the scenarios whose repair is killed at every step: a rebuild and a repair of
-// a living cluster in every run, all of them in `make exhaustive`.
-func wrecks() []string {
+// killScenarios returns the scenarios whose recovery is killed at every step. A normal run uses one
+// rebuild and one repair of a live cluster. `make exhaustive` uses all of them.
+func killScenarios() []string {
 	return sample.First(2, "majority-lost", "member-lost", "no-space", "stopped", "power-cut", "all-lost", "impostor")
 }
 
-// TestIntegrationKilledCoordinator kills the coordinator at every boundary of every step,
-// and once in the middle of every action, each time alone or with its host
-// sides, and resumes each time, from the case folder or from a host's mirror.
-// The end must be that of a run that nobody disturbed.
+// TestIntegrationKilledCoordinator kills the coordinator at every step boundary, and once in the
+// middle of every action, with or without its host processes. It resumes each time, from the case
+// directory or from a host's mirror. The result must equal that of an uninterrupted run.
 func TestIntegrationKilledCoordinator(t *testing.T) {
-	for _, wreck := range wrecks() {
-		t.Run(wreck, func(t *testing.T) {
-			s := newScene(t, wreck)
-			o := orders{Marks: s.path("marks")}
-			e := s.salvor(o, s.recovery()...)
+	for _, scenario := range killScenarios() {
+		t.Run(scenario, func(t *testing.T) {
+			s := newFixture(t, scenario)
+			o := faults{Marks: s.path("marks")}
+			e := s.salvor(o, s.recoverArgs()...)
 			o.Early = 6
 			var was originals
 			var next []string
 			n := 0
-			// With its host sides gone it may end by itself before it dies.
+			// If its host processes die first, the coordinator may exit before it is killed.
 			for ; e.killed || len(marks(o.Marks)) > n; n++ {
-				// It may have died before it had brought the case back.
+				// It may have died before it restored the case directory from a mirror.
 				if n == 0 || exists(s.path("cases", next[1])) {
 					c := s.load()
 					if was == nil {
@@ -51,16 +50,16 @@ func TestIntegrationKilledCoordinator(t *testing.T) {
 				e = s.salvor(o, next...)
 			}
 			e.must(t, codeOK)
-			s.recovered(was)
-			s.everywhere(n)
-			s.asked()
+			s.checkRecovered(was)
+			s.checkKilledEverywhere(n)
+			s.checkNothingRepeated()
 		})
 	}
 }
 
-// resume gives the command line of the n-th resume. Every second pair takes
-// the mirror of a host, another one each time, with the case folder gone.
-func (s *scene) resume(c casefile.Case, n int) []string {
+// resume returns the command line for the n-th resume. In every second pair of resumes, it removes
+// the case directory and uses a host's mirror, rotating through the hosts.
+func (s *fixture) resume(c casefile.Case, n int) []string {
 	s.t.Helper()
 	folder := casefile.Folder{Dir: s.path("cases", c.Name)}
 	if n/2%2 == 0 {
@@ -68,15 +67,15 @@ func (s *scene) resume(c casefile.Case, n int) []string {
 	}
 	hosts := c.Plan.Hosts()
 	from := hosts[n/4%len(hosts)]
-	s.mirrored(folder, from)
+	s.checkMirror(folder, from)
 	check(s.t, os.MkdirAll(s.path("gone"), 0o700))
 	check(s.t, os.Rename(folder.Dir, s.path("gone", time.Now().Format("150405.000000"))))
 	return []string{"resume", c.Name, "--from", from}
 }
 
-// mirrored demands that a host's mirror is the journal but for the line that
-// was being written: here last, or there by a run whose folder is gone.
-func (s *scene) mirrored(folder casefile.Folder, host string) {
+// checkMirror checks that a host's mirror equals the journal. Either may be ahead by the one line
+// that was being written when the coordinator died.
+func (s *fixture) checkMirror(folder casefile.Folder, host string) {
 	s.t.Helper()
 	h, _ := s.cluster.Config().Host(host)
 	own, err := os.ReadFile(folder.Path(casefile.JournalFile))
@@ -88,19 +87,19 @@ func (s *scene) mirrored(folder casefile.Folder, host string) {
 		long, short = short, long
 	}
 	if rest, ok := bytes.CutPrefix(long, short); !ok || bytes.Count(rest, []byte("\n")) > 1 {
-		s.t.Errorf("the mirror on %s is not the journal (-journal +mirror):\n%s", host,
+		s.t.Errorf("the mirror on %s differs from the journal (-journal +mirror):\n%s", host,
 			cmp.Diff(strings.Split(string(own), "\n"), strings.Split(string(mirror), "\n")))
 	}
 }
 
-// everywhere demands that the coordinator has died wherever it could have.
-func (s *scene) everywhere(deaths int) {
+// checkKilledEverywhere checks that the coordinator was killed at every possible point.
+func (s *fixture) checkKilledEverywhere(deaths int) {
 	s.t.Helper()
 	died := map[string]bool{}
 	hits := 0
 	for _, m := range marks(s.path("marks")) {
 		if died[m] {
-			s.t.Errorf("died twice of %s", m)
+			s.t.Errorf("killed twice at %s", m)
 		}
 		died[m] = true
 		if strings.HasPrefix(m, inside+":") {
@@ -116,7 +115,7 @@ func (s *scene) everywhere(deaths int) {
 		}
 		for _, p := range points {
 			if !died[mark(string(p), step.ID)] {
-				s.t.Errorf("never died %s of %s", p, step.ID)
+				s.t.Errorf("never killed at %s of %s", p, step.ID)
 			}
 		}
 	}
@@ -129,9 +128,9 @@ func (s *scene) everywhere(deaths int) {
 	s.t.Logf("%d deaths, %d of them in the middle of %d actions", deaths, hits, began)
 }
 
-// asked demands that what had been achieved before a death was found, not done
-// again: every action was once over before that was noted.
-func (s *scene) asked() {
+// checkNothingRepeated checks that completed actions were detected and not repeated. Each action
+// was killed once after it finished but before the journal recorded that.
+func (s *fixture) checkNothingRepeated() {
 	s.t.Helper()
 	c := s.load()
 	for _, e := range c.Journal {
@@ -140,15 +139,15 @@ func (s *scene) asked() {
 		}
 		step, _ := c.Plan.Step(e.Step)
 		switch step.Action.Kind() {
-		case action.KindCopyFiles, action.KindCheckImage, action.KindCanary: // true only at the time
-		case action.KindDefragment: // near the quota it is done once more
+		case action.KindCopyFiles, action.KindCheckImage, action.KindCanary: // their results are valid only at the time
+		case action.KindDefragment: // repeated if the db is near its quota
 		default:
-			s.t.Errorf("%s was done again after it was done", e.Step)
+			s.t.Errorf("%s was repeated after it had finished", e.Step)
 		}
 	}
 }
 
-// neverFound tells of which kinds nothing can be there before they began.
+// neverFound reports whether an action of this kind can never be found done before it starts.
 func neverFound(kind action.Kind) bool {
 	switch kind {
 	case action.KindStopMember, action.KindSetAside, action.KindAwaitQuorum, action.KindDefragment:
@@ -157,18 +156,18 @@ func neverFound(kind action.Kind) bool {
 	return true
 }
 
-// TestKilledHost kills a host side in the middle of every action. The run has
-// to connect anew, ask what was achieved, and end by itself.
+// TestKilledHost kills the host process in the middle of every action. The run must reconnect,
+// check what was done, and finish without a resume.
 func TestKilledHost(t *testing.T) {
-	for _, wreck := range wrecks() {
-		t.Run(wreck, func(t *testing.T) {
-			s := newScene(t, wreck)
-			o := orders{HostMarks: s.path("marks"), WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-			_, finish := s.start(o, s.recovery()...)
-			ends := make(chan ended, 1)
+	for _, scenario := range killScenarios() {
+		t.Run(scenario, func(t *testing.T) {
+			s := newFixture(t, scenario)
+			o := faults{HostMarks: s.path("marks"), WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
+			_, finish := s.start(o, s.recoverArgs()...)
+			ends := make(chan processResult, 1)
 			go func() { ends <- finish() }()
 			var was originals
-			var e ended
+			var e processResult
 			for over := false; !over; {
 				select {
 				case e = <-ends:
@@ -181,18 +180,18 @@ func TestKilledHost(t *testing.T) {
 				}
 			}
 			e.must(t, codeOK)
-			s.recovered(was)
-			s.struck()
-			if wreck == "member-lost" || wreck == "majority-lost" {
-				s.stale()
+			s.checkRecovered(was)
+			s.checkHostsKilled()
+			if scenario == "member-lost" || scenario == "majority-lost" {
+				s.resumeFromStaleMirror()
 			}
 		})
 	}
 }
 
-// struck demands that a host side died within every action that began, and
-// that every mirror is whole nevertheless.
-func (s *scene) struck() {
+// checkHostsKilled checks that a host process was killed during every action that started, and
+// that every mirror is still intact.
+func (s *fixture) checkHostsKilled() {
 	s.t.Helper()
 	c := s.load()
 	died := map[string]bool{}
@@ -206,17 +205,17 @@ func (s *scene) struck() {
 		step, _ := c.Plan.Step(e.Step)
 		for _, m := range hostMarks(s.t, step) {
 			if !died[m] {
-				s.t.Errorf("no host side died of %s: %s is missing", step.ID, m)
+				s.t.Errorf("no host process was killed during %s: %s is missing", step.ID, m)
 			}
 		}
 	}
 	for _, host := range c.Plan.Hosts() {
-		s.mirrored(s.folder(), host)
+		s.checkMirror(s.newestCase(), host)
 	}
-	s.t.Logf("%d deaths of host sides", len(died))
+	s.t.Logf("%d host processes were killed", len(died))
 }
 
-// hostMarks are the marks of all processes that take part in a step.
+// hostMarks returns the marks of all processes that take part in a step.
 func hostMarks(t testing.TB, step plan.Step) []string {
 	t.Helper()
 	if a, ok := step.Action.(action.CopyFiles); ok {
@@ -227,9 +226,9 @@ func hostMarks(t testing.TB, step plan.Step) []string {
 	return []string{actionMark(step.Host, step.Action.Kind(), do)}
 }
 
-// stale resumes from a mirror that has missed nearly all: every step is done
-// again or found, and nothing that came of the recovery gets lost.
-func (s *scene) stale() {
+// resumeFromStaleMirror resumes from a mirror that lacks almost the whole journal. Every step must
+// be repeated or found done, without losing any result of the recovery.
+func (s *fixture) resumeFromStaleMirror() {
 	s.t.Helper()
 	c := s.load()
 	was := s.originals(c)
@@ -240,7 +239,7 @@ func (s *scene) stale() {
 	check(s.t, err)
 	lines := bytes.SplitAfter(b, []byte("\n"))
 	check(s.t, os.WriteFile(mirror, bytes.Join(lines[:2], nil), 0o600))
-	check(s.t, os.Rename(s.folder().Dir, s.path("gone")))
+	check(s.t, os.Rename(s.newestCase().Dir, s.path("gone")))
 	s.must(codeOK, "resume", c.Name, "--from", host)
-	s.recovered(was)
+	s.checkRecovered(was)
 }

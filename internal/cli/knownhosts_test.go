@@ -36,8 +36,8 @@ members:
 		{[]string{"cp-1"}, codeStopped, "--fingerprint " + right},
 		{[]string{"cp-1", "--fingerprint", "SHA256:other"}, codeError, right},
 		{[]string{"cp-1", "--fingerprint", "MD5:x"}, codeUsage, "SHA256:"},
-		{[]string{"box"}, codeUsage, "not reached over SSH"},
-		{[]string{"nobody"}, codeUsage, "not in the configuration"},
+		{[]string{"box"}, codeUsage, "not configured to use SSH"},
+		{[]string{"nobody"}, codeUsage, "neither in the configuration"},
 		{[]string{"cp-1", "--fingerprint", right}, codeOK, "accepted ssh-ed25519 " + right},
 		{[]string{"cp-1"}, codeOK, "nothing to accept"},
 	} {
@@ -45,10 +45,10 @@ members:
 		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
 		code := execute(t.Context(), a, append([]string{"known-hosts", "accept", "--config", dir + "/salvor.yaml"}, c.args...))
 		if code != c.code || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%v: exit code %d, want %d; it says\n%s", c.args, code, c.code, out.String())
+			t.Errorf("%v: exit code %d, want %d; output:\n%s", c.args, code, c.code, out.String())
 		}
 	}
-	s.Authorize(t) // nobody gets in: that is another matter
+	s.Authorize(t) // a failed login must not affect host keys
 	var out bytes.Buffer
 	a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
 	if code := execute(t.Context(), a, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != codeOK || !strings.Contains(out.String(), "accepted no key") {
@@ -56,11 +56,11 @@ members:
 	}
 }
 
-// TestAcceptTakesWhatInitTakes: before there is a salvor.yaml, the key, the way and
-// the file of known hosts are named as for init.
+// TestAcceptWithoutConfig checks that the key, jump hosts and known_hosts file can be passed with
+// the same flags as for init.
 func TestAcceptTakesWhatInitTakes(t *testing.T) {
 	between, s := sshtest.Start(t), sshtest.Start(t)
-	for _, one := range []*sshtest.Server{between, s} { // both take one key, which ssh would not find
+	for _, one := range []*sshtest.Server{between, s} { // both accept one key, which is not in a default location
 		key, err := os.ReadFile(between.Identity)
 		if err != nil {
 			t.Fatal(err)

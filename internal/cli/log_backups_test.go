@@ -8,19 +8,19 @@ import (
 )
 
 func TestIntegrationEndIncludesASalvagedBackup(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	s.kill(0)
 	s.putSome("never shipped")
 	check(t, s.cluster.KillAll())
-	s.restores("newest@end", s.source(s.backUp(codeOK)).Revision)
+	s.wantRestoredRevision("newest@end", s.listedBackup(s.backUp(codeOK)).Revision)
 }
 
 // Salvor prints the time of a backup without its milliseconds.
 func TestIntegrationThePrintedTimeOfTheFirstBackupIsAccepted(t *testing.T) {
-	s := backedUp(t)
+	s := newBackupOnlyFixture(t)
 	var made struct{ Manifest catalog.Manifest }
 	s.document(codeOK, &made, "backup")
-	s.restores("newest@"+made.Manifest.Created.UTC().Format(time.RFC3339), made.Manifest.Revision)
+	s.wantRestoredRevision("newest@"+made.Manifest.Created.UTC().Format(time.RFC3339), made.Manifest.Revision)
 }

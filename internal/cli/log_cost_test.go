@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// traffic counts what a bucket is asked for.
+// traffic counts the requests to a bucket.
 type traffic struct {
 	sync.Mutex
 	requests      map[string]int
@@ -39,33 +39,33 @@ func (c *traffic) count(_ http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// usage gives an agent's processor time, and the memory that it holds.
-func (r *running) usage() (cpu time.Duration, mib int) {
+// usage returns an agent's CPU time and resident memory.
+func (r *agentProcess) usage() (cpu time.Duration, mib int) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", r.cmd.Process.Pid))
 	check(r.t, err)
 	field := func(n int) int { v, _ := strconv.Atoi(strings.Fields(string(b))[n-1]); return v }
 	return time.Duration(field(14)+field(15)) * 10 * time.Millisecond, field(24) * os.Getpagesize() >> 20
 }
 
-// BenchmarkShipping measures an agent that ships to a folder and a bucket, and etcd beside it.
+// BenchmarkShipping measures an agent that ships to a directory and a bucket, and its effect on etcd.
 func BenchmarkShipping(t *testing.B) {
-	k, server, c := newKeeping(t), s3server.Start(t), &traffic{requests: map[string]int{}}
+	k, server, c := newVaultFixture(t), s3server.Start(t), &traffic{requests: map[string]int{}}
 	bucket, err := minio.New(server.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	check(t, err)
 	check(t, bucket.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{}))
 	every := time.Second
-	s := newShipping(k, k.withBucket(server.Between(t, c.count)), func(c *cluster.Config) { c.Vault.Log.Every = cluster.Span(every) })
-	s.orders.LogRound = 0
+	s := newShippingFixture(k, k.withBucket(server.Between(t, c.count)), func(c *cluster.Config) { c.Vault.Log.Every = cluster.Span(every) })
+	s.faults.LogRound = 0
 	restart := func(with time.Duration) {
 		s.agents[0].stop()
 		every = with
 		s.run(0)
-		if s.eventually(s.agents[0].well); with > 0 {
-			s.quiet()
+		if s.eventually(s.agents[0].healthy); with > 0 {
+			s.waitIdle()
 		}
 	}
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	t.Run("agent", func(t *testing.B) {
 		restart(0)
 		_, without := s.agents[0].usage()
@@ -81,7 +81,7 @@ func BenchmarkShipping(t *testing.B) {
 		rates, p99s := map[time.Duration][]int{}, map[time.Duration][]time.Duration{}
 		for i := range 10 {
 			restart(time.Duration(i%2) * time.Second)
-			time.Sleep(3 * time.Second) // it merges what it has caught up on
+			time.Sleep(3 * time.Second) // let it merge the segments from catching up
 			_, p99 := s.measure(400)
 			rate, _ := s.measure(0)
 			rates[every], p99s[every] = append(rates[every], rate), append(p99s[every], p99)
@@ -92,7 +92,7 @@ func BenchmarkShipping(t *testing.B) {
 }
 
 // minute measures one round of shipping and merging at 400 writes a second.
-func (s *shipping) minute(c *traffic, without int) string {
+func (s *shippingFixture) minute(c *traffic, without int) string {
 	stop := s.write(400)
 	time.Sleep(10 * time.Second)
 	c.Lock()
@@ -114,7 +114,7 @@ func (s *shipping) minute(c *traffic, without int) string {
 		writes, share, most-without, c.requests, c.sent, c.shipped/int64(writes))
 }
 
-func (s *shipping) measure(perSecond int) (rate int, p99 time.Duration) {
+func (s *shippingFixture) measure(perSecond int) (rate int, p99 time.Duration) {
 	stop := s.write(perSecond)
 	time.Sleep(4 * time.Second)
 	all := stop()

@@ -18,15 +18,15 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// shipped writes a key, waits until it is on every target, and returns its revision and
-// the last entry that was shipped with it.
-func (s *shipping) shipped(key string) (revision int64, index uint64) {
+// shipped writes a key and waits until it is on every target. It returns the key's revision and the
+// index of the last shipped entry.
+func (s *shippingFixture) shipped(key string) (revision int64, index uint64) {
 	revision = s.put(key, "x")
 	return revision, s.caughtUp()[0].Last
 }
 
-// damage flips a bit in every block on a target that ends with an entry.
-func (s *shipping) damage(target string, index uint64) {
+// damage flips a bit in every block on a target whose last entry is index.
+func (s *shippingFixture) damage(target string, index uint64) {
 	s.t.Helper()
 	s.eventually(func() error {
 		files, _ := filepath.Glob(s.path(target, "log", "*", "*", "*", "[0-9]*"))
@@ -44,49 +44,49 @@ func (s *shipping) damage(target string, index uint64) {
 
 // TestIntegrationDamagedLog damages the middle of the log on one target and then on both.
 func TestIntegrationDamagedLog(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	before, _ := s.shipped("before")
 	_, damaged := s.shipped("damaged")
 	end, _ := s.shipped("after")
 	s.kill(0)
-	s.must(codeOK, "vault", "check", "--all").prints(t, "target disk1 is readable", "target disk2 is readable")
+	s.must(codeOK, "vault", "check", "--all").wantStdout(t, "target disk1 is readable", "target disk2 is readable")
 
 	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
-	s.must(codeFindings, "vault", "check").prints(t, "disk1 CANNOT BE REPLAYED: the target has none of it", "target disk2 is readable")
-	s.must(codeVerdict, "vault", "prove", "--from", "disk1").prints(t, "the target has none of it")
+	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has none of it", "target disk2 is readable")
+	s.must(codeVerdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has none of it")
 	check(t, os.Symlink("log", s.path("disk1", "log"))) // a loop, which not even root can list
-	s.must(codeFindings, "vault", "check").prints(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
+	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
 	check(t, os.Remove(s.path("disk1", "log")))
 	check(t, os.Rename(s.path("log-away"), s.path("disk1", "log")))
 
 	s.damage("disk1", damaged)
-	s.must(codeFindings, "vault", "check").prints(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
-	s.restores("newest@end", end)
+	s.must(codeFindings, "vault", "check").wantStdout(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
+	s.wantRestoredRevision("newest@end", end)
 
 	s.damage("disk2", damaged)
-	s.must(codeVerdict, "vault", "prove").prints(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
+	s.must(codeVerdict, "vault", "prove").wantStdout(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
 	var d statusDocument
 	if s.document(codeFindings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != damaged {
 		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], damaged)
 	}
-	s.restores("newest@end", before)
+	s.wantRestoredRevision("newest@end", before)
 	s.must(codeOK, "timeline")
 
 	s.lose(allMembers...)
-	_, e := s.recovered()
-	e.says(t, "part of the log is damaged")
-	s.has("before", "x")
-	s.has("after", "")
+	_, e := s.recoverFromLog()
+	e.wantStderr(t, "part of the log is damaged")
+	s.wantValue("before", "x")
+	s.wantValue("after", "")
 }
 
 // TestIntegrationAgentKeepsTheLogUsable damages the log, deletes the backups and changes the
 // key, all under a running agent.
 func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	revision, damaged := s.shipped("damaged")
 	s.shipped("after")
 	s.eventually(func() error { // a merge would find the damage too
@@ -96,15 +96,15 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 		return nil
 	})
 	s.damage("disk1", damaged)
-	s.hears("log-gap disk1")
-	s.quiet()
+	s.waitForEvent("log-gap disk1")
+	s.waitIdle()
 	s.must(codeOK, "vault", "check", "--all")
-	s.restores(fmt.Sprint("newest@", revision), revision, "--target", s.path("disk1"))
+	s.wantRestoredRevision(fmt.Sprint("newest@", revision), revision, "--target", s.path("disk1"))
 
 	for _, target := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(s.path(target, "backups"), s.path(target+"-backups")))
 	}
-	s.quiet()
+	s.waitIdle()
 
 	id, err := age.GenerateX25519Identity()
 	check(t, err)
@@ -119,11 +119,11 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 		}
 		return nil
 	})
-	s.must(codeFindings, "vault", "key", "check").prints(t, "encrypted for another key")
+	s.must(codeFindings, "vault", "key", "check").wantStdout(t, "encrypted for another key")
 	_, err = config.Save(s.path("0.yaml"), cfg, config.SaveOptions{Force: true})
 	check(t, err)
 	s.configure(func(*cluster.Config) {})
-	s.quiet()
+	s.waitIdle()
 	written, _ := s.shipped("for the new key")
 	// The agent may have written its own keys since.
 	var r datadir.Restored
@@ -133,7 +133,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 }
 
 // logState returns the state of the first target as seen without a private key.
-func (s *shipping) logState(recipients []string) raftlog.State {
+func (s *shippingFixture) logState(recipients []string) raftlog.State {
 	cfg, err := config.Load(s.path("salvor.yaml"))
 	check(s.t, err)
 	cfg.Vault.Recipients, cfg.Vault.Identity = recipients, ""

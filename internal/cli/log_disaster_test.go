@@ -20,8 +20,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// withBucket puts the bucket "plane" in the place of the second folder.
-func (k *keeping) withBucket(endpoint string) func(*cluster.Config) {
+// withBucket replaces the second target with the bucket "plane".
+func (k *vaultFixture) withBucket(endpoint string) func(*cluster.Config) {
 	k.credentials(s3server.SecretKey)
 	return func(c *cluster.Config) {
 		c.Vault.Targets[1] = cluster.VaultTarget{Name: "cloud",
@@ -29,30 +29,30 @@ func (k *keeping) withBucket(endpoint string) func(*cluster.Config) {
 	}
 }
 
-// TestIntegrationWorstDay loses all machines at a random moment, and recovers from one target and
-// the key: once from the bucket and once from the directory.
-func TestIntegrationWorstDay(t *testing.T) { worstDays(t, 2) }
+// TestIntegrationTotalLoss loses all hosts at a random time, and recovers from one target and the
+// key: once from the bucket and once from the directory.
+func TestIntegrationWorstDay(t *testing.T) { runTotalLosses(t, 2) }
 
 // BenchmarkWorstDay reports the age of the oldest write that such a disaster loses.
 func BenchmarkWorstDay(b *testing.B) {
-	losses := worstDays(b, b.N)
+	losses := runTotalLosses(b, b.N)
 	slices.Sort(losses)
 	b.ReportMetric(losses[len(losses)/2].Seconds(), "median-loss-s")
 	b.ReportMetric(losses[len(losses)-1].Seconds(), "worst-loss-s")
 }
 
-// worstDays plays one disaster after another on the same cluster.
-func worstDays(t testing.TB, rounds int) (losses []time.Duration) {
-	k := newKeeping(t)
+// runTotalLosses runs several disasters in a row on the same cluster.
+func runTotalLosses(t testing.TB, rounds int) (losses []time.Duration) {
+	k := newVaultFixture(t)
 	server := s3server.Start(t)
 	check(t, os.Mkdir(filepath.Join(server.Root, "plane"), 0o700))
-	s := newShipping(k, k.withBucket(server.Endpoint))
+	s := newShippingFixture(k, k.withBucket(server.Endpoint))
 	targets := []string{"s3://plane?pathStyle=true&endpoint=" + url.QueryEscape("http://"+server.Endpoint) + "&credentials=" + s.path("credentials"), s.path("disk1")}
 	troubles := []func(){
 		s.takeover,
 		func() { _ = s.cluster.MoveLeader(t.Context(), s.follower()) },
 		func() { _, _ = s.client.Defragment(t.Context(), s.client.Endpoints()[s.shipper()]) },
-		func() { check(t, os.WriteFile(s.orders.ClockBack, nil, 0o600)) },
+		func() { check(t, os.WriteFile(s.faults.ClockBack, nil, 0o600)) },
 		func() {}, func() {}, func() {},
 	}
 	for round := 0; round < rounds && !t.Failed(); round++ {
@@ -61,13 +61,13 @@ func worstDays(t testing.TB, rounds int) (losses []time.Duration) {
 	return losses
 }
 
-// TestLongOutages has all agents dead for a minute, and a target away for ten.
+// TestLongOutages stops all agents for one minute, and removes a target for ten.
 func TestLongOutages(t *testing.T) {
 	if !sample.Exhaustive() {
 		t.Skip("takes ten minutes: run it with make exhaustive")
 	}
-	s := newShipping(newKeeping(t))
-	s.orders.LogRound = 0
+	s := newShippingFixture(newVaultFixture(t))
+	s.faults.LogRound = 0
 	s.disaster(func() {
 		check(t, os.Rename(s.path("disk2"), s.path("away")))
 		s.kill(0, 1, 2)
@@ -75,22 +75,22 @@ func TestLongOutages(t *testing.T) {
 		s.run(0, 1, 2)
 		time.Sleep(9 * time.Minute)
 		check(t, os.Rename(s.path("away"), s.path("disk2")))
-		for _, one := range s.current() {
+		for _, one := range s.waitCurrent() {
 			if one.Gap != nil {
 				t.Errorf("%s has a gap: %+v", one.Target, one.Gap)
 			}
 		}
-		s.hears("log-stopped disk2")
+		s.waitForEvent("log-stopped disk2")
 	}, s.path("disk2"))
 }
 
-func (s *shipping) follower() string {
+func (s *shippingFixture) follower() string {
 	leader, _ := s.cluster.Leader(s.t.Context())
 	return allMembers[(slices.Index(allMembers, leader)+1)%3]
 }
 
 // takeover kills the agent that ships, and waits until another one has caught up.
-func (s *shipping) takeover() {
+func (s *shippingFixture) takeover() {
 	s.kill(s.shipper())
 	begin := time.Now()
 	all := s.caughtUp()
@@ -100,7 +100,7 @@ func (s *shipping) takeover() {
 }
 
 // caughtUp waits until every target holds all entries that are committed now.
-func (s *shipping) caughtUp() (all []raftlog.Standing) {
+func (s *shippingFixture) caughtUp() (all []raftlog.Standing) {
 	s.t.Helper()
 	var committed uint64
 	s.eventually(func() error {
@@ -114,7 +114,7 @@ func (s *shipping) caughtUp() (all []raftlog.Standing) {
 		return nil
 	})
 	wait.Poller{Interval: 200 * time.Millisecond}.Until(s.t, "the log to be shipped", func() error {
-		all = s.current()
+		all = s.waitCurrent()
 		for _, one := range all {
 			if one.Last < committed {
 				return fmt.Errorf("%s has entry %d of %d", one.Target, one.Last, committed)
@@ -125,19 +125,19 @@ func (s *shipping) caughtUp() (all []raftlog.Standing) {
 	return all
 }
 
-// disaster loses all machines right after a trouble, and recovers. No write that was on
-// the targets before the trouble may be lost. It returns the age of the oldest lost write.
-func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) {
+// disaster calls trouble, loses all hosts, and recovers. No write that was shipped before the
+// trouble may be lost. It returns the age of the oldest lost write.
+func (s *shippingFixture) disaster(trouble func(), target string) (loss time.Duration) {
 	t := s.t
 	s.run(0, 1, 2)
 	earlier, err := s.cluster.SaveSnapshot(t.Context(), "m1")
 	check(t, err)
 	check(t, os.Rename(earlier, s.path("earlier")))
 	stop := s.write(400)
-	s.current()
+	s.waitCurrent()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	go meddle(ctx, s.client)
+	go writeOtherEntries(ctx, s.client)
 	time.Sleep(time.Second + rand.N(time.Second))
 	shipped := time.Now()
 	s.caughtUp()
@@ -149,13 +149,13 @@ func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) 
 	cancel()
 	ledger := stop()
 	for i, h := range s.cluster.Config().Hosts {
-		for _, gone := range []string{s.path(fmt.Sprint("agent", i)), h.State(), s.path("cases"), s.orders.ClockBack} {
+		for _, gone := range []string{s.path(fmt.Sprint("agent", i)), h.State(), s.path("cases"), s.faults.ClockBack} {
 			check(t, os.RemoveAll(gone))
 		}
 	}
 	s.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
-	image, _ := s.recovered("--target", target, "--identity", s.path("key.txt"))
-	s.equalsAMember(image, s.path("earlier"))
+	image, _ := s.recoverFromLog("--target", target, "--identity", s.path("key.txt"))
+	s.compareWithRealEtcd(image, s.path("earlier"))
 	r, err := s.client.Get(t.Context(), "/ledger/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	check(t, err)
 	written := map[string]int64{}
@@ -171,7 +171,7 @@ func (s *shipping) disaster(trouble func(), target string) (loss time.Duration) 
 		t.Fatal("nothing was written before the trouble, so the test proves nothing")
 	}
 	if end.Add(-loss).Before(shipped) {
-		t.Errorf("a write is lost that had been shipped: it was %s old", loss)
+		t.Errorf("a shipped write was lost: it was %s old", loss)
 	}
 	t.Logf("%d writes, %.0f a second; lost: the last %s", len(ledger), float64(len(ledger))/end.Sub(ledger[0].at).Seconds(), loss.Round(time.Millisecond))
 	return loss

@@ -18,9 +18,9 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// equalsAMember holds an image against a real etcd that applies a lost member's own log,
-// up to the same entry, on a snapshot from before. It has no quorum, so no lease expires.
-func (s *shipping) equalsAMember(image, earlier string) {
+// compareWithRealEtcd compares an image with a real etcd that applies a lost member's WAL, up to the
+// same entry, to an earlier snapshot. That etcd has no quorum, so no lease expires.
+func (s *shippingFixture) compareWithRealEtcd(image, earlier string) {
 	t := s.t
 	db, err := datadir.Head(t.Context(), image)
 	check(t, err)
@@ -50,8 +50,8 @@ func (s *shipping) equalsAMember(image, earlier string) {
 	}
 }
 
-// memberAt cuts the log of a lost member behind an entry, and puts an earlier db beside it.
-func (s *shipping) memberAt(earlier string, index uint64) string {
+// memberAt returns a lost member's data dir, with its WAL truncated after index and an earlier db.
+func (s *shippingFixture) memberAt(earlier string, index uint64) string {
 	t, quiet := s.t, zap.NewNop()
 	db, err := datadir.Head(t.Context(), earlier)
 	check(t, err)
@@ -80,11 +80,11 @@ func (s *shipping) memberAt(earlier string, index uint64) string {
 		check(t, os.Rename(earlier, s.path("lost", name, "member", "snap", "db")))
 		return s.path("lost", name)
 	}
-	t.Fatalf("no member's log has entry %d", index)
+	t.Fatalf("no member's WAL has entry %d", index)
 	return ""
 }
 
-func (s *shipping) bucket(path, name string) map[string]string {
+func (s *shippingFixture) bucket(path, name string) map[string]string {
 	db, err := bbolt.Open(path, 0o400, &bbolt.Options{ReadOnly: true})
 	check(s.t, err)
 	defer db.Close()

@@ -18,16 +18,17 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// deleteNamespace writes what an API server does: the mark, an update that loses its
-// conflict with that, the objects, the namespace. It gives the revision and a time before.
-func (s *shipping) deleteNamespace() (before int64, at time.Time) {
+// deleteNamespace writes what an API server would: the deletion timestamp, a conflicting update that
+// fails, and the deletions of the objects and the namespace. It returns a revision and a time
+// from just before.
+func (s *shippingFixture) deleteNamespace() (before int64, at time.Time) {
 	const key, namespace = "/registry/namespaces/till", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"till"%s}}`
 	made := s.put(key, fmt.Sprintf(namespace, ""))
 	for i := range 3 {
 		before = s.put(fmt.Sprint("/registry/configmaps/till/c", i), fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"till","name":"c%d",`+
 			`"managedFields":[{"manager":"helm","time":"2026-01-01T00:00:00Z"}]}}`, i))
 	}
-	s.current()
+	s.waitCurrent()
 	at = time.Now()
 	for _, more := range []string{`,"deletionTimestamp":"2026-01-01T00:00:00Z"`, ""} {
 		_, err := s.client.Txn(s.t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", made)).Then(clientv3.OpPut(key, fmt.Sprintf(namespace, more))).Commit()
@@ -40,9 +41,9 @@ func (s *shipping) deleteNamespace() (before int64, at time.Time) {
 	return before, at
 }
 
-// quiet waits until the agent's first backups have ended, and with them its own writes.
-func (s *shipping) quiet() {
-	s.current()
+// waitIdle waits until the agent has finished its first backups and stopped writing to etcd.
+func (s *shippingFixture) waitIdle() {
+	s.waitCurrent()
 	s.eventually(func() error {
 		r, err := s.client.Get(s.t.Context(), "/salvor/agent")
 		if err == nil && r.Count > 0 {
@@ -52,80 +53,80 @@ func (s *shipping) quiet() {
 	})
 }
 
-// TestIntegrationAnyMoment finds the moment before a mistake, names it in every way, and puts a
-// healthy cluster back to it; then it takes that back, and loses everything.
+// TestIntegrationPointInTimeRecovery finds the point before a mistake, selects it in every supported
+// way, and restores a healthy cluster to it. It then rolls that back and recovers from a total loss.
 func TestIntegrationAnyMoment(t *testing.T) {
-	s := newShipping(newKeeping(t))
-	s.must(codeNoCandidate, "recover", "--at", "1m").says(t, "holds no backup")
+	s := newShippingFixture(newVaultFixture(t))
+	s.must(codeNoCandidate, "recover", "--at", "1m").wantStderr(t, "holds no backup")
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	before, at := s.deleteNamespace()
 	end := s.put("later", "work")
-	s.current()
+	s.waitCurrent()
 
 	var d timelineDocument
 	s.document(codeOK, &d, "timeline")
 	if len(d.Events) != 1 || d.Events[0].Kind != timeline.NamespaceDeleted || d.Events[0].Count != 3 || d.Events[0].RevisionBefore != before ||
 		!slices.Contains(d.Writers, timeline.Writer{Manager: "helm", Resource: "configmaps", Writes: 3}) {
-		t.Errorf("the timeline is %+v, want one deletion behind revision %d", d, before)
+		t.Errorf("the timeline is %+v, want one deletion after revision %d", d, before)
 	}
-	s.must(codeOK, "timeline").prints(t, fmt.Sprint(before, " delete/namespaces/till"))
-	s.restores("newest@"+at.Format(time.RFC3339Nano), before)
-	s.restores(fmt.Sprint("newest@", before-1), before-1)
-	s.restores("newest@delete/configmaps/till/c1", before+2)
-	s.restores("newest@end", end)
-	s.must(codeOK, "snapshot", "ls", "vault:newest@delete/ns/till", "/registry/configmaps/till/").prints(t, "c0", "c2")
+	s.must(codeOK, "timeline").wantStdout(t, fmt.Sprint(before, " delete/namespaces/till"))
+	s.wantRestoredRevision("newest@"+at.Format(time.RFC3339Nano), before)
+	s.wantRestoredRevision(fmt.Sprint("newest@", before-1), before-1)
+	s.wantRestoredRevision("newest@delete/configmaps/till/c1", before+2)
+	s.wantRestoredRevision("newest@end", end)
+	s.must(codeOK, "snapshot", "ls", "vault:newest@delete/ns/till", "/registry/configmaps/till/").wantStdout(t, "c0", "c2")
 
-	s.must(codeUsage, "recover", "--at", "noon").says(t, "15:04")
-	s.must(codeUsage, "recover", "--at", "1m", "--revision", "5").says(t, "exclude")
-	s.must(codeUsage, "recover", "--before", "delete/pods/web").says(t, "delete/pods/NAMESPACE/NAME")
-	s.must(codeNoCandidate, "recover", "--at", "2h").says(t, "its log covers")
-	s.must(codeNoCandidate, "recover", "--revision", "99999999").says(t, fmt.Sprint("is ", end))
-	s.must(codeNoCandidate, "recover", "--before", "delete/namespaces/tilt").says(t, "no deletion")
-	s.must(codeStopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").prints(t, "The whole cluster goes back")
-	rewind := s.folder().Dir
+	s.must(codeUsage, "recover", "--at", "noon").wantStderr(t, "15:04")
+	s.must(codeUsage, "recover", "--at", "1m", "--revision", "5").wantStderr(t, "mutually exclusive")
+	s.must(codeUsage, "recover", "--before", "delete/pods/web").wantStderr(t, "delete/pods/NAMESPACE/NAME")
+	s.must(codeNoCandidate, "recover", "--at", "2h").wantStderr(t, "its log covers")
+	s.must(codeNoCandidate, "recover", "--revision", "99999999").wantStderr(t, fmt.Sprint("is ", end))
+	s.must(codeNoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
+	s.must(codeStopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster goes back")
+	rewind := s.newestCase().Dir
 	s.must(codeOK, "apply", rewind, "--accept-loss", "unknown")
 	s.connect()
-	s.has("later", "")
+	s.wantValue("later", "")
 	if got := s.load().Plan.Source.Revision.Value; got != before {
-		t.Errorf("it went back to revision %d, want %d", got, before)
+		t.Errorf("restored to revision %d, want %d", got, before)
 	}
-	if n := s.current()[0].Timeline.Number(); n != 2 {
-		t.Errorf("timeline %d after a restore", n)
+	if n := s.waitCurrent()[0].Timeline.Number(); n != 2 {
+		t.Errorf("got timeline %d after a restore, want 2", n)
 	}
-	s.restores(fmt.Sprint("newest@", end), end) // the old timeline is kept
+	s.wantRestoredRevision(fmt.Sprint("newest@", end), end) // the old timeline is kept
 	abandoned := s.put("in", "the second timeline")
-	s.current()
+	s.waitCurrent()
 
 	s.must(codeOK, "rollback", rewind, "--accept-loss", "unknown")
 	check(t, s.cluster.KillAll())
 	check(t, s.cluster.Start(t.Context()))
 	s.connect()
 	s.put("after", "the rollback")
-	s.current()
-	s.restores(fmt.Sprint("newest@", abandoned), abandoned)
+	s.waitCurrent()
+	s.wantRestoredRevision(fmt.Sprint("newest@", abandoned), abandoned)
 	s.lose(allMembers...)
-	s.recovered() // not from the second timeline, whose revisions are the highest
-	s.has("later", "work")
-	s.has("after", "the rollback")
+	s.recoverFromLog() // not from the second timeline, whose revisions are the highest
+	s.wantValue("later", "work")
+	s.wantValue("after", "the rollback")
 }
 
-// TestIntegrationLogJoinsSurvivors: whichever of a disk and the shipped log goes further counts, and
-// a log without a db goes on from the vault's.
+// TestIntegrationShippedLogAndSurvivors checks that the newer of a surviving disk and the shipped
+// log is used, and that a WAL without a db is replayed on a backup.
 func TestIntegrationLogJoinsSurvivors(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.current()
+	s.waitCurrent()
 	check(t, s.cluster.Kill("m3"))
 	s.put("only", "in the vault")
-	s.current()
+	s.waitCurrent()
 	s.lose("m1", "m2")
-	_, e := s.recovered()
-	e.prints(t, "goes further than every surviving disk")
-	s.has("only", "in the vault")
-	s.must(codeOK, "cleanup", s.folder().Name(), "--yes")
+	_, e := s.recoverFromLog()
+	e.wantStdout(t, "goes further than every surviving disk")
+	s.wantValue("only", "in the vault")
+	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
 
-	s.current()
+	s.waitCurrent()
 	s.kill(0)
 	s.connect("m3")
 	s.put("only", "on the disk")
@@ -133,23 +134,24 @@ func TestIntegrationLogJoinsSurvivors(t *testing.T) {
 	s.lose("m1", "m2")
 	s.must(codeOK, "plan")
 	if c := s.load().Plan.Source; c.ID != "survivor:m3" || c.Base != nil {
-		t.Errorf("a survivor that is ahead: %+v", c)
+		t.Errorf("got source %+v, want survivor:m3 without a base", c)
 	}
 	check(t, os.Remove(filepath.Join(s.cluster.DataDir("m3"), "member", "snap", "db")))
-	s.recovered()
-	s.has("only", "on the disk")
+	s.recoverFromLog()
+	s.wantValue("only", "on the disk")
 }
 
-// TestIntegrationGapIsToldAnsweredAndClosed has a follower ship that got a snapshot while no agent ran.
+// TestIntegrationGapIsReportedAndFilled ships from a follower that caught up through a snapshot while
+// no agent ran. Another agent then fills the gap.
 func TestIntegrationGapIsToldAnsweredAndClosed(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
 		check(t, s.cluster.Tune(m, demo.Tuning{SnapshotCount: 500}))
 	}
 	check(t, s.cluster.Start(t.Context()))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	s.kill(0)
 	check(t, s.cluster.Kill("m3"))
 	s.connect("m1")
@@ -167,52 +169,52 @@ func TestIntegrationGapIsToldAnsweredAndClosed(t *testing.T) {
 	check(t, s.cluster.Start(t.Context()))
 	s.connect()
 	s.run(2)
-	s.hears("log-gap disk1")
-	if g := s.current()[0].Gap; g == nil || g.To-g.From < 1000 || !strings.Contains(g.Why, "member m3") {
+	s.waitForEvent("log-gap disk1")
+	if g := s.waitCurrent()[0].Gap; g == nil || g.To-g.From < 1000 || !strings.Contains(g.Why, "member m3") {
 		t.Fatalf("the gap is %+v", g)
 	}
-	s.must(codeNoCandidate, "plan", "--revision", fmt.Sprint(inGap)).says(t, "the nearest revision")
+	s.must(codeNoCandidate, "plan", "--revision", fmt.Sprint(inGap)).wantStderr(t, "the nearest revision")
 	s.run(1)
 	s.eventually(func() error {
-		if g := s.current()[0].Gap; g != nil {
+		if g := s.waitCurrent()[0].Gap; g != nil {
 			return fmt.Errorf("%+v is still open", g)
 		}
 		return nil
 	})
-	s.restores(fmt.Sprint("newest@", inGap), inGap)
+	s.wantRestoredRevision(fmt.Sprint("newest@", inGap), inGap)
 }
 
-// TestIntegrationTargetAwayAndClockBack: a disk that is unmounted stops nobody, gets nothing, is
-// told of, and catches up. A clock that is set back meanwhile loses nothing.
+// TestIntegrationUnmountedTargetAndClockChange checks that an unmounted target blocks nothing, is not
+// written to, is reported, and catches up. Setting the clock back meanwhile must lose nothing.
 func TestIntegrationTargetAwayAndClockBack(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
 	check(t, os.MkdirAll(s.path("disk2"), 0o700))
 	s.put("while", "it is away")
-	s.current("disk1")
+	s.waitCurrent("disk1")
 	twice := time.Now()
 	s.put("before", "the clock is set")
-	s.current("disk1")
-	check(t, os.WriteFile(s.orders.ClockBack, nil, 0o600))
+	s.waitCurrent("disk1")
+	check(t, os.WriteFile(s.faults.ClockBack, nil, 0o600))
 	back := s.put("an hour", "ago")
-	s.current("disk1")
-	s.restores("newest@end", back)
-	s.hears("log-behind disk2")
-	check(t, s.agents[0].shows(`salvor_log_state{target="disk2",state="behind"} 1`))
-	s.must(codeFindings, "vault", "status").prints(t, "target disk1 is current", "target disk2 has stopped")
-	if written, _ := filepath.Glob(s.path("disk2", "log", "*", "*", "*", "*")); len(written) > 1 { // one may have been on its way
+	s.waitCurrent("disk1")
+	s.wantRestoredRevision("newest@end", back)
+	s.waitForEvent("log-behind disk2")
+	check(t, s.agents[0].hasMetric(`salvor_log_state{target="disk2",state="behind"} 1`))
+	s.must(codeFindings, "vault", "status").wantStdout(t, "target disk1 is current", "target disk2 has stopped")
+	if written, _ := filepath.Glob(s.path("disk2", "log", "*", "*", "*", "*")); len(written) > 1 { // one may have been in flight
 		t.Errorf("written into an empty mount point: %v", written)
 	}
 	check(t, os.RemoveAll(s.path("disk2")))
 	check(t, os.Rename(s.path("unmounted"), s.path("disk2")))
-	s.hears("log-current disk2")
-	s.restores(fmt.Sprint("newest@", back), back, "--target", s.path("disk2"))
-	check(t, os.Remove(s.orders.ClockBack))
+	s.waitForEvent("log-current disk2")
+	s.wantRestoredRevision(fmt.Sprint("newest@", back), back, "--target", s.path("disk2"))
+	check(t, os.Remove(s.faults.ClockBack))
 	s.put("the clock", "is right again")
-	s.current()
-	s.must(codeError, "plan", "--at", twice.Format(time.RFC3339Nano)).says(t, "came 2 times")
+	s.waitCurrent()
+	s.must(codeError, "plan", "--at", twice.Format(time.RFC3339Nano)).wantStderr(t, "came 2 times")
 
 	s.kill(0)
 	s.put("with", "no agent")
@@ -222,13 +224,13 @@ func TestIntegrationTargetAwayAndClockBack(t *testing.T) {
 	}
 }
 
-// TestIntegrationDisksPutBackBehindTheLog puts all disks back in time. While they stand still the
-// log tells on them; started, they begin a new timeline under their old cluster ID, and
-// the old one goes when its time is over.
+// TestIntegrationRevertedDisksStartNewTimeline reverts all disks. While the members are stopped, the
+// shipped log reveals that. Once started, they begin a new timeline under the old cluster ID, and
+// the old timeline is pruned when its retention ends.
 func TestIntegrationDisksPutBackBehindTheLog(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
 		check(t, os.CopyFS(s.path("volume", m), os.DirFS(s.cluster.DataDir(m))))
@@ -238,32 +240,32 @@ func TestIntegrationDisksPutBackBehindTheLog(t *testing.T) {
 	for range 50 {
 		s.put("history", "first")
 	}
-	old := s.current()[0].Timeline
+	old := s.waitCurrent()[0].Timeline
 	s.kill(0)
 	s.lose(allMembers...)
 	for _, m := range allMembers {
 		check(t, os.Rename(s.path("volume", m), s.cluster.DataDir(m)))
 	}
-	s.must(codeFindings, "diagnose").prints(t, "two histories", "--source vault:newest@end")
+	s.must(codeFindings, "diagnose").wantStdout(t, "two histories", "--source vault:newest@end")
 	check(t, s.cluster.Start(t.Context()))
 	s.connect()
 	for range 80 {
 		s.put("history", "second")
 	}
 	s.run(0)
-	if now := s.current()[0].Timeline; now.Number() != 2 {
-		t.Fatalf("another history goes on in timeline %s", now)
+	if now := s.waitCurrent()[0].Timeline; now.Number() != 2 {
+		t.Fatalf("the new history continues timeline %s, want timeline 2", now)
 	}
-	s.quiet()
+	s.waitIdle()
 	end := s.put("history", "second, to its end")
-	s.current()
+	s.waitCurrent()
 	s.kill(0)
 	s.must(codeOK, "vault", "prune")
 	kept := exists(s.path("disk1", "log", "demo", string(old)))
 	s.configure(func(c *cluster.Config) { c.Vault.Log.Keep = cluster.Span(time.Millisecond) })
 	s.must(codeOK, "vault", "prune")
 	if !kept || exists(s.path("disk1", "log", "demo", string(old))) {
-		t.Errorf("the old timeline was kept in its time: %v; and has to be gone now", kept)
+		t.Errorf("want the old timeline kept during its retention (got %v) and removed afterwards", kept)
 	}
-	s.restores("newest@end", end)
+	s.wantRestoredRevision("newest@end", end)
 }

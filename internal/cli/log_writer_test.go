@@ -13,7 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// acknowledged is a line of a ledger that is kept outside of the cluster.
+// acknowledged is an entry in a ledger of writes that is kept outside the cluster.
 type acknowledged struct {
 	key      string
 	revision int64
@@ -21,9 +21,9 @@ type acknowledged struct {
 	took     time.Duration
 }
 
-// write has transactions of 1 KiB written, so many a second or with 0 as many as etcd
-// takes, until stop gives their ledger. A third of each value is random.
-func (s *shipping) write(perSecond int) (stop func() []acknowledged) {
+// write sends 1 KiB transactions at the given rate, or as fast as possible if it is 0. stop ends
+// that and returns the ledger. A third of each value is random.
+func (s *shippingFixture) write(perSecond int) (stop func() []acknowledged) {
 	const writers = 20
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var wg sync.WaitGroup
@@ -54,9 +54,9 @@ func (s *shipping) write(perSecond int) (stop func() []acknowledged) {
 	}
 }
 
-// meddle asks for all else that a log holds: leases that expire, compactions, users and
-// alarms. What fails is as welcome as what succeeds.
-func meddle(ctx context.Context, c *clientv3.Client) {
+// writeOtherEntries generates the other kinds of raft entries: expiring leases, compactions, users
+// and alarms. Failed requests are as useful as successful ones.
+func writeOtherEntries(ctx context.Context, c *clientv3.Client) {
 	alarms := pb.NewMaintenanceClient(c.ActiveConnection())
 	for n := 1; ctx.Err() == nil; n++ {
 		time.Sleep(200 * time.Millisecond)
@@ -67,7 +67,7 @@ func meddle(ctx context.Context, c *clientv3.Client) {
 		_, _ = c.Put(ctx, fmt.Sprint("/leased/", n), "x", clientv3.WithLease(lease.ID))
 		switch n % 12 {
 		case 3:
-			if n < 100 || n%300 == 3 { // each is a pass over all keys, in the replay too
+			if n < 100 || n%300 == 3 { // each compaction scans all keys, also during replay
 				_, _ = c.Compact(ctx, lease.Revision-50)
 			}
 		case 6:

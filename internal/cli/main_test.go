@@ -13,26 +13,25 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 )
 
-// version is what the program calls itself that no release has built.
+// version is the version of a build that is not a release.
 const version = "dev"
 
-// ordersEnv makes this test binary a salvor that obeys orders. It is handed to
-// the processes that a test starts, and from them to their host sides; etcd
-// members are started without it.
-const ordersEnv = "SALVOR_TEST_ORDERS"
+// faultsEnv makes this test binary act as salvor, with the faults that it holds as JSON. Processes
+// that a test starts get it and pass it on to their host processes. etcd members do not get it.
+const faultsEnv = "SALVOR_TEST_ORDERS"
 
-// TestMain lets this test binary be salvor itself: coordinator, host side and
-// demo member, each a process of its own that a signal can end.
+// TestMain lets this test binary act as salvor: as coordinator, host process or demo member. Each
+// is a separate process, so that a test can kill it.
 func TestMain(m *testing.M) {
 	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
-	text, ordered := os.LookupEnv(ordersEnv)
+	text, ordered := os.LookupEnv(faultsEnv)
 	member := len(os.Args) > 1 && slices.Contains([]string{"demo-member", "drill-inside", "host"}, os.Args[1])
 	if !ordered && !member {
 		code := m.Run()
 		removeTemplates()
 		os.Exit(code)
 	}
-	var o orders
+	var o faults
 	if ordered {
 		if err := json.Unmarshal([]byte(text), &o); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -42,14 +41,14 @@ func TestMain(m *testing.M) {
 	os.Exit(salvor(o))
 }
 
-// salvor is main with orders.
-func salvor(o orders) int {
+// salvor is the equivalent of main, with fault injection.
+func salvor(o faults) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	a := &app{in: os.Stdin, out: os.Stdout, err: os.Stderr, version: version, turnTTL: o.TurnTTL, logRound: o.LogRound, logClock: o.clock}
 	host := len(os.Args) > 2 && os.Args[1] == "host"
 	switch {
-	case host && o.gone(os.Args):
+	case host && o.isUnreachable(os.Args):
 		return codeError
 	case host && o.HostMarks != "":
 		if err := o.hostSide(ctx, a, os.Args[1:]); err != nil {
@@ -61,7 +60,7 @@ func salvor(o orders) int {
 	case o.Marks != "":
 		a.at = newReaper(o).at
 	case o.WaitAt != "":
-		a.at = (&gate{orders: o, interrupted: ctx}).at
+		a.at = (&gate{faults: o, interrupted: ctx}).at
 	}
 	return execute(ctx, a, os.Args[1:])
 }

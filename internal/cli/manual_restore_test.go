@@ -11,7 +11,7 @@ import (
 )
 
 // restoreByHand replaces all data dirs with a snapshot, under a new etcd cluster ID.
-func (s *shipping) restoreByHand(snapshot, token string, flags ...string) {
+func (s *shippingFixture) restoreByHand(snapshot, token string, flags ...string) {
 	s.lose(allMembers...)
 	members := s.cluster.Config().Members
 	for _, m := range members {
@@ -25,7 +25,7 @@ func (s *shipping) restoreByHand(snapshot, token string, flags ...string) {
 }
 
 func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
-	s := backedUp(t)
+	s := newBackupOnlyFixture(t)
 	s.startEmpty("real")
 	s.connect()
 	nightly := s.path("nightly.db")
@@ -42,7 +42,7 @@ func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
 	}
 	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
 	s.connect()
-	s.has("later19", "later")
+	s.wantValue("later19", "later")
 	s.must(codeOK, "diagnose")
 
 	// An operator who went back on purpose accepts the result.
@@ -54,7 +54,7 @@ func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
 	// The backup of a restore that was rolled back is no evidence of loss.
 	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
 	s.backUp(codeOK)
-	s.must(codeOK, "rollback", s.folder().Name(), "--accept-loss", "unknown")
+	s.must(codeOK, "rollback", s.newestCase().Name(), "--accept-loss", "unknown")
 	s.connect()
 	s.put("after", "the rollback")
 	s.must(codeOK, "diagnose")

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestPlanAmongManySources: however many backups there are, the plan fits on one screen.
+// TestPlanAmongManySources checks that the plan fits on one screen, however many backups there are.
 func TestPlanAmongManySources(t *testing.T) {
 	t.Parallel()
 	t.Run("snapshots", func(t *testing.T) { amongSnapshots(t, 150)() })
@@ -24,12 +24,12 @@ func TestPlanAmongManySources(t *testing.T) {
 
 // BenchmarkPlan shows how the processor time of a plan grows with the number of sources.
 func BenchmarkPlan(b *testing.B) {
-	for name, among := range map[string]func(testing.TB, int) func() ended{"snapshots": amongSnapshots, "backups": amongBackups} {
+	for name, among := range map[string]func(testing.TB, int) func() processResult{"snapshots": amongSnapshots, "backups": amongBackups} {
 		for _, n := range []int{500, 5000} {
 			b.Run(fmt.Sprint(name, "-", n), func(b *testing.B) {
 				plan, cpu := among(b, n), time.Duration(0)
 				for b.Loop() {
-					cpu += plan().spent
+					cpu += plan().cpuTime
 				}
 				b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
 			})
@@ -39,7 +39,7 @@ func BenchmarkPlan(b *testing.B) {
 
 // planAmong deletes all data dirs and adds n older sources. It returns a function that
 // runs plan and checks that the newest source is chosen.
-func (k *keeping) planAmong(n int, newest string, add func(i int)) func() ended {
+func (k *vaultFixture) planAmong(n int, newest string, add func(i int)) func() processResult {
 	k.t.Helper()
 	check(k.t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
@@ -48,7 +48,7 @@ func (k *keeping) planAmong(n int, newest string, add func(i int)) func() ended 
 	for i := range n {
 		add(i)
 	}
-	return func() ended {
+	return func() processResult {
 		e := k.must(codeOK, "plan", "--budget", wait.StallLimit.String())
 		if lines := strings.Count(e.out+e.err, "\n"); lines > 60 || !strings.Contains(e.out, newest) {
 			k.t.Errorf("%d sources: want one screen that names %s, got %d lines:\n%.6000s", n, newest, lines, e.out+e.err)
@@ -57,8 +57,8 @@ func (k *keeping) planAmong(n int, newest string, add func(i int)) func() ended 
 	}
 }
 
-func amongSnapshots(t testing.TB, n int) (plan func() ended) {
-	k := newKeeping(t)
+func amongSnapshots(t testing.TB, n int) (plan func() processResult) {
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.backUp(codeOK)
 	check(t, os.Mkdir(k.path("snaps"), 0o700))
@@ -77,8 +77,8 @@ func amongSnapshots(t testing.TB, n int) (plan func() ended) {
 	})
 }
 
-func amongBackups(t testing.TB, n int) (plan func() ended) {
-	k := newKeeping(t)
+func amongBackups(t testing.TB, n int) (plan func() processResult) {
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	id := k.backUp(codeOK)
 	line, err := os.ReadFile(k.path("sign"))

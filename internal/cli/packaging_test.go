@@ -18,8 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// TestPodManifest reads the agent's DaemonSet strictly, and holds what it says
-// against what an agent needs and against its own command line.
+// TestPodManifest parses the agent's DaemonSet strictly, and checks its settings and command line.
 func TestPodManifest(t *testing.T) {
 	text, err := os.ReadFile("../../packaging/salvor-agent.yaml")
 	check(t, err)
@@ -34,30 +33,30 @@ func TestPodManifest(t *testing.T) {
 		}
 	}
 	if !pod.HostNetwork || pod.DNSPolicy != corev1.DNSDefault {
-		t.Errorf("host network %v, DNS %s: it would depend on what it is to save", pod.HostNetwork, pod.DNSPolicy)
+		t.Errorf("host network %v, DNS %s: the agent must not depend on the cluster's network or DNS", pod.HostNetwork, pod.DNSPolicy)
 	}
 	if _, ok := pod.NodeSelector["node-role.kubernetes.io/control-plane"]; !ok {
 		t.Errorf("node selector %v", pod.NodeSelector)
 	}
 	c := pod.Containers[0]
-	wellFormed(t, c.Command[1:], "agent")
+	checkServiceCommand(t, c.Command[1:], "agent")
 	if s := c.SecurityContext; s.Privileged != nil || !*s.ReadOnlyRootFilesystem || *s.AllowPrivilegeEscalation || !slices.Contains(s.Capabilities.Drop, "ALL") {
 		t.Errorf("security context %+v", s)
 	}
 	if c.LivenessProbe != nil {
-		t.Error("a backup that fails would kill the agent")
+		t.Error("a liveness probe would restart the agent after a failed backup")
 	}
 	for _, e := range c.Env {
 		if e.Name != "TMPDIR" {
-			t.Errorf("%s in the environment: secrets lie in files", e.Name)
+			t.Errorf("%s in the environment: secrets belong in files", e.Name)
 		}
 	}
-	mounts(t, pod, c)
+	checkMounts(t, pod, c)
 }
 
-// mounts demands that what an agent reads is where it is on the node, read-only,
-// and that only its own folder can be written to.
-func mounts(t *testing.T, pod corev1.PodSpec, c corev1.Container) {
+// checkMounts checks that the agent's inputs are mounted read-only at their paths on the node, and
+// that only its own directory is writable.
+func checkMounts(t *testing.T, pod corev1.PodSpec, c corev1.Container) {
 	t.Helper()
 	volumes := map[string]corev1.HostPathVolumeSource{}
 	for _, v := range pod.Volumes {
@@ -67,7 +66,7 @@ func mounts(t *testing.T, pod corev1.PodSpec, c corev1.Container) {
 	for _, m := range c.VolumeMounts {
 		v, ok := volumes[m.Name]
 		if !ok || v.Path != m.MountPath || m.SubPath != "" {
-			t.Errorf("%s is %s of the node", m.MountPath, v.Path)
+			t.Errorf("%s is mounted from %s, want the same path", m.MountPath, v.Path)
 		}
 		if made := *v.Type == corev1.HostPathDirectoryOrCreate; m.ReadOnly == made || made != (m.MountPath == "/var/lib/salvor") {
 			t.Errorf("%s: read-only %v, type %s", m.MountPath, m.ReadOnly, *v.Type)
@@ -80,7 +79,7 @@ func mounts(t *testing.T, pod corev1.PodSpec, c corev1.Container) {
 	}
 }
 
-// decodeDaemonSet reads the one document of a file; unknown fields are errors.
+// decodeDaemonSet parses a file with exactly one document. Unknown fields are errors.
 func decodeDaemonSet(t *testing.T, text []byte) appsv1.DaemonSet {
 	t.Helper()
 	var doc any
@@ -98,7 +97,7 @@ func decodeDaemonSet(t *testing.T, text []byte) appsv1.DaemonSet {
 	return d
 }
 
-// commandOf demands that salvor knows a command line with all its flags. It runs nothing.
+// commandOf checks that a command line and its flags are valid, without running it.
 func commandOf(t *testing.T, line []string) *cobra.Command {
 	t.Helper()
 	a := &app{version: version}
@@ -110,20 +109,20 @@ func commandOf(t *testing.T, line []string) *cobra.Command {
 		err = c.ValidateArgs(c.Flags().Args())
 	}
 	if err != nil || !c.Runnable() || !c.HasParent() {
-		t.Fatalf("salvor %q is no command: %v", line, err)
+		t.Fatalf("salvor %q is not a valid command: %v", line, err)
 	}
 	return c
 }
 
-// wellFormed demands that a line starts a command on the machine's salvor.yaml.
-func wellFormed(t *testing.T, line []string, command string) {
+// checkServiceCommand checks that a line runs the command with /etc/salvor/salvor.yaml.
+func checkServiceCommand(t *testing.T, line []string, command string) {
 	t.Helper()
 	if c := commandOf(t, line); c.CommandPath() != "salvor "+command || c.Flag("config").Value.String() != "/etc/salvor/salvor.yaml" {
 		t.Errorf("%q, want %s with /etc/salvor/salvor.yaml", line, command)
 	}
 }
 
-// TestUnits holds each unit's command line against the program's.
+// TestUnits checks the command line of each systemd unit.
 func TestUnits(t *testing.T) {
 	commands := map[string]string{"salvor-agent.service": "agent", "salvor-heal.service": "heal run", "salvor-standby.service": "standby follow", "salvor-ups.service": "power ups"}
 	units, err := filepath.Glob("../../packaging/*.service")
@@ -137,6 +136,6 @@ func TestUnits(t *testing.T) {
 		if line == nil || string(line[1]) != "/usr/local/bin/salvor" {
 			t.Fatalf("%s has no command line: %q", unit, line)
 		}
-		wellFormed(t, strings.Fields(string(line[2])), commands[filepath.Base(unit)])
+		checkServiceCommand(t, strings.Fields(string(line[2])), commands[filepath.Base(unit)])
 	}
 }

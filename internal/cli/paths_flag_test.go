@@ -19,7 +19,7 @@ func TestPathsWithCommas(t *testing.T) {
 	} {
 		var got pathList
 		if err := got.Set(value); err != nil || !slices.Equal(got, want) {
-			t.Errorf("%q gives %q (%v), want %q", value, got, err, want)
+			t.Errorf("%q: got %q (%v), want %q", value, got, err, want)
 		}
 	}
 }

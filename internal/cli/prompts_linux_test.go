@@ -13,27 +13,27 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// atThePrompt has do ask a person who types y first, in each language. agreed is what do
-// makes of the answer; question is how it asks, by language.
-func atThePrompt(t *testing.T, question map[string]string, do func(a *app) (agreed bool)) {
+// checkPrompt calls do on a terminal whose user first types "y", in each language. do reports
+// whether it was approved. question has the expected prompt by language.
+func checkPrompt(t *testing.T, question map[string]string, do func(a *app) (agreed bool)) {
 	t.Helper()
 	again := map[string]string{"en": "Type yes in full", "zh": "请完整输入 yes"}
 	for lang, asks := range question {
 		for typed, want := range map[string]bool{"y\nyes\n": true, "y\nno\n": false} {
 			program, person := openTerminal(t)
-			_, err := io.WriteString(person, typed) // a terminal hands it over line by line
+			_, err := io.WriteString(person, typed) // a terminal delivers input line by line
 			check(t, err)
-			var said bytes.Buffer
-			if got := do(&app{in: program, out: &said, err: &said, lang: lang, version: version}); got != want {
-				t.Errorf("%s: %q agrees: %v, want %v:\n%s", lang, typed, got, want, said.String())
+			var output bytes.Buffer
+			if got := do(&app{in: program, out: &output, err: &output, lang: lang, version: version}); got != want {
+				t.Errorf("%s: input %q: approved = %v, want %v:\n%s", lang, typed, got, want, output.String())
 			}
 			for _, s := range []string{asks, again[lang]} {
-				if !strings.Contains(said.String(), s) {
-					t.Errorf("%s: %q is answered without %q:\n%s", lang, typed, s, said.String())
+				if !strings.Contains(output.String(), s) {
+					t.Errorf("%s: input %q: output lacks %q:\n%s", lang, typed, s, output.String())
 				}
 			}
 			if lang == "zh" {
-				wantChinese(t, typed, said.String())
+				wantChinese(t, typed, output.String())
 			}
 		}
 	}
@@ -42,10 +42,10 @@ func atThePrompt(t *testing.T, question map[string]string, do func(a *app) (agre
 func TestAskedForAHostKey(t *testing.T) {
 	s := sshtest.Start(t)
 	t.Chdir(t.TempDir())
-	atThePrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(a *app) bool {
+	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(a *app) bool {
 		known := filepath.Join(t.TempDir(), "known_hosts")
 		code := execute(t.Context(), a, []string{"known-hosts", "accept", s.User + "@" + s.Address(), "--identity", s.Identity, "--known-hosts", known, "--lang", a.lang})
-		kept, _ := os.ReadFile(known) // there is none after a no
+		kept, _ := os.ReadFile(known) // the file does not exist after "no"
 		if want := map[bool]int{true: codeOK, false: codeStopped}[len(kept) > 0]; code != want {
 			t.Errorf("exit code %d, want %d with the known hosts %q", code, want, kept)
 		}
@@ -54,10 +54,10 @@ func TestAskedForAHostKey(t *testing.T) {
 }
 
 func TestAskedToPutBack(t *testing.T) {
-	atThePrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(a *app) bool {
+	checkPrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(a *app) bool {
 		_, err := a.putBackApprover(false)(t.Context(), plan.Plan{})
 		if err != nil && !errors.Is(err, errDeclined) {
-			t.Errorf("it ends with %v, want %v", err, errDeclined)
+			t.Errorf("got error %v, want %v", err, errDeclined)
 		}
 		return err == nil
 	})

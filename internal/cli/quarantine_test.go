@@ -28,9 +28,10 @@ const (
 	reclaiming = "spec persistentVolumeReclaimPolicy"
 )
 
-// restoredInQuarantine serves a snapshot of the traps as a recovery builds it.
-func restoredInQuarantine(t *testing.T) (shop, quarantine.Proposal) {
-	before := newShop(t)
+// restoredInQuarantine restores a snapshot of testdata/traps.yaml as a recovery would, and starts
+// an API server on it.
+func restoredInQuarantine(t *testing.T) (apiFixture, quarantine.Proposal) {
+	before := newAPIFixture(t)
 	traps, err := os.ReadFile("testdata/traps.yaml")
 	check(t, err)
 	before.post(string(traps))
@@ -53,15 +54,15 @@ func restoredInQuarantine(t *testing.T) (shop, quarantine.Proposal) {
 	if head, err := datadir.Head(t.Context(), b.Dir+"/member/snap/db"); head.Revision != built.Revision+int64(len(p.Edits)) {
 		t.Errorf("%d edits on revision %d end at %d, %v", len(p.Edits), built.Revision, head.Revision, err)
 	}
-	return shopOn(t, b.Dir), p
+	return newAPIFixtureOn(t, b.Dir), p
 }
 
-// tries tells what becomes of a dry run by a service account: done, held, or forbidden.
-func (s shop) tries(account, method, path, body string) string {
+// dryRunAs sends a dry-run request as a service account, and returns "done", "held" or "forbidden".
+func (s apiFixture) dryRunAs(account, method, path, body string) string {
 	s.Helper()
 	namespace, name, _ := strings.Cut(account, "/")
 	at := "/api/v1/namespaces/" + namespace + "/serviceaccounts"
-	_, _ = s.api.Do(s.Context(), http.MethodPost, at, fields{"metadata": fields{"name": name}}, nil) // it may be there
+	_, _ = s.api.Do(s.Context(), http.MethodPost, at, fields{"metadata": fields{"name": name}}, nil) // it may exist already
 	var token fields
 	_, err := s.api.Do(s.Context(), http.MethodPost, at+"/"+name+"/token", fields{}, &token)
 	check(s.TB, err)
@@ -106,52 +107,52 @@ func TestIntegrationQuarantine(t *testing.T) {
 		{"done", "kube-system/node-controller", "PATCH", "/api/v1/nodes/n1", `{"spec":{"taints":null}}`},
 		{"held", "kube-system/persistent-volume-binder", "DELETE", pvs + "lost"},
 	} {
-		if got := s.tries(x[1], x[2], x[3], x[4]); got != x[0] {
+		if got := s.dryRunAs(x[1], x[2], x[3], x[4]); got != x[0] {
 			t.Errorf("%v: %s", x, got)
 		}
 	}
 	for name, node := range map[string]string{"db": absent, "payroll": absent, "running": "n1", "unasked": "gone", "operator": "n1"} {
-		s.is(inShop+"pods/"+name, "spec nodeName", node)
+		s.wantField(inShop+"pods/"+name, "spec nodeName", node)
 	}
-	s.is(inShop+"pods/db", "spec nodeSelector kubernetes.io/hostname", "host1")
-	s.is(pvs+"data", reclaiming, "Delete")
-	s.is("/api/v1/nodes/gone", "spec unschedulable", "true")
-	s.is("/api/v1/nodes/n1", "spec unschedulable", absent)
-	s.is(twoHooks, "webhooks name=stale.example.com failurePolicy", "Ignore")
-	s.is(twoHooks, "webhooks name=alive.example.com failurePolicy", "Fail")
-	s.is("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", "kind", absent)
-	s.says(codeOK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
+	s.wantField(inShop+"pods/db", "spec nodeSelector kubernetes.io/hostname", "host1")
+	s.wantField(pvs+"data", reclaiming, "Delete")
+	s.wantField("/api/v1/nodes/gone", "spec unschedulable", "true")
+	s.wantField("/api/v1/nodes/n1", "spec unschedulable", absent)
+	s.wantField(twoHooks, "webhooks name=stale.example.com failurePolicy", "Ignore")
+	s.wantField(twoHooks, "webhooks name=alive.example.com failurePolicy", "Fail")
+	s.wantField("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", "kind", absent)
+	s.wantOutput(codeOK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
 		"accounts: kube-system/calico-node,", "shop/patroni, shop/pipeline Next: salvor quarantine lift storage", "1 pods would be evicted from gone")
 	if long, err := s.api.LongQuarantine(t.Context()); len(long) != 7 {
-		t.Errorf("held for two hours: %v, %v", long, err)
+		t.Errorf("LongQuarantine after two hours = %v, %v, want 7 items", long, err)
 	}
 	s.sharedControllersAreHeld()
 	s.liftsOneByOne()
 }
 
-func (s shop) sharedControllersAreHeld() {
+func (s apiFixture) sharedControllersAreHeld() {
 	s.server.Controllers(s.TB, "garbagecollector,cronjob,job,horizontalpodautoscaling,deployment,replicaset")
 	s.post(`- ` + shopJobs + `: {metadata: {name: new}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
 - ` + inShop + `configmaps: {metadata: {name: new-orphan, ownerReferences: [{apiVersion: v1, kind: Secret, name: gone, uid: gone}]}}`)
-	s.becomes(shopJobs+"/new", "status active", "1")
-	s.becomes(shopWeb, "status replicas", "1")
-	s.becomes(inShop+"configmaps/new-orphan", "kind", absent)
+	s.waitForField(shopJobs+"/new", "status active", "1")
+	s.waitForField(shopWeb, "status replicas", "1")
+	s.waitForField(inShop+"configmaps/new-orphan", "kind", absent)
 	for _, kind := range []string{"CronJob", "Job", "HorizontalPodAutoscaler"} {
-		s.becomes(inShop+"events?fieldSelector=involvedObject.kind="+kind, "items", "held by Salvor")
+		s.waitForField(inShop+"events?fieldSelector=involvedObject.kind="+kind, "items", "held by Salvor")
 	}
-	s.is(inShop+"configmaps/orphan", "kind", "ConfigMap")
-	s.is(shopWeb, "spec replicas", "1")
+	s.wantField(inShop+"configmaps/orphan", "kind", "ConfigMap")
+	s.wantField(shopWeb, "spec replicas", "1")
 }
 
-func (s shop) liftsOneByOne() {
-	s.says(codeUsage, "quarantine lift everything", "neither a wave")
-	s.says(codeStopped, "quarantine lift all", "!Nothing is lost")
-	s.says(codeOK, "quarantine lift --yes persistentvolumes/unwanted", "will be DELETED")
-	s.is(pvs+"unwanted", reclaiming, "Delete")
+func (s apiFixture) liftsOneByOne() {
+	s.wantOutput(codeUsage, "quarantine lift everything", "neither a wave")
+	s.wantOutput(codeStopped, "quarantine lift all", "!Nothing is lost")
+	s.wantOutput(codeOK, "quarantine lift --yes persistentvolumes/unwanted", "will be DELETED")
+	s.wantField(pvs+"unwanted", reclaiming, "Delete")
 	operators := func(want string) {
 		s.Helper()
-		s.soon(func() error {
-			if got := s.tries("shop/operator", "DELETE", inShop+"configmaps/old", "") + " " + s.tries("shop/external-dns", "GET", inShop+"services", ""); got != want {
+		s.eventually(func() error {
+			if got := s.dryRunAs("shop/operator", "DELETE", inShop+"configmaps/old", "") + " " + s.dryRunAs("shop/external-dns", "GET", inShop+"services", ""); got != want {
 				return errors.New(got)
 			}
 			return nil
@@ -161,22 +162,22 @@ func (s shop) liftsOneByOne() {
 	binding, _, err := s.api.Object(s.Context(), programs)
 	check(s.TB, err)
 	s.send(http.MethodPatch, programs, fields{"subjects": append(edit.List(binding, "subjects"), fields{"kind": "User", "name": "meanwhile"})})
-	defer s.is(programs, "subjects name=meanwhile kind", "User")
-	lifted := s.says(codeOK, "quarantine lift --yes operators storage")
+	defer s.wantField(programs, "subjects name=meanwhile kind", "User")
+	lifted := s.wantOutput(codeOK, "quarantine lift --yes operators storage")
 	operators("done done")
-	s.is(pvs+"lost", reclaiming, "Retain")
-	s.is(inShop+"pods/db", "spec schedulingGates", absent)
-	s.is(inShop+"pods/payroll", "spec schedulingGates", "[map[name:salvor-quarantine]]")
-	s.says(codeOK, "rollback --yes "+lifted)
+	s.wantField(pvs+"lost", reclaiming, "Retain")
+	s.wantField(inShop+"pods/db", "spec schedulingGates", absent)
+	s.wantField(inShop+"pods/payroll", "spec schedulingGates", "[map[name:salvor-quarantine]]")
+	s.wantOutput(codeOK, "rollback --yes "+lifted)
 	operators("held forbidden")
-	s.says(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays parked")
-	s.becomes(shopWeb, "spec replicas", "3")
-	s.is(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
-	s.is(twoHooks, "metadata annotations", absent)
-	s.is("/api/v1/nodes/gone", "spec unschedulable", absent)
-	s.is("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/system:controller:namespace-controller", "subjects kind=ServiceAccount name", "namespace-controller")
-	s.says(codeFindings, "quarantine lift --yes webhooks", "shop/dead has no ready pod")
-	s.says(codeOK, "quarantine lift --yes mutatingwebhookconfigurations/dead")
-	s.says(codeOK, "quarantine --lang zh", "没有被隔离的内容")
-	s.says(codeOK, "quarantine lift --yes all", "nothing to do")
+	s.wantOutput(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays parked")
+	s.waitForField(shopWeb, "spec replicas", "3")
+	s.wantField(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
+	s.wantField(twoHooks, "metadata annotations", absent)
+	s.wantField("/api/v1/nodes/gone", "spec unschedulable", absent)
+	s.wantField("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/system:controller:namespace-controller", "subjects kind=ServiceAccount name", "namespace-controller")
+	s.wantOutput(codeFindings, "quarantine lift --yes webhooks", "shop/dead has no ready pod")
+	s.wantOutput(codeOK, "quarantine lift --yes mutatingwebhookconfigurations/dead")
+	s.wantOutput(codeOK, "quarantine --lang zh", "没有被隔离的内容")
+	s.wantOutput(codeOK, "quarantine lift --yes all", "nothing to do")
 }

@@ -10,18 +10,18 @@ import (
 )
 
 func TestAPlanKeepsItsReaddress(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	const moves = "192.0.2.1=192.0.2.2"
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = []string{"/srv/192.0.2.1"} })
 	planned := func() string {
 		check(t, k.cluster.KillAll())
 		k.must(codeOK, "plan", "--readdress", moves)
-		return k.folder().Name()
+		return k.newestCase().Name()
 	}
 
 	stale := planned()
 	check(t, k.cluster.Start(wait.Context(t)))
-	k.must(codeStale, "apply", stale, "--yes").says(t, "`salvor recover --readdress "+moves+"`")
+	k.must(codeStale, "apply", stale, "--yes").wantStderr(t, "`salvor recover --readdress "+moves+"`")
 
 	k.must(codeOK, "apply", planned(), "--yes")
 	if text, err := os.ReadFile(k.path("salvor.yaml")); err != nil || !strings.Contains(string(text), "/srv/192.0.2.2") {

@@ -23,32 +23,32 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// orders say when a salvor process of a test dies or waits.
-type orders struct {
-	// Marks is a file of places where a coordinator has died, one a line. The
-	// coordinator kills itself at the first place that is not in it.
+// faults says when a salvor process that a test starts must die or pause.
+type faults struct {
+	// Marks is a file that lists the points at which a coordinator has died, one per line. The
+	// coordinator kills itself at the first point that is not listed.
 	Marks string
-	// Early asks for that many deaths at any time, before the first step of a
-	// resume begins or after the last one has ended.
+	// Early is the number of extra kills at random times, which can fall before the first step of
+	// a resume or after the last one.
 	Early int
-	// WaitAt names the beginning of a step: the coordinator makes Waiting when
-	// it gets there, and goes on when that file is gone or it is interrupted.
+	// WaitAt is a prefix of a step ID. At that step, the coordinator creates the file Waiting, and
+	// pauses until the file is removed or it is interrupted.
 	WaitAt, Waiting string
-	// HostMarks is a file of actions during which a host side has died, one a
-	// line. A host side kills itself during each action that is not in it.
+	// HostMarks is a file that lists the actions during which a host process has died, one per
+	// line. A host process kills itself during each action that is not listed.
 	HostMarks string
-	// Away names machines that do not answer: a host side there ends at once.
+	// Away lists the hosts that are unreachable. Their host processes exit immediately.
 	Away []string
-	// TurnTTL is how long an agent keeps its turn when it stands still.
+	// TurnTTL is the TTL of an agent's lease.
 	TurnTTL time.Duration
-	// LogRound is how often it merges the log.
+	// LogRound is how often an agent merges the shipped log.
 	LogRound time.Duration
-	// ClockBack is a file: once it exists, the agent's clock is an hour back.
+	// ClockBack is a file. While it exists, the agent's clock is one hour behind.
 	ClockBack string
 }
 
-// gone tells whether a host side is one of a machine that is away.
-func (o orders) gone(args []string) bool {
+// isUnreachable reports whether args start a host process on a host that Away lists.
+func (o faults) isUnreachable(args []string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool {
 		return slices.ContainsFunc(o.Away, func(name string) bool { return strings.Contains(arg, "/hosts/"+name+"/") })
 	})
@@ -69,8 +69,8 @@ func marked(path, mark string) bool {
 	return false
 }
 
-// die writes a mark and ends this process as a power cut would: nothing is
-// flushed, closed or said.
+// die records a mark, kills the given processes, and kills this one without flushing or closing
+// anything.
 func die(path, mark string, first ...int) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err == nil {
@@ -86,19 +86,17 @@ func die(path, mark string, first ...int) {
 	select {}
 }
 
-// reaper ends a coordinator at every boundary once, and once in the middle of
-// every action.
+// reaper kills a coordinator once at every step boundary, and once in the middle of every action.
 type reaper struct {
-	orders
-	// mu is held by who looks whether it is his turn to die, and by a step
-	// from its end to its last line: once that is written no later run comes
-	// by there again.
+	faults
+	// mu is held while deciding whether to die. A step also holds it from the end of its action
+	// until its journal entry is written, because no later run reaches that point again.
 	mu    sync.Mutex
 	armed map[plan.StepID]bool
 }
 
-func newReaper(o orders) *reaper {
-	r := &reaper{orders: o, armed: map[plan.StepID]bool{}}
+func newReaper(o faults) *reaper {
+	r := &reaper{faults: o, armed: map[plan.StepID]bool{}}
 	for n := range o.Early {
 		mark := fmt.Sprintf("early:%d", n)
 		if !marked(o.Marks, mark) {
@@ -113,8 +111,8 @@ func newReaper(o orders) *reaper {
 	return r
 }
 
-// reap dies unless it has died of this before. Every second time the host
-// sides that this process has started die with it.
+// reap kills this process, unless mark is already recorded. Every second time, it also kills the
+// host processes that this process started.
 func (r *reaper) reap(mark string) {
 	if marked(r.Marks, mark) {
 		return
@@ -128,7 +126,7 @@ func (r *reaper) reap(mark string) {
 
 func mark(p string, id plan.StepID) string { return p + ":" + string(id) }
 
-// inside is the mark of a death while an action was running.
+// inside is the mark for a kill in the middle of an action.
 const inside = "inside"
 
 func (r *reaper) at(p run.Point, id plan.StepID) {
@@ -138,17 +136,17 @@ func (r *reaper) at(p run.Point, id plan.StepID) {
 	r.reap(mark(string(p), id))
 	switch {
 	case p == run.BeforeDone:
-		delete(r.armed, id) // it was too fast for us
-		return              // and keeps the lock
+		delete(r.armed, id) // the action finished before the timer fired
+		return              // keep holding the lock
 	case p == run.AfterStarted && !marked(r.Marks, mark(inside, id)):
 		r.armed[id] = true
-		time.AfterFunc(soonWithin(id), func() { r.strike(id) })
+		time.AfterFunc(randomDelay(id), func() { r.killIfRunning(id) })
 	}
 	r.mu.Unlock()
 }
 
-// strike dies if the action still runs.
-func (r *reaper) strike(id plan.StepID) {
+// killIfRunning kills this process if the action is still running.
+func (r *reaper) killIfRunning(id plan.StepID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.armed[id] {
@@ -156,13 +154,13 @@ func (r *reaper) strike(id plan.StepID) {
 	}
 }
 
-// soonWithin draws a time that most actions of a kind take longer than.
-func soonWithin(id plan.StepID) time.Duration {
+// randomDelay returns a random delay that is shorter than most actions of the step's kind.
+func randomDelay(id plan.StepID) time.Duration {
 	kind, _, _ := strings.Cut(string(id), "@")
-	return soonInKind(action.Kind(kind))
+	return randomDelayForKind(action.Kind(kind))
 }
 
-func soonInKind(kind action.Kind) time.Duration {
+func randomDelayForKind(kind action.Kind) time.Duration {
 	longest := 3 * time.Millisecond
 	switch kind {
 	case action.KindStopMember, action.KindStartMember, action.KindDefragment, action.KindPromoteLearner:
@@ -173,7 +171,7 @@ func soonInKind(kind action.Kind) time.Duration {
 	return time.Duration(rand.Int64N(int64(longest)))
 }
 
-// children gives this process's children.
+// children returns the PIDs of this process's children.
 func children() []int {
 	var out []int
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
@@ -191,9 +189,9 @@ func children() []int {
 	return out
 }
 
-// gate stops a run at a step until a test lets it go on.
+// gate pauses a run at a step until the test releases it.
 type gate struct {
-	orders
+	faults
 	// interrupted also opens the gate.
 	interrupted context.Context
 	once        sync.Once
@@ -218,9 +216,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// hostSide is `salvor host …` that dies within every action once: while it
-// works, or when it has worked and not answered.
-func (o orders) hostSide(ctx context.Context, a *app, args []string) error {
+// hostSide runs `salvor host …` and dies once in every action: either while the action runs, or
+// after it finishes but before the response is sent.
+func (o faults) hostSide(ctx context.Context, a *app, args []string) error {
 	if args[1] != "serve" {
 		return o.transfer(ctx, a, args)
 	}
@@ -234,7 +232,7 @@ func (o orders) hostSide(ctx context.Context, a *app, args []string) error {
 			if marked(o.HostMarks, mark) {
 				return do(ctx, params, progress)
 			}
-			time.AfterFunc(soonInKind(kind), func() { die(o.HostMarks, mark) })
+			time.AfterFunc(randomDelayForKind(kind), func() { die(o.HostMarks, mark) })
 			v, err := do(ctx, params, progress)
 			die(o.HostMarks, mark)
 			return v, err
@@ -244,13 +242,13 @@ func (o orders) hostSide(ctx context.Context, a *app, args []string) error {
 	return c.Main(ctx, args)
 }
 
-// transfer is one end of a transfer.
-func (o orders) transfer(ctx context.Context, a *app, args []string) error {
+// transfer runs one end of a file transfer, and dies once during it.
+func (o faults) transfer(ctx context.Context, a *app, args []string) error {
 	mark := transferMark(args[1], args[len(args)-1])
 	if marked(o.HostMarks, mark) {
 		return a.hostSide().Main(ctx, args)
 	}
-	time.AfterFunc(soonInKind(action.KindCopyFiles), func() { die(o.HostMarks, mark) })
+	time.AfterFunc(randomDelayForKind(action.KindCopyFiles), func() { die(o.HostMarks, mark) })
 	err := a.hostSide().Main(ctx, args)
 	die(o.HostMarks, mark)
 	return err
@@ -258,7 +256,7 @@ func (o orders) transfer(ctx context.Context, a *app, args []string) error {
 
 func transferMark(end, path string) string { return end + ":" + path }
 
-// remoteMark reads which action a host is asked to carry out.
+// remoteMark returns the mark and kind of the action in a request.
 func remoteMark(params json.RawMessage) (string, action.Kind) {
 	var p struct {
 		Host string

@@ -14,11 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// TestRecoverFromTheVault loses every disk, and the newest backup with a byte
-// on each of its copies: recover finds the backups by itself, says what is
-// lost, and takes the one that is whole.
+// TestRecoverFromTheVault loses every disk and one of two targets. recover must find the backup by
+// itself, report the loss, and use the remaining copy.
 func TestRecoverFromTheVault(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	revision, hash := k.hash()
 	id := k.backUp(codeOK)
@@ -30,7 +29,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	check(t, os.RemoveAll(k.path("disk1")))
 
 	var d diagnose.Diagnosis
-	check(t, os.Rename(k.path("disk2"), k.path("away"))) // a vault that does not answer is not an empty one
+	check(t, os.Rename(k.path("disk2"), k.path("away"))) // an unreachable vault must not count as empty
 	k.document(codeUnseen, &d, "diagnose")
 	if _, ok := d.Chosen(); ok || d.Level.Data != diagnose.DUnknown {
 		t.Errorf("level %s, candidates %+v", d.Level, d.Candidates)
@@ -44,12 +43,12 @@ func TestRecoverFromTheVault(t *testing.T) {
 		t.Fatalf("level %s, candidates %+v", d.Level, d.Candidates)
 	}
 	if c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "disk1") {
-		t.Errorf("it does not say that disk1 may hold a newer one: %v", c.Loss.Doubt)
+		t.Errorf("the loss does not mention that disk1 may have a newer backup: %v", c.Loss.Doubt)
 	}
-	k.declined()
-	k.must(codeError, "recover", "--source", "vault:none", "--accept-loss", "unknown").says(t, `there is no backup "none"`)
+	k.declineAndCleanUp()
+	k.must(codeError, "recover", "--source", "vault:none", "--accept-loss", "unknown").wantStderr(t, `there is no backup "none"`)
 	e := k.must(codeOK, "recover", "--accept-loss", "unknown")
-	e.says(t, "fetching backup "+id, "from disk2")
+	e.wantStderr(t, "fetching backup "+id, "from disk2")
 	if left, err := os.ReadDir(k.path("cases")); err != nil || strings.Contains(list(left), ".fetching-") {
 		t.Errorf("left behind: %s, %v", list(left), err)
 	}
@@ -65,7 +64,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
 	if l, ok := datadir.LandedAt(brought); !ok || l.Content.Revision < revision {
-		t.Errorf("what was found when it landed is not believed at the end: %v, %+v", ok, l)
+		t.Errorf("the result of checking the fetched backup is no longer valid: %v, %+v", ok, l)
 	}
 	info, err := os.Stat(brought)
 	check(t, err)
@@ -73,11 +72,11 @@ func TestRecoverFromTheVault(t *testing.T) {
 		t.Errorf("%s has mode %s", brought, info.Mode())
 	}
 	secrets := filepath.Dir(brought)
-	// Another operator knows nothing of the case; the machine's mirror does.
+	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(codeError, "cleanup", filepath.Base(secrets), "--yes").says(t, "was begun from another machine", "salvor resume")
+	k.must(codeError, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was begun from another machine", "salvor resume")
 	if !exists(brought) {
-		t.Error("what a case needs was removed behind its back")
+		t.Error("cleanup removed a backup that a started case needs")
 	}
 	check(t, os.RemoveAll(k.path("cases")))
 	check(t, os.Rename(k.path("mine"), k.path("cases")))
@@ -90,14 +89,14 @@ func TestRecoverFromTheVault(t *testing.T) {
 	}
 }
 
-// declined declines a recovery twice, forgets the second one's case, and cleans up
-// behind both.
-func (k *keeping) declined() {
+// declineAndCleanUp declines a recovery twice, deletes the first case's directory, and cleans up
+// after both.
+func (k *vaultFixture) declineAndCleanUp() {
 	k.t.Helper()
 	host := k.cluster.Config().Hosts[0]
-	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").says(k.t, "neither as a path nor below")
+	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "neither as a path nor below")
 	for i, want := range []string{"fetched", "planned"} {
-		k.must(codeStopped, "recover", "--yes").says(k.t, "until `salvor cleanup ")
+		k.must(codeStopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
 		left, err := filepath.Glob(host.State() + "/fetched/*")
 		if check(k.t, err); len(left) != 1 {
 			k.t.Fatalf("%d fetched backups", len(left))
@@ -110,7 +109,7 @@ func (k *keeping) declined() {
 			k.t.Errorf("listed as %+v, want it %s", l, want)
 		}
 		k.must(codeStopped, "cleanup", name)
-		k.must(codeOK, "cleanup", name, "--yes").says(k.t, "stays in the vault")
+		k.must(codeOK, "cleanup", name, "--yes").wantStderr(k.t, "stays in the vault")
 		if exists(left[0]) {
 			k.t.Errorf("%s is still there after the clean-up", left[0])
 		}
@@ -118,11 +117,11 @@ func (k *keeping) declined() {
 			k.t.Errorf("still listed as %+v", l)
 		}
 	}
-	k.must(codeError, "cleanup", k.folder().Name(), "--yes").says(k.t, "nothing to clean up")
+	k.must(codeError, "cleanup", k.newestCase().Name(), "--yes").wantStderr(k.t, "nothing to clean up")
 }
 
-// caseLine is a case as it is listed; empty if it is not.
-func (k *keeping) caseLine(name string) workflow.CaseLine {
+// caseLine returns a case's entry in `salvor cases`, or the zero value if it is not listed.
+func (k *vaultFixture) caseLine(name string) workflow.CaseLine {
 	k.t.Helper()
 	var list struct{ Cases []workflow.CaseLine }
 	k.document(codeOK, &list, "cases")
@@ -134,10 +133,10 @@ func (k *keeping) caseLine(name string) workflow.CaseLine {
 	return workflow.CaseLine{}
 }
 
-// TestIntegrationRecoverOnABlankMachine: salvor.yaml was written anew and knows of no vault,
-// the signing key is lost. The binary, the private key and the target are enough.
+// TestIntegrationRecoverOnFreshHost recovers with a new salvor.yaml that has no vault, and without
+// the signing key. The binary, the private key and the target must be enough.
 func TestIntegrationRecoverOnABlankMachine(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	revision, hash := k.hash()
 	id := k.backUp(codeOK)
@@ -148,20 +147,20 @@ func TestIntegrationRecoverOnABlankMachine(t *testing.T) {
 	check(t, os.Remove(k.path("sign")))
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
 
-	k.must(codeUsage, "recover", "--identity", k.path("key.txt")).says(t, "--target")
+	k.must(codeUsage, "recover", "--identity", k.path("key.txt")).wantStderr(t, "--target")
 	k.must(codeUsage, "recover", "--target", "ftp://x")
 	e := k.must(codeNoCandidate, "recover", "--yes")
 	if !strings.Contains(e.out, "--target") {
-		t.Errorf("it does not say how to name a vault:\n%s", e.out)
+		t.Errorf("the output does not mention --target:\n%s", e.out)
 	}
-	k.must(codeUnseen, "recover", "--yes", "--target", k.path("cases")) // what is no vault tells nothing
+	k.must(codeUnseen, "recover", "--yes", "--target", k.path("cases")) // a directory that is not a vault proves nothing
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
 	var d diagnose.Diagnosis
 	k.document(codeFindings, &d, append([]string{"diagnose"}, blank...)...)
 	if c, ok := d.Chosen(); !ok || c.ID != "vault:"+id || c.Loss.Doubt == nil || c.Loss.Proven {
 		t.Fatalf("candidates %+v", d.Candidates)
 	}
-	k.must(codeError, "recover", "--accept-loss", "unknown", "--target", k.path("disk2")).says(t, "no private key", "--identity")
+	k.must(codeError, "recover", "--accept-loss", "unknown", "--target", k.path("disk2")).wantStderr(t, "no private key", "--identity")
 	k.must(codeStopped, append([]string{"recover", "--yes"}, blank...)...)
 	k.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, blank...)...)
 	if after, now := k.hash(); after <= revision || now == hash {

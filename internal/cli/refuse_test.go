@@ -24,8 +24,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// hosts is the state of all machines: data dirs, state folders, snapshots.
-func (s *scene) hosts() map[string]string {
+// hostFiles returns fingerprints of all hosts' data dirs, state directories and snapshots.
+func (s *fixture) hostFiles() map[string]string {
 	s.t.Helper()
 	out := map[string]string{}
 	for _, root := range []string{"hosts", "snapshots"} {
@@ -38,16 +38,15 @@ func (s *scene) hosts() map[string]string {
 	return out
 }
 
-// TestRefusals asks for what must not be done, and looks whether it was.
+// TestRefusals checks that refused and unapproved commands change nothing on the hosts.
 func TestRefusals(t *testing.T) {
-	s := newScene(t, "all-lost")
-	before := s.hosts()
+	s := newFixture(t, "all-lost")
+	before := s.hostFiles()
 	unchanged := func(what string) {
 		t.Helper()
-		after := s.hosts()
+		after := s.hostFiles()
 		for path := range after {
-			// Even a host that is only asked gets a state folder, with the lock
-			// that was held while it was asked.
+			// Even a host that is only observed gets a state directory and a lock file.
 			switch {
 			case strings.HasSuffix(path, "/state/lock"):
 				delete(after, path)
@@ -61,43 +60,43 @@ func TestRefusals(t *testing.T) {
 	}
 	loss := s.after.Newer
 	if loss < 2 {
-		t.Fatalf("the wreck lost only %d writes", loss)
+		t.Fatalf("the scenario lost only %d writes", loss)
 	}
 	e := s.must(codeStopped, "recover")
-	e.says(t, fmt.Sprintf("--accept-loss %d", loss))
+	e.wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover without a flag or a terminal")
-	s.must(codeStopped, "recover", "--yes").says(t, fmt.Sprintf("--accept-loss %d", loss))
+	s.must(codeStopped, "recover", "--yes").wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover --yes of a plan that loses something")
-	s.must(codeStopped, "recover", "--accept-loss", strconv.Itoa(loss-1)).says(t, fmt.Sprintf("--accept-loss %d", loss))
+	s.must(codeStopped, "recover", "--accept-loss", strconv.Itoa(loss-1)).wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover with too small a loss")
 	s.must(codeUsage, "recover", "--accept-loss", "-1")
 
-	s.must(codeStopped, "apply", s.planned(), "--yes")
-	s.must(codeError, "resume", s.folder().Name()).says(t, "was never agreed to")
-	unchanged("apply --yes and resume of a plan that nobody agreed to")
+	s.must(codeStopped, "apply", s.savePlan(), "--yes")
+	s.must(codeError, "resume", s.newestCase().Name()).wantStderr(t, "was never approved")
+	unchanged("apply --yes and resume of an unapproved plan")
 
-	s.edited(unchanged)
+	s.checkEditedPlansRefused(unchanged)
 
-	name := s.planned()
+	name := s.savePlan()
 	check(t, os.Rename(s.after.Snapshot, s.path("elsewhere")))
-	s.must(codeStale, "apply", name, "--accept-loss", "unknown").says(t, "the plan is stale", "the data can no longer come from snapshot:")
+	s.must(codeStale, "apply", name, "--accept-loss", "unknown").wantStderr(t, "the plan is stale", "the data can no longer come from snapshot:")
 	if c := s.load(); casefile.Begun(c.Journal) {
 		t.Errorf("a stale plan was begun: %+v", c.Journal)
 	}
 }
 
-// planned makes a plan and gives its case.
-func (s *scene) planned() string {
+// savePlan runs `salvor plan` and returns the name of its case.
+func (s *fixture) savePlan() string {
 	s.t.Helper()
 	s.must(codeOK, "plan")
-	return s.folder().Name()
+	return s.newestCase().Name()
 }
 
-// edited changes one byte of a reviewed plan at a time.
-func (s *scene) edited(unchanged func(string)) {
+// checkEditedPlansRefused edits a saved plan in several ways, and checks that apply refuses each.
+func (s *fixture) checkEditedPlansRefused(unchanged func(string)) {
 	s.t.Helper()
-	name := s.planned()
-	path := s.folder().Path(casefile.PlanFile)
+	name := s.savePlan()
+	path := s.newestCase().Path(casefile.PlanFile)
 	good, err := os.ReadFile(path)
 	check(s.t, err)
 	for _, edit := range [][2]string{
@@ -108,23 +107,22 @@ func (s *scene) edited(unchanged func(string)) {
 	} {
 		bad := bytes.Replace(good, []byte(edit[0]), []byte(edit[1]), 1)
 		if bytes.Equal(bad, good) {
-			s.t.Errorf("the plan does not hold %s", edit[0])
+			s.t.Errorf("the plan does not contain %s", edit[0])
 		}
 		check(s.t, os.WriteFile(path, bad, 0o600))
-		s.must(codeError, "apply", name, "--accept-loss", "unknown").says(s.t, "was changed after it was made")
+		s.must(codeError, "apply", name, "--accept-loss", "unknown").wantStderr(s.t, "was changed after it was made")
 		unchanged("apply of an edited plan")
 	}
 }
 
-// TestSecondRun starts a recovery beside one that runs, interrupts the first,
-// and resumes it.
+// TestSecondRun starts a second recovery while one is running, then interrupts and resumes the first.
 func TestSecondRun(t *testing.T) {
-	s := newScene(t, "majority-lost")
-	o := orders{WaitAt: string(action.KindSalvage), Waiting: s.path("waiting")}
-	first, finish := s.paused(o, s.recovery()...)
-	name := s.folder().Name()
-	e := s.must(codeLocked, s.recovery()...)
-	e.says(t, "locked by another run", fmt.Sprintf("process %d", first.Pid), name)
+	s := newFixture(t, "majority-lost")
+	o := faults{WaitAt: string(action.KindSalvage), Waiting: s.path("waiting")}
+	first, finish := s.startPaused(o, s.recoverArgs()...)
+	name := s.newestCase().Name()
+	e := s.must(codeLocked, s.recoverArgs()...)
+	e.wantStderr(t, "locked by another run", fmt.Sprintf("process %d", first.Pid), name)
 	if c := s.load(); c.Name != name {
 		t.Errorf("the refused run has made a case of its own: %s", c.Name)
 	}
@@ -133,20 +131,20 @@ func TestSecondRun(t *testing.T) {
 	check(t, first.Signal(os.Interrupt))
 	e = finish()
 	e.must(t, codeCancelled)
-	e.says(t, "salvor resume "+s.folder().Dir)
-	s.free()
-	s.held("another case")
+	e.wantStderr(t, "salvor resume "+s.newestCase().Dir)
+	s.checkLocksReleased()
+	s.holdLock("another case")
 	s.must(codeLocked, "resume", name)
-	// What is left of the interrupted run itself is waited for.
-	release := s.held(name)
+	// resume waits for a lock that a leftover process of the same case still holds.
+	release := s.holdLock(name)
 	time.AfterFunc(700*time.Millisecond, release)
 	s.must(codeOK, "resume", name)
-	s.recovered(was)
+	s.checkRecovered(was)
 }
 
-// held takes a host's lock for a case, as a host side does, until it is
-// released or taken anew.
-func (s *scene) held(caseName string) (release func()) {
+// holdLock takes a host's lock for a case, as a host process does. It is held until release or
+// the next call.
+func (s *fixture) holdLock(caseName string) (release func()) {
 	s.t.Helper()
 	path := filepath.Join(filepath.Dir(s.cluster.DataDir("m1")), "state", "lock")
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -166,27 +164,27 @@ func (s *scene) held(caseName string) (release func()) {
 
 // TestIntegrationInterrupt interrupts a run, as Ctrl-C does, in the middle of an action.
 func TestIntegrationInterrupt(t *testing.T) {
-	s := newScene(t, "stopped")
-	p, finish := s.start(orders{}, s.recovery()...)
-	wait.For(t, "a member to start", func() bool { return s.starts() })
+	s := newFixture(t, "stopped")
+	p, finish := s.start(faults{}, s.recoverArgs()...)
+	wait.For(t, "a member to start", func() bool { return s.startedMember() })
 	check(t, p.Signal(syscall.SIGINT))
 	e := finish()
 	e.must(t, codeCancelled)
-	e.says(t, "nothing is lost", "salvor resume "+s.folder().Dir)
-	s.free()
-	// The case folder is gone too: the hosts' mirrors know which case it was.
-	check(t, os.Rename(s.folder().Dir, s.path("gone")))
-	s.must(codeError, "resume", "20200101-000000-demo-none").says(t, "no interrupted case is known")
+	e.wantStderr(t, "nothing is lost", "salvor resume "+s.newestCase().Dir)
+	s.checkLocksReleased()
+	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
+	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))
+	s.must(codeError, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case is known")
 	if e := s.must(codeOK, "cases"); !strings.Contains(e.out, "interrupted") || !strings.Contains(e.out, "mirror on ") {
 		t.Errorf("cases says:\n%s", e.out)
 	}
-	s.must(codeOK, "resume").says(t, "taken from the mirror on ")
-	s.recovered(nil)
-	s.must(codeError, "resume").says(t, "no interrupted case is known")
+	s.must(codeOK, "resume").wantStderr(t, "taken from the mirror on ")
+	s.checkRecovered(nil)
+	s.must(codeError, "resume").wantStderr(t, "no interrupted case is known")
 }
 
-// starts tells whether the run has begun to start a member.
-func (s *scene) starts() bool {
+// startedMember reports whether the run has begun to start a member.
+func (s *fixture) startedMember() bool {
 	entries, err := os.ReadDir(s.path("cases"))
 	if err != nil {
 		return false
@@ -205,7 +203,7 @@ func TestARefusalDoesNotAdviseWhatWasRefused(t *testing.T) {
 		var advice interface{ Hint() i18n.Text }
 		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Folder{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
-			t.Errorf("where the diagnosis says %q: %#v", next, err)
+			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
 		}
 	}
 }

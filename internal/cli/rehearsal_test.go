@@ -9,16 +9,16 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// beside starts another cluster with the same name, keys and vault.
-func (k *keeping) beside() *keeping {
+// startTwin starts another cluster with the same name, keys and vault.
+func (k *vaultFixture) startTwin() *vaultFixture {
 	cfg, err := config.Load(k.path("salvor.yaml"))
 	check(k.t, err)
-	other := newKeeping(struct{ testing.TB }{k.t}) // the test is parallel already
+	other := newVaultFixture(struct{ testing.TB }{k.t}) // the test is parallel already
 	other.configure(func(c *cluster.Config) { c.Vault = cfg.Vault })
 	return other
 }
 
-func (k *keeping) loseAll() {
+func (k *vaultFixture) loseAll() {
 	check(k.t, k.cluster.KillAll())
 	for _, m := range allMembers {
 		check(k.t, os.RemoveAll(k.cluster.DataDir(m)))
@@ -26,64 +26,64 @@ func (k *keeping) loseAll() {
 }
 
 func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
-	prod := newKeeping(t)
+	prod := newVaultFixture(t)
 	prod.must(codeOK, "vault", "init")
 	prod.marker("production")
 	id := prod.backUp(codeOK)
 
-	rehearsal := prod.beside()
+	rehearsal := prod.startTwin()
 	rehearsal.loseAll()
 	rehearsal.must(codeOK, "recover", "--accept-loss", "unknown")
 	rehearsal.marker("rehearsal")
-	rehearsal.must(codeOK, "backup", "--prove").says(t, "other machines")
-	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).prints(t, id)
-	prod.must(codeOK, "vault", "check").prints(t, id)
-	prod.must(codeOK, "vault", "prove").prints(t, id)
+	rehearsal.must(codeOK, "backup", "--prove").wantStderr(t, "other machines")
+	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).wantStdout(t, id)
+	prod.must(codeOK, "vault", "check").wantStdout(t, id)
+	prod.must(codeOK, "vault", "prove").wantStdout(t, id)
 
 	prod.loseAll()
-	prod.must(codeOK, "recover", "--accept-loss", "unknown").prints(t, "rehearsal or a second cluster")
+	prod.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "rehearsal or a second cluster")
 	if got := prod.marker(""); got != "production" {
 		t.Fatalf("production was recovered with the data of the %s", got)
 	}
 }
 
-// TestIntegrationRenamedRehearsalIsNotTheNewest: it keeps production's kube-system UID.
+// TestIntegrationRenamedRehearsalIsNotTheNewest uses a rehearsal with production's kube-system UID.
 func TestIntegrationRenamedRehearsalIsNotTheNewest(t *testing.T) {
-	prod := newKeeping(t)
+	prod := newVaultFixture(t)
 	prod.must(codeOK, "vault", "init")
 	prod.startEmpty("production")
 	id := prod.backUp(codeOK)
 	prod.configure(func(c *cluster.Config) { c.Cluster = "rehearsal" })
 	prod.backUp(codeOK)
 	prod.configure(func(*cluster.Config) {})
-	prod.must(codeStopped, "restore", "vault:newest").says(t, "fetching backup "+id)
+	prod.must(codeStopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+id)
 }
 
-// TestIntegrationRestoreOntoRehearsalMachines: their own backups are not production's.
+// TestIntegrationRestoreOntoRehearsalHosts checks that their own backups are not taken for production's.
 func TestIntegrationRestoreOntoRehearsalMachines(t *testing.T) {
-	prod := newKeeping(t)
+	prod := newVaultFixture(t)
 	prod.must(codeOK, "vault", "init")
 	prod.backUp(codeOK)
-	spare := prod.beside()
+	spare := prod.startTwin()
 	spare.must(codeOK, "restore", "vault:newest", "--accept-loss", "unknown")
 	spare.backUp(codeOK)
 	prod.marker("production")
 	id := prod.backUp(codeOK)
 
 	spare.loseAll()
-	spare.must(codeNoCandidate, "recover", "--accept-loss", "unknown").prints(t, "salvor restore vault:"+id)
+	spare.must(codeNoCandidate, "recover", "--accept-loss", "unknown").wantStdout(t, "salvor restore vault:"+id)
 	spare.must(codeOK, "restore", "vault:"+id, "--accept-loss", "unknown")
 	if got := spare.marker(""); got != "production" {
-		t.Fatalf("the marker is %q", got)
+		t.Fatalf("got marker %q, want production", got)
 	}
 }
 
 // TestIntegrationBackupAfterGoingBackLeavesTheTimeline puts back old data dirs, which keep the
 // cluster ID and the timeline's key as a restore by hand does.
 func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
-	s := newShipping(newKeeping(t))
+	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
-	s.quiet()
+	s.waitIdle()
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
 		check(t, os.CopyFS(s.path("old", m), os.DirFS(s.cluster.DataDir(m))))
@@ -93,11 +93,11 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	for range 50 {
 		s.put("history", "first")
 	}
-	s.current()
+	s.waitCurrent()
 	s.kill(0)
 	var made struct{ Manifest catalog.Manifest }
 	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline == "" {
-		t.Error("a backup of the same history is on no timeline")
+		t.Error("a backup of the same history has no timeline")
 	}
 	s.loseAll()
 	for _, m := range allMembers {
@@ -107,15 +107,15 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	s.connect()
 	s.put("history", "second")
 
-	s.must(codeFindings, "diagnose").prints(t, "two histories", "vault:")
+	s.must(codeFindings, "diagnose").wantStdout(t, "two histories", "vault:")
 	made.Manifest = catalog.Manifest{}
 	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline != "" {
 		t.Errorf("a backup of another history joined %+v", made.Manifest.Log)
 	}
-	s.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
-	s.restores("newest@end", made.Manifest.Revision)
+	s.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
+	s.wantRestoredRevision("newest@end", made.Manifest.Revision)
 	s.loseAll()
 	s.must(codeOK, "recover", "--accept-loss", "unknown")
 	s.connect()
-	s.has("history", "second")
+	s.wantValue("history", "second")
 }

@@ -19,7 +19,7 @@ import (
 
 // startEmpty deletes all data dirs and starts the members again, as a kubelet would. An API
 // server would then create kube-system with a new UID.
-func (k *keeping) startEmpty(uid string) {
+func (k *vaultFixture) startEmpty(uid string) {
 	k.t.Helper()
 	check(k.t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
@@ -34,7 +34,7 @@ func (k *keeping) startEmpty(uid string) {
 }
 
 func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.startEmpty("first")
 	k.backUp(codeOK)
@@ -45,7 +45,7 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	if cfg, err := config.Load(k.path("salvor.yaml")); err != nil || cfg.Identity.KubeSystemUID != "rebuilt on purpose" {
 		t.Errorf("salvor.yaml records %+v, %v", cfg.Identity, err)
 	}
-	k.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
+	k.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
 
 	k.startEmpty("accident")
 	k.backUp(codeFindings)
@@ -56,7 +56,7 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 		t.Fatalf("level %s: %s", d.Level, d.Summary)
 	}
 	k.must(codeStopped, "recover", "--accept-loss", "1000000")
-	k.must(codeStopped, "restore", "vault:newest").says(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
+	k.must(codeStopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
 	k.must(codeOK, "recover", "--accept-loss", "unknown")
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)
@@ -64,20 +64,20 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 }
 
 func TestIntegrationIdentityWithoutAVault(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup, c.Witnesses = nil, nil, nil })
 	replaced := func(source string) {
 		t.Helper()
-		k.must(codeFindings, "diagnose").prints(t, source, "salvor init --new-cluster")
+		k.must(codeFindings, "diagnose").wantStdout(t, source, "salvor init --new-cluster")
 	}
 	k.startEmpty("first")
 	k.must(codeOK, "recover", "--yes") // leaves a case
 	first, err := k.cluster.SaveSnapshot(t.Context(), "m1")
 	check(t, err)
 	k.startEmpty("second")
-	replaced("case " + k.folder().Name())
-	k.must(codeOK, "init", "--new-cluster").prints(t, "UID second")
-	k.must(codeOK, "recover", "--yes").says(t, "nothing to recover")
+	replaced("case " + k.newestCase().Name())
+	k.must(codeOK, "init", "--new-cluster").wantStdout(t, "UID second")
+	k.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
 	k.startEmpty("accident")
 	replaced("salvor.yaml shows second")
 
@@ -96,13 +96,13 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	}
 
 	e := k.must(codeOK, "restore", first, "--accept-loss", "unknown")
-	e.prints(t, "This data is another cluster's")
-	e.says(t, "Next: run `salvor init --new-cluster`")
-	k.must(codeOK, "init", "--new-cluster").prints(t, "UID first")
+	e.wantStdout(t, "This data is another cluster's")
+	e.wantStderr(t, "Next: run `salvor init --new-cluster`")
+	k.must(codeOK, "init", "--new-cluster").wantStdout(t, "UID first")
 }
 
 func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.startEmpty("real")
 	k.backUp(codeOK)
@@ -132,7 +132,7 @@ func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 
 func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
 	const replaced = string(diagnose.ClusterReplaced) + " etcd"
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.startEmpty("real")
 	k.backUp(codeOK)
@@ -147,7 +147,7 @@ func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
 	k.always = func(c *cluster.Config) {
 		c.Watch.Every, c.Backup.WebhookFile = cluster.Duration(2*time.Second), k.path("hook")
 	}
-	k.agent(0, orders{}, func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" })
+	k.agent(0, faults{}, func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" })
 	came("finding", replaced)
 	k.configure(func(*cluster.Config) {})
 	k.must(codeOK, "backup", "--new-cluster")

@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// revive starts a member as its machine's service manager would when it boots.
-func (s *scene) revive(name string) {
+// revive starts a member as its host's service manager would after a reboot.
+func (s *fixture) revive(name string) {
 	s.t.Helper()
 	m, _ := s.cluster.Config().Member(name)
 	log, err := os.OpenFile(s.cluster.LogPath(name), os.O_APPEND|os.O_WRONLY, 0o600)
@@ -36,89 +36,89 @@ func (s *scene) revive(name string) {
 	}
 }
 
-// TestIntegrationAnOlderImageReplacesNothing: a member ran after its files were read. The
-// run stops before anything is replaced, and looks again after a rollback.
+// TestIntegrationOutdatedImageReplacesNothing restarts a member after its files were read. The run
+// must stop before it replaces anything. After a rollback, a new recovery must succeed.
 func TestIntegrationAnOlderImageReplacesNothing(t *testing.T) {
-	s := newScene(t, "majority-lost")
-	s.killedAt(action.KindSetAside)
+	s := newFixture(t, "majority-lost")
+	s.killAt(action.KindSetAside)
 	s.revive("m1")
-	first := s.folder()
+	first := s.newestCase()
 	e := s.must(codeStopped, "resume", first.Name())
-	e.says(t, "ran again after its files were read", "rollback", "recover")
+	e.wantStderr(t, "ran again after its files were read", "rollback", "recover")
 	if exists(s.aside(s.load(), "m1")) {
-		t.Error("the files of m1 were set aside all the same")
+		t.Error("the files of m1 were moved aside anyway")
 	}
 	s.must(codeOK, "rollback", first.Name(), "--yes")
-	s.must(codeOK, s.recovery()...)
-	s.proven(s.load())
-	s.complete()
+	s.must(codeOK, s.recoverArgs()...)
+	s.checkVerified(s.load())
+	s.checkLedger()
 }
 
-// TestIntegrationAMemberThatComesBackLateJoins: alone it can have taken no write, and the
-// rebuilt cluster serves already.
+// TestIntegrationLateMemberJoins restarts an old member after the rebuilt cluster is serving. It
+// cannot have accepted writes alone, so the resume can replace its data.
 func TestIntegrationAMemberThatComesBackLateJoins(t *testing.T) {
-	s := newScene(t, "power-cut")
-	o := orders{WaitAt: "set-aside@m3", Waiting: s.path("waiting")}
-	p, finish := s.paused(o, s.recovery()...)
+	s := newFixture(t, "power-cut")
+	o := faults{WaitAt: "set-aside@m3", Waiting: s.path("waiting")}
+	p, finish := s.startPaused(o, s.recoverArgs()...)
 	wait.For(t, "the other hosts to go on", func() bool {
-		return s.last("put-in-place@m1") == casefile.EventDone && s.last("put-in-place@m2") == casefile.EventDone
+		return s.lastEvent("put-in-place@m1") == casefile.EventDone && s.lastEvent("put-in-place@m2") == casefile.EventDone
 	})
 	check(t, p.Kill())
 	finish()
-	s.free()
-	s.salvor(orders{Away: []string{"m3"}}, "resume", s.folder().Name()).must(t, codeVerdict)
-	s.serves("m1", "m2")
+	s.checkLocksReleased()
+	s.salvor(faults{Away: []string{"m3"}}, "resume", s.newestCase().Name()).must(t, codeVerdict)
+	s.checkServing("m1", "m2")
 	s.revive("m3")
-	s.must(codeOK, "resume", s.folder().Name())
-	s.proven(s.load())
+	s.must(codeOK, "resume", s.newestCase().Name())
+	s.checkVerified(s.load())
 }
 
-// TestAMemberThatDiedSinceIsStartedAgain: the coordinator and members that it had
-// started die after they were seen to work. A resume starts them again, and waits
-// for the quorum anew.
+// TestResumeRestartsDeadMembers kills the coordinator and members that it had already started. The
+// resume must start them again and wait for a quorum again.
 func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	for _, c := range []struct {
-		wreck string
-		at    action.Kind
-		dead  []string
+		scenario string
+		at       action.Kind
+		dead     []string
 	}{
 		{"majority-lost", action.KindCanary, []string{"m1", "m2", "m3"}},
 		{"member-lost", action.KindPromoteLearner, []string{"m3"}},
 	} {
-		t.Run(c.wreck+"/"+string(c.at), func(t *testing.T) {
-			s := newScene(t, c.wreck)
-			s.killedAt(c.at)
+		t.Run(c.scenario+"/"+string(c.at), func(t *testing.T) {
+			s := newFixture(t, c.scenario)
+			s.killAt(c.at)
 			for _, name := range c.dead {
 				check(t, s.cluster.Kill(name))
 			}
-			s.must(codeOK, "resume", s.folder().Name())
-			s.proven(s.load())
-			s.serves("m1", "m2", "m3")
+			s.must(codeOK, "resume", s.newestCase().Name())
+			s.checkVerified(s.load())
+			s.checkServing("m1", "m2", "m3")
 		})
 	}
 }
 
-// TestIntegrationAStartShowsThatADiskWentBack: only the leader knows what a stopped member once had, and
-// tells nobody but that member. The way on is then a new plan, not the old one once more.
+// TestIntegrationStartRevealsRevertedDisk reverts a stopped member's disk. Only the leader knows what
+// that member had, so the revert shows only when the member starts. The error must then suggest a
+// new plan, not a resume.
 func TestIntegrationAStartShowsThatADiskWentBack(t *testing.T) {
-	k := newKeeping(t)
-	first := ended{code: codeOK}
-	for try := 0; first.code == codeOK; try++ { // a new leader has forgotten it, and sends all again
+	k := newVaultFixture(t)
+	first := processResult{code: codeOK}
+	for try := 0; first.code == codeOK; try++ { // a new leader does not know, and just resends everything
 		if try == 5 {
-			t.Fatal("a member that was put back lives, five times")
+			t.Fatal("the reverted member started successfully five times")
 		}
-		k.putBackInTime("m3")
-		first = k.salvor(orders{}, "recover", "--yes")
+		k.revertDisk("m3")
+		first = k.salvor(faults{}, "recover", "--yes")
 	}
 	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor resume") {
-		t.Errorf("the way on: %s", first.err)
+		t.Errorf("want a hint to recover rather than resume, got: %s", first.err)
 	}
 	k.must(codeOK, "recover", "--yes")
 	check(t, k.cluster.Ready(t.Context()))
 }
 
-// putBackInTime leaves a member stopped, on a disk that lacks its last writes.
-func (k *keeping) putBackInTime(name string) {
+// revertDisk leaves a member stopped, with a data dir that lacks its latest writes.
+func (k *vaultFixture) revertDisk(name string) {
 	t, dir, old := k.t, k.cluster.DataDir(name), k.path("old")
 	check(t, errors.Join(k.cluster.MoveLeader(t.Context(), "m1"), k.cluster.Kill(name), os.CopyFS(old, os.DirFS(dir))))
 	k.revive(name)

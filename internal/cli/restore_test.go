@@ -9,7 +9,7 @@ import (
 )
 
 // marker writes a value, unless it is empty, and returns the value that the cluster has.
-func (k *keeping) marker(value string) string {
+func (k *vaultFixture) marker(value string) string {
 	k.t.Helper()
 	cfg := k.cluster.Config()
 	c, err := etcd.Dial(k.t.Context(), cfg.Members[0].ClientURLs, cfg.Client)
@@ -24,7 +24,7 @@ func (k *keeping) marker(value string) string {
 }
 
 func TestRestoreAHealthyCluster(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	want := func(value, after string) {
 		t.Helper()
 		if got := k.marker(""); got != value {
@@ -38,13 +38,13 @@ func TestRestoreAHealthyCluster(t *testing.T) {
 	k.must(codeOK, "vault", "get", id, "--snapshot", file)
 	k.marker("today")
 
-	k.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").says(t, "salvor restore vault:"+id)
-	k.must(codeError, "recover", "--source", "vault:no-such-backup").says(t, "salvor vault ls")
+	k.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").wantStderr(t, "salvor restore vault:"+id)
+	k.must(codeError, "recover", "--source", "vault:no-such-backup").wantStderr(t, "salvor vault ls")
 	k.must(codeUsage, "restore", "quorum")
-	k.must(codeError, "restore", k.path("missing.db")).says(t, "missing.db")
+	k.must(codeError, "restore", k.path("missing.db")).wantStderr(t, "missing.db")
 	check(t, os.WriteFile(k.path("junk.db"), []byte("not a snapshot"), 0o600))
 	k.must(codeNoCandidate, "restore", k.path("junk.db"), "--accept-loss", "unknown")
-	k.must(codeStopped, "restore", "vault:"+id, "--yes").says(t, "--accept-loss unknown")
+	k.must(codeStopped, "restore", "vault:"+id, "--yes").wantStderr(t, "--accept-loss unknown")
 	declined := k.load().Plan
 	if copied, err := os.Stat(declined.Source.Path); err != nil || !declined.Loss.Since.Before(copied.ModTime()) {
 		t.Errorf("the loss begins at %s, not before the backup was fetched (%v)", declined.Loss.Since, err)
@@ -53,6 +53,6 @@ func TestRestoreAHealthyCluster(t *testing.T) {
 
 	k.must(codeOK, "restore", file, "--accept-loss", "unknown")
 	want("last night", "the restore")
-	k.must(codeOK, "rollback", filepath.Base(k.folder().Dir), "--accept-loss", "unknown")
+	k.must(codeOK, "rollback", filepath.Base(k.newestCase().Dir), "--accept-loss", "unknown")
 	want("today", "the rollback")
 }

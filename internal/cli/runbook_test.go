@@ -12,13 +12,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
-// commandsOf gives those of a runbook, as a shell splits them; each has to be one of salvor's.
+// commandsOf returns the salvor commands in a runbook, as a shell splits them, and checks that each
+// is valid.
 func commandsOf(t *testing.T, cfg cluster.Config, lang i18n.Language) (lines string) {
 	t.Helper()
 	var page strings.Builder
 	check(t, report.Handbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
 	for _, found := range regexp.MustCompile("`salvor ([^`]+)`").FindAllStringSubmatch(page.String(), -1) {
-		if found[1] == "init --identity" { // names a flag
+		if found[1] == "init --identity" { // only mentions a flag
 			continue
 		}
 		out, err := exec.Command("sh", "-c", `printf '%s\n' `+found[1]).Output()
@@ -48,6 +49,6 @@ func TestCommandsOfTheRunbook(t *testing.T) {
 	}
 	cfg.Vault.PassphraseFile = "/etc/salvor/passphrase"
 	if got := commandsOf(t, cfg, i18n.English); strings.Contains(got, "--identity") {
-		t.Errorf("--identity takes the place of the passphrase:\n%s", got)
+		t.Errorf("got --identity although the vault uses a passphrase:\n%s", got)
 	}
 }

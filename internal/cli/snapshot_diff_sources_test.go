@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
-// The same objects are the same, wherever they come from and however they are written
-// there.
+// Identical objects compare equal, whatever their source and encoding.
 func TestSourcesOfTheSameObjects(t *testing.T) {
 	w := objectstest.New(t)
 	w.Backup()

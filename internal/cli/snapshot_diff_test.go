@@ -18,13 +18,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
-// What a spreadsheet gets: every change is a line, every resource one of the summary.
+// The CSV output has a row for each change, and with --summary a row for each resource.
 func TestSnapshotDiffAsTable(t *testing.T) {
-	r := newAtRest(t)
-	code, text, complaint := r.run("diff", "snap.db", "etcd", "-o", "csv")
+	r := newEtcdFiles(t)
+	code, text, stderr := r.run("diff", "snap.db", "etcd", "-o", "csv")
 	lines, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if code != codeFindings || err != nil || len(lines) < 2 || lines[0][0] != "change" || lines[0][15] != "key" {
-		t.Fatalf("%d %v\n%s%s", code, err, text, complaint)
+		t.Fatalf("%d %v\n%s%s", code, err, text, stderr)
 	}
 	changes := map[string]int{}
 	for _, l := range lines[1:] {
@@ -38,12 +38,12 @@ func TestSnapshotDiffAsTable(t *testing.T) {
 	if strings.Count(back, "\ndeleted,") != changes["created"] || changes["created"] == 0 {
 		t.Errorf("created %d, and the other way round:\n%s", changes["created"], back)
 	}
-	if code, _, complaint := r.run("diff", "snap.db", "etcd", "-o", "xlsx"); code != codeUsage || !strings.Contains(complaint, "text, json, csv") {
-		t.Errorf("a format that is not known: %d %s", code, complaint)
+	if code, _, stderr := r.run("diff", "snap.db", "etcd", "-o", "xlsx"); code != codeUsage || !strings.Contains(stderr, "text, json, csv") {
+		t.Errorf("unknown format: %d %s", code, stderr)
 	}
 }
 
-// A snapshot is held against the etcd that runs, and keys open what is encrypted.
+// A snapshot is compared with the running etcd, and encrypted objects are decrypted.
 func TestSnapshotDiffOfSources(t *testing.T) {
 	w := objectstest.New(t)
 	file, yaml := w.Snapshot(), filepath.Join(t.TempDir(), "salvor.yaml")
@@ -58,30 +58,30 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 		Summary objectdiff.Summary
 	}) {
 		t.Helper()
-		r := ran(t, append([]string{"snapshot", "diff", "-o", "json", "-c", yaml, "--encryption-config", w.Keys}, args...)...)
+		r := runInProcess(t, append([]string{"snapshot", "diff", "-o", "json", "-c", yaml, "--encryption-config", w.Keys}, args...)...)
 		if err := json.Unmarshal([]byte(r.out), &d); err != nil || r.code != want {
 			t.Fatalf("%v: exit code %d, want %d: %v\n%s%s", args, r.code, want, err, r.out, r.err)
 		}
 		return d
 	}
 	if d := compare(codeOK, file, "live"); d.Summary.Same == 0 || d.Summary.B.Path != "live" || d.Summary.B.Revision != w.Newest {
-		t.Errorf("nothing was written since: %+v", d)
+		t.Errorf("got %+v, want no changes", d)
 	}
 	w.Put(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}})
 	if d := compare(codeFindings, file, "live"); len(d.Changes) != 1 || d.Changes[0].Name != "new" || d.Changes[0].Kind != objectdiff.Created {
-		t.Errorf("a Secret was written: %+v", d.Changes)
+		t.Errorf("got changes %+v, want one created Secret", d.Changes)
 	}
 	opened := compare(codeFindings, "--revision-a", fmt.Sprint(w.Before), file, file)
 	if len(opened.Changes) == 0 || opened.Summary.A.Revision != w.Before {
-		t.Errorf("of two revisions: %+v", opened)
+		t.Errorf("got %+v, want changes between the two revisions", opened)
 	}
-	if r := ran(t, "snapshot", "diff", file, "vault:newest", "-c", yaml); r.code == codeOK || !strings.Contains(r.err, "vault") {
+	if r := runInProcess(t, "snapshot", "diff", file, "vault:newest", "-c", yaml); r.code == codeOK || !strings.Contains(r.err, "vault") {
 		t.Errorf("there is no vault: exit code %d: %s", r.code, r.err)
 	}
 }
 
-// The containers that a case has found are held against a snapshot; a machine that has not
-// told of its own is named.
+// The containers saved in a case are compared with a snapshot. A host whose containers are unknown
+// is reported.
 func TestSnapshotDiffOfContainers(t *testing.T) {
 	file, kept := objectstest.New(t).Snapshot(), filepath.Join(t.TempDir(), "facts.json")
 	w := stories.Control()
@@ -91,11 +91,11 @@ func TestSnapshotDiffOfContainers(t *testing.T) {
 	facts, err := json.Marshal(w.Facts)
 	check(t, err)
 	check(t, os.WriteFile(kept, facts, 0o600))
-	r := ran(t, "snapshot", "diff", "-o", "csv", file, "containers:"+kept)
-	if r.code != codeFindings || !strings.Contains(r.out, "\ncreated,pods,default,web,") || !strings.Contains(r.out, "web:2") || !strings.Contains(r.err, "hm2 are left out: it hangs") {
+	r := runInProcess(t, "snapshot", "diff", "-o", "csv", file, "containers:"+kept)
+	if r.code != codeFindings || !strings.Contains(r.out, "\ncreated,pods,default,web,") || !strings.Contains(r.out, "web:2") || !strings.Contains(r.err, "skipping the pods of hm2: it hangs") {
 		t.Errorf("exit code %d:\n%s%s", r.code, r.out, r.err)
 	}
-	if r := ran(t, "snapshot", "diff", "containers", file); r.code != codeUsage {
-		t.Errorf("containers come first: exit code %d: %s", r.code, r.err)
+	if r := runInProcess(t, "snapshot", "diff", "containers", file); r.code != codeUsage {
+		t.Errorf("containers as the first argument: exit code %d: %s", r.code, r.err)
 	}
 }

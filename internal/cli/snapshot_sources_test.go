@@ -10,14 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
-// TestKeysOfAnySource: ls and get find the same keys in it, with the bytes that etcd has.
+// TestKeysOfAnySource checks that ls and get return the same keys and bytes from every kind of source.
 func TestKeysOfAnySource(t *testing.T) {
 	w := objectstest.New(t)
 	w.Backup()
 	vault := []string{"--target", w.Config.Vault.Targets[0].Dir, "--identity", w.Config.Vault.Identity}
 	keys := func(source string, flags ...string) []string {
 		t.Helper()
-		r := ran(t, append([]string{"snapshot", "ls", source, "-o", "json"}, flags...)...)
+		r := runInProcess(t, append([]string{"snapshot", "ls", source, "-o", "json"}, flags...)...)
 		var list keyList
 		if err := json.Unmarshal([]byte(r.out), &list); err != nil || r.code != codeOK {
 			t.Fatalf("%s: exit code %d, %v: %s", source, r.code, err, r.err)
@@ -30,7 +30,7 @@ func TestKeysOfAnySource(t *testing.T) {
 	}
 	const secret = "secrets/shop/password"
 	snapshot := w.Snapshot()
-	want, sealed := keys(snapshot), ran(t, "snapshot", "get", snapshot, secret, "--raw").out
+	want, sealed := keys(snapshot), runInProcess(t, "snapshot", "get", snapshot, secret, "--raw").out
 	if len(want) < 10 || sealed == "" {
 		t.Fatalf("%v, %q", want, sealed)
 	}
@@ -38,17 +38,17 @@ func TestKeysOfAnySource(t *testing.T) {
 		if got := keys(source, flags...); !slices.Equal(got, want) {
 			t.Errorf("%s: %v\nwant %v", source, got, want)
 		}
-		if r := ran(t, append([]string{"snapshot", "get", source, secret, "--raw"}, flags...)...); r.out != sealed || r.code != codeOK {
+		if r := runInProcess(t, append([]string{"snapshot", "get", source, secret, "--raw"}, flags...)...); r.out != sealed || r.code != codeOK {
 			t.Errorf("%s: exit code %d: %q: %s", source, r.code, r.out, r.err)
 		}
 	}
 	aside := w.Aside()
 	for _, command := range [][]string{{"inspect"}, {"check"}, {"salvage", "--to", filepath.Join(t.TempDir(), "s.db")}} {
-		if r := ran(t, append(append([]string{"snapshot"}, command...), aside)...); r.code != codeOK && !strings.Contains(r.out, "L2  passed") { // its objects are made up
-			t.Errorf("%s of a folder member under another name: exit code %d: %s%s", command[0], r.code, r.out, r.err)
+		if r := runInProcess(t, append(append([]string{"snapshot"}, command...), aside)...); r.code != codeOK && !strings.Contains(r.out, "L2  passed") { // its synthetic objects may fail L3
+			t.Errorf("%s of a renamed member directory: exit code %d: %s%s", command[0], r.code, r.out, r.err)
 		}
 	}
-	if r := ran(t, "snapshot", "ls", filepath.Join(t.TempDir(), "none")); r.code != codeError {
+	if r := runInProcess(t, "snapshot", "ls", filepath.Join(t.TempDir(), "none")); r.code != codeError {
 		t.Errorf("exit code %d: %s", r.code, r.err)
 	}
 }

@@ -14,15 +14,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// steering is a name that clears a terminal, rings its bell and forges a line, with
-// a byte that is no UTF-8.
-const steering = "x\x1b[2J\x07\u009b1A\nDAMAGE none\xff"
+// hostileName clears a terminal, rings its bell and fakes a line of output. It is also invalid UTF-8.
+const hostileName = "x\x1b[2J\x07\u009b1A\nDAMAGE none\xff"
 
-// evil puts such a key into every file at rest, and gives them such names.
-func evil(t *testing.T) atRest {
+// newHostileFiles returns etcd files that have hostileName in a key and in their names.
+func newHostileFiles(t *testing.T) etcdFiles {
 	t.Helper()
-	r := newAtRest(t)
-	key := []byte("/registry/configmaps/default/" + steering)
+	r := newEtcdFiles(t)
+	key := []byte("/registry/configmaps/default/" + hostileName)
 	for _, name := range []string{"bare.db", "etcd/member/snap/db"} {
 		db, err := bbolt.Open(r.path(name), 0o600, &bbolt.Options{NoFreelistSync: true})
 		if err != nil {
@@ -48,33 +47,33 @@ func evil(t *testing.T) atRest {
 		t.Fatal(err)
 	}
 	sum := sha256.Sum256(b)
-	r.write("snap"+steering, append(b, sum[:]...))
-	r.write("cut"+steering, b[:9000])
-	if err := os.Rename(r.path("etcd"), r.path("etcd"+steering)); err != nil {
+	r.write("snap"+hostileName, append(b, sum[:]...))
+	r.write("cut"+hostileName, b[:9000])
+	if err := os.Rename(r.path("etcd"), r.path("etcd"+hostileName)); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-// TestSnapshotTerminal: nothing that lies in files, or is their name, steers a
-// terminal or forges a line, in results and in errors.
+// TestSnapshotEscapesControlCharacters checks that file names and contents cannot control the
+// terminal or fake a line, in results or in errors.
 func TestSnapshotTerminal(t *testing.T) {
-	r := evil(t)
-	snap, cut, dir := "snap"+steering, "cut"+steering, "etcd"+steering
-	out := func(name string) string { return filepath.Join(t.TempDir(), name+steering) }
-	key := "/registry/configmaps/default/" + steering
+	r := newHostileFiles(t)
+	snap, cut, dir := "snap"+hostileName, "cut"+hostileName, "etcd"+hostileName
+	out := func(name string) string { return filepath.Join(t.TempDir(), name+hostileName) }
+	key := "/registry/configmaps/default/" + hostileName
 	shown := 0
 	for _, args := range [][]string{
-		{"inspect", snap, "--content"}, {"inspect", dir}, {"inspect", cut}, {"inspect", "absent" + steering},
-		{"check", snap}, {"check", cut}, {"check", dir}, {"check", snap, "--level", steering},
-		{"status", snap}, {"status", cut}, {"status", snap, "-w", steering}, {"ls", snap}, {"ls", dir}, {"get", snap, key}, {"get", snap, "no" + steering},
+		{"inspect", snap, "--content"}, {"inspect", dir}, {"inspect", cut}, {"inspect", "absent" + hostileName},
+		{"check", snap}, {"check", cut}, {"check", dir}, {"check", snap, "--level", hostileName},
+		{"status", snap}, {"status", cut}, {"status", snap, "-w", hostileName}, {"ls", snap}, {"ls", dir}, {"get", snap, key}, {"get", snap, "no" + hostileName},
 		{"diff", snap, dir}, {"diff", snap, dir, "-o", "csv"}, {"diff", "bare.db", "snap.db"}, {"diff", snap, cut}, {"salvage", dir, "--to", out("a")}, {"salvage", cut, "--to", out("b")},
 		{"salvage", cut, "--to", out("b"), "--last-resort"},
-		{"restore", snap, "--data-dir", out("c")}, {"restore", cut, "--data-dir", out("d")}, {"restore", snap, "--target-version", steering},
-		{"restore", snap, "--data-dir", r.path(dir)}, {"restore", "bare.db", "--data-dir", out("e")}, {steering},
+		{"restore", snap, "--data-dir", out("c")}, {"restore", cut, "--data-dir", out("d")}, {"restore", snap, "--target-version", hostileName},
+		{"restore", snap, "--data-dir", r.path(dir)}, {"restore", "bare.db", "--data-dir", out("e")}, {hostileName},
 	} {
-		code, text, complaint := r.run(args...)
-		for _, s := range []string{text, complaint} {
+		code, text, stderr := r.run(args...)
+		for _, s := range []string{text, stderr} {
 			if strings.ContainsAny(s, "\x1b\x07\u009b") || strings.Contains(s, "\xff") || strings.Contains(s, "\nDAMAGE none") {
 				t.Errorf("%q, %d: %q", args, code, s)
 			}
@@ -84,55 +83,55 @@ func TestSnapshotTerminal(t *testing.T) {
 		}
 	}
 	if shown < 20 {
-		t.Errorf("only %d answers name what steers: the test proves nothing", shown)
+		t.Errorf("only %d outputs contain the escaped name, want at least 20", shown)
 	}
 }
 
-// TestSnapshotBytes: a key that is no UTF-8 comes out of JSON byte by byte.
+// TestSnapshotKeyBytes checks that JSON output preserves a key that is not valid UTF-8.
 func TestSnapshotBytes(t *testing.T) {
-	r := evil(t)
-	want := "/registry/configmaps/default/" + steering
+	r := newHostileFiles(t)
+	want := "/registry/configmaps/default/" + hostileName
 	var list struct{ Keys []keyLine }
-	code, text, complaint := r.run("ls", "snap"+steering, "-o", "json")
+	code, text, stderr := r.run("ls", "snap"+hostileName, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &list); err != nil {
-		t.Fatalf("%d %v %s%s", code, err, text, complaint)
+		t.Fatalf("%d %v %s%s", code, err, text, stderr)
 	}
 	found := 0
 	for _, l := range list.Keys {
 		if string(l.KeyBytes) == want {
 			found++
 		} else if l.KeyBytes != nil {
-			t.Errorf("%q has bytes of its own", l.Key)
+			t.Errorf("%q has keyBytes although it is valid UTF-8", l.Key)
 		}
 	}
 	var one keyLine
-	_, text, complaint = r.run("get", "snap"+steering, want, "-o", "json")
+	_, text, stderr = r.run("get", "snap"+hostileName, want, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &one); err != nil || found != 1 || string(one.KeyBytes) != want {
-		t.Errorf("%d in the list, %q alone: %v %s%s", found, one.KeyBytes, err, text, complaint)
+		t.Errorf("%d in the list, %q alone: %v %s%s", found, one.KeyBytes, err, text, stderr)
 	}
 	var diff struct {
 		Changes []struct{ KeyBytes []byte }
 	}
-	_, text, complaint = r.run("diff", "snap.db", "snap"+steering, "-o", "json")
+	_, text, stderr = r.run("diff", "snap.db", "snap"+hostileName, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &diff); err != nil || len(diff.Changes) != 1 || string(diff.Changes[0].KeyBytes) != want {
-		t.Errorf("%+v: %v %s%s", diff, err, text, complaint)
+		t.Errorf("%+v: %v %s%s", diff, err, text, stderr)
 	}
 }
 
-// TestSnapshotPathBytes: a path that is no UTF-8 comes out of JSON byte by byte, and
-// nothing in a JSON document steers a terminal.
+// TestSnapshotPathBytes checks that JSON output preserves a path that is not valid UTF-8, and has
+// no raw control characters.
 func TestSnapshotPathBytes(t *testing.T) {
-	r := evil(t)
-	snap, out := "snap"+steering, t.TempDir()+"/"+steering
+	r := newHostileFiles(t)
+	snap, out := "snap"+hostileName, t.TempDir()+"/"+hostileName
 	for field, args := range map[string][]string{
 		"pathBytes":  {"check", snap},
-		"imageBytes": {"salvage", newAtRest(t).path("etcd"), "--to", out},
+		"imageBytes": {"salvage", newEtcdFiles(t).path("etcd"), "--to", out},
 		"dirBytes":   {"restore", snap, "--data-dir", out + ".etcd"},
 		"keyBytes":   {"ls", snap},
-		"error":      {"inspect", "absent" + steering},
+		"error":      {"inspect", "absent" + hostileName},
 	} {
-		code, text, complaint := r.run(append(args, "-o", "json")...)
-		if text += complaint; !strings.Contains(text, `"`+field+`"`) || strings.ContainsAny(text, "\x1b\x07\u009b") || strings.Contains(text, "\xff") {
+		code, text, stderr := r.run(append(args, "-o", "json")...)
+		if text += stderr; !strings.Contains(text, `"`+field+`"`) || strings.ContainsAny(text, "\x1b\x07\u009b") || strings.Contains(text, "\xff") {
 			t.Errorf("%q: %d, %q", args, code, text)
 		}
 	}
@@ -143,9 +142,9 @@ func TestSnapshotPathBytes(t *testing.T) {
 	}
 }
 
-// TestRestoreLikeEtcdutl: what scripts wait for that were written for etcdutl.
+// TestRestoreLikeEtcdutl checks the output that scripts written for etcdutl rely on.
 func TestRestoreLikeEtcdutl(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	b, err := os.ReadFile(r.path("snap.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -154,13 +153,13 @@ func TestRestoreLikeEtcdutl(t *testing.T) {
 		clear(b[:size])
 		r.write(name, b)
 	}
-	// The flag stands before the command, as etcd's own tests have it.
-	var out, complaint bytes.Buffer
-	a := &app{in: strings.NewReader(""), out: &out, err: &complaint, version: "test"}
+	// The flag comes before the command, as in etcd's own tests.
+	var out, stderr bytes.Buffer
+	a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "test"}
 	if code := execute(t.Context(), a, []string{"--write-out", "json", "snapshot", "status", r.path("snap.db")}); code != 0 {
-		t.Errorf("status: %d %s%s", code, &out, &complaint)
+		t.Errorf("status: %d %s%s", code, &out, &stderr)
 	}
-	// They decode the line with totalKey by itself, and read these of it.
+	// etcd's tests decode only the line with totalKey, and read these fields.
 	var status struct {
 		Revision, TotalKey int
 		Version            string
@@ -169,10 +168,10 @@ func TestRestoreLikeEtcdutl(t *testing.T) {
 	if err := json.Unmarshal([]byte(line), &status); err != nil || !strings.Contains(line, "totalKey") || status.Revision != 12 || status.TotalKey != 9 || status.Version != "3.6.0" {
 		t.Errorf("status: %+v, %v in %s", status, err, &out)
 	}
-	if code, text, complaint := r.run("restore", "snap.db", "--name", "a", "--initial-cluster", "a=http://localhost:1", "--initial-cluster-token", "new",
+	if code, text, stderr := r.run("restore", "snap.db", "--name", "a", "--initial-cluster", "a=http://localhost:1", "--initial-cluster-token", "new",
 		"--initial-advertise-peer-urls", "http://localhost:1", "--bump-revision", "10000", "--mark-compacted", "--data-dir", t.TempDir(), "--lang", "zh"); code != 0 ||
 		!strings.Contains(text, "\nadded member") {
-		t.Errorf("with all the flags that they give, and in any language: %d %s%s", code, text, complaint)
+		t.Errorf("with the flags of etcd's tests and --lang zh: %d %s%s", code, text, stderr)
 	}
 	for file, want := range map[string]string{
 		"snap.db":  "added member",
@@ -181,9 +180,9 @@ func TestRestoreLikeEtcdutl(t *testing.T) {
 		"bare.db":  "Error: snapshot missing hash but --skip-hash-check=false",
 	} {
 		dir := t.TempDir() // it exists, and is empty
-		code, text, complaint := r.run("restore", file, "--data-dir", dir)
-		if (code == 0) != (file == "snap.db") || !strings.Contains("\n"+text+complaint, "\n"+want) {
-			t.Errorf("%s: %d, no line %q in\n%s%s", file, code, want, text, complaint)
+		code, text, stderr := r.run("restore", file, "--data-dir", dir)
+		if (code == 0) != (file == "snap.db") || !strings.Contains("\n"+text+stderr, "\n"+want) {
+			t.Errorf("%s: %d, no line %q in\n%s%s", file, code, want, text, stderr)
 		}
 	}
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// atRest is a folder with the files that a killed etcd 3.6.16 left: a snapshot,
-// a bare db and a data dir.
-type atRest struct {
+// etcdFiles is a directory with the files of a killed etcd 3.6.16: a snapshot, a bare db and a
+// data dir.
+type etcdFiles struct {
 	t   *testing.T
 	dir string
 }
 
-func newAtRest(t *testing.T) atRest {
+func newEtcdFiles(t *testing.T) etcdFiles {
 	t.Helper()
-	r := atRest{t, t.TempDir()}
+	r := etcdFiles{t, t.TempDir()}
 	db, log := unzip(t, "3.6.16.db.gz"), unzip(t, "3.6.16.wal.gz")
 	sum := sha256.Sum256(db)
 	r.write("snap.db", append(bytes.Clone(db), sum[:]...))
@@ -54,17 +54,17 @@ func unzip(t testing.TB, name string) []byte {
 	return b
 }
 
-func (r atRest) path(name string) string { return filepath.Join(r.dir, name) }
+func (r etcdFiles) path(name string) string { return filepath.Join(r.dir, name) }
 
-func (r atRest) write(name string, b []byte) {
+func (r etcdFiles) write(name string, b []byte) {
 	r.t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(r.path(name)), 0o700), os.WriteFile(r.path(name), b, 0o600)); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-// state describes every file: digest and time.
-func (r atRest) state() string {
+// state returns the checksum and modification time of every file.
+func (r etcdFiles) state() string {
 	r.t.Helper()
 	var b strings.Builder
 	err := filepath.WalkDir(r.dir, func(path string, e fs.DirEntry, err error) error {
@@ -85,8 +85,8 @@ func (r atRest) state() string {
 	return b.String()
 }
 
-// run runs one command line; the arguments that name files here are completed.
-func (r atRest) run(args ...string) (code int, out, complaint string) {
+// run runs a snapshot command. Arguments that name files in r are replaced by their full paths.
+func (r etcdFiles) run(args ...string) (code int, out, stderr string) {
 	r.t.Helper()
 	list := []string{"snapshot"}
 	for _, a := range args {
@@ -100,10 +100,10 @@ func (r atRest) run(args ...string) (code int, out, complaint string) {
 	return code, o.String(), e.String()
 }
 
-// TestSnapshotReaders: what each reading command prints, with its exit code,
-// and that nothing is changed.
+// TestSnapshotReaders checks the output and exit code of each read-only command, and that no file
+// is changed.
 func TestSnapshotReaders(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	raw, err := os.ReadFile(r.path("snap.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -152,13 +152,13 @@ func TestSnapshotReaders(t *testing.T) {
 		{"diff snap.db flipped.db", 3, []string{"~ after"}},
 		{"diff snap.db etcd --summary", 3, []string{"(other)"}},
 	} {
-		code, out, complaint := r.run(strings.Fields(c.args)...)
+		code, out, stderr := r.run(strings.Fields(c.args)...)
 		if code != c.code {
-			t.Errorf("%s: exit code %d, want %d: %s%s", c.args, code, c.code, out, complaint)
+			t.Errorf("%s: exit code %d, want %d: %s%s", c.args, code, c.code, out, stderr)
 		}
 		for _, w := range c.want {
 			if !strings.Contains(out, w) {
-				t.Errorf("%s: no %q in\n%s%s", c.args, w, out, complaint)
+				t.Errorf("%s: no %q in\n%s%s", c.args, w, out, stderr)
 			}
 		}
 	}
@@ -167,24 +167,24 @@ func TestSnapshotReaders(t *testing.T) {
 	}
 }
 
-// TestSnapshotJSON: every command speaks JSON with its kind.
+// TestSnapshotJSON checks that every command prints JSON of the right kind.
 func TestSnapshotJSON(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	for args, kind := range map[string]string{
 		"inspect etcd --content": "SnapshotInspection", "check snap.db": "SnapshotCheck", "ls snap.db": "SnapshotKeys", "ls snap.db none": "SnapshotKeys",
 		"get snap.db after": "SnapshotKey", "diff snap.db etcd": "SnapshotDiff", "diff snap.db bare.db": "SnapshotDiff",
 	} {
-		_, out, complaint := r.run(append(strings.Fields(args), "-o", "json")...)
+		_, out, stderr := r.run(append(strings.Fields(args), "-o", "json")...)
 		var doc struct{ Kind string }
 		if err := json.Unmarshal([]byte(out), &doc); err != nil || doc.Kind != kind {
-			t.Errorf("%s: %v, kind %q, want %q\n%s%s", args, err, doc.Kind, kind, out, complaint)
+			t.Errorf("%s: %v, kind %q, want %q\n%s%s", args, err, doc.Kind, kind, out, stderr)
 		}
 	}
 }
 
-// TestSnapshotHalves: of two members one lost its db and the other its log.
+// TestSnapshotSalvagePairsDBAndWAL salvages from two members, one without its db and one without its WAL.
 func TestSnapshotHalves(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	whole := r.path("etcd/member")
 	for _, half := range []string{"snap", "wal"} {
 		if err := os.CopyFS(r.path("only-"+half+"/member/"+half), os.DirFS(filepath.Join(whole, half))); err != nil {
@@ -193,44 +193,44 @@ func TestSnapshotHalves(t *testing.T) {
 	}
 	for i, dirs := range [][]string{{"only-snap", "only-wal"}, {"only-wal", "only-snap"}} {
 		out := filepath.Join(t.TempDir(), fmt.Sprint(i))
-		code, text, complaint := r.run("salvage", dirs[0], dirs[1], "--to", out)
+		code, text, stderr := r.run("salvage", dirs[0], dirs[1], "--to", out)
 		if code != 0 || !strings.Contains(text, "revision           13, 10 keys") {
-			t.Errorf("%v: %d %s%s", dirs, code, text, complaint)
+			t.Errorf("%v: %d %s%s", dirs, code, text, stderr)
 		}
 	}
-	if code, text, complaint := r.run("salvage", "only-wal", "--to", filepath.Join(t.TempDir(), "x")); code != 0 || !strings.Contains(text, "revision           13, 10 keys") || !strings.Contains(text, "alone, which goes back to the first entry") {
-		t.Errorf("a log alone: %d %s%s", code, text, complaint)
+	if code, text, stderr := r.run("salvage", "only-wal", "--to", filepath.Join(t.TempDir(), "x")); code != 0 || !strings.Contains(text, "revision           13, 10 keys") || !strings.Contains(text, "alone, which starts at the first entry") {
+		t.Errorf("WAL without a db: %d %s%s", code, text, stderr)
 	}
 	if code, text, _ := r.run("inspect", "only-wal"); code != codeFindings || !strings.Contains(text, "db-missing") {
-		t.Errorf("a log alone: %d %s", code, text)
+		t.Errorf("WAL without a db: %d %s", code, text)
 	}
 }
 
-// TestSnapshotWriters: a salvage is restored, and holds what the data dir held.
+// TestSnapshotWriters salvages and restores a data dir, and checks that its data is unchanged.
 func TestSnapshotWriters(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	before := r.state()
 	out := filepath.Join(t.TempDir(), "salvaged.db")
-	if code, text, complaint := r.run("salvage", "etcd", "--to", out); code != 0 || !strings.Contains(text, "revision           13, 10 keys") {
-		t.Fatalf("%d %s%s", code, text, complaint)
+	if code, text, stderr := r.run("salvage", "etcd", "--to", out); code != 0 || !strings.Contains(text, "revision           13, 10 keys") {
+		t.Fatalf("%d %s%s", code, text, stderr)
 	}
-	if code, text, complaint := r.run("diff", "etcd", out); code != 0 {
-		t.Errorf("%d %s%s", code, text, complaint)
+	if code, text, stderr := r.run("diff", "etcd", out); code != 0 {
+		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	all := filepath.Join(t.TempDir(), "all")
 	args := []string{"restore", out, "--all-members", all, "--initial-cluster", "a=http://127.0.0.1:1,b=http://127.0.0.1:2", "--initial-cluster-token", "t"}
-	if code, text, complaint := r.run(args...); code != 0 || strings.Count(text, "\nadded member ") != 2 || !strings.Contains(text, "revision           13, compacted at 4") {
-		t.Fatalf("%d %s%s", code, text, complaint)
+	if code, text, stderr := r.run(args...); code != 0 || strings.Count(text, "\nadded member ") != 2 || !strings.Contains(text, "revision           13, compacted at 4") {
+		t.Fatalf("%d %s%s", code, text, stderr)
 	}
 	for _, m := range []string{"a", "b"} {
-		if code, text, complaint := r.run("diff", out, filepath.Join(all, m)); code != 0 {
-			t.Errorf("%s: %d %s%s", m, code, text, complaint)
+		if code, text, stderr := r.run("diff", out, filepath.Join(all, m)); code != 0 {
+			t.Errorf("%s: %d %s%s", m, code, text, stderr)
 		}
 	}
-	// A data dir whose log is ahead, into a folder that does not exist yet.
+	// Restore a data dir whose WAL is ahead of its db, into a directory that does not exist yet.
 	deep := filepath.Join(t.TempDir(), "not", "there")
-	if code, text, complaint := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token"); code != 0 || !strings.Contains(text, "revision           13") {
-		t.Errorf("%d %s%s", code, text, complaint)
+	if code, text, stderr := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token"); code != 0 || !strings.Contains(text, "revision           13") {
+		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	for _, bad := range []string{"--bump-revision 5", "--target-version 2.3", "--target-version 3.9", "--all-members x --name y"} {
 		if code, text, _ := r.run(append([]string{"restore", out}, strings.Fields(bad)...)...); code != codeUsage {
@@ -238,12 +238,12 @@ func TestSnapshotWriters(t *testing.T) {
 		}
 	}
 	old := filepath.Join(t.TempDir(), "d")
-	if code, _, complaint := r.run("restore", "bare.db", "--data-dir", old); code != 1 {
-		t.Errorf("without a trailer: %d %s", code, complaint)
+	if code, _, stderr := r.run("restore", "bare.db", "--data-dir", old); code != 1 {
+		t.Errorf("without a trailer: %d %s", code, stderr)
 	}
-	if code, text, complaint := r.run("restore", "bare.db", "--data-dir", old, "--skip-hash-check", "--target-version", "3.4",
+	if code, text, stderr := r.run("restore", "bare.db", "--data-dir", old, "--skip-hash-check", "--target-version", "3.4",
 		"--compact", "--bump-revision", "100", "--mark-compacted"); code != 0 || !strings.Contains(text, "revision           112, compacted at 112") {
-		t.Errorf("for etcd 3.4: %d %s%s", code, text, complaint)
+		t.Errorf("for etcd 3.4: %d %s%s", code, text, stderr)
 	}
 	if _, text, _ := r.run("inspect", old); !strings.Contains(text, "cluster 3.4.0, storage none") {
 		t.Errorf("for etcd 3.4: %s", text)
@@ -253,10 +253,10 @@ func TestSnapshotWriters(t *testing.T) {
 	}
 }
 
-// TestSnapshotRestoreWarns: a db that is taken without its log, and members that
-// get the IDs of old ones, are restored as etcdutl does it, and named.
+// TestSnapshotRestoreWarns checks the warnings for a db without its WAL and for reused member IDs.
+// Both are still restored, as etcdutl would.
 func TestSnapshotRestoreWarns(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	s, err := datadir.InspectSnapshot(t.Context(), r.path("snap.db"))
 	if err != nil || len(s.DB.Value.Members) != 1 {
 		t.Fatalf("%+v %v", s, err)
@@ -267,22 +267,22 @@ func TestSnapshotRestoreWarns(t *testing.T) {
 		args  []string
 		warns string
 	}{
-		{append([]string{"snap.db", "--initial-cluster-token", "etcd-cluster"}, same...), "IDs of old ones"},
+		{append([]string{"snap.db", "--initial-cluster-token", "etcd-cluster"}, same...), "same IDs as old members"},
 		{append([]string{"snap.db", "--new-token"}, same...), ""},
-		{[]string{"etcd/member/snap/db", "--skip-hash-check", "--new-token"}, "entries that it lacks"},
+		{[]string{"etcd/member/snap/db", "--skip-hash-check", "--new-token"}, "entries that are in the WAL next to it"},
 		{[]string{"bare.db", "--skip-hash-check", "--new-token"}, ""},
 	} {
-		code, out, complaint := r.run(append([]string{"restore", "--data-dir", filepath.Join(t.TempDir(), "d")}, c.args...)...)
-		if code != 0 || strings.Contains(complaint, "careful") != (c.warns != "") || !strings.Contains(complaint, c.warns) {
-			t.Errorf("%v: %d %s%s, want %q", c.args, code, out, complaint, c.warns)
+		code, out, stderr := r.run(append([]string{"restore", "--data-dir", filepath.Join(t.TempDir(), "d")}, c.args...)...)
+		if code != 0 || strings.Contains(stderr, "warning") != (c.warns != "") || !strings.Contains(stderr, c.warns) {
+			t.Errorf("%v: %d %s%s, want %q", c.args, code, out, stderr, c.warns)
 		}
 	}
 }
 
-// TestSnapshotLastResort: a db without metas is refused, and collected page by
-// page only where that is asked for.
+// TestSnapshotLastResort checks that a db without meta pages is refused, and is recovered page by
+// page only with --last-resort.
 func TestSnapshotLastResort(t *testing.T) {
-	r := newAtRest(t)
+	r := newEtcdFiles(t)
 	if err := os.CopyFS(r.path("broken"), os.DirFS(r.path("etcd"))); err != nil {
 		t.Fatal(err)
 	}
@@ -293,22 +293,22 @@ func TestSnapshotLastResort(t *testing.T) {
 	}
 	clear(b[:8192])
 	r.write("broken/member/snap/db", b)
-	if err := os.RemoveAll(r.path("broken/member/wal")); err != nil { // it would give everything
+	if err := os.RemoveAll(r.path("broken/member/wal")); err != nil { // the WAL alone would be enough
 		t.Fatal(err)
 	}
 	out := filepath.Join(t.TempDir(), "x")
-	if code, _, complaint := r.run("salvage", "broken", "--to", out); code != 1 || !strings.Contains(complaint, "--last-resort") {
-		t.Errorf("%d %s", code, complaint)
+	if code, _, stderr := r.run("salvage", "broken", "--to", out); code != 1 || !strings.Contains(stderr, "--last-resort") {
+		t.Errorf("%d %s", code, stderr)
 	}
-	code, text, complaint := r.run("salvage", "broken", "--to", out, "--last-resort")
+	code, text, stderr := r.run("salvage", "broken", "--to", out, "--last-resort")
 	if code != 0 || !strings.Contains(text, "root: stale") || !strings.Contains(text, "proven             9 objects") {
-		t.Errorf("%d %s%s", code, text, complaint)
+		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	clear(b[len(b)/3:])
 	r.write("broken/member/snap/db", b)
-	code, text, complaint = r.run("salvage", "broken", "--to", out+"2", "--last-resort", "-o", "json")
+	code, text, stderr = r.run("salvage", "broken", "--to", out+"2", "--last-resort", "-o", "json")
 	var doc struct{ Kind string }
 	if code == 0 || code == codeFindings && (json.Unmarshal([]byte(text), &doc) != nil || doc.Kind != "SnapshotScavenge") {
-		t.Errorf("%d %s%s", code, text, complaint)
+		t.Errorf("%d %s%s", code, text, stderr)
 	}
 }

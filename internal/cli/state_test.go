@@ -23,8 +23,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// tree is every file and folder below a path with a fingerprint of all that
-// it is.
+// tree returns a fingerprint of the mode and content of every file and directory below root.
 func tree(t testing.TB, root string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -60,18 +59,18 @@ func digest(path string) (string, error) {
 	return fmt.Sprintf("%d bytes, sha256 %s", n, hex.EncodeToString(h.Sum(nil)[:8])), err
 }
 
-// originals are the members' data dirs from before the recovery, by member.
+// originals holds the fingerprints of the data dirs before the recovery, by member.
 type originals map[string]map[string]string
 
-// replaces tells whether a plan sets a member's data dir aside.
+// replaces reports whether a plan moves a member's data dir aside.
 func replaces(p plan.Plan, member string) bool {
 	_, ok := p.Step(plan.StepID(string(action.KindSetAside) + "@" + member))
 	return ok
 }
 
-// originals takes the fingerprints of what a plan sets aside, as soon as all
-// that had to stop has stopped: etcd itself writes when it ends. nil before.
-func (s *scene) originals(c casefile.Case) originals {
+// originals fingerprints the data dirs that a plan moves aside. It returns nil until all members
+// have been stopped, because etcd writes when it shuts down.
+func (s *fixture) originals(c casefile.Case) originals {
 	s.t.Helper()
 	done := map[plan.StepID]bool{}
 	for _, e := range c.Journal {
@@ -102,37 +101,37 @@ func (s *scene) originals(c casefile.Case) originals {
 	return out
 }
 
-func (s *scene) aside(c casefile.Case, member string) string {
+func (s *fixture) aside(c casefile.Case, member string) string {
 	return s.cluster.DataDir(member) + ".salvor-" + c.Name
 }
 
-// lost tells whether the wreck has left nothing of a member.
-func (s *scene) lost(member string) bool {
+// lost reports whether the scenario left a member without a data dir.
+func (s *fixture) lost(member string) bool {
 	for _, gone := range s.after.Gone {
 		if gone == member {
-			return s.wreck != "impostor" // which has made itself a new one
+			return s.scenario != "impostor" // an impostor has created a new one
 		}
 	}
 	return false
 }
 
-// recovered holds everything against what an uninterrupted run ends with.
-func (s *scene) recovered(was originals) {
+// checkRecovered checks that everything is as after an uninterrupted recovery.
+func (s *fixture) checkRecovered(was originals) {
 	s.t.Helper()
 	c := s.load()
-	s.proven(c)
-	s.identity(c)
-	s.complete()
-	s.kept(c, was)
-	s.tidy(c)
-	s.free()
+	s.checkVerified(c)
+	s.checkMembership(c)
+	s.checkLedger()
+	s.checkOriginalsKept(c, was)
+	s.checkNoLeftovers(c)
+	s.checkLocksReleased()
 }
 
-// proven demands a passed verdict and a journal in which every step is done.
-func (s *scene) proven(c casefile.Case) {
+// checkVerified checks that the verdict passed and that the journal has every step done.
+func (s *fixture) checkVerified(c casefile.Case) {
 	s.t.Helper()
 	if c.Verdict == nil || !c.Verdict.Passed {
-		s.t.Errorf("the verdict is not passed: %+v", c.Verdict)
+		s.t.Errorf("got verdict %+v, want passed", c.Verdict)
 	}
 	done := map[plan.StepID]int{}
 	last := int64(0)
@@ -150,14 +149,14 @@ func (s *scene) proven(c casefile.Case) {
 			s.t.Errorf("step %s is not done", step.ID)
 		}
 	}
-	want := expectations()[s.wreck]
+	want := expectations()[s.scenario]
 	if string(want.scenario) != string(c.Plan.Scenario) || want.kind != c.Plan.Source.Kind {
 		s.t.Errorf("recovered %s from %s, want %s from %s", c.Plan.Scenario, c.Plan.Source.Kind, want.scenario, want.kind)
 	}
 }
 
-// identity demands three voters, in the old cluster or in a new one.
-func (s *scene) identity(c casefile.Case) {
+// checkMembership checks for three voters, and for a new cluster ID only after a rebuild.
+func (s *fixture) checkMembership(c casefile.Case) {
 	s.t.Helper()
 	ctx := wait.Context(s.t)
 	id, names := s.members(ctx)
@@ -170,12 +169,12 @@ func (s *scene) identity(c casefile.Case) {
 	}
 }
 
-// complete lets the writer write again and compares etcd with its ledger.
-func (s *scene) complete() {
+// checkLedger waits for writes to resume, and compares etcd with the writer's ledger.
+func (s *fixture) checkLedger() {
 	s.t.Helper()
 	ctx := wait.Context(s.t)
 	if err := s.writer.WaitAcked(ctx, 20); err != nil {
-		s.t.Errorf("writes do not go on: %v", err)
+		s.t.Errorf("writes did not resume: %v", err)
 	}
 	check(s.t, s.writer.Pause())
 	defer s.writer.Resume()
@@ -189,15 +188,15 @@ func (s *scene) complete() {
 	}
 }
 
-// kept demands that what was replaced is still there, byte for byte, and that
-// the journal says so: a rollback relies on it.
-func (s *scene) kept(c casefile.Case, was originals) {
+// checkOriginalsKept checks that the replaced data dirs are unchanged and recorded in the journal.
+// A rollback relies on both.
+func (s *fixture) checkOriginalsKept(c casefile.Case, was originals) {
 	s.t.Helper()
 	noted := map[plan.StepID]action.Moved{}
 	for _, e := range c.Journal {
 		if e.Event == casefile.EventDone && len(e.Result) > 0 {
 			var m action.Moved
-			_ = json.Unmarshal(e.Result, &m) // of other steps, it is not looked at
+			_ = json.Unmarshal(e.Result, &m) // only the results of set-aside steps are used
 			noted[e.Step] = m
 		}
 	}
@@ -209,7 +208,7 @@ func (s *scene) kept(c casefile.Case, was originals) {
 		}
 		if was[name] == nil {
 			if exists(aside) {
-				s.t.Errorf("%s was made of nothing", aside)
+				s.t.Errorf("%s exists, but the member had no data dir", aside)
 			}
 			continue
 		}
@@ -219,8 +218,8 @@ func (s *scene) kept(c casefile.Case, was originals) {
 	}
 }
 
-// tidy demands that nothing half done lies about.
-func (s *scene) tidy(c casefile.Case) {
+// checkNoLeftovers checks that no temporary or partial files remain.
+func (s *fixture) checkNoLeftovers(c casefile.Case) {
 	s.t.Helper()
 	known := map[string]bool{"etcd": true, "etcd.json": true, "pki": true, "state": true, "member.log": true}
 	for _, name := range demo.Names() {
@@ -229,8 +228,7 @@ func (s *scene) tidy(c casefile.Case) {
 		check(s.t, err)
 		for _, e := range entries {
 			path, aside := filepath.Join(home, e.Name()), s.aside(c, name)
-			// A builder leaves a note, with which it would find out that its
-			// work was done.
+			// Building a member leaves a note, from which a resume can tell that the step is done.
 			if !known[e.Name()] && path != aside && path != aside+".new.salvor.json" {
 				s.t.Errorf("%s was left behind", path)
 			}
@@ -241,14 +239,14 @@ func (s *scene) tidy(c casefile.Case) {
 		}
 		for _, e := range mirror {
 			if strings.HasSuffix(e.Name(), ".part") || strings.HasSuffix(e.Name(), ".work") {
-				s.t.Errorf("%s was left behind in the case folder of %s", e.Name(), name)
+				s.t.Errorf("%s was left behind in the case directory of %s", e.Name(), name)
 			}
 		}
 	}
 }
 
-// free demands that nobody holds a host's lock: every host side has ended.
-func (s *scene) free() {
+// checkLocksReleased waits until no host's lock is held, which means that all host processes exited.
+func (s *fixture) checkLocksReleased() {
 	s.t.Helper()
 	for _, name := range demo.Names() {
 		path := filepath.Join(filepath.Dir(s.cluster.DataDir(name)), "state", "lock")

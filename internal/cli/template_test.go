@@ -11,15 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
-// templates are the filled clusters that tests copy. A copy has its template's ports, so
-// a template serves one test at a time, and there are as many as tests run in parallel.
+// templates is a pool of populated clusters that tests copy. A copy uses its template's ports, so
+// each template serves one test at a time.
 var templates struct {
 	sync.Mutex
 	free []*demo.Template
 	dirs []string
 }
 
-// takeTemplate returns a template that is the test's until it ends.
+// takeTemplate reserves a template until the test ends.
 func takeTemplate(t testing.TB) *demo.Template {
 	t.Helper()
 	template := freeTemplate()
@@ -63,8 +63,8 @@ func removeTemplates() {
 	}
 }
 
-// copyTemplate makes a cluster whose members do without fsync. Tests kill processes,
-// which loses nothing that was written.
+// copyTemplate returns a copy whose members skip fsync. That is safe, because the tests only kill
+// processes, which loses no written data.
 func copyTemplate(template *demo.Template, dir string) (*demo.Cluster, error) {
 	c, err := template.Copy(dir)
 	if err != nil {

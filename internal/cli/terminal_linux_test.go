@@ -8,8 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openTerminal makes a real terminal: the side that a program writes to, and the
-// side of who sits before it.
+// openTerminal opens a pseudo-terminal, and returns the program's end and the user's end.
 func openTerminal(t *testing.T) (program, person *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -26,8 +25,7 @@ func openTerminal(t *testing.T) (program, person *os.File) {
 	return program, person
 }
 
-// TestColoursOnlyWhereTheyAreWanted: a terminal that knows no escape sequences gets
-// none, neither colours nor moving lines.
+// TestColorsNeedANSITerminal checks that TERM and NO_COLOR control colors and cursor movement.
 func TestColoursOnlyWhereTheyAreWanted(t *testing.T) {
 	program, _ := openTerminal(t)
 	for _, c := range []struct {
@@ -38,7 +36,7 @@ func TestColoursOnlyWhereTheyAreWanted(t *testing.T) {
 		t.Setenv("NO_COLOR", c.noColour)
 		a := &app{in: program, out: program, err: program, lang: "en"}
 		if got := a.style().Colour; got != c.colour || supportsANSI(program) != c.draws {
-			t.Errorf("TERM=%s NO_COLOR=%s: colour %v, draws %v", c.kind, c.noColour, got, supportsANSI(program))
+			t.Errorf("TERM=%s NO_COLOR=%s: got color %v and ANSI %v, want %v and %v", c.kind, c.noColour, got, supportsANSI(program), c.colour, c.draws)
 		}
 	}
 }

@@ -26,26 +26,28 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// shop is a namespace with something of everything, on a real API server.
-type shop struct {
-	registry
+// apiFixture is a real API server and etcd, with a salvor.yaml for them.
+type apiFixture struct {
+	etcdFixture
 	api    *kube.Client
 	etcd   string // its client URL
 	server apiserver.Server
 }
 
-func newShop(t testing.TB) shop { return shopOn(t, filepath.Join(t.TempDir(), "etcd")) }
+func newAPIFixture(t testing.TB) apiFixture {
+	return newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"))
+}
 
-func shopOn(t testing.TB, data string, flags ...string) shop {
+func newAPIFixtureOn(t testing.TB, data string, flags ...string) apiFixture {
 	t.Helper()
 	dir := t.TempDir()
-	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, and opened with the machine's keys
+	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, so Salvor needs the host's keys
 	check(t, os.WriteFile(keys, []byte(`kind: EncryptionConfiguration
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
 	s := apiserver.StartOn(t, data, append(flags, "--encryption-provider-config="+keys)...)
-	r := shop{registry{TB: t, dir: dir}, s.Client(t), s.Etcd, s}
+	r := apiFixture{etcdFixture{TB: t, dir: dir}, s.Client(t), s.Etcd, s}
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: here, via: local, stateDir: %[1]s}]
 members:
@@ -61,9 +63,9 @@ backup: {files: [%[6]s]}
 
 type fields = map[string]any
 
-// make posts objects, a JSON each, and gives them by kind and name as they were made. {uid
-// KIND NAME} stands for the uid of one before it.
-func (s shop) make(texts ...string) map[recreate.Ref]fields {
+// create posts objects, each given as "PATH JSON", and returns them as created. "{uid KIND NAME}"
+// is replaced by the UID of an earlier object.
+func (s apiFixture) create(texts ...string) map[recreate.Ref]fields {
 	s.Helper()
 	out, uids := map[recreate.Ref]fields{}, []string{}
 	for _, text := range texts {
@@ -94,14 +96,14 @@ func refOf(path string, o fields) recreate.Ref {
 	return r
 }
 
-// remove deletes an object, and does what a controller manager would do for that.
-func (s shop) remove(r recreate.Ref) {
+// remove deletes an object, and clears its finalizers as the controller manager would.
+func (s apiFixture) remove(r recreate.Ref) {
 	s.Helper()
-	living, there := s.get(r)
+	current, there := s.get(r)
 	if !there {
 		return
 	}
-	uid, version := recreate.Identity(living)
+	uid, version := recreate.Identity(current)
 	check(s.TB, s.api.Delete(s.Context(), r.Path(), uid, version))
 	if _, there = s.get(r); there && r.Kind != "Namespace" {
 		_, err := s.api.Do(s.Context(), http.MethodPatch, r.Path(), fields{"metadata": fields{"finalizers": nil}}, nil)
@@ -115,15 +117,15 @@ func (s shop) remove(r recreate.Ref) {
 	}
 }
 
-func (s shop) get(r recreate.Ref) (fields, bool) {
+func (s apiFixture) get(r recreate.Ref) (fields, bool) {
 	s.Helper()
 	o, there, err := s.api.Object(s.Context(), r.Path())
 	check(s.TB, err)
 	return o, there
 }
 
-// furnish fills the shop.
-func (s shop) furnish() map[recreate.Ref]fields {
+// createShop creates the namespace "shop" with objects of many kinds.
+func (s apiFixture) createShop() map[recreate.Ref]fields {
 	const core, apps, rbac = "/api/v1/namespaces/shop/", "/apis/apps/v1/namespaces/shop/", "/apis/rbac.authorization.k8s.io/v1/namespaces/shop/"
 	pod := func(more string) string {
 		return `"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},"spec":{` + more + `"containers":[{"name":"c","image":"i"}]}}`
@@ -135,7 +137,7 @@ func (s shop) furnish() map[recreate.Ref]fields {
 		return apps + `statefulsets {"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"` + name + `"},"spec":{"replicas":1,"serviceName":"x",` + pod("") +
 			`,"volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}]}}`
 	}
-	return s.make(
+	return s.create(
 		`/api/v1/namespaces {"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop","labels":{"team":"x"}}}`,
 		core+`serviceaccounts {"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"runner"}}`,
 		core+`secrets {"apiVersion":"v1","kind":"Secret","metadata":{"name":"password"},"data":{"p":"aHVudGVyMg=="}}`,
@@ -152,10 +154,9 @@ func (s shop) furnish() map[recreate.Ref]fields {
 	)
 }
 
-// around makes what stays when the shop is deleted: a definition, a volume, and a webhook
-// that nobody serves.
-func (s shop) around() {
-	s.make(
+// createClusterObjects creates the CRD and the volume that outlive the namespace "shop".
+func (s apiFixture) createClusterObjects() {
+	s.create(
 		`/apis/apiextensions.k8s.io/v1/customresourcedefinitions {"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"widgets.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
 			"names":{"plural":"widgets","singular":"widget","kind":"Widget","listKind":"WidgetList"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}`,
 		`/api/v1/persistentvolumes {"apiVersion":"v1","kind":"PersistentVolume","metadata":{"name":"kept"},"spec":{"capacity":{"storage":"1Gi"},"accessModes":["ReadWriteOnce"],"hostPath":{"path":"/x"},"persistentVolumeReclaimPolicy":"Delete","claimRef":{"namespace":"shop","name":"data-db-0","uid":"former"}}}`,
@@ -166,18 +167,18 @@ func (s shop) around() {
 	})
 }
 
-func (s shop) dislike() {
-	s.make(`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations {"apiVersion":"admissionregistration.k8s.io/v1","kind":"ValidatingWebhookConfiguration","metadata":{"name":"strict"},"webhooks":[{"name":"strict.example.com",
+func (s apiFixture) addRejectingWebhook() {
+	s.create(`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations {"apiVersion":"admissionregistration.k8s.io/v1","kind":"ValidatingWebhookConfiguration","metadata":{"name":"strict"},"webhooks":[{"name":"strict.example.com",
 		"objectSelector":{"matchLabels":{"disliked":"yes"}},"clientConfig":{"url":"https://127.0.0.1:1/"},"rules":[{"apiGroups":[""],"apiVersions":["v1"],"operations":["*"],"resources":["configmaps"]}],"sideEffects":"None","admissionReviewVersions":["v1"]}]}`)
 }
 
-// TestIntegrationUndelete brings a whole namespace back from etcd's history alone, through a run that is
-// interrupted; takes it back, and brings it into another cluster.
+// TestIntegrationUndelete restores a whole namespace from etcd's history, with an interruption. It
+// then rolls that back, and restores the namespace into another cluster.
 func TestIntegrationUndelete(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	s.around()
-	before := s.furnish()
+	s := newAPIFixture(t)
+	s.createClusterObjects()
+	before := s.createShop()
 	for r := range before {
 		if r.Kind != "Namespace" {
 			s.remove(r)
@@ -203,11 +204,11 @@ func TestIntegrationUndelete(t *testing.T) {
 		}
 	}}
 	if code := execute(ctx, a, []string{"undelete", "--all-in", "shop", "--yes", "-c", s.at("salvor.yaml"), "--cases", s.at("cases")}); code == codeOK {
-		t.Fatal("it was not interrupted")
+		t.Fatal("undelete was not interrupted")
 	}
 	s.salvor(codeOK, "resume")
-	s.isBack(before)
-	s.leaksNothing()
+	s.checkRestored(before)
+	s.checkNoSecretLeaked()
 
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
@@ -220,19 +221,18 @@ func TestIntegrationUndelete(t *testing.T) {
 			t.Errorf("%s is there after the rollback:\n%s", r, out)
 		}
 	}
-	s.elsewhere()
+	s.undeleteIntoOtherCluster()
 }
 
-// elsewhere brings the shop into a second cluster, which has neither its volumes nor its
-// definition.
-func (s shop) elsewhere() {
+// undeleteIntoOtherCluster restores the namespace into a cluster that lacks its volumes and its CRD.
+func (s apiFixture) undeleteIntoOtherCluster() {
 	s.Helper()
 	other := apiserver.Start(s.TB)
 	out := unwrapped(s.salvor(codeFindings, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
-		s.Errorf("what the other cluster does not know is not said:\n%s", out)
+		s.Errorf("the output does not report the missing CRD:\n%s", out)
 	}
-	there := shop{s.registry, other.Client(s.TB), other.Etcd, other}
+	there := apiFixture{s.etcdFixture, other.Client(s.TB), other.Etcd, other}
 	for _, r := range []recreate.Ref{
 		{Version: "v1", Resource: "secrets", Kind: "Secret", Namespace: "shop", Name: "password"},
 		{Group: "apps", Version: "v1", Resource: "deployments", Kind: "Deployment", Namespace: "shop", Name: "web"},
@@ -243,15 +243,15 @@ func (s shop) elsewhere() {
 	}
 }
 
-// isBack compares with what was there.
-func (s shop) isBack(before map[recreate.Ref]fields) {
+// checkRestored compares the restored objects with the originals.
+func (s apiFixture) checkRestored(before map[recreate.Ref]fields) {
 	s.Helper()
 	for r, was := range before {
 		now, there := s.get(r)
 		switch {
 		case r.Kind == "ReplicaSet" || r.Name == "data-old-0":
 			if there {
-				s.Errorf("%s was made", r)
+				s.Errorf("%s was restored, want it skipped", r)
 			}
 			continue
 		case !there:
@@ -275,12 +275,12 @@ func (s shop) isBack(before map[recreate.Ref]fields) {
 	}
 	volume, _ := s.get(recreate.Ref{Version: "v1", Resource: "persistentvolumes", Name: "kept"})
 	if spec := volume["spec"].(fields); spec["persistentVolumeReclaimPolicy"] != "Retain" || spec["claimRef"].(fields)["uid"] != nil {
-		s.Errorf("the volume does not wait for its claim: %v", spec)
+		s.Errorf("the volume is not ready to be bound to its PVC: %v", spec)
 	}
 }
 
-// leaksNothing looks for the secret in all that is kept of the case.
-func (s shop) leaksNothing() {
+// checkNoSecretLeaked checks that no file of the case contains the Secret's data.
+func (s apiFixture) checkNoSecretLeaked() {
 	s.Helper()
 	check(s.TB, filepath.WalkDir(s.dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -294,22 +294,22 @@ func (s shop) leaksNothing() {
 	}))
 }
 
-// unwrapped takes back the line breaks of a screen.
+// unwrapped collapses all whitespace, which undoes line wrapping.
 func unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// TestIntegrationUndeleteRefused: a webhook that would refuse an object is named before anything is
-// done, and a name that is taken is respected, or not, as one likes.
+// TestIntegrationUndeleteRefused checks that a rejecting webhook is reported before anything is
+// changed, and that --conflict decides about an existing object.
 func TestIntegrationUndeleteRefused(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
+	s := newAPIFixture(t)
 	const core = "/api/v1/namespaces/default/configmaps "
-	made := s.make(core+`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"disliked","labels":{"disliked":"yes"}}}`,
+	made := s.create(core+`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"disliked","labels":{"disliked":"yes"}}}`,
 		core+`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"taken"},"data":{"a":"old"}}`)
 	for r := range made {
 		s.remove(r)
 	}
-	s.dislike()
-	s.make(core + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"taken"},"data":{"a":"new","b":"more"}}`)
+	s.addRejectingWebhook()
+	s.create(core + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"taken"},"data":{"a":"new","b":"more"}}`)
 	wait.For(t, "the webhook is asked", func() bool {
 		return strings.Contains(s.salvor(codeOK, "undelete", "cm/disliked", "--dry-run"), "strict.example.com")
 	})
@@ -331,36 +331,36 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 		t.Errorf("nothing to do:\n%s", out)
 	}
 
-	// One refused object does not keep the others back, and no command reports a full success.
+	// One rejected object does not block the others, and no command reports complete success.
 	s.remove(taken)
 	const partly = "Only partly done. Requested objects that are NOT restored (1): ConfigMap default/disliked."
-	folder := s.says(codeFindings, "undelete cm -n default --yes", partly, "!Done and verified")
+	folder := s.wantOutput(codeFindings, "undelete cm -n default --yes", partly, "!Done and verified")
 	if _, there := s.get(taken); !there {
 		t.Errorf("%s was not restored", taken)
 	}
-	s.says(codeFindings, "verify "+folder, partly)
-	s.says(codeOK, "report "+folder+" -o json", `"outcome": "incomplete"`)
-	s.says(codeOK, "rollback --yes "+folder)
+	s.wantOutput(codeFindings, "verify "+folder, partly)
+	s.wantOutput(codeOK, "report "+folder+" -o json", `"outcome": "incomplete"`)
+	s.wantOutput(codeOK, "rollback --yes "+folder)
 }
 
-// TestIntegrationUndeleteAt brings a changed object back as it was at a time, and takes objects from a
-// snapshot file.
+// TestIntegrationUndeleteAt restores an earlier version of an object, and restores objects from a
+// snapshot and a Velero backup.
 func TestIntegrationUndeleteAt(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
+	s := newAPIFixture(t)
 	const leases, maps = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases ", "/api/v1/namespaces/default/configmaps "
 	mark := func(name string) {
 		t.Helper()
-		s.make(leases + `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"` + name + `"},"spec":{"renewTime":"` + time.Now().UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`)
+		s.create(leases + `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"` + name + `"},"spec":{"renewTime":"` + time.Now().UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`)
 	}
-	made := s.make(maps + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"},"data":{"a":"good"}}`)
+	made := s.create(maps + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"},"data":{"a":"good"}}`)
 	wait.For(t, "there is a namespace for leases", func() bool {
 		_, there, err := s.api.Object(t.Context(), "/api/v1/namespaces/kube-system")
 		return err == nil && there
 	})
 	mark("one")
 	file := s.snapshot()
-	time.Sleep(1100 * time.Millisecond) // the times of a command line are whole seconds
+	time.Sleep(1100 * time.Millisecond) // --at has a resolution of one second here
 	good := time.Now()
 	time.Sleep(1100 * time.Millisecond)
 	for r, o := range made {
@@ -373,7 +373,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	holds := func(want string) {
 		t.Helper()
 		if o, _ := s.get(settings); cmp.Diff(fields{"a": want}, o["data"]) != "" {
-			t.Errorf("it holds %v, want %s", o["data"], want)
+			t.Errorf("got data %v, want %s", o["data"], want)
 		}
 	}
 	s.salvor(codeOK, "undelete", "cm/settings", "--at", good.UTC().Format(time.RFC3339), "--conflict", "replace", "--yes")
@@ -387,13 +387,13 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	s.remove(settings)
 	s.salvor(codeOK, "undelete", "cm/settings", "--from", "velero:"+tarball, "--yes")
 	holds("good")
-	if out := s.salvor(codeError, "undelete", "cm/settings", "--from", s.foreign(), "--yes"); !strings.Contains(out, "of another cluster") {
-		t.Errorf("a source of another cluster was taken:\n%s", out)
+	if out := s.salvor(codeError, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "of another cluster") {
+		t.Errorf("a source of another cluster was accepted:\n%s", out)
 	}
 }
 
-// velero packs an object as Velero does, and gives the file.
-func (s shop) velero(r recreate.Ref) string {
+// velero writes a Velero backup with one object, and returns its path.
+func (s apiFixture) velero(r recreate.Ref) string {
 	s.Helper()
 	o, _ := s.get(r)
 	text, err := json.Marshal(o)
@@ -408,11 +408,11 @@ func (s shop) velero(r recreate.Ref) string {
 	return f.Name()
 }
 
-// foreign makes a snapshot of another cluster.
-func (s shop) foreign() string {
+// foreignSnapshot returns a snapshot of another cluster.
+func (s apiFixture) foreignSnapshot() string {
 	s.Helper()
-	other := newShop(s.TB)
-	other.make(`/api/v1/namespaces/default/configmaps {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"}}`)
+	other := newAPIFixture(s.TB)
+	other.create(`/api/v1/namespaces/default/configmaps {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"}}`)
 	wait.For(s.TB, "the other cluster has an identity", func() bool {
 		_, there, err := other.api.Object(s.Context(), "/api/v1/namespaces/kube-system")
 		return err == nil && there
@@ -420,8 +420,8 @@ func (s shop) foreign() string {
 	return other.snapshot()
 }
 
-// snapshot saves one of the cluster's etcd.
-func (s shop) snapshot() string {
+// snapshot saves a snapshot of the cluster's etcd.
+func (s apiFixture) snapshot() string {
 	s.Helper()
 	c, err := etcd.Dial(s.Context(), []string{s.etcd}, cluster.TLS{})
 	check(s.TB, err)
@@ -432,14 +432,15 @@ func (s shop) snapshot() string {
 	return file
 }
 
-// TestIntegrationUndeleteFromVault takes an object from a backup, which is the newest of a time.
+// TestIntegrationUndeleteFromVault restores an object from the newest backup, and from the newest
+// one at a given time.
 func TestIntegrationUndeleteFromVault(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	made := s.make(`/api/v1/namespaces/default/secrets {"apiVersion":"v1","kind":"Secret","metadata":{"name":"password"},"data":{"p":"b2xk"}}`)
+	s := newAPIFixture(t)
+	made := s.create(`/api/v1/namespaces/default/secrets {"apiVersion":"v1","kind":"Secret","metadata":{"name":"password"},"data":{"p":"b2xk"}}`)
 	s.salvor(codeOK, "vault", "init")
 	s.salvor(codeFindings, "backup")    // there are no manifests
-	time.Sleep(1100 * time.Millisecond) // the times of a command line are whole seconds
+	time.Sleep(1100 * time.Millisecond) // --at has a resolution of one second here
 	first := time.Now()
 	for r, was := range made {
 		was["data"] = fields{"p": "bmV3"}
@@ -455,7 +456,7 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 			s.remove(r)
 			s.salvor(codeOK, append([]string{"undelete", "secret/password", "--from", "vault:newest", "--yes"}, x.args...)...)
 			if now, _ := s.get(r); cmp.Diff(fields{"p": x.want}, now["data"]) != "" {
-				t.Errorf("%q brings back %v, want %s", x.args, now["data"], x.want)
+				t.Errorf("%q restored %v, want %s", x.args, now["data"], x.want)
 			}
 		}
 	}

@@ -24,17 +24,17 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// registry is a real etcd with what API servers keep in it, and a salvor.yaml for it.
-type registry struct {
+// etcdFixture is a real etcd with Kubernetes objects, and a salvor.yaml for it.
+type etcdFixture struct {
 	testing.TB
 	dir   string
 	kv    *clientv3.Client
 	codec *kube.Codec
 }
 
-func newRegistry(t *testing.T) registry {
+func newEtcdFixture(t *testing.T) etcdFixture {
 	t.Helper()
-	r := registry{TB: t, dir: t.TempDir()}
+	r := etcdFixture{TB: t, dir: t.TempDir()}
 	client, peer := fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))
 	cmd := exec.Command(etcds.Path(t, etcds.V3_7), "--name=m1", "--data-dir="+r.at("data"), "--listen-client-urls="+client, "--advertise-client-urls="+client,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=m1="+peer, "--unsafe-no-fsync")
@@ -54,10 +54,10 @@ members:
 	return r
 }
 
-func (r registry) at(name string) string { return filepath.Join(r.dir, name) }
+func (r etcdFixture) at(name string) string { return filepath.Join(r.dir, name) }
 
-// put stores an object as an API server does, and gives its key.
-func (r registry) put(o runtime.Object) string {
+// put stores an object as an API server does, and returns its key.
+func (r etcdFixture) put(o runtime.Object) string {
 	r.Helper()
 	key, err := r.codec.Key(o)
 	check(r.TB, err)
@@ -68,32 +68,32 @@ func (r registry) put(o runtime.Object) string {
 	return key
 }
 
-func (r registry) remove(key string) {
+func (r etcdFixture) remove(key string) {
 	r.Helper()
 	_, err := r.kv.Delete(r.Context(), key)
 	check(r.TB, err)
 }
 
-// renew writes the lease of a scheduler, by which revisions get their times.
-func (r registry) renew(at time.Time) {
+// renew writes the scheduler's lease, from which Salvor estimates the times of revisions.
+func (r etcdFixture) renew(at time.Time) {
 	r.put(&coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "kube-scheduler", Namespace: "kube-system"}, Spec: coordinationv1.LeaseSpec{RenewTime: &metav1.MicroTime{Time: at}}})
 }
 
-// salvor runs a command line and gives all that it prints.
-func (r registry) salvor(code int, args ...string) string {
+// salvor runs a command line, checks its exit code, and returns all of its output.
+func (r etcdFixture) salvor(code int, args ...string) string {
 	r.Helper()
-	var out, complaint strings.Builder
-	a := &app{in: strings.NewReader(""), out: &out, err: &complaint, version: "dev"}
+	var out, stderr strings.Builder
+	a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "dev"}
 	if got := execute(r.Context(), a, append(args, "-c", r.at("salvor.yaml"), "--cases", r.at("cases"))); got != code {
-		r.Errorf("%q: exit code %d, want %d: %s%s", args, got, code, out.String(), complaint.String())
+		r.Errorf("%q: exit code %d, want %d: %s%s", args, got, code, out.String(), stderr.String())
 	}
-	return out.String() + complaint.String()
+	return out.String() + stderr.String()
 }
 
-// TestListOfDeleted: what was deleted, about when, the newest first, and not what a
-// controller makes again.
+// TestListDeleted checks that deleted objects are listed newest first with estimated times, without
+// those that a controller recreates.
 func TestListOfDeleted(t *testing.T) {
-	r := newRegistry(t)
+	r := newEtcdFixture(t)
 	noon := time.Now().Truncate(time.Second).Add(-2 * time.Minute)
 	yes := true
 	r.renew(noon)
@@ -141,7 +141,7 @@ func TestListOfDeleted(t *testing.T) {
 		t.Errorf("in Chinese:\n%s", zh)
 	}
 
-	// What is not there is said with what there is.
+	// For an object that is not found, the error suggests similar ones.
 	for _, x := range []struct {
 		args []string
 		want []string
@@ -162,6 +162,6 @@ func TestListOfDeleted(t *testing.T) {
 	r.salvor(codeUsage, "undelete", "deploy/web", "--at", "noon")
 	r.salvor(codeUsage, "undelete", "--from", "vault:newest")
 	if left, err := os.ReadDir(r.at("cases")); err == nil && len(left) > 0 {
-		t.Errorf("cases were made although nothing was done: %v", left)
+		t.Errorf("failed commands created cases: %v", left)
 	}
 }

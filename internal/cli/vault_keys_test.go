@@ -10,31 +10,29 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestVaultKeys tries wrong keys, keys that others can read, and a vault of
-// another cluster.
+// TestVaultKeys checks the errors for a wrong key, a world-readable key, and another cluster's backup.
 func TestVaultKeys(t *testing.T) {
-	k := newKeeping(t)
-	k.must(codeError, "backup").says(t, "salvor vault init")
+	k := newVaultFixture(t)
+	k.must(codeError, "backup").wantStderr(t, "salvor vault init")
 	k.must(codeOK, "vault", "init")
 	id := k.backUp(codeOK)
 	k.must(codeOK, "vault", "init", "--new-identity", k.path("other.txt"))
 	k.must(codeFindings, "vault", "key", "check", "--identity", k.path("other.txt"))
-	k.must(codeError, "vault", "get", "--identity", k.path("other.txt"), "--snapshot", k.path("x.db")).says(t, "none of the keys opens this backup")
-	k.must(codeError, "vault", "prove", "--identity", k.path("other.txt")).says(t, "none of the keys")
-	k.must(codeError, "vault", "get", "--of", "8e9e05c52164694d", id, "--snapshot", k.path("x.db")).says(t, "backup of another cluster")
+	k.must(codeError, "vault", "get", "--identity", k.path("other.txt"), "--snapshot", k.path("x.db")).wantStderr(t, "none of the keys opens this backup")
+	k.must(codeError, "vault", "prove", "--identity", k.path("other.txt")).wantStderr(t, "none of the keys")
+	k.must(codeError, "vault", "get", "--of", "8e9e05c52164694d", id, "--snapshot", k.path("x.db")).wantStderr(t, "backup of another cluster")
 	k.must(codeUsage, "vault", "ls", "--target", "ftp://x")
 	check(t, os.Chmod(k.path("key.txt"), 0o644))
-	k.must(codeError, "vault", "get", "--snapshot", k.path("x.db")).says(t, "chmod 600")
+	k.must(codeError, "vault", "get", "--snapshot", k.path("x.db")).wantStderr(t, "chmod 600")
 	if _, err := os.Stat(k.path("x.db")); err == nil {
-		t.Error("something was written")
+		t.Error("a failed fetch wrote a snapshot")
 	}
 }
 
-// TestVaultKeysOfSeveralMachines backs up from two machines, each with a signing
-// key of its own: what the one signs, the other believes when it is told to, and
-// it is told how.
+// TestVaultKeysOfSeveralHosts uses two hosts with separate signing keys. One trusts the other's
+// backups only once it is configured to, and vault init must print how.
 func TestVaultKeysOfSeveralMachines(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	var first, second struct {
 		Verify string
 		Others []string
@@ -49,19 +47,19 @@ func TestVaultKeysOfSeveralMachines(t *testing.T) {
 	if !slices.Equal(second.Others, []string{first.Verify}) || second.Verify == first.Verify {
 		t.Errorf("first %+v, second %+v", first, second)
 	}
-	k.must(codeFindings, "vault", "ls").says(t, "disk1, backup "+id, "under vault.trusted", "`salvor vault init`")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk1, backup "+id, "under vault.trusted", "`salvor vault init`")
 	e := k.must(codeOK, "vault", "init")
 	line := fmt.Sprintf("trusted: [%s, %s]\n", second.Verify, first.Verify)
 	if !strings.Contains(e.out, line) {
-		t.Errorf("it does not say %q:\n%s", line, e.out)
+		t.Errorf("the output lacks %q:\n%s", line, e.out)
 	}
 	other(first.Verify)
-	if e := k.must(codeOK, "vault", "init"); !strings.Contains(e.out, "does not name this machine's own key") || !strings.Contains(e.out, "["+first.Verify+", "+second.Verify+"]") {
-		t.Errorf("its own key is not missed:\n%s", e.out)
+	if e := k.must(codeOK, "vault", "init"); !strings.Contains(e.out, "does not list this host's key") || !strings.Contains(e.out, "["+first.Verify+", "+second.Verify+"]") {
+		t.Errorf("the host's own untrusted key is not reported:\n%s", e.out)
 	}
 	other(first.Verify, second.Verify)
 	if e := k.must(codeOK, "vault", "init"); strings.Contains(e.out, "trusted: [") {
-		t.Errorf("something is still missing:\n%s", e.out)
+		t.Errorf("got a suggestion although all keys are trusted:\n%s", e.out)
 	}
 	k.must(codeOK, "vault", "ls")
 	k.must(codeOK, "vault", "prove", id)

@@ -18,13 +18,13 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// TestIntegrationVaultKilled kills -9 the commands that write to the vault at random
-// moments. A backup is whole or it does not exist, what was whole stays, and the
-// next runs clean up. SALVOR_KILLS is how often each command is killed.
+// TestIntegrationVaultKilled sends SIGKILL at random times to the commands that write to the vault.
+// A backup must be complete or absent, intact backups must survive, and later runs must clean up.
+// SALVOR_KILLS sets how often each command is killed.
 func TestIntegrationVaultKilled(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) {
-		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Nanosecond)}} // all but the last proven may go
+		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Nanosecond)}} // everything but the last proven backup expires
 		c.Backup.Scratch = k.path("scratch")
 	})
 	check(t, os.Mkdir(k.path("scratch"), 0o700))
@@ -36,17 +36,17 @@ func TestIntegrationVaultKilled(t *testing.T) {
 	rng := rand.New(rand.NewPCG(0x5a19, 1))
 	commands := [][]string{{"backup"}, {"vault", "prove"}, {"backup", "--prove"}, {"vault", "prune"}, {"vault", "complete"}}
 	if n, err := strconv.Atoi(os.Getenv("SALVOR_KILLS")); err == nil {
-		kills = n * len(commands) // so many of each
+		kills = n * len(commands) // n of each
 	}
 	died := map[string]int{}
-	span := map[int]time.Duration{} // how long each has to live at most: about as long as it takes
+	span := map[int]time.Duration{} // the maximum delay before the kill, adapted to each command's duration
 	for i := range kills {
 		command := commands[i%len(commands)]
-		before := k.whole(cfg)
-		p, finish := k.start(orders{}, command...)
+		before := k.intactBackups(cfg)
+		p, finish := k.start(faults{}, command...)
 		limit := cmp.Or(span[i%len(commands)], 200*time.Millisecond)
 		time.Sleep(5*time.Millisecond + time.Duration(rng.Int64N(int64(limit))))
-		_ = p.Kill() // it may have ended
+		_ = p.Kill() // it may have exited
 		if finish().killed {
 			died[command[len(command)-1]]++
 			limit = limit * 11 / 10
@@ -54,10 +54,10 @@ func TestIntegrationVaultKilled(t *testing.T) {
 			limit = limit * 3 / 4
 		}
 		span[i%len(commands)] = min(max(limit, 20*time.Millisecond), 2*time.Second)
-		after := k.whole(cfg)
+		after := k.intactBackups(cfg)
 		for id, kept := range before {
 			if _, there := after[id]; !there && (kept || command[len(command)-1] != "prune") {
-				t.Fatalf("kill %d, of %v: backup %s was whole and is gone", i, command, id)
+				t.Fatalf("kill %d, of %v: backup %s was intact and is gone", i, command, id)
 			}
 		}
 	}
@@ -74,16 +74,15 @@ func TestIntegrationVaultKilled(t *testing.T) {
 	k.must(codeOK, "vault", "prune")
 	k.must(codeOK, "vault", "check", "--all")
 	if left, err := filepath.Glob(k.path("scratch", "*")); err != nil || len(left) != 0 {
-		t.Errorf("left of proofs: %v, %v", left, err)
+		t.Errorf("test restores left files behind: %v, %v", left, err)
 	}
 	if e := k.must(codeOK, "vault", "get", "--snapshot", k.path("snap.db")); !strings.Contains(e.out, "proven") {
 		t.Errorf("no proven backup at the end:\n%s", e.out)
 	}
 }
 
-// whole lists the backups that are whole somewhere, and whether each has to be
-// kept.
-func (k *keeping) whole(cfg cluster.Config) map[string]bool {
+// intactBackups returns the backups that have an intact copy, and whether the policy keeps each.
+func (k *vaultFixture) intactBackups(cfg cluster.Config) map[string]bool {
 	k.t.Helper()
 	v, err := backup.Open(cfg.Vault, backup.Options{})
 	check(k.t, err)

@@ -11,13 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// TestIntegrationVaultPutBack installs machines anew: with one command their keys come back
-// from one target, over SSH, also onto machines that the backup's salvor.yaml
-// calls local. Nothing is written onto a machine that runs etcd or is another one,
-// nor over what is there.
+// TestIntegrationVaultPutBack restores keys from one target to reinstalled hosts, including over SSH
+// to a host that the backup's salvor.yaml calls local. It must not write to a host that runs etcd or
+// is a different host, and must not overwrite existing files.
 func TestIntegrationVaultPutBack(t *testing.T) {
-	ssh := sshtest.Start(t, "SetEnv "+ordersEnv+"={}")
-	k := newKeeping(t)
+	ssh := sshtest.Start(t, "SetEnv "+faultsEnv+"={}")
+	k := newVaultFixture(t)
 	pki, manifest := k.path("plane", "pki", "ca.key"), k.path("plane", "manifests", "etcd.yaml")
 	for _, path := range []string{pki, manifest} {
 		check(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -37,16 +36,16 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	k.must(codeOK, "vault", "prove")
 	names := []string{k.cluster.Config().Hosts[0].Name, k.cluster.Config().Hosts[1].Name}
 	hosts := []string{"--host", names[0], "--host", names[1]}
-	blank := func(code int, args ...string) ended {
+	blank := func(code int, args ...string) processResult {
 		t.Helper()
-		return k.blank(code, slices.Concat([]string{"vault", "put-back", "--target", k.path("disk1"), "--identity", k.path("key.txt"), "--cases", k.path("cases")}, hosts, args)...)
+		return k.runWithoutConfig(code, slices.Concat([]string{"vault", "put-back", "--target", k.path("disk1"), "--identity", k.path("key.txt"), "--cases", k.path("cases")}, hosts, args)...)
 	}
-	if e := blank(codeOK, "--yes"); strings.Contains(e.out, " 0 as in the backup") || !strings.Contains(e.out, names[0]+": 0 written, 0 replaced") {
-		t.Errorf("nothing is missing:\n%s", e.out)
+	if e := blank(codeOK, "--yes"); strings.Contains(e.out, " 0 identical") || !strings.Contains(e.out, names[0]+": 0 written, 0 replaced") {
+		t.Errorf("want no changes while nothing is missing:\n%s", e.out)
 	}
 	check(t, os.Remove(pki))
 	if e := blank(codeUnseen, "--yes"); !strings.Contains(e.out, "it is not bare") || exists(pki) {
-		t.Errorf("written beside a living etcd:\n%s", e.out)
+		t.Errorf("want a refusal while etcd is running:\n%s", e.out)
 	}
 	check(t, k.cluster.KillAll())
 	check(t, os.RemoveAll(k.path("plane", "manifests")))
@@ -57,13 +56,13 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	if !strings.Contains(e.out, "2 missing") || !strings.Contains(e.out, "nothing was changed") || exists(pki) {
 		t.Errorf("the dry run:\n%s", e.out)
 	}
-	blank(codeStopped).says(t, "add --yes")
+	blank(codeStopped).wantStderr(t, "add --yes")
 	if exists(pki) {
 		t.Fatal("written without approval")
 	}
-	// The same machine serves as all hosts: the first takes what the others find.
+	// All hosts share one file system, so the first one restores the files for the others.
 	e = blank(codeOK, "--yes")
-	if !strings.Contains(e.out, names[0]+": 2 written, 0 replaced") || !strings.Contains(e.out, "salvor.yaml was written") || !strings.Contains(e.out, "salvor recover") {
+	if !strings.Contains(e.out, names[0]+": 2 written, 0 replaced") || !strings.Contains(e.out, "Wrote salvor.yaml") || !strings.Contains(e.out, "salvor recover") {
 		t.Errorf("put back:\n%s%s", e.out, e.err)
 	}
 	for _, path := range []string{pki, manifest} {
@@ -71,18 +70,18 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 			t.Errorf("%s: %q, %v", path, b, err)
 		}
 	}
-	// What is there stays, until it is named.
+	// An existing file is kept unless --replace names it.
 	check(t, os.WriteFile(pki, []byte("another key"), 0o600))
-	if e := blank(codeOK, "--yes", id); !strings.Contains(e.out, "stays    "+pki+": content") || !strings.Contains(e.out, "0 written, 0 replaced") {
-		t.Errorf("it differs:\n%s", e.out)
+	if e := blank(codeOK, "--yes", id); !strings.Contains(e.out, "keep     "+pki+": content") || !strings.Contains(e.out, "0 written, 0 replaced") {
+		t.Errorf("want the differing file kept:\n%s", e.out)
 	}
 	both := hosts
-	hosts = hosts[:2] // two at once would take each other's files back
+	hosts = hosts[:2] // two hosts on one file system would undo each other's rollback
 	e = blank(codeOK, "--yes", "--replace", k.path("plane"))
 	if b, err := os.ReadFile(pki); err != nil || !strings.HasPrefix(string(b), "of the backup") {
 		t.Errorf("not replaced: %q, %v\n%s", b, err, e.out)
 	}
-	_, rest, _ := strings.Cut(e.out, "what was there lies in ")
+	_, rest, _ := strings.Cut(e.out, "the previous files are in ")
 	aside, _, _ := strings.Cut(rest, "\n")
 	if b, err := os.ReadFile(filepath.Join(aside, pki)); err != nil || string(b) != "another key" {
 		t.Errorf("set aside in %q: %q, %v\n%s", aside, b, err, e.out)
@@ -97,16 +96,16 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	k.must(codeVerdict, "verify", caseName)
 	blank(codeUsage, "--at", "nobody=root@10.0.0.1")
 	hosts = both
-	// A host that was local to whoever made the backup is another machine here: it
-	// is said where, and is reached like any other.
+	// A host that was local when the backup was taken is remote now. --at gives its address, and it
+	// is then reached like any other host.
 	e = blank(codeFindings, "--yes", "--at", names[1]+"="+ssh.User+"@"+ssh.Address())
 	if !strings.Contains(e.out, "NOT DONE  "+names[1]+": ") || !strings.Contains(e.out, "known-hosts accept "+names[1]) || !strings.Contains(e.out, names[0]+": 0 written") {
-		t.Errorf("a host key that nobody knows:\n%s", e.out)
+		t.Errorf("want the unknown host key reported:\n%s", e.out)
 	}
 }
 
 func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	key := k.path("plane", "ca.key")
 	check(t, os.Mkdir(k.path("plane"), 0o755))
 	check(t, os.WriteFile(key, []byte("of the backup"), 0o600))
@@ -119,9 +118,9 @@ func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
 	check(t, os.MkdirAll(broken.State(), 0o700))
 	check(t, os.WriteFile(broken.Fetched(), nil, 0o600)) // a file where the directory belongs
 
-	k.must(codeUnseen, "vault", "put-back", "--yes", "--host", broken.Name).prints(t, "NOT DONE "+broken.Name)
+	k.must(codeUnseen, "vault", "put-back", "--yes", "--host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
 	k.must(codeFindings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).
-		prints(t, "NOT DONE "+broken.Name, other.Name+": 1 written")
+		wantStdout(t, "NOT DONE "+broken.Name, other.Name+": 1 written")
 	if !exists(key) {
 		t.Error("the file was not put back")
 	}

@@ -11,36 +11,35 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// TestIntegrationVaultWithoutQuorum backs up with one member of three, and then with
-// none.
+// TestIntegrationVaultWithoutQuorum backs up with one of three members running, and then with none.
 func TestIntegrationVaultWithoutQuorum(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	names := k.cluster.Config().Members
 	check(t, k.cluster.Kill(names[0].Name))
 	check(t, k.cluster.Kill(names[1].Name))
-	first := k.source(k.backUp(codeOK))
+	first := k.listedBackup(k.backUp(codeOK))
 	if !strings.Contains(first.Source, "without a quorum") || first.Salvaged {
 		t.Errorf("one of three: %+v", first)
 	}
-	// An agent gets no turn without a quorum, and goes on.
-	k.must(codeOK, "agent", "--once").says(t, "without a quorum", "is made")
+	// Without a quorum an agent cannot get the lease, and takes the backup anyway.
+	k.must(codeOK, "agent", "--once").wantStderr(t, "without a quorum", "is made")
 	check(t, k.cluster.KillAll())
 	id := k.backUp(codeOK)
-	if l := k.source(id); !l.Salvaged || !strings.HasPrefix(l.Source, "salvaged from the data dir of") || l.Revision < first.Revision {
+	if l := k.listedBackup(id); !l.Salvaged || !strings.HasPrefix(l.Source, "salvaged from the data dir of") || l.Revision < first.Revision {
 		t.Errorf("none of three: %+v", l)
 	}
 	k.must(codeOK, "vault", "prove", id)
 	for _, m := range names {
 		check(t, os.RemoveAll(m.DataDir))
 	}
-	k.must(codeError, "backup").says(t, "no member answers, and no data dir can be salvaged")
+	k.must(codeError, "backup").wantStderr(t, "no member answers, and no data dir can be salvaged")
 }
 
-// TestVaultSalvagesFromTwoMembers backs up with every member down: one has only
-// its log, one only a db that lags behind, the third nothing.
+// TestVaultSalvagesFromTwoMembers backs up while every member is down. One has only a usable WAL, one
+// has an outdated db, and the third has nothing.
 func TestVaultSalvagesFromTwoMembers(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	m := k.cluster.Config().Members
 	check(t, k.cluster.Kill(m[1].Name))
@@ -49,7 +48,7 @@ func TestVaultSalvagesFromTwoMembers(t *testing.T) {
 	defer client.Close()
 	for i := range 50 {
 		_, err := client.Put(t.Context(), fmt.Sprint("/late/", i), "x")
-		for tries := 0; err != nil && tries < 3; tries++ { // the member that was killed may have led
+		for tries := 0; err != nil && tries < 3; tries++ { // the killed member may have been the leader
 			_, err = client.Put(t.Context(), fmt.Sprint("/late/", i), "x")
 		}
 		check(t, err)
@@ -60,7 +59,7 @@ func TestVaultSalvagesFromTwoMembers(t *testing.T) {
 	check(t, os.RemoveAll(m[2].DataDir))
 	id := k.backUp(codeOK)
 	want := fmt.Sprintf("salvaged from the db of member %s on host %s and the log of member %s on host %s", m[1].Name, m[1].Host, m[0].Name, m[0].Host)
-	if l := k.source(id); !l.Salvaged || l.Source != want || l.Revision != revision {
+	if l := k.listedBackup(id); !l.Salvaged || l.Source != want || l.Revision != revision {
 		t.Errorf("%+v; want revision %d, %s", l, revision, want)
 	}
 	k.must(codeOK, "vault", "get", id, "--snapshot", k.path("snap.db"))
@@ -78,7 +77,7 @@ func TestVaultSalvagesFromTwoMembers(t *testing.T) {
 	}
 }
 
-func (k *keeping) source(id string) backupLine {
+func (k *vaultFixture) listedBackup(id string) backupLine {
 	k.t.Helper()
 	var list struct{ Backups []backupLine }
 	k.document(codeOK, &list, "vault", "ls")

@@ -21,25 +21,25 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// keeping is a living cluster with a vault of two folders.
-type keeping struct {
-	*scene
+// vaultFixture is a running cluster with a vault on two directories.
+type vaultFixture struct {
+	*fixture
 	recipient string
-	// always changes every salvor.yaml; it may be nil.
+	// always, if not nil, is applied to every salvor.yaml that configure writes.
 	always func(*cluster.Config)
 }
 
-func newKeeping(t testing.TB) *keeping {
+func newVaultFixture(t testing.TB) *vaultFixture {
 	t.Helper()
 	if test, ok := t.(*testing.T); ok {
 		test.Parallel()
 	}
-	k := &keeping{scene: &scene{t: t, dir: t.TempDir()}}
+	k := &vaultFixture{fixture: &fixture{t: t, dir: t.TempDir()}}
 	template := takeTemplate(t)
 	var err error
 	k.cluster, err = copyTemplate(template, k.path("demo"))
 	check(t, err)
-	t.Cleanup(k.clear)
+	t.Cleanup(k.stop)
 	ctx := wait.Context(t)
 	check(t, k.cluster.Start(ctx))
 	id, err := age.GenerateX25519Identity()
@@ -54,7 +54,7 @@ func newKeeping(t testing.TB) *keeping {
 }
 
 // configure writes salvor.yaml.
-func (k *keeping) configure(change func(*cluster.Config)) {
+func (k *vaultFixture) configure(change func(*cluster.Config)) {
 	k.t.Helper()
 	cfg := k.cluster.Config()
 	cfg.Snapshots = nil
@@ -72,8 +72,8 @@ func (k *keeping) configure(change func(*cluster.Config)) {
 	}
 }
 
-// document runs a command with -o json.
-func (k *keeping) document(code int, into any, args ...string) {
+// document runs a command with -o json, and decodes its output.
+func (k *vaultFixture) document(code int, into any, args ...string) {
 	k.t.Helper()
 	e := k.must(code, append(args, "-o", "json")...)
 	if err := json.Unmarshal([]byte(e.out), into); err != nil {
@@ -81,8 +81,8 @@ func (k *keeping) document(code int, into any, args ...string) {
 	}
 }
 
-// backUp makes a backup and gives its ID.
-func (k *keeping) backUp(code int) string {
+// backUp takes a backup and returns its ID.
+func (k *vaultFixture) backUp(code int) string {
 	k.t.Helper()
 	var done struct {
 		Manifest struct {
@@ -95,13 +95,13 @@ func (k *keeping) backUp(code int) string {
 	}
 	k.document(code, &done, "backup")
 	if done.Manifest.Cluster.ID == "" || done.Manifest.Revision == 0 {
-		k.t.Errorf("the manifest does not tell whose it is: %+v", done)
+		k.t.Errorf("the manifest lacks the cluster ID or the revision: %+v", done)
 	}
 	return done.Manifest.ID
 }
 
-// hash is what etcd's HashKV says of the living cluster.
-func (k *keeping) hash() (int64, uint32) {
+// hash returns the revision and the HashKV of the running cluster.
+func (k *vaultFixture) hash() (int64, uint32) {
 	k.t.Helper()
 	cfg := k.cluster.Config()
 	c, err := etcd.Dial(k.t.Context(), cfg.Members[0].ClientURLs, cfg.Client)
@@ -112,10 +112,10 @@ func (k *keeping) hash() (int64, uint32) {
 	return h.Revision, h.Hash
 }
 
-// TestVaultAllLost backs a living cluster up, loses every member and the whole
-// folder of Salvor, and gets the data back on a blank machine from one target.
+// TestVaultAllLost backs up a cluster, loses every member and salvor.yaml, and recovers the data on
+// a fresh host from one target.
 func TestVaultAllLost(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	revision, hash := k.hash()
 	id := k.backUp(codeOK)
@@ -130,31 +130,31 @@ func TestVaultAllLost(t *testing.T) {
 		check(t, os.RemoveAll(m.DataDir))
 	}
 	check(t, os.RemoveAll(k.path("disk1")))
-	// A blank machine: no salvor.yaml but the one that the vault gives back.
+	// Simulate a fresh host: the only salvor.yaml is the one in the backup.
 	was, err := os.ReadFile(k.path("salvor.yaml"))
 	check(t, err)
 	check(t, os.Rename(k.path("salvor.yaml"), k.path("was.yaml")))
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
-	k.blank(codeOK, append([]string{"vault", "ls"}, blank...)...)
-	e := k.blank(codeOK, append([]string{"vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
+	k.runWithoutConfig(codeOK, append([]string{"vault", "ls"}, blank...)...)
+	e := k.runWithoutConfig(codeOK, append([]string{"vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "proven 20") {
-		t.Errorf("it does not tell what was fetched:\n%s", e.out)
+		t.Errorf("the output does not name the proven backup:\n%s", e.out)
 	}
 	now, err := config.Load(k.path("salvor.yaml"))
 	check(t, err)
 	before, err := config.Parse("was", was)
 	check(t, err)
 	if now.Cluster != before.Cluster || len(now.Members) != 3 || len(now.Vault.Targets) != 2 {
-		t.Errorf("another salvor.yaml came back: %+v", now)
+		t.Errorf("the fetched salvor.yaml differs from the original: %+v", now)
 	}
 	h, err := datadir.HashKVOf(t.Context(), k.path("snap.db"), revision)
 	check(t, err)
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
-	e = k.blank(codeOK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token"}, blank...)...)
+	e = k.runWithoutConfig(codeOK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token"}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "target1") {
-		t.Errorf("it does not tell what was restored:\n%s", e.out)
+		t.Errorf("the output does not name the backup and its target:\n%s", e.out)
 	}
 	if restored, err := datadir.HashKVOf(t.Context(), k.path("restored", "member", "snap", "db"), revision); err != nil || restored.Hash != hash {
 		t.Errorf("restored while it was fetched: HashKV %d, it was %d: %v", restored.Hash, hash, err)
@@ -165,8 +165,8 @@ func TestVaultAllLost(t *testing.T) {
 	k.recoverFrom(h)
 }
 
-// recoverFrom recovers from the fetched snapshot, as from any other.
-func (k *keeping) recoverFrom(h datadir.KVHash) {
+// recoverFrom recovers the cluster from the fetched snapshot file.
+func (k *vaultFixture) recoverFrom(h datadir.KVHash) {
 	k.t.Helper()
 	k.configure(func(c *cluster.Config) {
 		c.Snapshots = []cluster.SnapshotPlace{{Host: c.Hosts[0].Name, Path: k.path("snap.db")}}
@@ -185,59 +185,58 @@ func (k *keeping) recoverFrom(h datadir.KVHash) {
 	}
 }
 
-// blank runs a command line without a configuration.
-func (k *keeping) blank(code int, args ...string) ended {
+// runWithoutConfig runs a command line without salvor.yaml, and checks its exit code.
+func (k *vaultFixture) runWithoutConfig(code int, args ...string) processResult {
 	k.t.Helper()
-	e := k.blankWith(args)
+	e := k.execWithoutConfig(args)
 	e.must(k.t, code)
 	return e
 }
 
-func (k *keeping) blankWith(args []string) ended {
+func (k *vaultFixture) execWithoutConfig(args []string) processResult {
 	k.t.Helper()
 	self, err := os.Executable()
 	check(k.t, err)
 	cmd := exec.Command(self, args...)
 	cmd.Dir = k.t.TempDir()
-	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, "SALVOR_CONFIG=") }), ordersEnv+"={}")
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, "SALVOR_CONFIG=") }), faultsEnv+"={}")
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
-	_ = cmd.Run() // the code tells
-	return ended{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String()}
+	_ = cmd.Run() // the caller checks the exit code
+	return processResult{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String()}
 }
 
-// TestVaultMissing leaves the control plane's files unexplained: the backup is
-// made, says what it lacks, and its exit code tells.
+// TestVaultMissingFiles backs up a cluster whose control plane files are missing. The backup must
+// succeed, list them, and exit with 3.
 func TestVaultMissing(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = nil; c.Backup.Files = []string{"/nowhere/at-all"} })
 	k.must(codeOK, "vault", "init")
 	e := k.must(codeFindings, "backup")
 	for _, want := range []string{"/nowhere/at-all", "it does not exist"} {
 		if !strings.Contains(e.out, want) {
-			t.Errorf("it does not say %q:\n%s", want, e.out)
+			t.Errorf("the output lacks %q:\n%s", want, e.out)
 		}
 	}
-	// What the manifest admits is no news to a proof.
+	// Files that the manifest records as missing do not fail a test restore.
 	k.must(codeOK, "vault", "prove")
 }
 
-// TestVaultUnmounted takes a disk out and leaves its mount point: an empty folder
-// is no target, and nothing is written to the disk below.
+// TestVaultUnmounted replaces a target with an empty mount point. Salvor must not write to it.
 func TestVaultUnmounted(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	if e := k.must(codeOK, "vault", "init"); strings.Contains(e.out, "NO RECIPIENT") {
-		t.Errorf("recipients are not seen:\n%s", e.out)
+		t.Errorf("the configured recipients are reported as missing:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	check(t, os.Mkdir(k.path("disk2"), 0o700))
 	check(t, os.Mkdir(k.path("cases"), 0o700))
 	if e := k.must(codeFindings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: it has no README.txt") {
-		t.Errorf("it does not tell that disk2 is not mounted:\n%s", e.out)
+		t.Errorf("the output does not report that disk2 is not mounted:\n%s", e.out)
 	}
-	k.must(codeFindings, "vault", "ls").says(t, "disk2 is none of this vault")
-	k.must(codeError, "vault", "prune").says(t, "nothing is dropped")
-	k.blankWith([]string{"vault", "ls", "--target", k.path("cases")}).must(t, codeUnseen)
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk2 is none of this vault")
+	k.must(codeError, "vault", "prune").wantStderr(t, "nothing is dropped")
+	k.execWithoutConfig([]string{"vault", "ls", "--target", k.path("cases")}).must(t, codeUnseen)
 	if left := k.tree("disk2"); len(left) != 0 {
 		t.Errorf("written into an empty mount point: %v", left)
 	}
@@ -251,18 +250,18 @@ func TestVaultUnmounted(t *testing.T) {
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Objectives = cluster.VaultObjectives{} })
 	if e := k.must(codeFindings, "vault", "status"); strings.Count(e.out, "2 copies, wanted are 3") != 1 {
-		t.Errorf("what one backup lacks is not said once:\n%s", e.out)
+		t.Errorf("want the unmet objective reported exactly once:\n%s", e.out)
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Recipients = nil })
 	if e := k.must(codeOK, "vault", "init", "--new-identity", k.path("new.txt")); !strings.Contains(e.out, "  recipients: [age1") {
-		t.Errorf("it does not say that nobody could open a backup:\n%s", e.out)
+		t.Errorf("the output does not suggest a recipient:\n%s", e.out)
 	}
 }
 
-// TestVaultDamage damages objects one after the other: what is wrong is named,
-// and everything still comes back as long as one copy of each byte is right.
+// TestVaultDamage damages one object after another. Each damage must be reported, and the backup
+// must stay readable as long as every byte has one intact copy.
 func TestVaultDamage(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	old := k.backUp(codeOK)
 	k.must(codeOK, "vault", "prove")
@@ -270,34 +269,34 @@ func TestVaultDamage(t *testing.T) {
 	k.must(codeOK, "vault", "prove")
 	part := func(disk string) string { return k.path(disk, "backups", id, "etcd.snapshot.zst.age") }
 	flip(t, part("disk1"), 1000)
-	k.must(codeOK, "vault", "ls") // size and name are right
+	k.must(codeOK, "vault", "ls") // its size and name are unchanged
 	k.must(codeFindings, "vault", "check")
 	k.must(codeOK, "vault", "get", "--snapshot", k.path("one.db"))
 	k.must(codeOK, "vault", "prove", "--from", "disk2")
 	k.must(codeVerdict, "vault", "prove", "--from", "disk1")
-	k.must(codeFindings, "vault", "status").says(t, "")
+	k.must(codeFindings, "vault", "status").wantStderr(t, "")
 
-	// All copies of the newest are wrong: an older, proven one is offered.
+	// With all copies of the newest backup damaged, an older proven one is used.
 	flip(t, part("disk2"), 1000)
-	k.must(codeError, "vault", "get", id, "--snapshot", k.path("two.db")).says(t, "digest is wrong")
+	k.must(codeError, "vault", "get", id, "--snapshot", k.path("two.db")).wantStderr(t, "digest is wrong")
 	if _, err := os.Stat(k.path("two.db")); err == nil {
 		t.Error("a snapshot with a wrong byte was written")
 	}
-	k.must(codeError, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).says(t, "digest is wrong")
+	k.must(codeError, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).wantStderr(t, "digest is wrong")
 	if left, err := filepath.Glob(k.path("restored*")); err != nil || len(left) > 0 {
 		t.Errorf("a backup with a wrong byte left %v, %v", left, err)
 	}
 	k.must(codeVerdict, "vault", "prove", id)
 	e := k.must(codeOK, "vault", "get", "--snapshot", k.path("two.db"))
 	if !strings.Contains(e.out, old) {
-		t.Errorf("not the older proven one:\n%s", e.out)
+		t.Errorf("did not fetch the older proven backup:\n%s", e.out)
 	}
-	// A manifest edited by hand is no manifest.
+	// A manifest that was edited by hand is rejected.
 	manifest := k.path("disk1", "backups", old, "manifest.json")
 	b, err := os.ReadFile(manifest)
 	check(t, err)
 	check(t, os.WriteFile(manifest, bytes.Replace(b, []byte(`"revision": `), []byte(`"revision": 9`), 1), 0o600))
-	k.must(codeFindings, "vault", "ls").says(t, "changed by hand")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "changed by hand")
 	k.must(codeOK, "vault", "get", old, "--snapshot", k.path("three.db"))
 }
 
@@ -314,18 +313,18 @@ func flip(t *testing.T, path string, at int64) {
 	check(t, err)
 }
 
-// TestIntegrationVaultStandardPrograms gets the etcd snapshot out as the vault's own
-// README says, with age and zstd and without Salvor.
+// TestIntegrationVaultReadableWithStandardTools extracts the etcd snapshot with age and zstd, by
+// following the vault's own README.
 func TestIntegrationVaultStandardPrograms(t *testing.T) {
 	integration.Installed(t, "age")
 	integration.Installed(t, "zstd")
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	id := k.backUp(codeOK)
 	revision, hash := k.hash()
 	readme, err := os.ReadFile(k.path("disk1", "README.txt"))
 	check(t, err)
-	// The two command lines of the page, as they stand there.
+	// Take the two command lines from the README verbatim.
 	var lines []string
 	for line := range strings.Lines(string(readme)) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "age -d -i KEY.txt") {
@@ -333,7 +332,7 @@ func TestIntegrationVaultStandardPrograms(t *testing.T) {
 		}
 	}
 	if len(lines) != 2 {
-		t.Fatalf("the page has %d command lines that open something:\n%s", len(lines), readme)
+		t.Fatalf("the README has %d age commands, want 2:\n%s", len(lines), readme)
 	}
 	work := t.TempDir()
 	key, err := os.ReadFile(k.path("key.txt"))
@@ -352,39 +351,39 @@ func TestIntegrationVaultStandardPrograms(t *testing.T) {
 	h, err := datadir.HashKVOf(t.Context(), filepath.Join(work, "snapshot.db"), revision)
 	check(t, err)
 	if !r.Passed || h.Hash != hash {
-		t.Errorf("what came out is not what was backed up: %+v, hash %d, want %d", r, h.Hash, hash)
+		t.Errorf("the extracted snapshot differs from the cluster: %+v, hash %d, want %d", r, h.Hash, hash)
 	}
 	if out, err := exec.Command("tar", "-tf", filepath.Join(work, "bundle.tar")).CombinedOutput(); err != nil || !strings.Contains(string(out), "salvor.yaml") {
 		t.Errorf("bundle.tar: %v\n%s", err, out)
 	}
 }
 
-// TestVaultTargets loses a target, has one forget, and completes the copies.
+// TestVaultTargets loses a target and then a copy, and checks that vault complete restores both.
 func TestVaultTargets(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	k.must(codeFindings, "backup", "-o", "json")
-	k.must(codeFindings, "vault", "ls").says(t, "Target disk2 does not answer")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "Target disk2 does not answer")
 	e := k.must(codeFindings, "vault", "status")
 	if !strings.Contains(e.out, "No backup is proven") || !strings.Contains(e.out, "disk2") {
 		t.Errorf("status does not say what is missing:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("disk1"), k.path("away1")))
 	if e := k.must(codeUnseen, "vault", "ls"); strings.Contains(e.out, "no backup") {
-		t.Errorf("what nobody can see is said not to be there:\n%s", e.out)
+		t.Errorf("an unreachable vault is reported as empty:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("away1"), k.path("disk1")))
 	check(t, os.Rename(k.path("away"), k.path("disk2")))
 	k.must(codeOK, "vault", "complete")
 	id := k.backUp(codeOK)
-	for range 2 { // both have all now
+	for range 2 { // both targets have every backup now
 		if e := k.must(codeOK, "vault", "complete"); !strings.Contains(e.out, "nothing to copy") {
 			t.Errorf("copied again:\n%s", e.out)
 		}
 	}
-	check(t, os.RemoveAll(k.path("disk2", "backups", id))) // accepted, and forgot
-	k.must(codeFindings, "vault", "ls").says(t, "the copy is gone that was read back there")
+	check(t, os.RemoveAll(k.path("disk2", "backups", id))) // the target loses a copy that it had stored
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "the copy is gone that was read back there")
 	k.must(codeFindings, "vault", "status")
 	k.must(codeOK, "vault", "complete")
 	k.must(codeOK, "vault", "ls")

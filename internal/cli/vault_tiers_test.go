@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestVaultTiers moves a backup from tier to tier: it comes to the archive's
-// target when the archive keeps it, and is locked there for that long.
+// TestVaultTiers checks that a backup is copied to the archive tier's target once that tier keeps
+// it, and is locked there for the tier's retention.
 func TestVaultTiers(t *testing.T) {
 	s3 := s3server.Start(t)
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	client, err := minio.New(s3.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	check(t, err)
 	check(t, client.MakeBucket(t.Context(), "archive", minio.MakeBucketOptions{ObjectLocking: true}))
@@ -31,8 +31,8 @@ func TestVaultTiers(t *testing.T) {
 	k.must(codeOK, "vault", "init")
 	k.backUp(codeOK)
 	id := k.backUp(codeOK)
-	if l := k.source(id); len(l.Copies) != 1 {
-		t.Errorf("a new backup lies in the archive at once: %+v", l.Copies)
+	if l := k.listedBackup(id); len(l.Copies) != 1 {
+		t.Errorf("a new backup was copied to the archive immediately: %+v", l.Copies)
 	}
 	k.must(codeOK, "vault", "complete")
 	k.must(codeOK, "vault", "prune")

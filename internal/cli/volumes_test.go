@@ -20,7 +20,7 @@ const shopVolumes = `
 - /api/v1/namespaces/shop/pods: {metadata: {name: db}, spec: {nodeName: n1, containers: [{name: c, image: i}], volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
 `
 
-// veleroObjects are as Velero 1.14 leaves them.
+// veleroObjects are objects as Velero 1.14 writes them.
 const veleroObjects = `
 - /apis/velero.io/v1/namespaces/default/backups: {apiVersion: velero.io/v1, kind: Backup, metadata: {name: sunday}, status: {phase: Completed, startTimestamp: "2026-01-04T00:00:00Z"}}
 - /apis/velero.io/v1/namespaces/default/backups: {apiVersion: velero.io/v1, kind: Backup, metadata: {name: monday}, status: {phase: Completed, startTimestamp: "2026-01-05T00:00:00Z"}}
@@ -33,7 +33,7 @@ const veleroObjects = `
 
 func TestIntegrationVolumes(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
+	s := newAPIFixture(t)
 	s.server.Controllers(t, "persistentvolume-binder,pvc-protection,pv-protection")
 	for _, kind := range []string{"Backup", "PodVolumeBackup", "DataUpload", "Restore"} {
 		s.post(fmt.Sprintf(`- /apis/apiextensions.k8s.io/v1/customresourcedefinitions: {metadata: {name: %ss.velero.io}, spec: {group: velero.io, scope: Namespaced, names: {plural: %[1]ss, kind: %s},
@@ -41,38 +41,38 @@ func TestIntegrationVolumes(t *testing.T) {
 	}
 	s.post(shopVolumes + veleroObjects)
 	const claim = inShop + "persistentvolumeclaims/data"
-	s.becomes(claim, "status phase", "Bound")
-	s.says(codeOK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete nobody")
-	s.says(codeFindings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the claim")
+	s.waitForField(claim, "status phase", "Bound")
+	s.wantOutput(codeOK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete nobody")
+	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the claim")
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
-	s.says(codeFindings, "volumes rebind shop/data --to vol-9", "volume lost already")
-	s.says(codeFindings, "volumes rebind data --to vol-2", "NAMESPACE/NAME")
-	s.says(codeUsage, "volumes rebind shop/data --to vol-2 --node n2", "tied to nothing")
-	s.says(codeUsage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 names the old disk")
-	rebound := s.says(codeOK, "volumes rebind shop/data --to vol-2 --attribute subdir=vol-2 --zone west --yes")
-	s.says(codeOK, "volumes", "Bound disks.example.com vol-2 west Retain", "vol-1 east Retain")
-	s.is(claim, "metadata labels a", "b")
-	s.is(pvs+s.field(claim, "spec volumeName"), "spec csi volumeAttributes", "map[fs:xfs subdir:vol-2]")
+	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-9", "volume lost already")
+	s.wantOutput(codeFindings, "volumes rebind data --to vol-2", "NAMESPACE/NAME")
+	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2 --node n2", "tied to nothing")
+	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 names the old disk")
+	rebound := s.wantOutput(codeOK, "volumes rebind shop/data --to vol-2 --attribute subdir=vol-2 --zone west --yes")
+	s.wantOutput(codeOK, "volumes", "Bound disks.example.com vol-2 west Retain", "vol-1 east Retain")
+	s.wantField(claim, "metadata labels a", "b")
+	s.wantField(pvs+s.field(claim, "spec volumeName"), "spec csi volumeAttributes", "map[fs:xfs subdir:vol-2]")
 	s.post(shopVolumes[strings.LastIndex(shopVolumes, "\n- "):])
-	s.says(codeStopped, "rollback --yes "+rebound, "pod db has the claim")
-	s.is(claim, "metadata deletionTimestamp", absent)
+	s.wantOutput(codeStopped, "rollback --yes "+rebound, "pod db has the claim")
+	s.wantField(claim, "metadata deletionTimestamp", absent)
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
-	s.says(codeOK, "rollback --yes "+rebound)
-	s.becomes(claim, "status phase", "Bound")
-	s.is(claim, "spec volumeName", "old")
+	s.wantOutput(codeOK, "rollback --yes "+rebound)
+	s.waitForField(claim, "status phase", "Bound")
+	s.wantField(claim, "spec volumeName", "old")
 	s.restoresByVelero()
 }
 
-func (s shop) restoresByVelero() {
+func (s apiFixture) restoresByVelero() {
 	const restores = "/apis/velero.io/v1/namespaces/default/restores"
-	s.says(codeFindings, "volumes restore shop --backup tuesday", "no finished backup")
-	s.says(codeOK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but exists", "shop/uploads comes back", "excludedResources")
-	s.is(restores, "items", "[]")
+	s.wantOutput(codeFindings, "volumes restore shop --backup tuesday", "no finished backup")
+	s.wantOutput(codeOK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but exists", "shop/uploads comes back", "excludedResources")
+	s.wantField(restores, "items", "[]")
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.says(codeOK, "volumes restore shop --run --yes --webhooks") })
+	wg.Go(func() { s.wantOutput(codeOK, "volumes restore shop --run --yes --webhooks") })
 	for i, holds := range []string{"includedNamespaces:[shop]", "includedResources:[validating"} {
-		s.becomes(restores, "items", holds)
+		s.waitForField(restores, "items", holds)
 		all, err := s.api.List(s.Context(), restores)
 		if err != nil || len(all) != i+1 {
 			s.Fatalf("the webhooks did not wait: %v, %v", all, err)
@@ -81,5 +81,5 @@ func (s shop) restoresByVelero() {
 	}
 	wg.Wait()
 	s.salvor(codeOK, "vault", "init")
-	s.says(codeFindings, "vault status", "backup tuesday: Failed", "backup monday: Completed", "!sunday")
+	s.wantOutput(codeFindings, "vault status", "backup tuesday: Failed", "backup monday: Completed", "!sunday")
 }

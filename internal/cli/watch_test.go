@@ -18,8 +18,9 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
-// events listens to the webhook, and gives how often one has come.
-func (k *keeping) events() func(event, subject string) int {
+// events starts a webhook server. It returns a function that waits for an event and returns how
+// often it has been received.
+func (k *vaultFixture) events() func(event, subject string) int {
 	var mu sync.Mutex
 	seen := map[string]int{}
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -47,17 +48,17 @@ func (k *keeping) events() func(event, subject string) int {
 	}
 }
 
-// TestWatch stops a member under an agent that watches and a verify that bakes.
+// TestWatch stops a member while an agent watches the cluster, and runs verify --for.
 func TestWatch(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	came := k.events()
 	k.always = func(c *cluster.Config) {
 		c.Watch.Every, c.Vault.Log.Every, c.Backup.WebhookFile = cluster.Duration(2*time.Second), cluster.Span(time.Second), k.path("hook")
 	}
 	k.must(codeOK, "vault", "init")
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
-	one := k.agent(0, orders{}, yearly)
-	k.eventually(one.servesWhatIsShipped)
+	one := k.agent(0, faults{}, yearly)
+	k.eventually(one.servesPackagedMetrics)
 	k.configure(func(*cluster.Config) {})
 	k.must(codeOK, "agent", "--test-webhook")
 	came("test", "")
@@ -65,18 +66,19 @@ func TestWatch(t *testing.T) {
 	const stopped = "etcd-member-stopped m3"
 	check(t, k.cluster.Kill("m3"))
 	came("finding", stopped)
-	k.must(codeVerdict, "verify", "--for", "1s").says(t, "only 2 answer")
+	k.must(codeVerdict, "verify", "--for", "1s").wantStderr(t, "only 2 answer")
 	came("verify-failure", "members")
 	one.stop()
-	k.agent(0, orders{}, yearly)
+	k.agent(0, faults{}, yearly)
 	k.revive("m3")
 	if came("finding-recovery", stopped); came("finding", stopped) != 1 {
-		t.Error("it was told more than once")
+		t.Error("the finding was notified more than once")
 	}
 }
 
-// servesWhatIsShipped demands each metric that alerts and dashboard ask for, and each series once.
-func (r *running) servesWhatIsShipped() error {
+// servesPackagedMetrics returns an error unless the agent serves every metric that the packaged
+// alerts and dashboard use, without duplicate series.
+func (r *agentProcess) servesPackagedMetrics() error {
 	text, err := get(r.address + "/metrics")
 	for _, name := range []string{"alerts.yaml", "dashboard.json"} {
 		shipped, failed := os.ReadFile("../../packaging/salvor-" + name)
@@ -89,15 +91,16 @@ func (r *running) servesWhatIsShipped() error {
 	}
 	for _, series := range []string{`salvor_etcd_quota_bytes{member="m2"}`, `salvor_log_state{target="disk1",state="current"}`, `salvor_vault_backup_created_seconds{cluster="demo",which="proven"}`} {
 		if strings.Count(text, series) != 1 {
-			return fmt.Errorf("not once %s in\n%s", series, text)
+			return fmt.Errorf("want %s exactly once in\n%s", series, text)
 		}
 	}
 	return nil
 }
 
-// TestAChatHearsWhatHasFailed: it sees no event's name, and has a language.
+// TestChatWebhookDescribesFailure checks that a chat message, which has no event field, says what
+// failed, in the selected language.
 func TestAChatHearsWhatHasFailed(t *testing.T) {
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	heard := make(chan string, 8)
 	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -119,7 +122,7 @@ func TestAChatHearsWhatHasFailed(t *testing.T) {
 	close(heard)
 	for _, want := range []string{"✗ demo: 备份失败：", "✓ demo: 备份已恢复正常"} {
 		if got := <-heard; !strings.Contains(got, want) {
-			t.Errorf("the chat has heard %q, want %q", got, want)
+			t.Errorf("got chat message %q, want %q", got, want)
 		}
 	}
 }

@@ -13,39 +13,38 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationARepairOutlivesItsReader: whoever reads the output goes away while members
-// are being rebuilt, or stands still. The repair goes on to its end all the same,
-// and so does a resume.
+// TestIntegrationRecoverySurvivesHangup closes or stalls the reader of the output while members
+// are being rebuilt. The recovery must still finish.
 func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		// away is what happens to the reader of standard output and error.
+		// away acts on the reader of standard output and standard error.
 		away func(p *os.Process, reader *os.File) error
-		// full is true for a reader that has taken nothing for long.
+		// full fills the pipe first, as if its reader had stalled.
 		full bool
 	}{
 		{"a closed terminal", func(p *os.Process, reader *os.File) error {
 			return errors.Join(reader.Close(), p.Signal(syscall.SIGHUP))
 		}, false},
-		{"a reader that stands still", func(*os.Process, *os.File) error { return nil }, true},
+		{"a stalled reader", func(*os.Process, *os.File) error { return nil }, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newScene(t, "majority-lost")
+			s := newFixture(t, "majority-lost")
 			reader, writer, err := os.Pipe()
 			check(t, err)
 			defer reader.Close()
 			if c.full {
 				fill(t, writer)
 			}
-			o := orders{WaitAt: "set-aside", Waiting: s.path("waiting")}
+			o := faults{WaitAt: "set-aside", Waiting: s.path("waiting")}
 			text, err := json.Marshal(o)
 			check(t, err)
 			self, err := os.Executable()
 			check(t, err)
 			ctx, stop := wait.WhileProgressing(t.Context(), s.journalSize)
 			defer stop()
-			cmd := exec.CommandContext(ctx, self, append(s.recovery(), "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))...)
-			cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
+			cmd := exec.CommandContext(ctx, self, append(s.recoverArgs(), "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))...)
+			cmd.Env = append(os.Environ(), faultsEnv+"="+string(text))
 			cmd.Stderr = writer
 			if !c.full {
 				cmd.Stdout = writer
@@ -57,26 +56,26 @@ func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
 			for !exists(o.Waiting) {
 				select {
 				case err := <-ended:
-					t.Fatalf("it ended before the repair began: %v", err)
+					t.Fatalf("salvor exited before the repair began: %v", err)
 				case <-time.After(5 * time.Millisecond):
 				}
 			}
 			check(t, c.away(cmd.Process, reader))
 			check(t, os.Remove(o.Waiting))
 			if err := <-ended; err != nil {
-				t.Errorf("the repair ended with its reader: %v", err)
+				t.Errorf("the recovery did not survive its reader: %v", err)
 			}
-			s.proven(s.load())
-			s.complete()
-			if !exists(s.folder().Path("report.md")) {
+			s.checkVerified(s.load())
+			s.checkLedger()
+			if !exists(s.newestCase().Path("report.md")) {
 				t.Error("there is no report")
 			}
 		})
 	}
 }
 
-// journalSize shows the progress of a run whose output nobody reads.
-func (s *scene) journalSize() (size int) {
+// journalSize measures the progress of a run whose output is not read.
+func (s *fixture) journalSize() (size int) {
 	journals, _ := filepath.Glob(s.path("cases", "*", "journal.jsonl"))
 	for _, path := range journals {
 		text, _ := os.ReadFile(path)

@@ -18,40 +18,40 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// TestThereAndBack recovers a cluster, rolls that back to the very wreck,
-// recovers again, and cleans up behind the second case.
+// TestRecoverRollBackAndCleanUp recovers a cluster, rolls it back to its broken state, recovers it
+// again, and cleans up the second case.
 func TestThereAndBack(t *testing.T) {
-	s := newScene(t, "majority-lost")
-	s.must(codeStopped, "recover") // a case that nobody agreed to
-	s.must(codeError, "cleanup", s.folder().Name(), "--yes").says(t, "has done nothing")
+	s := newFixture(t, "majority-lost")
+	s.must(codeStopped, "recover") // creates an unapproved case
+	s.must(codeError, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "has done nothing")
 
-	was := s.recoverWatched("--yes")
-	s.recovered(was)
-	first := s.folder()
-	s.harmless(first)
-	s.rolledBack(first, was)
-	s.must(codeStale, "resume", first.Name()).says(t, "it was rolled back by case "+first.Name())
-	check(t, s.cluster.KillAll()) // spares the time in which a member without a quorum stops
+	was := s.recoverAndFingerprint("--yes")
+	s.checkRecovered(was)
+	first := s.newestCase()
+	s.checkResumeIsNoOp(first)
+	s.checkRollback(first, was)
+	s.must(codeStale, "resume", first.Name()).wantStderr(t, "it was rolled back by case "+first.Name())
+	check(t, s.cluster.KillAll()) // a member without a quorum is slow to stop
 
-	// What was written since the recovery went with the rollback, and the
-	// clients have seen revisions far above the wreck's.
-	again := s.recoverWatched("--accept-loss", "unknown")
-	s.proven(s.load())
-	s.identity(s.load())
-	s.kept(s.load(), again)
-	s.above()
-	s.cleaned(s.folder())
+	// The rollback discarded the writes since the recovery, and clients have seen revisions far
+	// above those of the old data.
+	again := s.recoverAndFingerprint("--accept-loss", "unknown")
+	s.checkVerified(s.load())
+	s.checkMembership(s.load())
+	s.checkOriginalsKept(s.load(), again)
+	s.checkRevisionBumped()
+	s.checkCleanup(s.newestCase())
 
-	// Nobody goes on with the first case, even if nothing tells that it was rolled back.
+	// The first case cannot be resumed, even without a record of its rollback.
 	alone := first.Dir + "-alone"
 	check(t, os.Rename(first.Dir, alone))
-	s.must(codeStale, "resume", alone).says(t, "this case has not brought it back")
+	s.must(codeStale, "resume", alone).wantStderr(t, "this case has not brought it back")
 	s.must(codeOK, "verify")
 }
 
-// above demands that the rebuilt cluster began above all that a client has
-// seen, however far behind its source was.
-func (s *scene) above() {
+// checkRevisionBumped checks that the rebuilt cluster started above every revision that a client
+// has seen, however old its source was.
+func (s *fixture) checkRevisionBumped() {
 	s.t.Helper()
 	c := s.load()
 	seen := c.Diagnosis.HighestRevision.Value
@@ -66,12 +66,12 @@ func (s *scene) above() {
 	}
 }
 
-// recoverWatched recovers and gives the fingerprints of what is set aside,
-// taken after etcd has stopped and before anything is moved.
-func (s *scene) recoverWatched(approval ...string) originals {
+// recoverAndFingerprint recovers, and returns the fingerprints of the old data dirs. They are taken
+// after etcd has stopped and before anything is moved.
+func (s *fixture) recoverAndFingerprint(approval ...string) originals {
 	s.t.Helper()
-	o := orders{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-	_, finish := s.paused(o, append([]string{"recover"}, approval...)...)
+	o := faults{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
+	_, finish := s.startPaused(o, append([]string{"recover"}, approval...)...)
 	was := s.originals(s.load())
 	check(s.t, os.Remove(o.Waiting))
 	finish().must(s.t, codeOK)
@@ -81,8 +81,8 @@ func (s *scene) recoverWatched(approval ...string) originals {
 	return was
 }
 
-// harmless resumes a case that has ended: no step is done again.
-func (s *scene) harmless(f casefile.Folder) {
+// checkResumeIsNoOp resumes a finished case, and checks that no step runs again.
+func (s *fixture) checkResumeIsNoOp(f casefile.Folder) {
 	s.t.Helper()
 	before, err := casefile.ReadJournal(f.Path(casefile.JournalFile))
 	check(s.t, err)
@@ -96,13 +96,13 @@ func (s *scene) harmless(f casefile.Folder) {
 	}
 }
 
-// rolledBack rolls a case back, looks at the wreck before a member is started
-// in it again, and lets the rollback end.
-func (s *scene) rolledBack(f casefile.Folder, was originals) {
+// checkRollback rolls a case back. It checks the restored data dirs before any member starts, and
+// then lets the rollback finish.
+func (s *fixture) checkRollback(f casefile.Folder, was originals) {
 	s.t.Helper()
 	s.must(codeStopped, "rollback", f.Name())
-	o := orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
-	_, finish := s.paused(o, "rollback", f.Name(), "--accept-loss", "unknown")
+	o := faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
+	_, finish := s.startPaused(o, "rollback", f.Name(), "--accept-loss", "unknown")
 	for _, name := range demo.Names() {
 		dir := s.cluster.DataDir(name)
 		if s.lost(name) {
@@ -121,23 +121,22 @@ func (s *scene) rolledBack(f casefile.Folder, was originals) {
 		pids, err := s.cluster.PIDs(name)
 		check(s.t, err)
 		if runs := len(pids) > 0; runs == s.lost(name) {
-			s.t.Errorf("%s runs: %v, although it ran before only if it was not lost", name, runs)
+			s.t.Errorf("%s: got running = %v, want it running only if it was not lost", name, runs)
 		}
 		if undone := s.cluster.DataDir(name) + ".salvor-" + f.Name() + ".undone"; !exists(undone) {
-			s.t.Errorf("what the recovery had built is gone: %s", undone)
+			s.t.Errorf("the recovery's data dir was not kept: %s", undone)
 		}
 	}
-	s.free()
+	s.checkLocksReleased()
 }
 
-// cleaned cleans up and demands that what was set aside is gone, and nothing
-// else.
-func (s *scene) cleaned(f casefile.Folder) {
+// checkCleanup runs a cleanup, and checks that it deletes exactly what was moved aside.
+func (s *fixture) checkCleanup(f casefile.Folder) {
 	s.t.Helper()
 	before := s.paths()
 	s.must(codeStopped, "cleanup", f.Name())
 	if diff := cmp.Diff(before, s.paths()); diff != "" {
-		s.t.Errorf("a clean-up that nobody agreed to did something:\n%s", diff)
+		s.t.Errorf("an unapproved cleanup changed files:\n%s", diff)
 	}
 	s.must(codeOK, "cleanup", f.Name(), "--yes")
 	after := s.paths()
@@ -147,7 +146,7 @@ func (s *scene) cleaned(f casefile.Folder) {
 			gone = append(gone, p)
 		}
 	}
-	// m1 alone had anything to set aside, and held the image's report.
+	// Only m1 had a data dir to move aside, and it has the image's report.
 	var want []string
 	tag := "etcd.salvor-" + f.Name()
 	want = append(want, "m1/"+tag, "m1/state/cases/"+f.Name()+"/image.db.json")
@@ -158,12 +157,11 @@ func (s *scene) cleaned(f casefile.Folder) {
 	if diff := cmp.Diff(want, gone); diff != "" {
 		s.t.Errorf("removed (-want +got):\n%s", diff)
 	}
-	s.identity(s.load0(f))
+	s.checkMembership(s.loadCase(f))
 }
 
-// paths lists what lies in the machines' homes and in their case folders, not
-// within data dirs.
-func (s *scene) paths() []string {
+// paths lists the entries of the hosts' directories and case directories, but not of data dirs.
+func (s *fixture) paths() []string {
 	s.t.Helper()
 	out := map[string]bool{}
 	for _, pattern := range []string{"*/*", "*/state/cases/*/*"} {
@@ -176,33 +174,33 @@ func (s *scene) paths() []string {
 	return slices.Sorted(maps.Keys(out))
 }
 
-func (s *scene) load0(f casefile.Folder) casefile.Case {
+func (s *fixture) loadCase(f casefile.Folder) casefile.Case {
 	s.t.Helper()
 	c, err := f.Load()
 	check(s.t, err)
 	return c
 }
 
-// TestIntegrationRollbackOfAHalf: the coordinator died in the middle. Whatever had been done
-// by then, the files are what they were, and who ran runs.
+// TestIntegrationRollbackOfInterruptedCase kills the coordinator halfway. A rollback must restore
+// the original files and restart the members that were running.
 func TestIntegrationRollbackOfAHalf(t *testing.T) {
 	for _, at := range sample.First(1, action.KindStartMember, action.KindPutInPlace) {
 		t.Run(string(at), func(t *testing.T) {
-			s := newScene(t, "majority-lost")
-			o := orders{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
-			p, finish := s.paused(o, s.recovery()...)
+			s := newFixture(t, "majority-lost")
+			o := faults{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
+			p, finish := s.startPaused(o, s.recoverArgs()...)
 			was := s.originals(s.load())
 			check(t, p.Kill())
 			finish()
-			s.free()
-			f := s.folder()
-			o = orders{WaitAt: string(at), Waiting: s.path("waiting2")}
-			p, finish = s.paused(o, "resume", f.Name())
+			s.checkLocksReleased()
+			f := s.newestCase()
+			o = faults{WaitAt: string(at), Waiting: s.path("waiting2")}
+			p, finish = s.startPaused(o, "resume", f.Name())
 			check(t, p.Kill())
 			finish()
-			s.free()
-			o = orders{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting3")}
-			_, finish = s.paused(o, "rollback", f.Name(), "--yes", "--accept-loss", "unknown")
+			s.checkLocksReleased()
+			o = faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting3")}
+			_, finish = s.startPaused(o, "rollback", f.Name(), "--yes", "--accept-loss", "unknown")
 			if diff := cmp.Diff(was["m1"], tree(t, s.cluster.DataDir("m1"))); diff != "" {
 				t.Errorf("m1 does not have its files back (-want +got):\n%s", diff)
 			}
@@ -212,7 +210,7 @@ func TestIntegrationRollbackOfAHalf(t *testing.T) {
 				pids, err := s.cluster.PIDs(name)
 				check(t, err)
 				if runs := len(pids) > 0; runs == s.lost(name) {
-					t.Errorf("%s runs: %v, although it ran before only if it was not lost", name, runs)
+					t.Errorf("%s: got running = %v, want it running only if it was not lost", name, runs)
 				}
 				if s.lost(name) && exists(s.cluster.DataDir(name)) {
 					t.Errorf("%s was lost before and has files now", name)
@@ -220,7 +218,7 @@ func TestIntegrationRollbackOfAHalf(t *testing.T) {
 			}
 			check(t, s.cluster.KillAll())
 			s.must(codeOK, "recover", "--accept-loss", "unknown")
-			s.proven(s.load())
+			s.checkVerified(s.load())
 		})
 	}
 }

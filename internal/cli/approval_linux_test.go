@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestAsked sits before a real terminal and answers: y is asked again, the whole word
-// agrees, no stops; and the question speaks the chosen language.
+// TestApprovalPrompt answers the prompt on a real terminal, in each language: "y" repeats the
+// prompt, "yes" approves and "no" declines.
 func TestAsked(t *testing.T) {
 	for _, c := range []struct {
 		lang, typed string
@@ -30,8 +30,8 @@ func TestAsked(t *testing.T) {
 		{"zh", "y\nyes\n", true, []string{"请输入 yes", "请完整输入 yes"}},
 	} {
 		program, person := openTerminal(t)
-		var said bytes.Buffer
-		a := &app{in: program, out: io.Discard, err: &said, lang: c.lang}
+		var output bytes.Buffer
+		a := &app{in: program, out: io.Discard, err: &output, lang: c.lang}
 		go func() {
 			for line := range strings.Lines(c.typed) {
 				_, _ = io.WriteString(person, line)
@@ -41,17 +41,18 @@ func TestAsked(t *testing.T) {
 		none := diagnose.Loss{Revisions: cluster.Is(int64(0)), Proven: true}
 		_, err := a.approve(t.Context(), plan.Plan{Loss: none}, approval{})
 		if (err == nil) != c.agreed || err != nil && !errors.Is(err, errDeclined) {
-			t.Errorf("%q: %v", c.typed, err)
+			t.Errorf("input %q: got error %v, want approved = %t", c.typed, err, c.agreed)
 		}
 		for _, s := range c.says {
-			if !strings.Contains(said.String(), s) {
-				t.Errorf("%q is answered without %q: %s", c.typed, s, said.String())
+			if !strings.Contains(output.String(), s) {
+				t.Errorf("input %q: output lacks %q: %s", c.typed, s, output.String())
 			}
 		}
 	}
 }
 
-// TestARefusalSaysWhatToDo: why, and the next command, in the language of who reads it.
+// TestRefusalSuggestsNextStep checks that a refusal gives its reason and the next command, in
+// each language.
 func TestARefusalSaysWhatToDo(t *testing.T) {
 	for lang, want := range map[string][]string{
 		"en": {"salvor refuses to act", "not valid now", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
@@ -63,12 +64,12 @@ func TestARefusalSaysWhatToDo(t *testing.T) {
 		if !errors.Is(err, plan.ErrRefused) {
 			t.Fatal(err)
 		}
-		var said bytes.Buffer
-		a := &app{out: io.Discard, err: &said, lang: lang, output: "text"}
+		var output bytes.Buffer
+		a := &app{out: io.Discard, err: &output, lang: lang, output: "text"}
 		a.printError(a.refusal(err, d, casefile.Folder{Dir: "/c/x"}), codeFindings)
 		for _, s := range want {
-			if !strings.Contains(said.String(), s) {
-				t.Errorf("%s: %q is not said:\n%s", lang, s, said.String())
+			if !strings.Contains(output.String(), s) {
+				t.Errorf("%s: output lacks %q:\n%s", lang, s, output.String())
 			}
 		}
 	}

@@ -21,17 +21,17 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// shipping is a living cluster whose agents ship its log.
-type shipping struct {
-	*keeping
-	agents [3]*running
-	orders orders
-	told   func() []string
-	client *clientv3.Client
+// shippingFixture is a running cluster whose agents ship its WAL.
+type shippingFixture struct {
+	*vaultFixture
+	agents        [3]*agentProcess
+	faults        faults
+	notifications func() []string
+	client        *clientv3.Client
 }
 
-func newShipping(k *keeping, more ...func(*cluster.Config)) *shipping {
-	s := &shipping{keeping: k, told: k.webhook(), orders: orders{LogRound: 3 * time.Second, TurnTTL: 4 * time.Second, ClockBack: k.path("clock-back")}}
+func newShippingFixture(k *vaultFixture, more ...func(*cluster.Config)) *shippingFixture {
+	s := &shippingFixture{vaultFixture: k, notifications: k.webhook(), faults: faults{LogRound: 3 * time.Second, TurnTTL: 4 * time.Second, ClockBack: k.path("clock-back")}}
 	k.always = func(c *cluster.Config) {
 		c.Vault.Log.Every, c.Witnesses = cluster.Span(time.Second), nil
 		for _, change := range more {
@@ -45,14 +45,14 @@ func newShipping(k *keeping, more ...func(*cluster.Config)) *shipping {
 	return s
 }
 
-func (o orders) clock() time.Time {
+func (o faults) clock() time.Time {
 	if o.ClockBack != "" && exists(o.ClockBack) {
 		return time.Now().Add(-time.Hour)
 	}
 	return time.Now()
 }
 
-func (s *shipping) connect(members ...string) {
+func (s *shippingFixture) connect(members ...string) {
 	if s.client != nil {
 		s.client.Close()
 	}
@@ -61,14 +61,14 @@ func (s *shipping) connect(members ...string) {
 	check(s.t, err)
 }
 
-func (s *shipping) run(agents ...int) {
+func (s *shippingFixture) run(agents ...int) {
 	for _, i := range agents {
-		s.agents[i] = s.agent(i, s.orders, func(b *cluster.Backup) { b.Schedule, b.Unproven = "0 0 1 1 *", true })
+		s.agents[i] = s.agent(i, s.faults, func(b *cluster.Backup) { b.Schedule, b.Unproven = "0 0 1 1 *", true })
 	}
 	s.configure(func(*cluster.Config) {})
 }
 
-func (s *shipping) kill(agents ...int) {
+func (s *shippingFixture) kill(agents ...int) {
 	for _, i := range agents {
 		if a := s.agents[i]; a != nil {
 			_ = a.cmd.Process.Kill()
@@ -78,12 +78,12 @@ func (s *shipping) kill(agents ...int) {
 	}
 }
 
-// shipper finds the agent that has the turn.
-func (s *shipping) shipper() (found int) {
+// shipper returns the agent that holds the shipping lease.
+func (s *shippingFixture) shipper() (found int) {
 	s.t.Helper()
 	s.eventually(func() error {
 		for i, a := range s.agents {
-			if found = i; a != nil && a.shows("salvor_log_shipping 1") == nil {
+			if found = i; a != nil && a.hasMetric("salvor_log_shipping 1") == nil {
 				return nil
 			}
 		}
@@ -92,7 +92,7 @@ func (s *shipping) shipper() (found int) {
 	return found
 }
 
-func (r *running) shows(metric string) error {
+func (r *agentProcess) hasMetric(metric string) error {
 	text, err := get(r.address + "/metrics")
 	if err == nil && !strings.Contains(text, metric) {
 		err = fmt.Errorf("no %s in\n%s", metric, text)
@@ -100,8 +100,8 @@ func (r *running) shows(metric string) error {
 	return err
 }
 
-// current waits until all that was written can be recovered from the named targets, or from each.
-func (s *shipping) current(targets ...string) (all []raftlog.Standing) {
+// waitCurrent waits until all writes can be recovered from the named target, or from every target.
+func (s *shippingFixture) waitCurrent(targets ...string) (all []raftlog.Standing) {
 	s.t.Helper()
 	cfg, err := config.Load(s.path("salvor.yaml"))
 	check(s.t, err)
@@ -125,7 +125,7 @@ func (s *shipping) current(targets ...string) (all []raftlog.Standing) {
 	return all
 }
 
-func (s *shipping) put(key, value string) (revision int64) {
+func (s *shippingFixture) put(key, value string) (revision int64) {
 	s.t.Helper()
 	s.eventually(func() error {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
@@ -139,7 +139,7 @@ func (s *shipping) put(key, value string) (revision int64) {
 	return revision
 }
 
-func (s *shipping) has(key, want string) {
+func (s *shippingFixture) wantValue(key, want string) {
 	s.t.Helper()
 	r, err := s.client.Get(s.t.Context(), key)
 	check(s.t, err)
@@ -152,8 +152,8 @@ func (s *shipping) has(key, want string) {
 	}
 }
 
-// lose kills all members and takes the data dirs of some away, to lost/NAME.
-func (s *shipping) lose(members ...string) {
+// lose kills all members, and moves the data dirs of the named ones to lost/NAME.
+func (s *shippingFixture) lose(members ...string) {
 	check(s.t, s.cluster.KillAll())
 	check(s.t, errors.Join(os.RemoveAll(s.path("lost")), os.Mkdir(s.path("lost"), 0o700)))
 	for _, m := range members {
@@ -161,13 +161,13 @@ func (s *shipping) lose(members ...string) {
 	}
 }
 
-// recovered recovers, and gives the image that was replayed for it.
-func (s *shipping) recovered(flags ...string) (image string, e ended) {
+// recoverFromLog runs a recovery, and returns the image on which it replayed the shipped log.
+func (s *shippingFixture) recoverFromLog(flags ...string) (image string, e processResult) {
 	s.t.Helper()
 	e = s.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
 	var found []string
 	for _, h := range s.cluster.Config().Hosts {
-		images, _ := filepath.Glob(filepath.Join(h.Fetched(), s.folder().Name(), "replayed-*.db"))
+		images, _ := filepath.Glob(filepath.Join(h.Fetched(), s.newestCase().Name(), "replayed-*.db"))
 		found = append(found, images...)
 	}
 	if len(found) != 1 {
@@ -177,8 +177,8 @@ func (s *shipping) recovered(flags ...string) (image string, e ended) {
 	return found[0], e
 }
 
-// restores wants a moment to have a revision.
-func (s *shipping) restores(moment string, want int64, flags ...string) {
+// wantRestoredRevision restores a point in time and checks its revision.
+func (s *shippingFixture) wantRestoredRevision(moment string, want int64, flags ...string) {
 	s.t.Helper()
 	var r datadir.Restored
 	s.document(codeOK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
@@ -187,21 +187,21 @@ func (s *shipping) restores(moment string, want int64, flags ...string) {
 	}
 }
 
-func (s *shipping) hears(event string) {
+func (s *shippingFixture) waitForEvent(event string) {
 	s.t.Helper()
 	s.eventually(func() error {
-		if all := strings.Join(s.told(), "\n"); !strings.Contains(all, event) {
-			return fmt.Errorf("the webhook heard no %q:\n%s", event, all)
+		if all := strings.Join(s.notifications(), "\n"); !strings.Contains(all, event) {
+			return fmt.Errorf("the webhook did not receive %q:\n%s", event, all)
 		}
 		return nil
 	})
 }
 
-func (e ended) prints(t testing.TB, what ...string) {
+func (e processResult) wantStdout(t testing.TB, what ...string) {
 	t.Helper()
 	for _, w := range what {
 		if !strings.Contains(strings.Join(strings.Fields(e.out), " "), w) {
-			t.Errorf("the output does not say %q:\n%s", w, e.out)
+			t.Errorf("standard output lacks %q:\n%s", w, e.out)
 		}
 	}
 }

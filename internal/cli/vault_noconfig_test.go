@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestVaultOnABlankMachine: who has no salvor.yaml any more is told how to say
-// where the vault is, not how to look for members that are gone.
+// TestVaultWithoutConfig checks that without salvor.yaml, the hint is to pass --target rather than to
+// discover members that may no longer exist.
 func TestVaultOnABlankMachine(t *testing.T) {
 	if _, err := os.Stat("/etc/salvor/salvor.yaml"); err == nil {
 		t.Skip("this machine has a salvor.yaml")
@@ -18,7 +18,7 @@ func TestVaultOnABlankMachine(t *testing.T) {
 	for _, command := range []string{"put-back", "ls", "status"} {
 		var out, stderr bytes.Buffer
 		a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "test"}
-		if code := execute(t.Context(), a, []string{"vault", command}); code != codeError || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor init` finds") {
+		if code := execute(t.Context(), a, []string{"vault", command}); code != codeError || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor init` to discover") {
 			t.Errorf("vault %s: %d %s", command, code, stderr.String())
 		}
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// post makes objects with their status, from a list of COLLECTION: OBJECT.
-func (s shop) post(text string) {
+// post creates objects, including their status, from a YAML list of "COLLECTION: OBJECT".
+func (s apiFixture) post(text string) {
 	s.Helper()
 	var all []map[string]fields
 	check(s.TB, yaml.Unmarshal([]byte(text), &all))
 	for _, one := range all {
 		for path, o := range one {
-			s.soon(func() error { _, err := s.api.Do(s.Context(), http.MethodPost, path, o, nil); return err })
+			s.eventually(func() error { _, err := s.api.Do(s.Context(), http.MethodPost, path, o, nil); return err })
 			if o["status"] != nil && o["kind"] == nil {
 				s.send(http.MethodPatch, path+"/"+edit.Text(o, "metadata", "name")+"/status", fields{"status": o["status"]})
 			}
@@ -29,13 +29,13 @@ func (s shop) post(text string) {
 	}
 }
 
-func (s shop) send(method, path string, body any) {
+func (s apiFixture) send(method, path string, body any) {
 	s.Helper()
 	_, err := s.api.Do(s.Context(), method, path, body, nil)
 	check(s.TB, err)
 }
 
-func (s shop) soon(try func() error) {
+func (s apiFixture) eventually(try func() error) {
 	s.Helper()
 	for last := range wait.Attempts() {
 		if err := try(); err == nil || last {
@@ -45,27 +45,27 @@ func (s shop) soon(try func() error) {
 	}
 }
 
-// field gives one of an object by words, as fmt prints it.
-func (s shop) field(path, words string) string {
+// field returns a field of an object, formatted with fmt. words is its space-separated path.
+func (s apiFixture) field(path, words string) string {
 	s.Helper()
 	var o fields
-	s.soon(func() (err error) { o, _, err = s.api.Object(s.Context(), path); return err })
+	s.eventually(func() (err error) { o, _, err = s.api.Object(s.Context(), path); return err })
 	return fmt.Sprint(edit.Get(o, strings.Fields(words)...))
 }
 
-// absent is such a field that is not there.
+// absent is what field returns for a missing field.
 const absent = "<nil>"
 
-func (s shop) is(path, words, want string) {
+func (s apiFixture) wantField(path, words, want string) {
 	s.Helper()
 	if got := s.field(path, words); got != want {
 		s.Errorf("%s has %s %s, want %s", path, words, got, want)
 	}
 }
 
-func (s shop) becomes(path, words, want string) {
+func (s apiFixture) waitForField(path, words, want string) {
 	s.Helper()
-	s.soon(func() error {
+	s.eventually(func() error {
 		if got := s.field(path, words); !strings.Contains(got, want) {
 			return fmt.Errorf("%s has %s %s, want %s", path, words, got, want)
 		}
@@ -73,21 +73,21 @@ func (s shop) becomes(path, words, want string) {
 	})
 }
 
-// says runs a command line and demands some words; after a ! that they are missing. It gives
-// the case that the command has made.
-func (r registry) says(code int, line string, want ...string) string {
+// wantOutput runs a command line and checks that its output contains each string, or does not if
+// the string starts with "!". It returns the case directory that the output names.
+func (r etcdFixture) wantOutput(code int, line string, want ...string) string {
 	r.Helper()
 	out := r.salvor(code, strings.Fields(line)...)
 	for _, w := range want {
 		if w, not := strings.CutPrefix(w, "!"); strings.Contains(strings.Join(strings.Fields(out), " "), w) == not {
-			r.Errorf("salvor %s: %q is wanted: %v\n%s", line, w, !not, out)
+			r.Errorf("salvor %s: want output containing %q = %v\n%s", line, w, !not, out)
 		}
 	}
 	return regexp.MustCompile(regexp.QuoteMeta(r.at("cases")) + `/[\w.-]+`).FindString(out)
 }
 
-// configured adds lines to salvor.yaml.
-func (r registry) configured(lines string) {
+// appendConfig appends lines to salvor.yaml.
+func (r etcdFixture) appendConfig(lines string) {
 	text, err := os.ReadFile(r.at("salvor.yaml"))
 	check(r.TB, errors.Join(err, os.WriteFile(r.at("salvor.yaml"), append(text, lines+"\n"...), 0o600)))
 }

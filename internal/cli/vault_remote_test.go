@@ -17,13 +17,12 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestVaultFarTargets keeps backups in a bucket, on another machine and on a
-// tape: 3-2-1. Credentials expire, the tape goes into the safe, and on the
-// worst day only the bucket is left.
+// TestVaultRemoteTargets stores backups in a bucket, on an SFTP server and on a tape (3-2-1). The
+// credentials expire, the tape is removed, and finally only the bucket is left.
 func TestVaultFarTargets(t *testing.T) {
 	s3 := s3server.Start(t)
 	ssh := sshtest.Start(t, "Subsystem sftp internal-sftp")
-	k := newKeeping(t)
+	k := newVaultFixture(t)
 	client, err := minio.New(s3.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	check(t, err)
 	check(t, client.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{}))
@@ -41,8 +40,8 @@ func TestVaultFarTargets(t *testing.T) {
 			{Name: "tape", Removable: k.path("tape"), Media: "tape"},
 		}
 	})
-	// An empty mount point is no tape.
-	k.must(codeFindings, "vault", "init").says(t, "")
+	// An empty mount point must not be taken for a tape.
+	k.must(codeFindings, "vault", "init").wantStderr(t, "")
 	k.must(codeFindings, "backup", "-o", "json")
 	if left, err := os.ReadDir(k.path("tape")); err != nil || len(left) != 0 {
 		t.Errorf("something was written into an empty mount point: %v, %v", left, err)
@@ -55,16 +54,16 @@ func TestVaultFarTargets(t *testing.T) {
 	check(t, os.Mkdir(k.path("tape"), 0o700))
 	e := k.must(codeOK, "vault", "status")
 	if !strings.Contains(e.out, "tape/TAPE-07") || !strings.Contains(e.out, "offline 1") {
-		t.Errorf("the tape in the safe is forgotten:\n%s", e.out)
+		t.Errorf("the removed tape is not counted:\n%s", e.out)
 	}
 
 	// The bucket's key expires.
 	k.credentials("wrong")
-	k.must(codeFindings, "vault", "ls").says(t, "the access key is wrong or has expired")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "the access key is wrong or has expired")
 	k.must(codeFindings, "backup", "-o", "json")
 	k.must(codeFindings, "vault", "status")
 	e = k.must(codeError, "vault", "prune")
-	e.says(t, "nothing is dropped")
+	e.wantStderr(t, "nothing is dropped")
 	if strings.Contains(e.err+e.out, s3server.SecretKey) {
 		t.Error("a secret is in a message")
 	}
@@ -74,36 +73,34 @@ func TestVaultFarTargets(t *testing.T) {
 	id := k.backUpAnyway()
 	k.must(codeOK, "vault", "prove", id)
 
-	// Only the bucket is left, and a blank machine with keys in its environment.
+	// Only the bucket is left, and a host without salvor.yaml.
 	check(t, k.cluster.KillAll())
 	check(t, os.RemoveAll(k.path("far")))
 	target := fmt.Sprintf("s3://plane/prod?endpoint=%s&pathStyle=true&credentials=%s", url.QueryEscape("http://"+s3.Endpoint), url.QueryEscape(k.path("credentials")))
-	e = k.blank(codeOK, "vault", "get", "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
+	e = k.runWithoutConfig(codeOK, "vault", "get", "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
 	if !strings.Contains(e.out, id) {
-		t.Errorf("not the newest proven one:\n%s", e.out)
+		t.Errorf("did not fetch the newest proven backup:\n%s", e.out)
 	}
-	k.blank(codeUsage, "vault", "ls", "--target", "s3://key:secret@plane?endpoint=x")
+	k.runWithoutConfig(codeUsage, "vault", "ls", "--target", "s3://key:secret@plane?endpoint=x")
 }
 
-// credentials writes the file of the bucket's keys.
-func (k *keeping) credentials(secret string) {
+// credentials writes the bucket's credentials file.
+func (k *vaultFixture) credentials(secret string) {
 	k.t.Helper()
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", s3server.AccessKey, secret)
 	check(k.t, os.WriteFile(filepath.Clean(k.path("credentials")), []byte(text), 0o600))
 }
 
-// backUpAnyway makes a backup that one target has no copy of, as of the tape
-// that is not in.
-func (k *keeping) backUpAnyway() string {
+// backUpAnyway takes a backup while one target, such as a removed tape, cannot get a copy.
+func (k *vaultFixture) backUpAnyway() string {
 	k.t.Helper()
 	return k.backUp(codeFindings)
 }
 
-// TestIntegrationVaultOverSSH backs up a cluster whose machines are reached over SSH: the
-// snapshot and the keys come through a real sshd.
+// TestIntegrationVaultOverSSH backs up a cluster whose snapshot and keys are read through a real sshd.
 func TestIntegrationVaultOverSSH(t *testing.T) {
-	ssh := sshtest.Start(t, "SetEnv "+ordersEnv+"={}")
-	k := newKeeping(t)
+	ssh := sshtest.Start(t, "SetEnv "+faultsEnv+"={}")
+	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) {
 		for i, h := range c.Hosts {
 			c.Hosts[i] = cluster.Host{Name: h.Name, Via: cluster.ViaSSH, Address: ssh.User + "@" + ssh.Address(), Identities: []string{ssh.Identity},

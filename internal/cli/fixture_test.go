@@ -21,44 +21,44 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// scene is one wrecked cluster with a writer that goes on trying.
-type scene struct {
-	t       testing.TB
-	wreck   string
-	dir     string
-	cluster *demo.Cluster
-	writer  *demo.Writer
-	after   demo.Aftermath
-	// id is the cluster's identity before the wreck.
+// fixture is a broken cluster with a writer that keeps retrying.
+type fixture struct {
+	t        testing.TB
+	scenario string
+	dir      string
+	cluster  *demo.Cluster
+	writer   *demo.Writer
+	after    demo.Aftermath
+	// id is the cluster ID before the failure.
 	id uint64
 	// lock is a host's lock that the test itself holds.
 	lock *os.File
 }
 
-// newScene copies a template, lets a writer write and wrecks the copy. A wreck
-// that did not succeed, because an election came in between, is made anew.
-func newScene(t *testing.T, wreck string) *scene {
+// newFixture copies a template cluster, starts a writer, and applies a failure scenario. It retries
+// if the scenario fails, which a leader election can cause.
+func newFixture(t *testing.T, scenario string) *fixture {
 	t.Helper()
 	t.Parallel()
 	template := takeTemplate(t)
-	w, err := demo.FindWreck(wreck)
+	w, err := demo.FindWreck(scenario)
 	check(t, err)
 	for try := 0; ; try++ {
-		s := &scene{t: t, wreck: wreck, dir: t.TempDir()}
-		err := s.play(template, w)
+		s := &fixture{t: t, scenario: scenario, dir: t.TempDir()}
+		err := s.setUp(template, w)
 		if err == nil {
-			t.Cleanup(s.clear)
+			t.Cleanup(s.stop)
 			return s
 		}
-		s.clear()
+		s.stop()
 		if try == 2 {
 			t.Fatal(err)
 		}
-		t.Logf("once more: %v", err)
+		t.Logf("retrying: %v", err)
 	}
 }
 
-func (s *scene) clear() {
+func (s *fixture) stop() {
 	if s.writer != nil {
 		_ = s.writer.Stop()
 	}
@@ -67,7 +67,7 @@ func (s *scene) clear() {
 	}
 }
 
-func (s *scene) play(template *demo.Template, w demo.Wreck) error {
+func (s *fixture) setUp(template *demo.Template, w demo.Wreck) error {
 	var err error
 	if s.cluster, err = copyTemplate(template, s.path("demo")); err != nil {
 		return err
@@ -102,13 +102,12 @@ func check(t testing.TB, err error) {
 	}
 }
 
-func (s *scene) path(parts ...string) string {
+func (s *fixture) path(parts ...string) string {
 	return filepath.Join(append([]string{s.dir}, parts...)...)
 }
 
-// members asks the living cluster who it is and who is in it; a learner has a
-// question mark.
-func (s *scene) members(ctx context.Context) (id uint64, names []string) {
+// members returns the ID and the member names of the running cluster. A learner's name ends in "?".
+func (s *fixture) members(ctx context.Context) (id uint64, names []string) {
 	s.t.Helper()
 	client, err := s.cluster.Client()
 	check(s.t, err)
@@ -126,18 +125,18 @@ func (s *scene) members(ctx context.Context) (id uint64, names []string) {
 	return list.Header.ClusterId, names
 }
 
-// ended is how a salvor process ended.
-type ended struct {
+// processResult is the result of a salvor process.
+type processResult struct {
 	code     int
 	killed   bool
 	out, err string
-	// spent is how long it and the children that it has waited for had a processor.
-	spent time.Duration
+	// cpuTime is the CPU time of the process and the children that it waited for.
+	cpuTime time.Duration
 }
 
-// start starts salvor with orders, and returns a function that waits for its end.
-// The process is ended if it stops printing progress.
-func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
+// start starts salvor with the given faults, and returns a function that waits for it to exit.
+// The process is killed if it stops printing progress.
+func (s *fixture) start(o faults, args ...string) (*os.Process, func() processResult) {
 	s.t.Helper()
 	self, err := os.Executable()
 	check(s.t, err)
@@ -145,79 +144,79 @@ func (s *scene) start(o orders, args ...string) (*os.Process, func() ended) {
 	check(s.t, err)
 	args = append(args, "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))
 	cmd, out, stderr := child.Command(s.t, self, args...)
-	cmd.Env = append(os.Environ(), ordersEnv+"="+string(text))
+	cmd.Env = append(os.Environ(), faultsEnv+"="+string(text))
 	cmd.WaitDelay = time.Second
 	check(s.t, cmd.Start())
-	return cmd.Process, func() ended {
+	return cmd.Process, func() processResult {
 		err := cmd.Wait()
 		var exit *exec.ExitError
 		if err != nil && !errors.As(err, &exit) {
 			s.t.Fatal(err)
 		}
 		status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus)
-		return ended{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String(),
-			spent:  cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(),
-			killed: status.Signaled() && status.Signal() == syscall.SIGKILL}
+		return processResult{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String(),
+			cpuTime: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(),
+			killed:  status.Signaled() && status.Signal() == syscall.SIGKILL}
 	}
 }
 
-// paused starts salvor and returns when it waits where it was ordered to.
-func (s *scene) paused(o orders, args ...string) (*os.Process, func() ended) {
+// startPaused starts salvor and returns once it has paused at o.WaitAt.
+func (s *fixture) startPaused(o faults, args ...string) (*os.Process, func() processResult) {
 	s.t.Helper()
 	p, finish := s.start(o, args...)
-	ends := make(chan ended, 1)
+	ends := make(chan processResult, 1)
 	go func() { ends <- finish() }()
-	for !exists(o.Waiting) { // start ends a process that hangs
+	for !exists(o.Waiting) { // start kills a process that hangs
 		select {
 		case e := <-ends:
-			s.t.Fatalf("it ended with %d before it came to %s\n%s\n%s", e.code, o.WaitAt, e.out, e.err)
+			s.t.Fatalf("salvor exited with %d before it reached %s\n%s\n%s", e.code, o.WaitAt, e.out, e.err)
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	return p, func() ended { return <-ends }
+	return p, func() processResult { return <-ends }
 }
 
-// salvor runs one command line to its end.
-func (s *scene) salvor(o orders, args ...string) ended {
+// salvor runs a command line and waits for it to exit.
+func (s *fixture) salvor(o faults, args ...string) processResult {
 	s.t.Helper()
 	_, finish := s.start(o, args...)
 	return finish()
 }
 
-// must runs one command line that has to end with a code.
-func (s *scene) must(code int, args ...string) ended {
+// must runs a command line and checks its exit code.
+func (s *fixture) must(code int, args ...string) processResult {
 	s.t.Helper()
-	e := s.salvor(orders{}, args...)
+	e := s.salvor(faults{}, args...)
 	e.must(s.t, code)
 	return e
 }
 
-func (e ended) must(t testing.TB, code int) {
+func (e processResult) must(t testing.TB, code int) {
 	t.Helper()
 	if e.code != code {
 		t.Fatalf("exit code %d (killed: %v), want %d\n%s\n%s", e.code, e.killed, code, e.out, e.err)
 	}
 }
 
-func (e ended) says(t testing.TB, what ...string) {
+func (e processResult) wantStderr(t testing.TB, what ...string) {
 	t.Helper()
 	for _, w := range what {
 		if !strings.Contains(e.err, w) {
-			t.Errorf("standard error does not say %q:\n%s", w, e.err)
+			t.Errorf("standard error lacks %q:\n%s", w, e.err)
 		}
 	}
 }
 
-// recovery is the command line that recovers this scene.
-func (s *scene) recovery() []string {
+// recoverArgs returns the command line that recovers this cluster.
+func (s *fixture) recoverArgs() []string {
 	if s.after.Newer > 0 {
 		return []string{"recover", "--accept-loss", fmt.Sprint(s.after.Newer)}
 	}
 	return []string{"recover", "--yes"}
 }
 
-// folder is the newest case.
-func (s *scene) folder() casefile.Folder {
+// newestCase returns the directory of the newest case.
+func (s *fixture) newestCase() casefile.Folder {
 	s.t.Helper()
 	entries, err := os.ReadDir(s.path("cases"))
 	check(s.t, err)
@@ -235,9 +234,9 @@ func (s *scene) folder() casefile.Folder {
 	return casefile.Folder{Dir: s.path("cases", newest)}
 }
 
-func (s *scene) load() casefile.Case {
+func (s *fixture) load() casefile.Case {
 	s.t.Helper()
-	c, err := s.folder().Load()
+	c, err := s.newestCase().Load()
 	check(s.t, err)
 	if c.Plan == nil {
 		s.t.Fatalf("case %s has no plan", c.Name)
