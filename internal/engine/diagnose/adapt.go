@@ -9,11 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// adapted gives the command that makes a machine's missing manifest from another
-// machine's, for a person to read what comes out before it is moved into place;
-// empty where too little is known for an exact one. The lists of all members
-// stay as they are: they name every machine.
-func (v view) adapted(host, pod string) string {
+// adaptManifestCommand returns a shell command that builds a host's missing manifest from another
+// host's copy, for the operator to review before moving it into place. It returns "" if too little
+// is known. Flags that list all members are left unchanged.
+func (v view) adaptManifestCommand(host, pod string) string {
 	to, ok := v.facts.Config.Host(host)
 	target := v.addressOf(host)
 	if !ok || target == "" {
@@ -26,26 +25,26 @@ func (v view) adapted(host, pod string) string {
 			continue
 		}
 		for _, f := range k.facts.Manifests.Value {
-			read, write := shell(from), shell(to)
-			if !f.Pod.OK || f.Pod.Value.Name != pod || read == "" || write == "" || !plain(f.Path) {
+			read, write := sshPrefix(from), sshPrefix(to)
+			if !f.Pod.OK || f.Pod.Value.Name != pod || read == "" || write == "" || !shellSafe(f.Path) {
 				continue
 			}
 			next := path.Join(path.Dir(path.Dir(f.Path)), path.Base(f.Path)+".new")
 			names := ""
-			if a, b := v.nodeName(k.host), v.nodeName(host); plain(a) && plain(b) {
-				names = fmt.Sprintf(`; s/\b%s\b/%s/g`, dotted(a), b)
+			if a, b := v.nodeName(k.host), v.nodeName(host); shellSafe(a) && shellSafe(b) {
+				names = fmt.Sprintf(`; s/\b%s\b/%s/g`, escapeForSed(a), b)
 			}
-			return fmt.Sprintf(`%scat %s | sed -E '/--(initial-cluster|etcd-servers)=/!{s/\b%s\b/%s/g%s}' | %stee %s   # read what it says, then: %smv %s %s`,
-				read, f.Path, dotted(source), target, names, write, next, write, next, f.Path)
+			return fmt.Sprintf(`%scat %s | sed -E '/--(initial-cluster|etcd-servers)=/!{s/\b%s\b/%s/g%s}' | %stee %s   # review the output, then: %smv %s %s`,
+				read, f.Path, escapeForSed(source), target, names, write, next, write, next, f.Path)
 		}
 	}
 	return ""
 }
 
-// shell is how a person reaches a machine to run a command there.
-func shell(h cluster.Host) string {
+// sshPrefix returns the prefix that runs a command on a host, or "" if there is no safe one.
+func sshPrefix(h cluster.Host) string {
 	a, err := cluster.ParseSSHAddress(h.Address)
-	if h.Via != cluster.ViaSSH || err != nil || !plain(h.Address) {
+	if h.Via != cluster.ViaSSH || err != nil || !shellSafe(h.Address) {
 		return ""
 	}
 	to := a.Host
@@ -62,7 +61,7 @@ func shell(h cluster.Host) string {
 	return out
 }
 
-// addressOf is the address by which a machine's manifests name it.
+// addressOf returns the address that a host's manifests use for it.
 func (v view) addressOf(host string) string {
 	at := ""
 	if n, ok := v.facts.Config.Node(host); ok {
@@ -73,7 +72,7 @@ func (v view) addressOf(host string) string {
 			at = urlHost(m.PeerURLs[0])
 		}
 	}
-	if !plain(at) || at == "127.0.0.1" || at == "localhost" {
+	if !shellSafe(at) || at == "127.0.0.1" || at == "localhost" {
 		return ""
 	}
 	return at
@@ -86,10 +85,10 @@ func (v view) nodeName(host string) string {
 	return host
 }
 
-// plain tells whether a word means nothing else to a shell or to sed.
-func plain(word string) bool {
+// shellSafe reports whether a word needs no quoting in a shell command or a sed script.
+func shellSafe(word string) bool {
 	const safe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:@/-"
 	return word != "" && word[0] != '-' && !strings.ContainsFunc(word, func(r rune) bool { return !strings.ContainsRune(safe, r) })
 }
 
-func dotted(word string) string { return strings.NewReplacer(".", `\.`, "/", `\/`).Replace(word) }
+func escapeForSed(word string) string { return strings.NewReplacer(".", `\.`, "/", `\/`).Replace(word) }

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Actions that advice allows or forbids; their names are stable.
+// The actions that advice allows or forbids. Their names are stable.
 const (
 	ActRestore       = "restore-snapshot"
 	ActStart         = "start-members"
@@ -27,25 +27,25 @@ const (
 	ActReadRest      = "read-the-rest"
 	ActFollowLinks   = "follow-links"
 	ActJoinPieces    = "join-pieces"
-	ActUnpack        = "unpack-snapshot" // or "unpack-snapshot-somehow", where no single command does it
+	ActUnpack        = "unpack-snapshot" // or "unpack-snapshot-somehow" if no single command unpacks it
 	ActRestartOthers = "restart-healthy-members"
 	ActSetClock      = "set-clock"
 	ActMount         = "mount-volume"
 	ActRaiseQuota    = "raise-quota"
 	ActReaddress     = "change-addresses" // or "change-addresses-unreached"
-	// ActWait gives an API server time to reconnect to an etcd that has just started.
+	// ActWait waits for an API server to reconnect to an etcd that has just started.
 	ActWait = "wait-for-reconnect"
 	// ActChoose picks one of several copies of the data that conflict.
 	ActChoose = "choose-source"
 	// ActExtract takes single objects out of a backup, without a restore.
 	ActExtract = "extract-objects"
-	// ActRepair is the repair on the page of the root cause.
+	// ActRepair is the repair that the root cause's rule describes.
 	ActRepair = "repair-cause"
-	// ActWrong is the repair that makes it worse, by the same page.
+	// ActWrong is the mistake that the root cause's rule warns against.
 	ActWrong = "wrong-repair"
 )
 
-// advice says what may be done and what must not, each with its reason.
+// advice returns the actions to take and to avoid, each with its reason.
 func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	allow := func(a string, args ...any) {
 		allowed = append(allowed, Advice{a, i18n.New("allow."+a, args...)})
@@ -53,7 +53,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	forbid := func(a, why string, args ...any) {
 		forbidden = append(forbidden, Advice{a, i18n.New("forbid."+a+"."+why, args...)})
 	}
-	allowed = v.waysForward(d)
+	allowed = v.sourceAdvice(d)
 	switch d.Scenario {
 	case Stopped:
 		if _, cannotStart := v.tieBreaker(); !cannotStart && !v.operatorMustChoose(d) {
@@ -68,7 +68,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	case AllLost:
 		v.allowSearch(d, allow)
 	case NoSpace:
-		allow(outOfAlarm(d))
+		allow(quotaAlarmAction(d))
 		forbid(ActDisarmFirst, "rearms")
 	case CertsExpired:
 		if !has(d.Findings, ClockSkew) {
@@ -86,14 +86,14 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 			allow(ActWait, d.Cause.Subject)
 		}
 	}
-	v.allowSight(d, allow)
+	v.allowObserving(d, allow)
 	v.allowReaddress(d, allow)
 	if has(d.Findings, ClockSkew) {
 		allow(ActSetClock)
 		forbid(ActRenewCerts, "clock")
 	}
 	if names, from, ok := v.extractable(d.Findings); ok {
-		allow(ActExtract, some(names), from.id())
+		allow(ActExtract, firstFew(names), from.id())
 	}
 	if has(d.Findings, DataDirUnmounted) {
 		allow(ActMount)
@@ -113,8 +113,8 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 	return allowed, forbidden
 }
 
-// waysForward returns the advice on which data to continue with.
-func (v view) waysForward(d Diagnosis) (out []Advice) {
+// sourceAdvice returns the advice on which data to continue with.
+func (v view) sourceAdvice(d Diagnosis) (out []Advice) {
 	if command, source, ok := v.resolution(d); ok {
 		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
 	}
@@ -127,23 +127,23 @@ func (v view) waysForward(d Diagnosis) (out []Advice) {
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".incomplete-wal", member)})
 	}
 	if d.Scenario == MajorityLost || d.Scenario == DataDamaged || d.Scenario == AllLost {
-		out = append(out, v.withNewerPages(d, d.waysBack())...)
+		out = append(out, v.withNewerPages(d, d.rebuildAdvice())...)
 	}
 	return out
 }
 
-// waysBack says what a cluster without a quorum of sound disks is rebuilt from.
-func (d Diagnosis) waysBack() (out []Advice) {
+// rebuildAdvice says what to rebuild from when there is no quorum of intact disks.
+func (d Diagnosis) rebuildAdvice() (out []Advice) {
 	switch c, ok := d.Chosen(); {
 	case !ok:
 	case c.Kind == FromPages:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".db", c.Member, c.Revision.Value)})
 	case c.stored():
-		out = append(out, Advice{ActRestore, i18n.New("allow."+ActRestore, c.place())})
+		out = append(out, Advice{ActRestore, i18n.New("allow."+ActRestore, c.location())})
 	default:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild, c.Log, c.LastTerm, c.LastIndex)})
 	}
-	if c, ok := d.further(); ok {
+	if c, ok := d.storedAheadOfSurvivor(); ok {
 		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
 	}
 	return out
@@ -162,8 +162,8 @@ func (v view) withNewerPages(d Diagnosis, advice []Advice) []Advice {
 	return append(advice, pages)
 }
 
-// further finds the stored candidate that has more revisions than the chosen survivor.
-func (d Diagnosis) further() (Candidate, bool) {
+// storedAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
+func (d Diagnosis) storedAheadOfSurvivor() (Candidate, bool) {
 	chosen, _ := d.Chosen()
 	for _, c := range d.Candidates {
 		if chosen.Kind == FromSurvivor && chosen.Revision.OK && c.stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value {
@@ -173,8 +173,8 @@ func (d Diagnosis) further() (Candidate, bool) {
 	return Candidate{}, false
 }
 
-// outOfAlarm is the way out of a quota alarm.
-func outOfAlarm(d Diagnosis) string {
+// quotaAlarmAction returns the action that resolves a NOSPACE alarm.
+func quotaAlarmAction(d Diagnosis) string {
 	switch {
 	case has(d.Findings, DiskFull): // a defragmentation writes a second db
 		return ActFreeSpace
@@ -184,12 +184,12 @@ func outOfAlarm(d Diagnosis) string {
 	return ActCompact
 }
 
-// allowSearch says where backups may lie that nobody could look at.
+// allowSearch advises how to read the backups that could not be inspected.
 func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
-	if _, ok := v.silence(); ok || d.Level.Data == DUnknown && v.vaultHides() {
+	if _, ok := v.vaultOutage(); ok || d.Level.Data == DUnknown && v.vaultHides() {
 		allow(ActReachVault)
 	}
-	if b, packed := v.packed(); packed {
+	if b, packed := v.newestPacked(); packed {
 		switch {
 		case b.inPieces():
 			allow(ActJoinPieces, b.host, b.Path, b.Unpack)
@@ -201,27 +201,27 @@ func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
 	}
 	places, links := v.unreadByKind()
 	if len(places) > 0 {
-		allow(ActReadRest, some(places))
+		allow(ActReadRest, firstFew(places))
 	}
 	if len(links) > 0 {
-		allow(ActFollowLinks, some(links))
+		allow(ActFollowLinks, firstFew(links))
 	}
 }
 
-// allowSight says how to see what could not be seen.
-func (v view) allowSight(d Diagnosis, allow func(a string, args ...any)) {
-	away, opaque := slices.Concat(v.awayNames(), called(v.strangers...)), v.opaqueNames()
-	if hidden := v.hidden(); v.alive && len(hidden) > 0 && d.Scenario == Unreachable {
-		opaque = hidden // all serve
+// allowObserving advises how to observe the hosts and members that could not be observed.
+func (v view) allowObserving(d Diagnosis, allow func(a string, args ...any)) {
+	unreachable, unreadable := slices.Concat(v.unreachableMembers(), entryNames(v.unconfigured...)), v.unreadableMembers()
+	if hidden := v.partlyObserved(); v.quorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
+		unreadable = hidden // all members are serving
 	}
-	if len(away) > 0 && d.Scenario == Unreachable { // else the host's finding says it
-		allow(ActReachHosts, strings.Join(away, ", "))
-		if hosts := v.awayHosts(); len(hosts) > 0 && !v.alive && len(v.usable()) > 0 {
+	if len(unreachable) > 0 && d.Scenario == Unreachable { // otherwise the host's finding gives this advice
+		allow(ActReachHosts, strings.Join(unreachable, ", "))
+		if hosts := v.unreachableHosts(); len(hosts) > 0 && !v.quorumServing && len(v.usableSurvivors()) > 0 {
 			allow(ActGiveUp, strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone "))
 		}
 	}
-	if len(opaque) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
-		allow(ActReadRest, strings.Join(opaque, ", "))
+	if len(unreadable) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
+		allow(ActReadRest, strings.Join(unreadable, ", "))
 	}
 }
 
@@ -229,14 +229,14 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	switch {
 	case d.Scenario == CertsExpired:
 		forbid(ActRestore, "certs")
-	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two ways forward
-	case split(d.Findings), d.Scenario == Rewound:
+	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two valid choices
+	case dataMayDiffer(d.Findings), d.Scenario == Rewound:
 		forbid(ActRestore, "split")
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")
 	case d.Level.Data == D1:
 		_, waits := d.Waiting()
-		if _, further := d.further(); !further && !waits {
+		if _, further := d.storedAheadOfSurvivor(); !further && !waits {
 			forbid(ActRestore, "survivor")
 		}
 	case d.Level.Data == DUnknown:
@@ -244,23 +244,23 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	}
 }
 
-// allowReplace names who is replaced, and what to do about those that cannot be: their
-// machines were reset.
+// allowReplace names the members to replace. A member on a host that was reset cannot be replaced,
+// and must join again instead.
 func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string, args ...any)) {
 	if v.joinIsUnsafe() {
 		return // only a rebuild is safe
 	}
 	forbid(ActRestartOthers, "quorum")
-	var here, reset []memberView
-	for _, m := range v.with(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster) {
+	var replaceable, reset []memberView
+	for _, m := range v.inState(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster) {
 		if v.wasReset(m) {
 			reset = append(reset, m)
 		} else {
-			here = append(here, m)
+			replaceable = append(replaceable, m)
 		}
 	}
-	if len(here) > 0 {
-		allow(ActReplace, names(here))
+	if len(replaceable) > 0 {
+		allow(ActReplace, names(replaceable))
 	}
 	if len(reset) > 0 {
 		allow(ActJoinAnew, names(reset))

@@ -1,19 +1,19 @@
 package diagnose
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// findAlarm finds an alarm in any member's live list or, where no member
-// answers, in its db.
-func findAlarm(kind string) func(view) []sighting {
-	return func(v view) []sighting {
+// findAlarm returns a detector for an alarm in any member's alarm list. For a member that does not
+// respond, it reads the alarms from the db.
+func findAlarm(kind string) func(view) []occurrence {
+	return func(v view) []occurrence {
 		holders := map[cluster.ID]bool{}
 		for _, m := range v.members {
 			if !v.sameLineage(m) {
@@ -33,27 +33,27 @@ func findAlarm(kind string) func(view) []sighting {
 			ids = append(ids, v.nameOf(id))
 		}
 		sort.Strings(ids)
-		s := sighting{subject: "etcd", args: []any{strings.Join(ids, ", ")}}
+		s := occurrence{subject: "etcd", args: []any{strings.Join(ids, ", ")}}
 		for _, id := range ids {
-			s.evidence = append(s.evidence, "alarm "+kind+" of member "+id)
+			s.evidence = append(s.evidence, i18n.Textf("%s alarm on member %s", kind, id))
 		}
-		return append([]sighting(nil), withSizes(v, s))
+		return append([]occurrence(nil), withSizes(v, s))
 	}
 }
 
-// alarmByHealth finds an alarm that no member's list tells, because none lets
-// Salvor ask for one, in what members tell everybody at their metrics URLs.
-func (v view) alarmByHealth(kind string) []sighting {
-	s := sighting{subject: "etcd", args: []any{"?"}}
+// alarmByHealth finds an alarm through the health endpoints on the members' metrics URLs. It is the
+// fallback for members that do not let Salvor list their alarms.
+func (v view) alarmByHealth(kind string) []occurrence {
+	s := occurrence{subject: "etcd", args: []any{"?"}}
 	for _, m := range v.members {
 		if !v.sameLineage(m) || m.facts.Live.OK && m.facts.Live.Value.Alarms.OK {
 			continue
 		}
 		for _, h := range m.facts.Health {
-			said := h.Health.OK && h.Health.Value.Reason == "ALARM "+kind
+			reported := h.Health.OK && h.Health.Value.Reason == "ALARM "+kind
 			failed := kind == "CORRUPT" && h.Ready.OK && slices.Contains(h.Ready.Value.Failed, "data_corruption")
-			if said || failed {
-				s.evidence = append(s.evidence, sick(m)...)
+			if reported || failed {
+				s.evidence = append(s.evidence, healthFailures(m)...)
 				break
 			}
 		}
@@ -61,11 +61,10 @@ func (v view) alarmByHealth(kind string) []sighting {
 	if len(s.evidence) == 0 {
 		return nil
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-// nameOf is the name of the configured member with an ID, and the ID itself where
-// there is none.
+// nameOf returns the name of the configured member with the given ID, or else the ID itself.
 func (v view) nameOf(id cluster.ID) string {
 	for _, m := range v.members {
 		if own := memberID(m); own.OK && own.Value == id && v.sameLineage(m) {
@@ -85,21 +84,20 @@ func alarms(m memberView) []cluster.Alarm {
 	return nil
 }
 
-// sizesOf tells how large a member's db is, and how large it may be.
-func sizesOf(m memberView) string {
-	l, quota := m.facts.Live.Value, "no quota"
+// dbSizes describes the size and the quota of a member's db.
+func dbSizes(m memberView) i18n.Text {
+	l := m.facts.Live.Value
 	if q := quotaOf(m); q != math.MaxInt64 {
-		quota = fmt.Sprintf("quota %d", q)
+		return i18n.Textf("%s: db %d bytes, %d in use, quota %d", m.cfg.Name, l.DBSize, l.DBInUse, q)
 	}
-	return fmt.Sprintf("%s: db %d bytes, %d in use, %s", m.cfg.Name, l.DBSize, l.DBInUse, quota)
+	return i18n.Textf("%s: db %d bytes, %d in use, no quota", m.cfg.Name, l.DBSize, l.DBInUse)
 }
 
-// withSizes adds each live member's db size, which tells real data from
-// fragmentation.
-func withSizes(v view, s sighting) sighting {
+// withSizes adds each running member's db sizes, which distinguish real data from fragmentation.
+func withSizes(v view, s occurrence) occurrence {
 	for _, m := range v.members {
 		if m.facts.Live.OK && v.sameLineage(m) {
-			s.evidence = append(s.evidence, sizesOf(m))
+			s.evidence = append(s.evidence, dbSizes(m))
 		}
 	}
 	return s

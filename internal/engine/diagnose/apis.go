@@ -7,14 +7,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// apiView is one way to an API server, from one host.
+// apiView is the result of probing one API server URL from one host.
 type apiView struct {
 	host string
 	api  cluster.APIServer
 }
 
-// apis are the ways that were tried: direct ones, or those through something
-// else.
+// apis returns the hosts' probes of their own API servers if direct is true, and otherwise their
+// probes through a load balancer.
 func (v view) apis(direct bool) []apiView {
 	var out []apiView
 	for _, h := range v.facts.Hosts {
@@ -29,7 +29,7 @@ func (v view) apis(direct bool) []apiView {
 
 func ready(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
 
-// apiReady tells whether a host's own API server says that it is ready.
+// apiReady reports whether a host's own API server is ready.
 func (v view) apiReady(host string) bool {
 	for _, a := range v.apis(true) {
 		if a.host == host && ready(a.api) {
@@ -39,23 +39,21 @@ func (v view) apiReady(host string) bool {
 	return false
 }
 
-// apiAnswers tells whether a host's own API server answers HTTP, ready or not.
-func (v view) apiAnswers(host string) bool {
+// apiResponds reports whether a host's own API server responds to HTTP, ready or not.
+func (v view) apiResponds(host string) bool {
 	return slices.ContainsFunc(v.apis(true), func(a apiView) bool { return a.host == host && a.api.Layer == cluster.LayerHTTP })
 }
 
-// apiLacksEtcd tells whether a host's own API server fails the checks of etcd,
-// and no other.
-func (v view) apiLacksEtcd(host string) bool {
+// apiFailsOnlyEtcd reports whether a host's own API server fails its etcd checks and no others.
+func (v view) apiFailsOnlyEtcd(host string) bool {
 	return slices.ContainsFunc(v.apis(true), func(a apiView) bool {
 		failed := a.api.Ready.Value.Failed
 		return a.host == host && a.api.Ready.OK && len(failed) > 0 &&
-			!slices.ContainsFunc(failed, func(check string) bool { return !ofEtcd(check) })
+			!slices.ContainsFunc(failed, func(check string) bool { return !isEtcdCheck(check) })
 	})
 }
 
-// apiHasEtcd tells whether a host's own API server passes the checks of etcd, whatever
-// else it fails.
+// apiHasEtcd reports whether a host's own API server passes its etcd checks, even if others fail.
 func (v view) apiHasEtcd(host string) bool {
 	return slices.ContainsFunc(v.apis(true), func(a apiView) bool {
 		r := a.api.Ready
@@ -64,8 +62,8 @@ func (v view) apiHasEtcd(host string) bool {
 	})
 }
 
-// serving counts the API servers that are ready, asked directly.
-func (v view) serving() int {
+// readyAPIServers returns the number of API servers that are ready when probed directly.
+func (v view) readyAPIServers() int {
 	n := 0
 	for _, a := range v.apis(true) {
 		if ready(a.api) {
@@ -75,25 +73,24 @@ func (v view) serving() int {
 	return n
 }
 
-// here is what the coordinator's machine is called in a finding.
-const here = "salvor"
+// coordinatorName stands for the coordinator's host in a finding.
+const coordinatorName = "salvor"
 
-// outside are the ways that the coordinator itself tried.
-func (v view) outside(direct bool) []apiView {
+// coordinatorProbes is like apis for the probes that the coordinator made itself.
+func (v view) coordinatorProbes(direct bool) []apiView {
 	var out []apiView
 	for _, a := range v.facts.Outside {
 		if a.Direct == direct && a.Layer != "" {
-			out = append(out, apiView{here, a})
+			out = append(out, apiView{coordinatorName, a})
 		}
 	}
 	return out
 }
 
-// seesOutside tells whether the coordinator reaches an API server that is
-// ready: only then does a load balancer that it cannot reach say something of
-// the load balancer.
-func (v view) seesOutside() bool {
-	for _, a := range v.outside(true) {
+// coordinatorReachesAPI reports whether the coordinator reaches a ready API server directly. Only
+// then does its failure to reach a load balancer say anything about the load balancer.
+func (v view) coordinatorReachesAPI() bool {
+	for _, a := range v.coordinatorProbes(true) {
 		if ready(a.api) {
 			return true
 		}
@@ -101,15 +98,15 @@ func (v view) seesOutside() bool {
 	return false
 }
 
-// balancers are the ways over a load balancer, from the machines and from the
-// coordinator, without addresses that are those of one API server.
+// balancers returns the probes through a load balancer, from the hosts and from the coordinator.
+// It leaves out URLs that belong to a single API server.
 func (v view) balancers() []apiView {
 	direct := map[string]bool{}
-	for _, a := range append(v.apis(true), v.outside(true)...) {
+	for _, a := range append(v.apis(true), v.coordinatorProbes(true)...) {
 		direct[a.api.URL] = true
 	}
 	var out []apiView
-	for _, a := range append(v.apis(false), v.outside(false)...) {
+	for _, a := range append(v.apis(false), v.coordinatorProbes(false)...) {
 		if !direct[a.api.URL] {
 			out = append(out, a)
 		}
@@ -117,32 +114,30 @@ func (v view) balancers() []apiView {
 	return out
 }
 
-// reachedInside tells whether a machine reaches an address, and whether any
-// tried.
-func (v view) reachedInside(u string) bool {
+// reachedFromHosts reports whether any host reaches an API server through the URL u.
+func (v view) reachedFromHosts(u string) bool {
 	for _, a := range v.apis(false) {
-		if a.api.URL == u && a.api.Layer == cluster.LayerHTTP && !v.strange(a.api) {
+		if a.api.URL == u && a.api.Layer == cluster.LayerHTTP && !v.notAnAPIServer(a.api) {
 			return true
 		}
 	}
 	return false
 }
 
-// cutOff tells that a machine's member is alone while others have a quorum: what
-// else that machine does not reach says nothing of the others.
-func (v view) cutOff(host string) bool {
-	for _, m := range v.with(StateNoQuorum) {
-		if v.alive && m.cfg.Host == host {
+// isolated reports whether a host's member is cut off while the others have a quorum. That host's
+// failure to reach other hosts then says nothing about them.
+func (v view) isolated(host string) bool {
+	for _, m := range v.inState(StateNoQuorum) {
+		if v.quorumServing && m.cfg.Host == host {
 			return true
 		}
 	}
 	return false
 }
 
-// foreignIssuer tells that a certificate is shown that was issued by nobody who
-// issued those of the API servers: by name, and, where those of the API servers
-// are of the machines' own authority, by its key (all kubeadm's authorities have
-// the same name).
+// foreignIssuer reports whether a's certificate has a different issuer than those of all API
+// servers. It compares issuer names. If the API servers use the hosts' own CA it also compares keys,
+// because all kubeadm CAs have the same name.
 func (v view) foreignIssuer(a cluster.APIServer) bool {
 	issuers, own := map[string]bool{}, true
 	for _, x := range v.apis(true) {
@@ -155,9 +150,9 @@ func (v view) foreignIssuer(a cluster.APIServer) bool {
 	return len(issuers) > 0 && c.OK && (!issuers[c.Value.Issuer] || own && c.Value.Stranger)
 }
 
-// strange tells that somebody answers who is no API server: neither the
-// certificate nor the answer, which names no checks, is one's.
-func (v view) strange(a cluster.APIServer) bool {
+// notAnAPIServer reports whether something other than an API server responded: the certificate has
+// a foreign issuer, and the response lists no health checks.
+func (v view) notAnAPIServer(a cluster.APIServer) bool {
 	checks := len(a.Ready.Value.Failed) + a.Ready.Value.Passed
 	return a.Layer == cluster.LayerHTTP && !ready(a) && checks == 0 && v.foreignIssuer(a)
 }

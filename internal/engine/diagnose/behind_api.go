@@ -7,18 +7,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// servingBehindAPI finds the members that did not answer Salvor although an API server
-// serves from them: one is ready only while it can read through a quorum of etcd.
-// Whatever kept such a member from answering, it neither hangs nor stands still.
-// An API server that may as well use a member that did answer proves nothing of the
-// others.
+// servingBehindAPI returns the members that did not respond to Salvor, but serve a ready API server.
+// An API server is ready only while it can read from an etcd quorum, so such a member is neither
+// hung nor stopped. An API server that can also use a member that did respond proves nothing about
+// the other members.
 func (v view) servingBehindAPI() map[string]bool {
 	out := map[string]bool{}
 	for _, a := range v.apis(true) {
 		if !ready(a.api) {
 			continue
 		}
-		behind := v.behind(a.host)
+		behind := v.membersUsedBy(a.host)
 		answers := false
 		for _, m := range behind {
 			answers = answers || m.facts.Live.OK
@@ -32,9 +31,9 @@ func (v view) servingBehindAPI() map[string]bool {
 	return out
 }
 
-// behind are the members that a host's API server may use: those that its command
-// line names, or all where that is not known.
-func (v view) behind(host string) []memberView {
+// membersUsedBy returns the members that a host's API server may use: those in its --etcd-servers
+// flag, or all members if that is unknown.
+func (v view) membersUsedBy(host string) []memberView {
 	h, _ := v.facts.Host(host)
 	var out []memberView
 	for _, server := range strings.Split(etcdServers(h.Node.Kubernetes.Value), ",") {
@@ -43,7 +42,7 @@ func (v view) behind(host string) []memberView {
 			continue
 		}
 		for _, m := range v.members {
-			if m.at(host, u) {
+			if m.isAt(host, u) {
 				out = append(out, m)
 			}
 		}
@@ -54,8 +53,7 @@ func (v view) behind(host string) []memberView {
 	return out
 }
 
-// etcdServers is what a machine's API server is told, as it runs or else as its
-// manifest says.
+// etcdServers returns the --etcd-servers flag of the running API server, or else of its manifest.
 func etcdServers(k cluster.KubernetesFacts) string {
 	const component = string(cluster.RoleAPIServer)
 	if list, ok := (cluster.StaticPod{Command: k.Running.Value[component].Command}).Flag("etcd-servers"); ok {
@@ -69,9 +67,9 @@ func etcdServers(k cluster.KubernetesFacts) string {
 	return ""
 }
 
-// at tells whether a URL that is used on a host leads to a member. On its own host
-// a member is found at any address, by its port.
-func (m memberView) at(host string, u *url.URL) bool {
+// isAt reports whether the URL u, when used on host, leads to the member. On the member's own host,
+// a loopback address with its port matches too.
+func (m memberView) isAt(host string, u *url.URL) bool {
 	for _, raw := range m.cfg.ClientURLs {
 		own, err := url.Parse(raw)
 		if err == nil && (own.Host == u.Host || m.cfg.Host == host && own.Port() == u.Port() && (loopback(u.Hostname()) || u.Hostname() == "localhost")) {

@@ -37,13 +37,13 @@ func TestRestoredDisksAreComparedExactly(t *testing.T) {
 		return m
 	}
 	for revision, two := range map[int64]bool{49: true, 50: false, 60: false, 61: true} {
-		if got := outgrown(whole(100, 50), whole(110, revision)); (got != "") != two {
+		if got := impossibleRevision(whole(100, 50), whole(110, revision)); got.IsZero() == two {
 			t.Errorf("revision %d: %q", revision, got)
 		}
 	}
 	busy := whole(0, 0)
 	busy.facts.Live = cluster.Is(cluster.LiveMember{AppliedIndex: 110, Revision: 70})
-	if got := outgrown(whole(100, 50), busy); got != "" {
+	if got := impossibleRevision(whole(100, 50), busy); !got.IsZero() {
 		t.Errorf("a member that wrote between two questions: %s", got)
 	}
 }
@@ -54,8 +54,8 @@ func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
 		index    uint64
 		revision int64
 		two      bool
-	}{{110, 5010 + slack, false}, {110, 5011 + slack, true}, {110, 5000 - slack, false}, {100, 4999 - slack, true}, {99, 1, false}} {
-		if got := outgrown(early, onDisk(cluster.DB{ConsistentIndex: x.index, Revision: x.revision})); (got != "") != x.two {
+	}{{110, 5010 + revisionSlack, false}, {110, 5011 + revisionSlack, true}, {110, 5000 - revisionSlack, false}, {100, 4999 - revisionSlack, true}, {99, 1, false}} {
+		if got := impossibleRevision(early, onDisk(cluster.DB{ConsistentIndex: x.index, Revision: x.revision})); got.IsZero() == x.two {
 			t.Errorf("%+v: %q", x, got)
 		}
 	}
@@ -88,7 +88,7 @@ func TestMemberFarAheadOfARestoreWasLeftOutOfIt(t *testing.T) {
 	}
 	shared, unrelated := cluster.TermStart{Term: 2, Sum: 7}, cluster.TermStart{Term: 2, Sum: 8}
 	restored := member(100, 3, shared)
-	const limit = 2*100 + slack
+	const limit = 2*100 + revisionSlack
 	for name, c := range map[string]struct {
 		other memberView
 		want  bool
@@ -118,7 +118,7 @@ func TestOnlyEtcdsExitCodesAreExplained(t *testing.T) {
 		for exit, words := range map[int]string{1: "gave up", 2: "a flag"} {
 			r := cluster.Run{Component: component}
 			r.Last.Value.Exit = exit
-			if got := runLine(r); strings.Contains(got, words) != (component == "etcd") {
+			if got := describeExit(r).String(); strings.Contains(got, words) != (component == "etcd") {
 				t.Errorf("got %s", got)
 			}
 		}

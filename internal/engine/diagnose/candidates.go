@@ -6,20 +6,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// candidates lists everything that the data could come from, in the order of
-// the data-preservation ladder: the living quorum, the disks as they are, the
-// most advanced survivor, snapshots. Exactly one is chosen, if any is usable.
+// candidates lists all sources, starting with the one that preserves the most data: the serving
+// quorum, the unmodified disks, the survivors, stored sources, and finally damaged dbs. At most one
+// is chosen.
 func (v view) candidates() []Candidate {
-	highest := v.highest()
+	highest := v.highestRevision()
 	var out []Candidate
-	if v.alive {
+	if v.quorumServing {
 		out = append(out, v.quorumCandidate())
 	}
 	if c, ok := v.disksCandidate(); ok {
 		out = append(out, c)
 	}
 	var behind []Candidate
-	if !v.alive {
+	if !v.quorumServing {
 		for _, c := range v.survivors() {
 			if v.overtaken(c) {
 				c.Loss.Proven = false
@@ -29,8 +29,8 @@ func (v view) candidates() []Candidate {
 			}
 		}
 	}
-	out = slices.Concat(out, v.around(behind, v.kept(highest)), v.remains())
-	v.doubtBehind(out)
+	out = slices.Concat(out, v.mergeOvertaken(behind, v.storedCandidates(highest)), v.remains())
+	v.doubtIfCopyIsNewer(out)
 	v.doubtForked(out)
 	v.doubtShippedFork(out)
 	doubtBehindLogs(out)
@@ -38,29 +38,29 @@ func (v view) candidates() []Candidate {
 	return out
 }
 
-// decide chooses the first that can be recommended, unless something newer is unread.
-// What is younger, or an intact db with more, then takes its place.
+// decide chooses the first eligible candidate, unless a snapshot that may be newer is still unread.
+// A stored source with more recent data, or an intact db with more writes, can then replace it.
 func (v view) decide(cs []Candidate) {
 	first := slices.IndexFunc(cs, Candidate.eligible)
 	if first < 0 {
 		return
 	}
-	if newest, unread := v.awaitedBefore(cs[first]); unread {
-		wait(cs, newest)
+	if newest, unread := v.unreadNewerSnapshot(cs[first]); unread {
+		deferChoice(cs, newest)
 		return
 	}
 	choose(cs, first)
-	v.weighTimes(cs)
-	v.explainPassed(cs)
+	v.preferRecentData(cs)
+	v.explainOvertaken(cs)
 	v.preferDB(cs)
 }
 
-// eligible tells what can be recommended by its place in the order. The others have
-// their reason already.
+// eligible reports whether a candidate can be recommended by its rank alone. Ineligible candidates
+// already have their Why set.
 func (c Candidate) eligible() bool { return c.Integrity != Unusable && c.Kind != FromPages }
 
-// wait chooses nothing, since what would come first was not read to its end.
-func wait(cs []Candidate, unread backup) {
+// deferChoice leaves all candidates unchosen and explains that a snapshot must be read first.
+func deferChoice(cs []Candidate, unread backup) {
 	for i := range cs {
 		switch c := &cs[i]; {
 		case !c.eligible():
@@ -76,7 +76,7 @@ func wait(cs []Candidate, unread backup) {
 	}
 }
 
-// waitsFor names the snapshot that has to be read before anything is recommended.
+// waitsFor returns the ID of the snapshot that must be read before anything is recommended.
 func (d Diagnosis) waitsFor() (id string, ok bool) {
 	for _, c := range d.Candidates {
 		if k := c.Why.Key; k == "candidate.newest-unread" || k == "candidate.newer-unread" {
@@ -86,8 +86,8 @@ func (d Diagnosis) waitsFor() (id string, ok bool) {
 	return "", false
 }
 
-// Waiting gives the candidate that would be recommended if nothing newer were unread.
-// Its reason says what to do.
+// Waiting returns the candidate that would be recommended if no newer snapshot were unread. Its Why
+// tells the operator what to do.
 func (d Diagnosis) Waiting() (Candidate, bool) {
 	i := slices.IndexFunc(d.Candidates, Candidate.eligible)
 	if i < 0 || !slices.Contains([]string{"candidate.newest-unread", "candidate.newer-unread", "candidate.newer-packed", "candidate.newer-in-pieces"}, d.Candidates[i].Why.Key) {
@@ -96,7 +96,7 @@ func (d Diagnosis) Waiting() (Candidate, bool) {
 	return d.Candidates[i], true
 }
 
-// choose marks one candidate and gives the others their reason.
+// choose marks one candidate as chosen, and explains for each of the others why it was not.
 func choose(cs []Candidate, chosen int) {
 	for i := range cs {
 		c := &cs[i]
@@ -123,7 +123,7 @@ func choose(cs []Candidate, chosen int) {
 			}
 			c.Why = i18n.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
 		case c.stored() && cs[chosen].stored():
-			c.Why = i18n.New("candidate.older", cs[chosen].place())
+			c.Why = i18n.New("candidate.older", cs[chosen].location())
 		case c.stored() && c.Revision.Value > cs[chosen].Revision.Value:
 			c.Why = i18n.New("candidate.has-more", cs[chosen].ID, c.ID)
 		default:
@@ -132,13 +132,13 @@ func choose(cs []Candidate, chosen int) {
 	}
 }
 
-// split tells that members of one identity hold, or may hold, different data:
-// then no copy is known to be the right one, whatever serves.
-func split(fs []Finding) bool { return has(fs, Diverged, CorruptAlarm, SameIDOtherHistory) }
+// dataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
+// is then known to be correct, even if a quorum is serving.
+func dataMayDiffer(fs []Finding) bool { return has(fs, Diverged, CorruptAlarm, SameIDOtherHistory) }
 
-// doubtAll takes the proof from every candidate: what it lacks may be what
-// another copy of the same data holds.
-func doubtAll(cs []Candidate) {
+// markAllUnproven marks every candidate's loss as unproven, because each may lack data that another
+// copy holds.
+func markAllUnproven(cs []Candidate) {
 	for i := range cs {
 		if l := &cs[i].Loss; l.Proven {
 			doubt := i18n.New("candidate.split")
@@ -147,13 +147,13 @@ func doubtAll(cs []Candidate) {
 	}
 }
 
-// stored tells a candidate that was put away before the failure.
+// stored reports whether a candidate is a saved copy, rather than a member's current data.
 func (c Candidate) stored() bool {
 	return c.Kind == FromSnapshot || c.Kind == FromVault || c.Kind == FromCopy
 }
 
-// place is where a stored candidate lies.
-func (c Candidate) place() string {
+// location returns the vault ID or the path of a stored candidate.
+func (c Candidate) location() string {
 	if c.Kind == FromVault {
 		return c.ID
 	}

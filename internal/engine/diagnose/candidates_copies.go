@@ -8,22 +8,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// copies gives one candidate for each data dir that somebody has copied, or moved out
-// of the way. Beside a quorum they are listed only if that began anew.
-func (v view) copies(highest cluster.Known[int64]) []Candidate {
-	if v.alive && !v.begunAnew() {
+// copyCandidates returns a candidate for each data dir that an operator has copied or moved aside.
+// While a quorum serves, they are listed only if the cluster was recreated.
+func (v view) copyCandidates(highest cluster.Known[int64]) []Candidate {
+	if v.quorumServing && !v.wasRecreated() {
 		return nil
 	}
 	var out []Candidate
 	for _, h := range v.facts.Hosts {
 		for _, c := range h.Copies {
-			out = append(out, v.copied(h.Name, c, highest))
+			out = append(out, v.copyCandidate(h.Name, c, highest))
 		}
 	}
 	return out
 }
 
-func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int64]) Candidate {
+func (v view) copyCandidate(host string, f cluster.CopyFacts, highest cluster.Known[int64]) Candidate {
 	d := f.Disk.Value
 	c := Candidate{ID: cluster.Source{Kind: cluster.SourceCopy, Host: host, Name: f.Path}.String(), Kind: FromCopy, Host: host, Path: f.Path, At: d.Modified, Integrity: Partial}
 	if !f.Disk.OK {
@@ -33,7 +33,7 @@ func (v view) copied(host string, f cluster.CopyFacts, highest cluster.Known[int
 		switch x.Kind {
 		case cluster.DamageDB, cluster.DamageDBMissing, cluster.DamageDBTruncated:
 			return c.refuse(i18n.New("candidate.copy-broken", x.What))
-		default: // the log is replayed as far as it leads
+		default: // a damaged WAL is replayed up to the damage
 		}
 	}
 	if !d.DB.OK {
@@ -77,78 +77,83 @@ func restoredWithoutFlags(list []cluster.MemberEntry) bool {
 	return len(list) == 1 && list[0].Name == "default" && slices.Equal(list[0].PeerURLs, []string{"http://localhost:2380"})
 }
 
-// ahead is data that lies beside the members' and has writes that theirs lacks.
-type ahead struct {
+// newerData is a copy outside the members' data dirs that has writes which the members lack.
+type newerData struct {
 	id       string
 	revision int64
-	// entry is the last that its log knows as committed, where its db is damaged.
+	// entry is the last committed index in the copy. It is set only if the copy's db is damaged.
 	entry uint64
 }
 
-// aheadOf finds the copied data dir or the stray snapshot that goes furthest beyond a
-// revision. The log of a copy counts where it knows of a commit beyond an index: its last
-// entries alone may never have been acknowledged.
-func (v view) aheadOf(revision int64, index uint64) (ahead, bool) {
-	best := ahead{revision: revision}
+// newerDataThan returns the copied data dir or stray snapshot that is furthest ahead of revision.
+// index is the members' last raft index.
+func (v view) newerDataThan(revision int64, index uint64) (newerData, bool) {
+	best := newerData{revision: revision}
 	for _, h := range v.facts.Hosts {
 		for _, f := range h.Copies {
-			c, d := v.copied(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
-			if c.Integrity != Unusable && c.Revision.Value > best.revision && (d.DB.Value.Revision > revision || d.Log.Value.Commit > index) {
-				best = ahead{id: c.ID, revision: c.Revision.Value}
+			c, d := v.copyCandidate(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
+			// Uncommitted entries at the end of the copy's WAL may never have been acknowledged.
+			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
+			if c.Integrity != Unusable && c.Revision.Value > best.revision && committedMore {
+				best = newerData{id: c.ID, revision: c.Revision.Value}
 			}
 		}
 		for _, s := range h.Snapshots {
 			if s.Stray && s.DB.OK && s.DB.Value.Revision > best.revision && v.ofThisCluster(s.DB.Value.Members) {
-				best = ahead{id: snapshotID(h.Name, s.Path), revision: s.DB.Value.Revision}
+				best = newerData{id: snapshotID(h.Name, s.Path), revision: s.DB.Value.Revision}
 			}
 		}
 	}
 	if best.id == "" {
-		best = v.damagedAheadOf(revision, index)
+		best = v.newerDamagedCopy(revision, index)
 	}
 	return best, best.id != ""
 }
 
-// damagedAheadOf does so among the copies with a damaged db, which is why most are moved away.
-// Their logs are compared only with one that goes back to a birth: a restore counts anew.
-func (v view) damagedAheadOf(revision int64, index uint64) (best ahead) {
+// newerDamagedCopy is like newerDataThan for copies with a damaged db, which is the most common
+// reason to move a data dir aside.
+func (v view) newerDamagedCopy(revision int64, index uint64) (best newerData) {
 	for _, h := range v.facts.Hosts {
 		for _, f := range h.Copies {
-			c, d := v.copied(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
-			further := d.DB.OK && d.DB.Value.Revision > revision || v.fromBirth() && d.Log.Value.Commit > index
+			c, d := v.copyCandidate(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
+			higherRevision := d.DB.OK && d.DB.Value.Revision > revision
+			// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
+			higherCommit := v.hasBootstrapWAL() && d.Log.Value.Commit > index
+			further := higherRevision || higherCommit
 			entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
 			if c.Integrity == Unusable && further && entry > best.entry && v.ofThisCluster(d.DB.Value.Members) {
-				best = ahead{id: c.ID, entry: entry}
+				best = newerData{id: c.ID, entry: entry}
 			}
 		}
 	}
 	return best
 }
 
-// doubtBehind takes the proof from the members' disks where what somebody has put aside
-// goes further, or may. It may be of a life that was given up on purpose, so it is not chosen.
-func (v view) doubtBehind(cs []Candidate) {
+// doubtIfCopyIsNewer marks the loss of the members' disks as unproven if a copy is ahead of them,
+// or may be. The copy is not chosen, because its history may have been abandoned on purpose.
+func (v view) doubtIfCopyIsNewer(cs []Candidate) {
 	for i, c := range cs {
-		if c.Kind != FromDisks && c.Kind != FromSurvivor || !c.Revision.OK {
+		fromMembers := c.Kind == FromDisks || c.Kind == FromSurvivor
+		if !fromMembers || !c.Revision.OK {
 			continue
 		}
 		var doubt i18n.Text
 		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
 		own := max(c.Revision.Value, v.ownRevision())
-		more, ok := v.aheadOf(own, c.LastIndex)
-		switch unraised, bumped := v.aheadOfBump(own, v.copyRevisions()); {
-		case ok && more.entry == 0:
-			doubt = i18n.New("candidate.behind-aside", more.id, more.revision)
-			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == more.id && o.Integrity == Unusable }) {
-				doubt = i18n.New("candidate.behind-unusable", more.id, more.revision)
+		newer, ok := v.newerDataThan(own, c.LastIndex)
+		switch hiddenByBump, bumped := v.aheadOfBump(own, v.copyRevisions()); {
+		case ok && newer.entry == 0:
+			doubt = i18n.New("candidate.behind-aside", newer.id, newer.revision)
+			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == newer.id && o.Integrity == Unusable }) {
+				doubt = i18n.New("candidate.behind-unusable", newer.id, newer.revision)
 			}
-			revisions = cluster.Is(max(l.Revisions.Value, more.revision-c.Revision.Value))
+			revisions = cluster.Is(max(l.Revisions.Value, newer.revision-c.Revision.Value))
 		case ok:
-			doubt = i18n.New("candidate.behind-damaged", more.id, more.entry)
+			doubt = i18n.New("candidate.behind-damaged", newer.id, newer.entry)
 		case bumped:
-			doubt = i18n.New("candidate.behind-aside", unraised.id, unraised.revision)
-		case len(v.unreadAside()) > 0:
-			doubt = i18n.New("candidate.aside-unread", strings.Join(v.unreadAside(), ", "))
+			doubt = i18n.New("candidate.behind-aside", hiddenByBump.id, hiddenByBump.revision)
+		case len(v.hostsWithUnreadCopies()) > 0:
+			doubt = i18n.New("candidate.aside-unread", strings.Join(v.hostsWithUnreadCopies(), ", "))
 		default:
 			continue
 		}
@@ -156,35 +161,36 @@ func (v view) doubtBehind(cs []Candidate) {
 	}
 }
 
-// fromBirth tells that a member's log goes back to an empty cluster.
-func (v view) fromBirth() bool {
+// hasBootstrapWAL reports whether a member's WAL goes back to the bootstrap of an empty cluster.
+func (v view) hasBootstrapWAL() bool {
 	return slices.ContainsFunc(v.members, func(m memberView) bool {
 		log := m.facts.Disk.Value.Log
 		return v.sameLineage(m) && log.OK && log.Value.FromBirth
 	})
 }
 
-// newborn tells a cluster that began empty a moment ago: whoever moves a data dir away gets
-// one from the kubelet at once.
-func (v view) newborn() bool { return v.fromBirth() && v.ownRevision() < cluster.Young }
+// justBootstrapped reports whether the cluster has just started empty. The kubelet causes this as
+// soon as an operator moves a data dir away.
+func (v view) justBootstrapped() bool { return v.hasBootstrapWAL() && v.ownRevision() < cluster.Young }
 
-// unreadAside are the hosts with a data dir that could not be read beside a newborn cluster.
-func (v view) unreadAside() (hosts []string) {
+// hostsWithUnreadCopies returns the hosts with a copied data dir that could not be read, if the
+// cluster has just started empty.
+func (v view) hostsWithUnreadCopies() (hosts []string) {
 	for _, h := range v.facts.Hosts {
-		if slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return !c.Disk.OK }) && v.newborn() {
+		if slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return !c.Disk.OK }) && v.justBootstrapped() {
 			hosts = append(hosts, h.Name)
 		}
 	}
 	return hosts
 }
 
-// begunAnew reports whether the cluster has just started empty, or was restored by hand.
-func (v view) begunAnew() bool { return v.newborn() || v.restoredByHand() }
+// wasRecreated reports whether the cluster has just started empty, or was restored by hand.
+func (v view) wasRecreated() bool { return v.justBootstrapped() || v.restoredByHand() }
 
-// bornAnew finds the data that such a cluster had before.
-func (v view) bornAnew(own int64) (ahead, bool) {
-	if !v.begunAnew() || v.alive && !v.facts.AskedLast {
-		return ahead{}, false
+// dataBeforeRecreation returns the newer data that a recreated cluster has left behind.
+func (v view) dataBeforeRecreation(own int64) (newerData, bool) {
+	if !v.wasRecreated() || v.quorumServing && !v.facts.AskedLast {
+		return newerData{}, false
 	}
 	last := uint64(0)
 	for _, m := range v.members {
@@ -192,5 +198,5 @@ func (v view) bornAnew(own int64) (ahead, bool) {
 			last = max(last, log.Value.LastIndex, m.facts.Live.Value.Index)
 		}
 	}
-	return v.aheadOf(own, last)
+	return v.newerDataThan(own, last)
 }

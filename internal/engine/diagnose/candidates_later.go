@@ -8,27 +8,29 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A higher revision is not always the newer data: whoever restores an older backup counts
-// on from there, and leaves backups of a life that was given up. The time of a file does not
-// tell which is which, since copying changes it. The time in the data does, and the vault's.
+// A higher revision does not always mean newer data. After an older backup is restored, revisions
+// continue from that backup, and the backups of the abandoned history remain. File times cannot
+// distinguish them, because copying a file changes its time. This file therefore compares the
+// lease time (the last Lease renewal in the data) and the time that the vault records for a backup.
 
-// clockLeeway is by how much a time has to be later than another machine's to count.
+// clockLeeway is the clock skew that is tolerated when times from different hosts are compared.
 const clockLeeway = time.Minute
 
-// later tells that two times are known, and the first is after the second.
-func later(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(clockLeeway)) }
+// clearlyAfter reports whether both times are known and a is more than clockLeeway after b.
+func clearlyAfter(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(clockLeeway)) }
 
-// overtaken tells a survivor that has less than what was put away of its own history.
+// overtaken reports whether the shipped log, a snapshot or a backup is ahead of a survivor.
 func (v view) overtaken(c Candidate) bool {
-	return v.behindShipped(c) || len(v.passers) > 0 && c.Integrity != Unusable
+	behindBackup := len(v.newerThanSurvivor) > 0 && c.Integrity != Unusable
+	return v.behindShipped(c) || behindBackup
 }
 
 func (v view) anyOvertaken() bool { return slices.ContainsFunc(v.survivors(), v.overtaken) }
 
-// findPassers gives the IDs of snapshots and backups that were made while the best survivor was
-// down, and the others went on. A file that was fetched goes with what it was fetched of.
-func (v view) findPassers() map[string]bool {
-	if v.alive || len(v.sound()) >= v.quorum {
+// backupsNewerThanSurvivor returns the IDs of the snapshots and backups that were taken while the
+// best survivor was down and the other members continued.
+func (v view) backupsNewerThanSurvivor() map[string]bool {
+	if v.quorumServing || len(v.intactVoters()) >= v.quorum {
 		return nil
 	}
 	all := v.survivors()
@@ -36,17 +38,19 @@ func (v view) findPassers() map[string]bool {
 		return nil
 	}
 	c, out, fetched := all[0], map[string]bool{}, map[string]bool{}
-	end := false
+	shippedLogIsNewer := false
 	for _, b := range v.ownBackups() {
-		if v.backupPassed(b, c) {
-			out[vaultID(b)], fetched[b.SHA256], end = true, b.SHA256 != "", end || b.LastIndex > 0
+		if v.backupIsNewer(b, c) {
+			out[vaultID(b)], fetched[b.SHA256], shippedLogIsNewer = true, b.SHA256 != "", shippedLogIsNewer || b.LastIndex > 0
 		}
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
 			b := backup{h.Name, s}
 			_, replayed := cluster.ReplayedAt(b.Path)
-			if v.soundBackup(b) && b.DB.Value.Revision > c.Revision.Value && (fetched[b.SHA256] || end && replayed || v.snapshotPassed(b, c)) {
+			// A file that was fetched or replayed from a newer vault backup is newer too.
+			fromNewerBackup := fetched[b.SHA256] || shippedLogIsNewer && replayed
+			if v.isIntactBackup(b) && b.DB.Value.Revision > c.Revision.Value && (fromNewerBackup || v.snapshotIsNewer(b, c)) {
 				out[snapshotID(b.host, b.Path)] = true
 			}
 		}
@@ -54,65 +58,84 @@ func (v view) findPassers() map[string]bool {
 	return out
 }
 
-// makeshift tells a survivor whose log has no db of a whole member under it: nothing tells
-// when it ended, and it is no better than a backup with more that may be of its life.
-func (v view) makeshift(c Candidate) bool {
+// hasSubstituteBase reports whether a survivor's WAL is replayed on the db of a member that lost its
+// WAL, or on a snapshot that is not from the shipped log. Nothing then shows when the WAL ended, so
+// the survivor loses to a backup with a higher revision that may be from the same history.
+func (v view) hasSubstituteBase(c Candidate) bool {
 	if c.Base == nil {
-		return v.logless(v.named(c.DB))
+		return v.hasDBWithoutWAL(v.member(c.DB))
 	}
 	_, replayed := cluster.ReplayedAt(c.Base.Path)
 	return !replayed
 }
 
-// lastLived is the time of a survivor's data. A db that came by a restore has that of its
-// backup until Kubernetes runs again, so that one has none.
-func (v view) lastLived(c Candidate) age {
-	if v.named(c.Member).facts.Disk.Value.Log.Value.Restored > 0 {
-		return age{}
+// ownLeaseTime returns the lease time of a survivor's data, or zero if its WAL starts with a
+// restore. A restored db keeps the backup's lease time until Kubernetes runs again.
+func (v view) ownLeaseTime(c Candidate) leaseTime {
+	if v.member(c.Member).facts.Disk.Value.Log.Value.Restored > 0 {
+		return leaseTime{}
 	}
-	return v.ageOf(c)
+	return v.leaseTimeOf(c)
 }
 
-func (v view) snapshotPassed(b backup, c Candidate) bool {
-	m, db := v.named(c.Member), b.DB.Value
-	its := age{b.Hazards.Value.System, b.Hazards.Value.Renewed}
-	switch own := v.ageOf(c); {
-	case own.after(its), own.foreign(its):
-		return false // of an earlier life, or of another cluster on these machines
-	case v.logless(v.named(c.DB)):
-		return true // nothing proves that its log and that db belong together
-	case !lists(db, m), db.Term > 0 && db.Term < c.LastTerm:
-		return false // of a rebuild that was rolled back, or of a future that was given up
+// snapshotIsNewer reports whether the snapshot b, which has a higher revision than the survivor c,
+// continues the survivor's history instead of belonging to an abandoned one.
+func (v view) snapshotIsNewer(b backup, c Candidate) bool {
+	m, db := v.member(c.Member), b.DB.Value
+	snapshotTime := leaseTime{b.Hazards.Value.System, b.Hazards.Value.Renewed}
+	switch survivorTime := v.leaseTimeOf(c); {
+	case survivorTime.after(snapshotTime), survivorTime.otherCluster(snapshotTime):
+		return false // it is from an earlier history, or from another cluster on these hosts
+	case v.hasDBWithoutWAL(v.member(c.DB)):
+		return true // nothing proves that the survivor's WAL and the borrowed db belong together
+	case !listsMember(db, m), db.Term > 0 && db.Term < c.LastTerm:
+		return false // it is from a rebuild that was rolled back, or from an abandoned history
 	}
-	return v.makeshift(c) || v.ofItsLife(b, m) && db.ConsistentIndex > c.LastIndex || its.after(v.lastLived(c))
+	// The snapshot shares writes with the survivor's WAL and has applied entries beyond its end.
+	continuesWAL := v.sharesHistory(b, m) && db.ConsistentIndex > c.LastIndex
+	// Kubernetes was still renewing Leases after the survivor's last renewal.
+	renewedLater := snapshotTime.after(v.ownLeaseTime(c))
+	return v.hasSubstituteBase(c) || continuesWAL || renewedLater
 }
 
-func (v view) backupPassed(b cluster.BackupFacts, c Candidate) bool {
-	if !v.dated(b) || b.Failed || len(b.Here) == 0 || b.Revision <= c.Revision.Value || b.LastIndex > 0 && b.LastIndex <= c.LastIndex {
+// backupIsNewer reports whether the vault backup b has a higher revision than the survivor c, and
+// was taken after the survivor stopped receiving writes.
+func (v view) backupIsNewer(b cluster.BackupFacts, c Candidate) bool {
+	restorable := !b.Failed && len(b.Here) > 0
+	// Only the shipped log has a LastIndex. It must pass the survivor's index as well.
+	shippedLogNotAhead := b.LastIndex > 0 && b.LastIndex <= c.LastIndex
+	if !v.hasReliableTime(b) || !restorable || b.Revision <= c.Revision.Value || shippedLogNotAhead {
 		return false
 	}
-	return v.makeshift(c) && !later(v.ageOf(c).renewed, b.Created) || b.Created.After(c.At) || later(b.Created, v.lastLived(c).renewed)
+	// The end of a WAL on a substitute base cannot be dated, so the backup wins unless the base
+	// itself is more recent.
+	beatsSubstitute := v.hasSubstituteBase(c) && !clearlyAfter(v.leaseTimeOf(c).renewed, b.Created)
+	takenAfterLastWrite := b.Created.After(c.At)
+	// Starting etcd or copying its files changes their times, but not the lease time.
+	takenAfterLastLease := clearlyAfter(b.Created, v.ownLeaseTime(c).renewed)
+	return beatsSubstitute || takenAfterLastWrite || takenAfterLastLease
 }
 
-// lists tells whether a db has a member in its list, by the ID on that member's disk.
-func lists(db cluster.DB, m memberView) bool {
+// listsMember reports whether a db's member list contains the member ID on m's disk.
+func listsMember(db cluster.DB, m memberView) bool {
 	return slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == m.facts.Disk.Value.MemberID.Value })
 }
 
-// dated tells a backup whose data is as old as it is.
-func (v view) dated(b cluster.BackupFacts) bool {
-	return !b.Salvaged && !b.Untrusted && !b.Superseded && !later(b.Created, v.facts.At)
+// hasReliableTime reports whether a backup's creation time shows how recent its data is.
+func (v view) hasReliableTime(b cluster.BackupFacts) bool {
+	return !b.Salvaged && !b.Untrusted && !b.Superseded && !clearlyAfter(b.Created, v.facts.At)
 }
 
-// around puts what is stored before and behind the survivors that were overtaken: of what has
-// not passed them nothing says that it is newer.
-func (v view) around(behind, kept []Candidate) []Candidate {
-	if len(v.passers) == 0 || slices.ContainsFunc(behind, v.behindShipped) {
-		return slices.Concat(kept, behind)
+// mergeOvertaken orders the overtaken survivors and the stored candidates. If a survivor is behind
+// the shipped log, all stored candidates come first. Otherwise only those that are known to be newer
+// than the best survivor do.
+func (v view) mergeOvertaken(behind, stored []Candidate) []Candidate {
+	if len(v.newerThanSurvivor) == 0 || slices.ContainsFunc(behind, v.behindShipped) {
+		return slices.Concat(stored, behind)
 	}
 	var before, after []Candidate
-	for _, c := range kept {
-		if v.passers[c.ID] {
+	for _, c := range stored {
+		if v.newerThanSurvivor[c.ID] {
 			before = append(before, c)
 		} else {
 			after = append(after, c)
@@ -121,25 +144,26 @@ func (v view) around(behind, kept []Candidate) []Candidate {
 	return slices.Concat(before, behind, after)
 }
 
-// explainPassed says why something stored was chosen although a member has data. What that
-// member has is no measure of the loss.
-func (v view) explainPassed(cs []Candidate) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && v.passers[c.ID] })
-	left := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
-	if chosen < 0 || left < 0 || v.behindShipped(cs[left]) {
+// explainOvertaken explains why a stored candidate was chosen although a member has data. That
+// member is out of date, so the loss cannot be measured against it.
+func (v view) explainOvertaken(cs []Candidate) {
+	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && v.newerThanSurvivor[c.ID] })
+	survivor := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
+	if chosen < 0 || survivor < 0 || v.behindShipped(cs[survivor]) {
 		return
 	}
 	c := &cs[chosen]
-	c.Why = i18n.New("candidate.chosen.further", cs[left].Member, cs[left].Revision.Value)
+	c.Why = i18n.New("candidate.chosen.further", cs[survivor].Member, cs[survivor].Revision.Value)
 	if c.Loss.NoneKnown() {
-		c.Loss.Revisions = cluster.Unknown[int64]("no member that went on is left")
+		c.Loss.Revisions = cluster.Unknown[int64]("no up-to-date member is left to compare with")
 	}
 	c.Loss.Objects, c.Loss.Sample = cluster.Unknown[int64]("no copy of the lost data is left to compare with"), nil
 }
 
-// weighTimes looks for what is younger than the chosen backup and has less. Where the data of
-// both says so, the youngest is chosen; where only a file's time or the vault's does, it is named.
-func (v view) weighTimes(cs []Candidate) {
+// preferRecentData looks for a stored candidate with a lower revision but more recent data than the
+// chosen one. If the lease times show this, the most recent candidate is chosen instead. If only a
+// file or vault time suggests it, the candidate is mentioned and the choice stands.
+func (v view) preferRecentData(cs []Candidate) {
 	high := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && (c.Kind == FromSnapshot || c.Kind == FromVault) })
 	if high < 0 {
 		return
@@ -151,84 +175,90 @@ func (v view) weighTimes(cs []Candidate) {
 		}
 	}
 	var doubt i18n.Text
-	young := v.youngest(&cs[high], lower)
-	if young != &cs[high] {
+	recent := v.mostRecent(&cs[high], lower)
+	if recent != &cs[high] {
 		for _, c := range lower {
-			c.Why = i18n.New("candidate.older", young.place())
+			c.Why = i18n.New("candidate.older", recent.location())
 		}
 		doubt = i18n.New("candidate.earlier-and-more", cs[high].ID)
 		cs[high].Chosen, cs[high].Why = false, doubt
-		young.Chosen, young.Why = true, i18n.New("candidate.chosen.later")
+		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later")
 	}
-	if c := v.perhapsYounger(*young, lower); c != nil {
-		if doubt = i18n.New("candidate.later-and-less", c.ID); c.Revision.Value >= young.Revision.Value {
+	if c := v.possiblyMoreRecent(*recent, lower); c != nil {
+		if doubt = i18n.New("candidate.later-and-less", c.ID); c.Revision.Value >= recent.Revision.Value {
 			doubt = i18n.New("candidate.later-undated", c.ID)
 		}
 		c.Why = doubt
 	}
 	if doubt.Key != "" {
 		unknown := cluster.Unknown[int64]("there may be two histories")
-		l := &young.Loss
+		l := &recent.Loss
 		l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
 	}
 }
 
-// youngest finds what was written last, by its leases. Where that is not the highest, a
-// backup of the vault that was made after it and has more goes on from it.
-func (v view) youngest(high *Candidate, lower []*Candidate) *Candidate {
-	young := high
+// mostRecent returns the candidate with the latest lease time. If that is not high, it prefers a
+// vault backup that continues that candidate: one that was taken later and has a higher revision.
+func (v view) mostRecent(high *Candidate, lower []*Candidate) *Candidate {
+	recent := high
 	for _, c := range lower {
-		if v.ageOf(*c).after(v.ageOf(*young)) {
-			young = c
+		if v.leaseTimeOf(*c).after(v.leaseTimeOf(*recent)) {
+			recent = c
 		}
 	}
-	if young == high {
+	if recent == high {
 		return high
 	}
-	since := map[string]bool{}
+	continues := map[string]bool{}
 	for _, b := range v.facts.Backups.Value {
-		since[vaultID(b)] = v.dated(b) && later(b.Created, v.ageOf(*young).renewed) && b.Revision > young.Revision.Value
+		continues[vaultID(b)] = v.hasReliableTime(b) && clearlyAfter(b.Created, v.leaseTimeOf(*recent).renewed) && b.Revision > recent.Revision.Value
 	}
-	if i := slices.IndexFunc(lower, func(c *Candidate) bool { return since[c.ID] }); i >= 0 {
+	if i := slices.IndexFunc(lower, func(c *Candidate) bool { return continues[c.ID] }); i >= 0 {
 		return lower[i]
 	}
-	return young
+	return recent
 }
 
-// perhapsYounger finds what only the time of its file, or the vault's, calls later; may be nil.
-func (v view) perhapsYounger(young Candidate, lower []*Candidate) *Candidate {
-	ended := v.superseded()
+// possiblyMoreRecent returns a candidate whose lease time cannot be compared, but whose file or
+// vault time is over an hour later. It returns nil if there is none.
+func (v view) possiblyMoreRecent(chosen Candidate, lower []*Candidate) *Candidate {
+	superseded := v.superseded()
 	for _, c := range lower {
-		if !v.ageOf(*c).comparable(v.ageOf(young)) && c.At.After(young.At.Add(time.Hour)) && !ended[c.ID] {
+		if !v.leaseTimeOf(*c).comparable(v.leaseTimeOf(chosen)) && c.At.After(chosen.At.Add(time.Hour)) && !superseded[c.ID] {
 			return c
 		}
 	}
 	return nil
 }
 
-// age is the time in some data, and whose it is; both may be unknown.
-type age struct {
-	system  string
-	renewed time.Time
+// leaseTime is the last Lease renewal in a copy of the data, with the kube-system UID of the cluster
+// that wrote it. Either may be unknown.
+type leaseTime struct {
+	kubeSystemUID string
+	renewed       time.Time
 }
 
-func (v view) ageOf(c Candidate) age {
+func (v view) leaseTimeOf(c Candidate) leaseTime {
 	h := v.hazardsOf(c).Value
-	return age{h.System, h.Renewed}
+	return leaseTime{h.System, h.Renewed}
 }
 
-func (a age) comparable(b age) bool {
-	return a.system == b.system && !a.renewed.IsZero() && !b.renewed.IsZero()
+func (a leaseTime) comparable(b leaseTime) bool {
+	return a.kubeSystemUID == b.kubeSystemUID && !a.renewed.IsZero() && !b.renewed.IsZero()
 }
 
-func (a age) after(b age) bool { return a.comparable(b) && later(a.renewed, b.renewed) }
+func (a leaseTime) after(b leaseTime) bool {
+	return a.comparable(b) && clearlyAfter(a.renewed, b.renewed)
+}
 
-func (a age) foreign(b age) bool { return a.system != b.system && a.system != "" && b.system != "" }
+func (a leaseTime) otherCluster(b leaseTime) bool {
+	return a.kubeSystemUID != b.kubeSystemUID && a.kubeSystemUID != "" && b.kubeSystemUID != ""
+}
 
-// caps gives the time of a file, but no more than a while after the time in its data:
-// a copy, and a start of etcd, make a file younger.
-func (a age) caps(file time.Time, while time.Duration) time.Time {
-	if most := a.renewed.Add(while); !a.renewed.IsZero() && file.After(most) {
+// limit returns a file's time, capped at margin after the lease time. Copying a file or starting
+// etcd updates the file's time without adding data.
+func (a leaseTime) limit(file time.Time, margin time.Duration) time.Time {
+	if most := a.renewed.Add(margin); !a.renewed.IsZero() && file.After(most) {
 		return most
 	}
 	return file

@@ -18,17 +18,17 @@ func (v view) quorumCandidate() Candidate {
 	return c
 }
 
-// disksCandidate is the members' own disks, when enough of them are sound to
-// form a quorum again just by being started.
+// disksCandidate returns the members' own disks as a candidate, if enough of them are intact to
+// form a quorum when they are started.
 func (v view) disksCandidate() (Candidate, bool) {
-	if v.alive || len(v.sound()) < v.quorum || v.tooManyMoved() {
+	if v.quorumServing || len(v.intactVoters()) < v.quorum || v.tooManyMoved() {
 		return Candidate{}, false
 	}
 	if _, two := v.twoHistories(); two {
 		return Candidate{}, false
 	}
 	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Sound, Loss: v.lossOfDisks()}
-	for _, m := range v.sound() {
+	for _, m := range v.intactVoters() {
 		p := positionOf(m)
 		if c.Member == "" || c.position().less(p) {
 			c.Member, c.Host = m.cfg.Name, m.cfg.Host
@@ -40,7 +40,7 @@ func (v view) disksCandidate() (Candidate, bool) {
 		}
 	}
 	seen := int64(0)
-	v.noteOutside(v.ownRevision(), func(r int64, _ string) { seen = max(seen, r) })
+	v.noteNewerRevisions(v.ownRevision(), func(r int64, _ string) { seen = max(seen, r) })
 	if seen > 0 {
 		c.Loss.Revisions, c.Loss.Proven = cluster.Is(seen-v.ownRevision()), false
 		c.Loss.Objects = cluster.Unknown[int64]("not compared")
@@ -48,17 +48,20 @@ func (v view) disksCandidate() (Candidate, bool) {
 	return c, true
 }
 
-// sound are the members of the lineage whose files etcd can start from.
-func (v view) sound() []memberView {
+// intactVoters returns the voters of the lineage whose files etcd can start from.
+func (v view) intactVoters() []memberView {
 	var out []memberView
 	for _, m := range v.members {
-		if v.isSound(m) {
+		if v.isIntactVoter(m) {
 			out = append(out, m)
 		}
 	}
 	return out
 }
 
-func (v view) isSound(m memberView) bool {
-	return v.sameLineage(m) && v.votes(m) && m.state != StateUnknown && m.state != StateReverted && m.unfit.code == "" && !dirGone(m) && !crippled(m) && (m.facts.Disk.OK || m.facts.Live.OK)
+func (v view) isIntactVoter(m memberView) bool {
+	stateKnownAndCurrent := m.state != StateUnknown && m.state != StateReverted
+	filesUsable := m.unfit.code == "" && !dirGone(m) && !hasFatalDamage(m)
+	observed := m.facts.Disk.OK || m.facts.Live.OK // a response shows that the files work
+	return v.sameLineage(m) && v.isVoter(m) && stateKnownAndCurrent && filesUsable && observed
 }

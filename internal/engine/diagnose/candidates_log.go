@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// shipped is the end of the log in the vault.
+// shipped returns the vault entry for the end of the shipped log.
 func (v view) shipped() (cluster.BackupFacts, bool) {
 	for _, b := range v.facts.Backups.Value {
 		if b.LastIndex > 0 {
@@ -18,24 +18,26 @@ func (v view) shipped() (cluster.BackupFacts, bool) {
 	return cluster.BackupFacts{}, false
 }
 
-// ownShipped is that, where it is of the history that the members' disks are of.
+// ownShipped is like shipped, but reports false unless the log is from the members' history.
 func (v view) ownShipped() (cluster.BackupFacts, bool) {
 	b, ok := v.shipped()
 	return b, ok && !b.Superseded && v.lineage.OK && b.ClusterID == v.lineage.Value.String()
 }
 
-// behindShipped tells a survivor that lacks entries which the shipped log has. Those were
-// committed, and what the survivor has in their place was not. One that went on after the
-// log's end may have been restored under its old cluster ID, which counts entries anew.
+// behindShipped reports whether a survivor lacks entries that the shipped log has. Shipped entries
+// were committed, so any entries that the survivor has in their place were not.
 func (v view) behindShipped(c Candidate) bool {
 	b, ok := v.ownShipped()
+	// A survivor that continued after shipping ended may have been restored under the same cluster
+	// ID. Its raft index then restarted and cannot be compared.
 	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+observationLead {
 		return false
 	}
 	if v.forkedFromShipped(c) && c.Revision.Value >= b.Revision {
 		return false
 	}
-	return ok && !b.Untrusted && c.Integrity != Unusable && (b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm)
+	shippedIsAhead := b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm
+	return ok && !b.Untrusted && c.Integrity != Unusable && shippedIsAhead
 }
 
 // forkedFromShipped reports whether the shipped log ends in a later term than a survivor, at an
@@ -47,7 +49,7 @@ func (v view) forkedFromShipped(c Candidate) bool {
 		return false
 	}
 	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
-	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= settledUpTo(v.named(c.Member))
+	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= committedUpTo(v.member(c.Member))
 }
 
 // doubtShippedFork marks the loss of both sides of such a fork as unknown.
@@ -63,11 +65,11 @@ func (v view) doubtShippedFork(cs []Candidate) {
 	}
 }
 
-// dateReplayed gives what comes from the shipped log the time and the doubts of that.
+// dateReplayed sets the time and the doubts of a candidate that comes from the shipped log.
 func (v view) dateReplayed(c *Candidate) {
 	at, replayed := cluster.ReplayedAt(c.Path)
 	if replayed {
-		c.date(at)
+		c.setTime(at)
 	}
 	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
 		return
@@ -80,11 +82,11 @@ func (v view) dateReplayed(c *Candidate) {
 		doubt := i18n.New("candidate.log-end", b.Created.UTC().Format(time.RFC3339))
 		c.Loss.Doubt = &doubt
 	}
-	v.caution(c, b, v.restoredSince())
+	v.doubtOrigin(c, b, v.clusterIDNotBackedUp())
 }
 
-// superseded names the backups of timelines that a later one has replaced. Their
-// revisions may be higher, as after a recovery that was rolled back.
+// superseded returns the IDs of backups whose timeline was replaced by a later one. They can have
+// higher revisions than the current timeline, for example after a recovery was rolled back.
 func (v view) superseded() map[string]bool {
 	ids := map[string]bool{}
 	for _, b := range v.facts.Backups.Value {

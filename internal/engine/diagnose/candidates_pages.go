@@ -9,24 +9,26 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// remains gives what nothing but a search through pages, or a db without its
-// log, can still yield: where no survivor is usable, or where it goes further. Such a
-// candidate proves nothing of what is missing: the operator names it, but see preferDB.
+// remains returns the candidates of last resort: damaged dbs that need page recovery, and dbs
+// without a WAL. Their loss cannot be counted, so the operator must name them. See preferDB for the
+// exception.
 func (v view) remains() []Candidate {
-	if v.alive {
+	if v.quorumServing {
 		return nil
 	}
-	usable := v.usable()
+	usable := v.usableSurvivors()
 	var out []Candidate
 	for _, m := range v.members {
-		wanted := len(usable) == 0 && len(v.sound()) < v.quorum && !(v.sameLineage(m) && v.overtaken(v.survivor(m, Loss{})))
-		if len(usable) > 0 && v.logless(m) {
+		// They are offered if nothing else is left on the disks. A db without a WAL is also offered
+		// if it is ahead of the best survivor.
+		wanted := len(usable) == 0 && len(v.intactVoters()) < v.quorum && !(v.sameLineage(m) && v.overtaken(v.survivor(m, Loss{})))
+		if len(usable) > 0 && v.hasDBWithoutWAL(m) {
 			wanted = m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
 		}
 		if wanted && v.mayBeOurs(m) && hasDB(m) {
 			c := pageRecoveryOf(m)
-			if high := v.highest(); c.Revision.OK && high.Value > c.Revision.Value {
-				c.Loss.Revisions = cluster.Unknown[int64]("%d revisions at least", high.Value-c.Revision.Value)
+			if high := v.highestRevision(); c.Revision.OK && high.Value > c.Revision.Value {
+				c.Loss.Revisions = cluster.Unknown[int64]("at least %d revisions", high.Value-c.Revision.Value)
 			}
 			out = append(out, c)
 		}
@@ -44,57 +46,61 @@ func (v view) remains() []Candidate {
 	return out
 }
 
-// mayBeOurs tells that nothing speaks against a member's files being this
-// cluster's: they show its identity, or none (the log, which has it, is gone)
-// and no other members than the configured ones.
+// mayBeOurs reports whether a stopped member's files can belong to this cluster. Either they have
+// its cluster ID, or the ID was lost with the WAL and the db's member list does not rule it out.
 func (v view) mayBeOurs(m memberView) bool {
 	d := m.facts.Disk
 	if !d.OK || d.Value.State != cluster.DirData || v.foreign(m) || m.facts.Live.OK {
 		return false
 	}
-	if _, shown := identity(m); shown {
+	if _, shown := clusterIDOf(m); shown {
 		return true
 	}
 	return !d.Value.DB.OK || v.ofThisCluster(d.Value.DB.Value.Members)
 }
 
-// logless tells a member of which a db is left, and not the log that would name its cluster.
-func (v view) logless(m memberView) bool {
-	_, shown := identity(m)
+// hasDBWithoutWAL reports whether a member has a db but has lost the WAL with its cluster ID.
+func (v view) hasDBWithoutWAL(m memberView) bool {
+	_, shown := clusterIDOf(m)
 	return !shown && m.facts.Disk.Value.DB.OK && v.mayBeOurs(m)
 }
 
-// agrees tells a db against which nothing in a member's log speaks. That is no proof: a restore
-// gives the same IDs and terms again, which shows only while the log goes back to it.
-func agrees(db cluster.DB, m memberView) bool {
+// dbMatchesWAL reports whether a db is consistent with m's WAL. That does not prove a shared
+// history: a restore can produce the same IDs and terms again, and is detectable only while the WAL
+// still goes back to it.
+func dbMatchesWAL(db cluster.DB, m memberView) bool {
 	log := m.facts.Disk.Value.Log.Value
 	switch {
-	case log.Restored > 0, !lists(db, m):
+	case log.Restored > 0, !listsMember(db, m):
 		return false
 	case db.ConsistentIndex > log.LastIndex:
-		return db.Term == 0 || db.Term >= log.TermAt(min(log.Commit, log.LastIndex)) // etcd 3.4 notes none
+		return db.Term == 0 || db.Term >= log.TermAt(min(log.Commit, log.LastIndex)) // etcd 3.4 stores no term in the db
 	case db.ConsistentIndex < log.FirstIndex:
 		return db.Term > 0 && db.Term <= log.TermAt(log.FirstIndex)
 	}
 	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 }
 
-// preferDB chooses an intact db whose log is gone, where the choice would else be something
-// older. Where there is nothing else, the operator has to look for a backup first.
+// preferDB chooses an intact db without a WAL if it is ahead of the chosen candidate. If nothing
+// was chosen, it does not choose the db, because the operator should look for a backup first.
 func (v view) preferDB(cs []Candidate) {
-	intact := func(c Candidate) bool { return c.Kind == FromPages && !c.Scattered && v.logless(v.named(c.Member)) }
+	intact := func(c Candidate) bool {
+		return c.Kind == FromPages && !c.Scattered && v.hasDBWithoutWAL(v.member(c.Member))
+	}
 	chosen, best := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen }), slices.IndexFunc(cs, intact)
 	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
 		return
 	}
-	was, c := &cs[chosen], &cs[best]
-	kin := was.Kind == FromSurvivor && agrees(v.named(c.Member).facts.Disk.Value.DB.Value, v.named(was.Member))
-	if kin && c.LastIndex <= was.LastIndex {
-		return // the survivor's revision is that of its own, broken db
+	previous, c := &cs[chosen], &cs[best]
+	sameHistory := previous.Kind == FromSurvivor && dbMatchesWAL(v.member(c.Member).facts.Disk.Value.DB.Value, v.member(previous.Member))
+	if sameHistory && c.LastIndex <= previous.LastIndex {
+		return // the survivor has these entries; its lower revision was read from its damaged db
 	}
-	if was.Kind == FromSurvivor && !kin || v.ofAnEarlierLife(*c, *was) {
+	// The db's higher revision may come from another history. Mention it, but keep the choice.
+	contradictsSurvivor := previous.Kind == FromSurvivor && !sameHistory
+	if contradictsSurvivor || v.isFromOtherHistory(*c, *previous) {
 		doubt := i18n.New("candidate.behind-aside", c.ID, c.Revision.Value)
-		was.Loss.Proven, was.Loss.Doubt = false, &doubt
+		previous.Loss.Proven, previous.Loss.Doubt = false, &doubt
 		return
 	}
 	for i := range cs {
@@ -102,21 +108,22 @@ func (v view) preferDB(cs []Candidate) {
 			cs[i].Why = i18n.New("candidate.loses-more", c.ID)
 		}
 	}
-	c.Chosen, c.Why = true, i18n.New("candidate.chosen.db", was.ID)
-	was.Chosen, was.Why = false, i18n.New("candidate.loses-more", c.ID)
-	if doubt, silent := v.silence(); silent {
+	c.Chosen, c.Why = true, i18n.New("candidate.chosen.db", previous.ID)
+	previous.Chosen, previous.Why = false, i18n.New("candidate.loses-more", c.ID)
+	if doubt, silent := v.vaultOutage(); silent {
 		c.Loss.Doubt = &doubt
 	}
 }
 
-// ofAnEarlierLife tells a db with more revisions than a candidate that is younger, or another cluster's.
-func (v view) ofAnEarlierLife(db, c Candidate) bool {
-	its, other := v.ageOf(db), v.ageOf(c)
-	if its.foreign(other) || other.after(its) || later(other.renewed, db.At) {
+// isFromOtherHistory reports whether db, despite its higher revision, belongs to another cluster
+// than c or to an abandoned history. The evidence is more recent data with a lower revision.
+func (v view) isFromOtherHistory(db, c Candidate) bool {
+	dbTime, other := v.leaseTimeOf(db), v.leaseTimeOf(c)
+	if dbTime.otherCluster(other) || other.after(dbTime) || clearlyAfter(other.renewed, db.At) {
 		return true
 	}
 	return slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool {
-		return v.dated(b) && b.Revision < db.Revision.Value && later(b.Created, db.At)
+		return v.hasReliableTime(b) && b.Revision < db.Revision.Value && clearlyAfter(b.Created, db.At)
 	})
 }
 
@@ -128,14 +135,14 @@ const staleBackup = 7 * 24 * time.Hour
 func (v view) newerPages(d Diagnosis) (pages Candidate, better bool) {
 	backup, chosen := d.Chosen()
 	c, found := d.PageRecovery()
-	db := v.named(c.Member).facts.Disk.Value.DB
+	db := v.member(c.Member).facts.Disk.Value.DB
 	if d.Scenario != AllLost || !chosen || !backup.stored() || !found || !c.Scattered || !db.OK || db.Value.Revision <= backup.Revision.Value {
 		return Candidate{}, false
 	}
 	return c, c.At.Sub(backup.At) > staleBackup
 }
 
-// hasDB tells whether there is a db file, in whatever state.
+// hasDB reports whether a member has a db file, even a damaged one.
 func hasDB(m memberView) bool {
 	for _, d := range m.facts.Disk.Value.Damage {
 		if d.Kind == cluster.DamageDBMissing {
@@ -148,23 +155,23 @@ func hasDB(m memberView) bool {
 func pageRecoveryOf(m memberView) Candidate {
 	d := m.facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.cfg.Name, Kind: FromPages, Host: m.cfg.Host, Member: m.cfg.Name, Path: m.cfg.DataDir,
-		At: modified(m), Revision: cluster.Unknown[int64]("the db is broken: what is left of it shows when its pages are searched"),
+		At: modified(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
 		Integrity: Partial, DB: m.cfg.Name, Scattered: !usableDB(m),
-		Loss: Loss{Revisions: cluster.Unknown[int64]("what is missing shows only when the db is read"), Objects: cluster.Unknown[int64]("not known before")}}
+		Loss: Loss{Revisions: cluster.Unknown[int64]("the loss is known only after the db is read"), Objects: cluster.Unknown[int64]("not known in advance")}}
 	if d.Log.OK && c.Scattered {
-		c.Log = m.cfg.Name // goes on from there, where it can
+		c.Log = m.cfg.Name // replayed on the recovered db as far as possible
 	}
 	why := "candidate.remains-whole"
 	switch {
 	case c.Scattered:
 		why = "candidate.remains"
-	case twoLives(m):
+	case hasMismatchedWAL(m):
 		why = "candidate.remains-alone"
 	}
 	if d.DB.OK {
 		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
 		if !c.Scattered {
-			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("no log tells")
+			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("there is no WAL to compare with")
 		}
 	}
 	doubt := i18n.New(why+"-doubt", m.cfg.Name)
@@ -173,13 +180,13 @@ func pageRecoveryOf(m memberView) Candidate {
 	return c
 }
 
-// fromDB tells that a db without its log was chosen.
-func (d Diagnosis) fromDB() bool {
+// choseDBWithoutWAL reports whether the chosen candidate is a db without its WAL.
+func (d Diagnosis) choseDBWithoutWAL() bool {
 	c, _ := d.Chosen()
 	return c.Kind == FromPages
 }
 
-// PageRecovery gives the first candidate that is only there for whoever names it.
+// PageRecovery returns the best candidate of the kind FromPages.
 func (d Diagnosis) PageRecovery() (Candidate, bool) {
 	for _, c := range d.Candidates {
 		if c.Kind == FromPages {

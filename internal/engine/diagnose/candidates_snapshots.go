@@ -9,13 +9,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// snapshots gives one candidate for each snapshot file, the newest revision
-// first, and of one revision the file that was written last.
-func (v view) snapshots(highest cluster.Known[int64]) []Candidate {
+// snapshotCandidates returns a candidate for each snapshot file. Usable ones come first, ordered by
+// highest revision and then by latest modification time.
+func (v view) snapshotCandidates(highest cluster.Known[int64]) []Candidate {
 	var out []Candidate
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			out = append(out, v.snapshot(h, s, highest))
+			out = append(out, v.snapshotCandidate(h, s, highest))
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool {
@@ -34,7 +34,7 @@ func (v view) snapshots(highest cluster.Known[int64]) []Candidate {
 	return out
 }
 
-func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
+func (v view) snapshotCandidate(h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
 	c := Candidate{ID: snapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Sound}
 	switch {
@@ -53,7 +53,7 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
 	c.Loss = v.snapshotLoss(s, highest)
-	if glanced(s) {
+	if partlyRead(s) {
 		c.Integrity = Partial
 	}
 	switch {
@@ -73,32 +73,32 @@ func (v view) snapshot(h cluster.HostFacts, s cluster.SnapshotFacts, highest clu
 	return c
 }
 
-// unreadSnapshot tells a file of which nothing is known, as it is when there was no
-// time to read it, from one that is no snapshot.
+// unreadSnapshot reports whether a file was not read at all, for example because time ran out. It
+// is false for a file that was read and is not a snapshot.
 func unreadSnapshot(s cluster.SnapshotFacts) bool { return !s.DB.OK && s.Trailer == "" }
 
-// deadLink tells a link that could not be followed. It is named, but nothing waits for
-// it: no time makes it readable, and it may have been dead for years.
+// deadLink reports whether a snapshot path is a dangling symlink. It is reported but does not delay
+// the choice: more time would not make it readable, and it may have been dangling for years.
 func deadLink(s cluster.SnapshotFacts) bool { return s.DB.Reason == cluster.ReasonDangling }
 
-// glanced tells a snapshot of which only the beginning was read: for want of time, or
-// because enough newer ones are sound.
-func glanced(s cluster.SnapshotFacts) bool {
+// partlyRead reports whether only the start of a snapshot was read, either because time ran out or
+// because enough newer snapshots are intact.
+func partlyRead(s cluster.SnapshotFacts) bool {
 	return s.DB.OK && s.Trailer == cluster.TrailerUnread && len(s.Damage) == 0
 }
 
-// newestKept finds the sound snapshot of this cluster with the highest revision.
-func (v view) newestKept() (newest cluster.SnapshotFacts) {
+// newestSnapshot returns this cluster's intact snapshot with the highest revision.
+func (v view) newestSnapshot() (newest cluster.SnapshotFacts) {
 	for _, b := range v.backups() {
-		if v.soundBackup(b) && (!newest.DB.OK || b.DB.Value.Revision > newest.DB.Value.Revision) {
+		if v.isIntactBackup(b) && (!newest.DB.OK || b.DB.Value.Revision > newest.DB.Value.Revision) {
 			newest = b.SnapshotFacts
 		}
 	}
 	return newest
 }
 
-// olderThanRead tells that a snapshot which was not read is older than one that was:
-// nobody has to wait for it.
+// olderThanRead reports whether an unread snapshot is no newer than one that was fully read, or is
+// another cluster's. The choice does not need to wait for it.
 func (v view) olderThanRead(s cluster.SnapshotFacts) bool {
 	if !v.newest.DB.OK {
 		return false
@@ -107,28 +107,32 @@ func (v view) olderThanRead(s cluster.SnapshotFacts) bool {
 		return s.DB.Value.Revision <= v.newest.DB.Value.Revision || !v.ofThisCluster(s.DB.Value.Members)
 	}
 	h := v.newest.Hazards.Value
-	return s.Modified.Before(age{h.System, h.Renewed}.caps(v.newest.Modified, packing)) && !s.Modified.IsZero()
+	return s.Modified.Before(leaseTime{h.System, h.Renewed}.limit(v.newest.Modified, maxCompressTime)) && !s.Modified.IsZero()
 }
 
-// packing is how long it may take to save a snapshot and pack it.
-const packing = time.Hour
+// maxCompressTime is how long it may take to save and compress a snapshot.
+const maxCompressTime = time.Hour
 
-// awaitedBefore finds a snapshot that is newer than a candidate, as far as its revision or
-// its time tells, and was not read to its end: nothing older is recommended before it was.
-// A survivor that is not proven to have it all may have been down when that was saved.
-func (v view) awaitedBefore(c Candidate) (newest backup, found bool) {
-	since := v.ageOf(c).caps(c.At, packing)
+// unreadNewerSnapshot returns a snapshot that was not fully read and may be newer than c, judging by
+// its revision or file time. Nothing older is recommended until it is read. This also applies to a
+// survivor whose loss is unproven, because it may have been down when the snapshot was saved.
+func (v view) unreadNewerSnapshot(c Candidate) (newest backup, found bool) {
+	since := v.leaseTimeOf(c).limit(c.At, maxCompressTime)
 	if !c.stored() {
 		if c.Kind != FromSurvivor || c.Loss.Proven {
 			return backup{}, false
 		}
-		since = v.lastLived(c).caps(c.At, clockLeeway)
+		since = v.ownLeaseTime(c).limit(c.At, clockLeeway)
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			later := unreadSnapshot(s) && !deadLink(s) && s.Modified.After(since) && (c.stored() || !v.olderThanRead(s))
-			more := glanced(s) && v.ofThisCluster(s.DB.Value.Members) && (s.DB.Value.Revision > c.Revision.Value && !v.olderThanRead(s) || c.is(h.Name, s))
-			if (later || more) && (!found || s.Modified.After(newest.Modified)) {
+			// Only the file time is known about a snapshot that was not read at all.
+			savedLater := unreadSnapshot(s) && !deadLink(s) && s.Modified.After(since) && (c.stored() || !v.olderThanRead(s))
+			// A partly read snapshot has a revision, but its digest is not verified. It must be read
+			// if it would beat c, or if it is c.
+			wouldWin := s.DB.Value.Revision > c.Revision.Value && !v.olderThanRead(s)
+			needsVerifying := partlyRead(s) && v.ofThisCluster(s.DB.Value.Members) && (wouldWin || c.is(h.Name, s))
+			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = backup{h.Name, s}, true
 			}
 		}
@@ -136,9 +140,9 @@ func (v view) awaitedBefore(c Candidate) (newest backup, found bool) {
 	return newest, found
 }
 
-// packed finds the newest snapshot that nobody can take before it is unpacked, where
-// nothing as new could be read.
-func (v view) packed() (newest backup, found bool) {
+// newestPacked returns the newest compressed or split snapshot that must be unpacked before use,
+// unless a snapshot that is at least as new could be read.
+func (v view) newestPacked() (newest backup, found bool) {
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
 			if s.Packed != "" && unreadSnapshot(s) && !v.olderThanRead(s) && (!found || s.Modified.After(newest.Modified)) {
@@ -164,18 +168,18 @@ func (c *Candidate) dateByData(renewed time.Time) {
 	_, replayed := cluster.ReplayedAt(c.Path)
 	switch {
 	case replayed || renewed.IsZero():
-	case later(c.At, renewed):
-		c.date(renewed)
+	case clearlyAfter(c.At, renewed):
+		c.setTime(renewed)
 	default:
-		c.date(c.At)
+		c.setTime(c.At)
 	}
 }
 
-// date sets the time of a candidate's data, from better evidence than a file's time.
-func (c *Candidate) date(at time.Time) { c.At, c.Loss.Since, c.Loss.SinceIsFileTime = at, at, false }
+// setTime sets the time of a candidate's data, from better evidence than a file's time.
+func (c *Candidate) setTime(at time.Time) { c.At, c.Loss.Since, c.Loss.SinceIsFileTime = at, at, false }
 
 // onlyByName returns an intact snapshot that is not recommended only because it lists
-// other members, as it does after a move to new machines.
+// other members, as it does after a move to new hosts.
 func (d Diagnosis) onlyByName() (Candidate, bool) {
 	if c, ok := d.contested(); ok {
 		return c, true
@@ -188,7 +192,7 @@ func (d Diagnosis) onlyByName() (Candidate, bool) {
 	return Candidate{}, false
 }
 
-// RestoreCommand returns the command that puts the whole cluster at a source.
+// RestoreCommand returns the command that restores the whole cluster from a source.
 func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
 
 func (c Candidate) refuse(why i18n.Text) Candidate {
@@ -196,15 +200,18 @@ func (c Candidate) refuse(why i18n.Text) Candidate {
 	return c
 }
 
-// ofThisCluster tells whether a snapshot's member list shares a name, an ID or a peer
-// URL with the configured members. A snapshot without a list passes.
+// ofThisCluster reports whether a snapshot's member list shares a name, ID or peer URL with the
+// configured members. An empty list matches.
 func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 	if len(list) == 0 {
 		return true
 	}
 	for _, e := range list {
 		for _, m := range v.members {
-			if e.Name == m.cfg.Name || cluster.Equal(memberID(m), cluster.Is(e.ID)) && len(list) > 1 || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
+			// An ID counts only in a list of several members. Unrelated single-member clusters with
+			// default flags all have the same member ID.
+			sameID := cluster.Equal(memberID(m), cluster.Is(e.ID)) && len(list) > 1
+			if e.Name == m.cfg.Name || sameID || cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
 				return true
 			}
 		}
@@ -225,15 +232,16 @@ func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]
 			}
 		}
 	}
-	if at := v.witnessed(); l.Revisions.OK && !at.IsZero() {
+	if at := v.lastWitnessTime(); l.Revisions.OK && !at.IsZero() {
 		doubt := i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339))
 		l.Doubt = &doubt
 	}
 	return l
 }
 
-// standbyCopy tells what a takeover has brought, which is another cluster's on purpose.
+// standbyCopy reports whether a takeover produced the snapshot. It is expected to list the
+// primary's members.
 func (v view) standbyCopy(s cluster.SnapshotFacts) bool {
-	_, brought := cluster.ReplayedAt(s.Path)
-	return brought && v.facts.Config.Standby.Of != ""
+	_, replayed := cluster.ReplayedAt(s.Path)
+	return replayed && v.facts.Config.Standby.Of != ""
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// survivors gives one candidate for each member of the lineage with files,
-// the most advanced first.
+// survivors returns a candidate for each member of the lineage that has data, most advanced first.
 func (v view) survivors() []Candidate {
 	var out []Candidate
 	loss := v.lossOfDisks()
@@ -23,7 +22,7 @@ func (v view) survivors() []Candidate {
 	sort.SliceStable(out, func(i, j int) bool { return out[i].betterThan(out[j]) })
 	v.preferUnreverted(out)
 	for i := range out {
-		v.weigh(&out[i], i > 0)
+		v.assessLoss(&out[i], i > 0)
 	}
 	return out
 }
@@ -37,7 +36,7 @@ func (v view) preferUnreverted(sorted []Candidate) {
 	}
 	isReverted := func(c Candidate) bool {
 		// A damaged WAL cannot prove a revert, so its member is not in r.members.
-		electedWithoutEntry := c.LastTerm > positionOf(v.named(r.missing.by)).term && !holds(v.named(c.Member), r.missing.position)
+		electedWithoutEntry := c.LastTerm > positionOf(v.member(r.missing.by)).term && !walHasEntry(v.member(c.Member), r.missing.position)
 		return electedWithoutEntry || slices.ContainsFunc(r.members, func(m memberView) bool { return m.cfg.Name == c.Member })
 	}
 	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
@@ -48,36 +47,36 @@ func (v view) preferUnreverted(sorted []Candidate) {
 	}
 }
 
-// weigh holds a survivor against the highest revision that anything outside
-// its own files has seen.
-func (v view) weigh(c *Candidate, lesser bool) {
-	if lesser {
+// assessLoss compares a survivor with the highest revision that any source has seen. notBest is
+// true for every survivor but the first.
+func (v view) assessLoss(c *Candidate, notBest bool) {
+	if notBest {
 		c.Loss.Objects, c.Loss.Proven = cluster.Unknown[int64]("not compared"), false
 	}
 	if !c.Revision.OK {
 		return
 	}
-	high := v.highest()
-	if !high.OK { // no db of a member can be read
-		high = v.seen()
+	high := v.highestRevision()
+	if !high.OK { // no member has a readable db
+		high = v.confirmedRevision()
 	}
 	if high.OK && high.Value > c.Revision.Value {
 		c.Loss.Revisions, c.Loss.Proven = cluster.Is(high.Value-c.Revision.Value), false
 		c.Loss.Objects = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
 		return
 	}
-	if v.logless(v.named(c.DB)) {
+	if v.hasDBWithoutWAL(v.member(c.DB)) {
 		doubt := i18n.New("candidate.db-without-log", c.DB, c.Member)
 		c.Loss.Proven, c.Loss.Doubt = false, &doubt
 		return
 	}
-	if !lesser && !c.Loss.Proven && !c.LogAlone() && v.testified(*c) {
+	if !notBest && !c.Loss.Proven && !c.LogAlone() && v.confirmedByWitness(*c) {
 		c.Loss.Proven, c.Loss.Doubt = true, nil
 	}
 }
 
-// doubtBehindLogs takes the proof and the count from survivors that end before a log which
-// no db reaches up to: that log speaks for what was acknowledged, and cannot give it.
+// doubtBehindLogs marks the loss of a survivor as unproven if another member has a longer WAL with
+// no base to replay it on. That WAL may contain acknowledged writes that cannot be recovered.
 func doubtBehindLogs(cs []Candidate) {
 	var last Candidate
 	for _, c := range cs {
@@ -97,20 +96,20 @@ func doubtBehindLogs(cs []Candidate) {
 	}
 }
 
-// testimony is how much older than a survivor's last write a witness's note
-// may be and still speak for the moment of the failure.
-const testimony = time.Minute
+// maxWitnessLag is how much older than a survivor's last write a witness's record may be, and still
+// show the revision at the time of the failure.
+const maxWitnessLag = time.Minute
 
-// testified tells whether a witness that looked until the end has seen nothing
-// that the survivor lacks. Its machine may have gone off together with the survivor's,
-// so it counts only where the others could not have gone on without the two.
-func (v view) testified(c Candidate) bool {
+// confirmedByWitness reports whether a witness on another host was recording until the failure and
+// saw no revision that the survivor lacks. Both hosts may have failed together, so the witness
+// counts only if the other members could not have formed a quorum without them.
+func (v view) confirmedByWitness(c Candidate) bool {
 	for _, h := range v.facts.Hosts {
 		if h.Name == c.Host || v.quorumWithout(c.Host, h.Name) {
 			continue
 		}
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= c.Revision.Value && w.At.Add(testimony).After(c.At) {
+			if w.Revision.OK && w.Revision.Value <= c.Revision.Value && w.At.Add(maxWitnessLag).After(c.At) {
 				return true
 			}
 		}
@@ -118,7 +117,7 @@ func (v view) testified(c Candidate) bool {
 	return false
 }
 
-// quorumWithout tells whether the voters outside some hosts are a quorum.
+// quorumWithout reports whether the voters on all other hosts can form a quorum.
 func (v view) quorumWithout(hosts ...string) bool {
 	left := v.voters
 	for _, m := range v.members {
@@ -166,37 +165,36 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 		c.Integrity = Unusable
 		c.Why = i18n.New("candidate.no-db", m.cfg.Name)
 		return c
-	case db.cfg.Name != m.cfg.Name || !wholeLog(m):
+	case db.cfg.Name != m.cfg.Name || !walIntact(m):
 		c.Integrity = Partial
 	}
 	c.DB = db.cfg.Name
 	if !c.Revision.OK && db.cfg.Name == m.cfg.Name {
 		c.Revision = cluster.Is(1 + m.facts.Disk.Value.Log.Value.RevisionsBeyondDB)
-	} else if !c.Revision.OK && (db.facts.Disk.Value.Log.OK || v.logless(db)) {
+	} else if !c.Revision.OK && (db.facts.Disk.Value.Log.OK || v.hasDBWithoutWAL(db)) {
 		c.Revision = cluster.Is(revisionAt(db, c.LastIndex))
 	}
-	if most := revisionAtMost(db, c.LastIndex); m.facts.Disk.Value.Log.OK && !wholeLog(m) && most < c.Revision.Value {
+	if most := revisionAtMost(db, c.LastIndex); m.facts.Disk.Value.Log.OK && !walIntact(m) && most < c.Revision.Value {
 		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-most), cluster.Unknown[int64]("not compared")
 		c.Revision.Value, c.Loss.Proven = most, false
 	}
 	return c
 }
 
-// revisionAtMost is the revision that a replay on a member's db cannot pass: the entries that
-// can be read behind the damage of a log tell of revisions, and do not give them.
+// revisionAtMost returns the highest revision that a replay up to index on m's db can reach. Entries
+// after a damaged part of the WAL show that later revisions existed, but cannot be replayed.
 func revisionAtMost(m memberView, index uint64) int64 {
 	db := m.facts.Disk.Value.DB
 	switch {
 	case !usableDB(m):
-		return 1 + int64(index) // from the log alone
+		return 1 + int64(index) // the WAL is replayed on an empty db
 	case !db.OK:
-		return math.MaxInt64 // it runs, and has told its revision itself
+		return math.MaxInt64 // the member is running and has reported its revision
 	}
 	return db.Value.Revision + int64(index-min(index, db.Value.ConsistentIndex))
 }
 
-// revisionAt estimates the revision of a db once the log has been replayed to
-// an index beyond its own.
+// revisionAt estimates the revision of a db after a WAL is replayed on it up to index.
 func revisionAt(db memberView, index uint64) int64 {
 	r := revisionOf(db).Value
 	if last := positionOf(db).index; index > last {
@@ -205,11 +203,10 @@ func revisionAt(db memberView, index uint64) int64 {
 	return r
 }
 
-// dbFor finds the db on which m's log can be replayed: its own, or another
-// member's, since the entries are the same on all. It must reach up to where
-// the log begins.
+// dbFor returns the member whose db m's WAL can be replayed on. That is m itself or, because all
+// members apply the same entries, another member. The db must reach the start of the WAL.
 func (v view) dbFor(m memberView) (memberView, bool) {
-	if usableDB(m) && !behindItsLog(m) && !twoLives(m) {
+	if usableDB(m) && !walStartsAfterDB(m) && !hasMismatchedWAL(m) {
 		return m, true
 	}
 	if !m.facts.Disk.Value.Log.OK {
@@ -219,9 +216,13 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 	var best memberView
 	found := false
 	for _, o := range v.members {
-		kin := v.sameLineage(o) || v.logless(o) && agrees(o.facts.Disk.Value.DB.Value, m)
-		if !kin || !usableDB(o) || !o.facts.Disk.Value.DB.OK || o.facts.Disk.Value.Received != "" || twoLives(o) || contradiction(m, o) != "" {
-			continue // a db that was sent counts beside its own log alone, one of another life beside none
+		// A db that has lost its WAL has no cluster ID, so it must match m's WAL instead.
+		sameCluster := v.sameLineage(o) || v.hasDBWithoutWAL(o) && dbMatchesWAL(o.facts.Disk.Value.DB.Value, m)
+		// A snapshot received from the leader is valid only with the receiver's own WAL, and a db
+		// from another history with no WAL at all.
+		canLend := usableDB(o) && o.facts.Disk.Value.DB.OK && o.facts.Disk.Value.Received == "" && !hasMismatchedWAL(o)
+		if !sameCluster || !canLend || contradicts(m, o) {
+			continue
 		}
 		ci := o.facts.Disk.Value.DB.Value.ConsistentIndex
 		if !log.Continues(ci) {
@@ -231,7 +232,7 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 			best, found = o, true
 		}
 	}
-	if !found && allInLog(m) && !twoLives(m) {
+	if !found && walHasAllWrites(m) && !hasMismatchedWAL(m) {
 		return m, true
 	}
 	return best, found
@@ -242,64 +243,68 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 func HostOfLogWithoutDB(f cluster.Facts) string {
 	v := newView(f)
 	for _, c := range v.survivors() {
-		if c.Integrity == Unusable && wholeLog(v.named(c.Member)) {
+		if c.Integrity == Unusable && walIntact(v.member(c.Member)) {
 			return c.Host
 		}
 	}
 	return ""
 }
 
-// baseFor finds the newest snapshot from which the log of a member without a db goes on.
+// baseFor returns the newest snapshot that m's WAL can be replayed on, for a member without a db.
 func (v view) baseFor(m memberView) (best backup, found bool) {
-	if !wholeLog(m) {
+	if !walIntact(m) {
 		return best, false
 	}
 	log := m.facts.Disk.Value.Log.Value
 	_, shipped := v.ownShipped()
 	for _, b := range v.backups() {
 		db := b.DB.Value
-		if !v.soundBackup(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
+		if !v.isIntactBackup(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
 			continue
 		}
 		_, replayed := cluster.ReplayedAt(b.Path)
 		sameTerm := log.TermAt(db.ConsistentIndex) == db.Term
-		fits := shipped && replayed && sameTerm || v.ofItsLife(b, m) && (sameTerm || db.Term == 0) // etcd 3.4 notes no term
-		if lists(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
+		// Equal terms alone can also occur in another history, so the snapshot must come from this
+		// cluster's shipped log or share writes with the WAL. etcd 3.4 stores no term in the db.
+		fromOwnShippedLog := shipped && replayed && sameTerm
+		sharesWrites := v.sharesHistory(b, m) && (sameTerm || db.Term == 0)
+		fits := fromOwnShippedLog || sharesWrites
+		if listsMember(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
 			best, found = b, true
 		}
 	}
 	return best, found
 }
 
-// ofItsLife tells that a snapshot has the writes of a member's log, or of one that agrees with it.
-func (v view) ofItsLife(b backup, m memberView) bool {
+// sharesHistory reports whether a snapshot shares writes with m's WAL, or with a WAL that does not
+// contradict it.
+func (v view) sharesHistory(b backup, m memberView) bool {
 	return slices.ContainsFunc(v.members, func(o memberView) bool {
-		return slices.Contains(b.OfLogs, o.cfg.Name) && v.sameLineage(o) && contradiction(m, o) == ""
+		return slices.Contains(b.OfLogs, o.cfg.Name) && v.sameLineage(o) && !contradicts(m, o)
 	})
 }
 
-// allInLog tells that everything which a member had can be made from its log
-// alone, whatever has become of its db.
-func allInLog(m memberView) bool {
+// walHasAllWrites reports whether all of a member's data can be rebuilt from its WAL alone.
+func walHasAllWrites(m memberView) bool {
 	d := m.facts.Disk.Value
 	return d.Log.OK && d.Log.Value.FromBirth && (!d.DB.OK || d.DB.Value.ConsistentIndex <= d.Log.Value.LastIndex)
 }
 
-// logOutweighsDB reports whether a log that goes back to an empty cluster has more writes
-// than a db of another history that was put beside it.
+// logOutweighsDB reports whether a WAL that goes back to the bootstrap has more writes than the db
+// from another history that is in the same data dir.
 func logOutweighsDB(m memberView) bool {
 	d := m.facts.Disk.Value
-	return twoLives(m) && wholeLog(m) && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
+	return hasMismatchedWAL(m) && walIntact(m) && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
 }
 
-// LogAlone reports whether a survivor's data is made from its log, without any db.
+// LogAlone reports whether a survivor's data is rebuilt from its WAL, without any db.
 func (c Candidate) LogAlone() bool {
 	return c.Kind == FromSurvivor && c.Integrity != Unusable && c.DB == "" && c.Base == nil
 }
 
-// behindItsLog tells that the log of a member goes on only behind what its own db
-// has applied: a leader's snapshot stands between them.
-func behindItsLog(m memberView) bool {
+// walStartsAfterDB reports whether there is a gap between a member's db and the start of its WAL.
+// The gap was covered by a snapshot from the leader.
+func walStartsAfterDB(m memberView) bool {
 	d := m.facts.Disk.Value
 	return d.DB.OK && d.Log.OK && d.Log.Value.StartsAfter(d.DB.Value.ConsistentIndex)
 }

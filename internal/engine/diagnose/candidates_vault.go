@@ -11,24 +11,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// vaulted gives one candidate for each backup in the vault. A backup is read
-// from end to end when it is fetched, before anything rests on it.
-func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
+// vaultCandidates returns a candidate for each backup in the vault. A backup is fully verified
+// later, when it is fetched.
+func (v view) vaultCandidates(highest cluster.Known[int64]) []Candidate {
 	var out []Candidate
-	strange := v.strangeBackups()
+	otherClusters := v.foreignBackups()
 	for _, b := range v.facts.Backups.Value {
 		c := Candidate{ID: vaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
 			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Explain()),
-				Objects: cluster.Unknown[int64]("it was not fetched")}}
+				Objects: cluster.Unknown[int64]("the backup has not been fetched")}}
 		if highest.OK {
 			c.Loss.Revisions = cluster.Is(max(0, highest.Value-b.Revision))
 		}
-		if at := v.witnessed(); c.Loss.Revisions.OK && !at.IsZero() {
+		if at := v.lastWitnessTime(); c.Loss.Revisions.OK && !at.IsZero() {
 			doubt := i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339))
 			c.Loss.Doubt = &doubt
 		}
-		why, foreign := strange[b.ID]
+		why, foreign := otherClusters[b.ID]
 		switch {
 		case foreign:
 			c = c.refuse(why)
@@ -47,13 +47,13 @@ func (v view) vaulted(highest cluster.Known[int64]) []Candidate {
 	return out
 }
 
-// strangeBackups returns the backups of other clusters with the same name, each with the reason.
-// The cluster that counts is the one that the vault has accepted, else the one with the members'
-// etcd cluster ID, else the recorded one, else that of the newest backup.
-func (v view) strangeBackups() map[string]i18n.Text {
+// foreignBackups returns the backups of other clusters with the same name, each with the reason.
+// The cluster's own identity is the first of: the one that the vault has accepted, the one with the
+// members' etcd cluster ID, the recorded one, and that of the newest backup.
+func (v view) foreignBackups() map[string]i18n.Text {
 	keys := backupKeys(v.facts.Backups.Value)
 	ours, newest := "", cluster.BackupFacts{}
-	limit := v.facts.At.Add(time.Minute) // one from the future was made by a wrong clock
+	limit := v.facts.At.Add(time.Minute) // a later creation time comes from a wrong clock
 	for _, b := range v.facts.Backups.Value {
 		if b.Foreign {
 			continue
@@ -62,8 +62,10 @@ func (v view) strangeBackups() map[string]i18n.Text {
 			ours, newest = keys[b.ID], b
 			break
 		}
-		if late := newest.Created.After(limit); newest.ID == "" || late && b.Created.Before(newest.Created) ||
-			!b.Created.After(limit) && b.Created.After(newest.Created) {
+		// Prefer the newest backup that is not dated in the future. If all are, take the earliest.
+		replacesFutureDated := newest.Created.After(limit) && b.Created.Before(newest.Created)
+		plausiblyNewer := !b.Created.After(limit) && b.Created.After(newest.Created)
+		if newest.ID == "" || replacesFutureDated || plausiblyNewer {
 			ours, newest = keys[b.ID], b
 		}
 	}
@@ -96,12 +98,12 @@ func (v view) wantsExpected(id cluster.Identity) bool {
 	}
 	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
 	backedUp := slices.ContainsFunc(v.facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
-	return backedUp && (!v.lineage.OK || v.restoredSince())
+	return backedUp && (!v.lineage.OK || v.clusterIDNotBackedUp())
 }
 
-// backupKeys gives the identity of each backup's cluster: the UID of its
-// kube-system, which survives a restore, also for those that know only the etcd
-// cluster ID if another of that ID knows it.
+// backupKeys returns the identity of each backup's cluster, by backup ID. That is the kube-system
+// UID, which survives a restore. A backup without one takes it from another backup with the same
+// etcd cluster ID, or else is identified by that ID.
 func backupKeys(all []cluster.BackupFacts) map[string]string {
 	uids := map[string]string{} // by etcd cluster ID
 	for _, b := range all {
@@ -123,20 +125,20 @@ func backupKeys(all []cluster.BackupFacts) map[string]string {
 	return out
 }
 
-// restoredSince tells that the members' remains are of an etcd cluster ID that no
-// backup has: they were restored since, or are another cluster's.
-func (v view) restoredSince() bool {
+// clusterIDNotBackedUp reports whether no backup has the members' etcd cluster ID. The members were
+// then restored after the last backup, or belong to another cluster.
+func (v view) clusterIDNotBackedUp() bool {
 	return v.lineage.OK && !slices.ContainsFunc(v.facts.Backups.Value, func(o cluster.BackupFacts) bool { return o.ClusterID == v.lineage.Value.String() })
 }
 
-// kept gives snapshots, backups and copied data dirs together, the newest revision first; of two
-// with the same, the one that is at hand. A vault that did not answer whole is
-// a doubt on each.
-func (v view) kept(highest cluster.Known[int64]) []Candidate {
-	out := slices.Concat(v.snapshots(highest), v.vaulted(highest), v.copies(highest))
-	doubt, doubted := v.silence()
-	if places := v.unreadPlaces(); !doubted && len(places) > 0 {
-		doubt, doubted = i18n.New("candidate.places-unread", some(places)), true
+// storedCandidates returns the snapshots, vault backups and copied data dirs, highest revision first.
+// Among equals, a snapshot file comes first. If part of the vault did not respond, every candidate's
+// loss is in doubt.
+func (v view) storedCandidates(highest cluster.Known[int64]) []Candidate {
+	out := slices.Concat(v.snapshotCandidates(highest), v.vaultCandidates(highest), v.copyCandidates(highest))
+	doubt, doubted := v.vaultOutage()
+	if places := v.unreadLocations(); !doubted && len(places) > 0 {
+		doubt, doubted = i18n.New("candidate.places-unread", firstFew(places)), true
 	}
 	for i := range out {
 		if doubted {
@@ -144,7 +146,7 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 		}
 		v.dateReplayed(&out[i])
 	}
-	v.cautionAll(out)
+	v.doubtOrigins(out)
 	if !doubted {
 		v.doubtOtherWriters(out)
 	}
@@ -163,8 +165,8 @@ func (v view) kept(highest cluster.Known[int64]) []Candidate {
 	return out
 }
 
-// doubtOtherWriters names the newest backup of another cluster under this name on the
-// candidates that are older: the cluster may have moved there.
+// doubtOtherWriters mentions the newest backup of another cluster with this name on every older
+// candidate, because the cluster may have moved to those hosts.
 func (v view) doubtOtherWriters(cs []Candidate) {
 	var newest cluster.BackupFacts
 	for _, b := range v.facts.Backups.Value {
@@ -190,37 +192,36 @@ func (d Diagnosis) contested() (newest Candidate, ok bool) {
 	return newest, ok
 }
 
-// cautionAll holds backups, and the files that were fetched of them, against what is
-// known of their origin.
-func (v view) cautionAll(all []Candidate) {
-	of := map[string][]int{} // the places of candidates by ID, and of files by digest
+// doubtOrigins applies doubtOrigin to the vault backups and to the files fetched from them.
+func (v view) doubtOrigins(all []Candidate) {
+	indexes := map[string][]int{} // indexes into all, by candidate ID and by snapshot digest
 	for i, c := range all {
-		if of[c.ID] = append(of[c.ID], i); c.Kind == FromSnapshot && c.SHA256 != "" {
-			of[c.SHA256] = append(of[c.SHA256], i)
+		if indexes[c.ID] = append(indexes[c.ID], i); c.Kind == FromSnapshot && c.SHA256 != "" {
+			indexes[c.SHA256] = append(indexes[c.SHA256], i)
 		}
 	}
 	dated := map[string]bool{}
-	earlier := v.restoredSince()
+	earlier := v.clusterIDNotBackedUp()
 	for _, b := range v.facts.Backups.Value {
-		same := of[vaultID(b)]
+		same := indexes[vaultID(b)]
 		if b.SHA256 != "" {
-			same = slices.Concat(same, of[b.SHA256])
+			same = slices.Concat(same, indexes[b.SHA256])
 		}
 		for _, i := range same {
 			c := &all[i]
-			v.caution(c, b, earlier && b.ClusterID != "")
+			v.doubtOrigin(c, b, earlier && b.ClusterID != "")
 			if c.Kind == FromSnapshot && (!dated[c.ID] || b.Created.After(c.At)) {
-				// The file is as old as its fetching, its data as the last backup
-				// of that content.
-				c.date(b.Created)
+				// The file's time is when it was fetched. Its data dates from the last backup with
+				// the same content.
+				c.setTime(b.Created)
 				dated[c.ID] = true
 			}
 		}
 	}
 }
 
-// caution lowers what a backup is worth whose origin is not certain.
-func (v view) caution(c *Candidate, b cluster.BackupFacts, earlier bool) {
+// doubtOrigin marks a candidate as partial and unproven if the origin of its backup b is uncertain.
+func (v view) doubtOrigin(c *Candidate, b cluster.BackupFacts, otherClusterID bool) {
 	var doubt i18n.Text
 	switch {
 	case c.Integrity == Unusable:
@@ -229,18 +230,18 @@ func (v view) caution(c *Candidate, b cluster.BackupFacts, earlier bool) {
 		doubt = i18n.New("candidate.vault-keys")
 	case b.Foreign || b.Contested:
 		doubt = i18n.New("candidate.vault-machines", b.Machines)
-		c.Loss.Revisions = cluster.Unknown[int64]("it may be another cluster's")
-	case earlier:
+		c.Loss.Revisions = cluster.Unknown[int64]("the backup may belong to another cluster")
+	case otherClusterID:
 		doubt = i18n.New("candidate.vault-earlier", b.ClusterID, v.lineage.Value)
-		c.Loss.Revisions = cluster.Unknown[int64]("the members' remains are of another etcd cluster ID")
+		c.Loss.Revisions = cluster.Unknown[int64]("the members' data has a different etcd cluster ID")
 	default:
 		return
 	}
 	c.Integrity, c.Loss.Doubt, c.Loss.Proven = Partial, &doubt, false
 }
 
-// silence says which part of the vault was asked and did not answer.
-func (v view) silence() (i18n.Text, bool) {
+// vaultOutage describes which part of the vault did not respond, if any.
+func (v view) vaultOutage() (i18n.Text, bool) {
 	switch b := v.facts.Backups; {
 	case v.vaultSilent():
 		return i18n.New("candidate.vault-silent", b.Explain()), true
@@ -250,18 +251,18 @@ func (v view) silence() (i18n.Text, bool) {
 	return i18n.Text{}, false
 }
 
-// vaultSilent tells that the vault was asked and that nothing is known of it.
+// vaultSilent reports whether the vault was queried and could not be read at all.
 func (v view) vaultSilent() bool { return !v.facts.Backups.OK && v.facts.Backups.Why != "" }
 
-// vaultHides tells that the vault may hold, or holds, what cannot be reached
-// now: then it is unknown whether anything is left.
+// vaultHides reports whether the vault has, or may have, backups that are currently unreachable. It
+// is then unknown whether any data is left.
 func (v view) vaultHides() bool {
-	if _, ok := v.silence(); ok {
+	if _, ok := v.vaultOutage(); ok {
 		return true
 	}
-	strange := v.strangeBackups()
+	otherClusters := v.foreignBackups()
 	for _, b := range v.facts.Backups.Value {
-		if _, foreign := strange[b.ID]; !foreign && len(b.Here) == 0 {
+		if _, foreign := otherClusters[b.ID]; !foreign && len(b.Here) == 0 {
 			return true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// expiryWarning is how long before its end a certificate becomes a finding.
+// expiryWarning is how long before its expiry a certificate is reported.
 const expiryWarning = 30 * 24 * time.Hour
 
 func expired(c cluster.Certificate, now time.Time) bool { return now.After(c.NotAfter) }
@@ -18,11 +18,11 @@ func expiring(c cluster.Certificate, now time.Time) bool {
 	return !expired(c, now) && now.Add(expiryWarning).After(c.NotAfter)
 }
 
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// barred tells whether a member shows a server or peer certificate that is not
-// valid: it cannot speak, and starting it again does not help.
-func barred(m memberView) bool {
+// hasInvalidCert reports whether a member's server or peer certificate is expired or not yet valid.
+// The member then cannot communicate, and a restart does not help.
+func hasInvalidCert(m memberView) bool {
 	for _, c := range m.facts.Certificates {
 		if c.OK && c.Value.Use != "client" && (expired(c.Value, m.now) || notYetValid(c.Value, m.now)) {
 			return true
@@ -31,30 +31,29 @@ func barred(m memberView) bool {
 	return false
 }
 
-// certsBlock tells whether invalid server or peer certificates stop so many
-// members that no quorum can form.
-func (v view) certsBlock() bool {
+// certsBlockQuorum reports whether so many members have invalid certificates that no quorum can form.
+func (v view) certsBlockQuorum() bool {
 	n := 0
 	for _, m := range v.members {
-		if barred(m) {
+		if hasInvalidCert(m) {
 			n++
 		}
 	}
 	return v.voters-n < v.quorum
 }
 
-// certsBar tells whether a member that does not serve is barred.
-func (v view) certsBar() bool {
-	for _, m := range v.with(StateStopped, StateStuck, StateNoQuorum) {
-		if barred(m) {
+// certsBlockMember reports whether a member that is not serving has an invalid certificate.
+func (v view) certsBlockMember() bool {
+	for _, m := range v.inState(StateStopped, StateStuck, StateNoQuorum) {
+		if hasInvalidCert(m) {
 			return true
 		}
 	}
 	return false
 }
 
-// unnamed gives the host of the URLs when a certificate names none of them.
-func unnamed(c cluster.Certificate, urls []string) string {
+// uncoveredHost returns a host from urls if the certificate is valid for none of them, or else "".
+func uncoveredHost(c cluster.Certificate, urls []string) string {
 	bad := ""
 	for _, u := range urls {
 		host := urlHost(u)

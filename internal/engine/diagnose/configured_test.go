@@ -45,7 +45,7 @@ func TestWhichMembersAnAPIServerMayUse(t *testing.T) {
 		f := twoMachines()
 		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "other", Command: []string{"other", "--etcd-servers=https://10.0.1.1:2379"}},
 			cluster.StaticPod{Name: "kube-apiserver", Command: []string{"kube-apiserver", "--etcd-servers=" + servers}})
-		if got := names(newView(f).behind("h1")); got != want {
+		if got := names(newView(f).membersUsedBy("h1")); got != want {
 			t.Errorf("that of h1 with %q: %s, want %s", servers, got, want)
 		}
 	}
@@ -71,11 +71,11 @@ func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
 		f := twoMachines()
 		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd"})
 		x.change(&f.Config)
-		command := newView(f).adapted("h2", "etcd")
+		command := newView(f).adaptManifestCommand("h2", "etcd")
 		if !strings.Contains(command, "{"+x.want+"}") && command+x.want != "" {
 			t.Errorf("%s: %q, want %s in it", what, command, x.want)
 		}
-		if own := newView(f).adapted("h1", "etcd"); own != "" {
+		if own := newView(f).adaptManifestCommand("h1", "etcd"); own != "" {
 			t.Errorf("%s: a machine is sent to itself: %s", what, own)
 		}
 	}
@@ -101,7 +101,7 @@ func TestTheQuotaIsReadFromTheCommandWhereNobodyTellsIt(t *testing.T) {
 	}
 	f := twoMachines()
 	f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd", Command: []string{"etcd", "--quota-backend-bytes=4096"}})
-	if got, _ := newView(f).quota(); got != 4096 {
+	if got, _, _ := newView(f).quota(); got != 4096 {
 		t.Errorf("by the manifest of a member that is down: %d", got)
 	}
 }
@@ -112,7 +112,7 @@ func TestOnlyAKubeletThatWasStoppedIsIdle(t *testing.T) {
 		active, load, _ := strings.Cut(state, " ")
 		f.Hosts[0].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: "active"})
 		f.Hosts[1].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: active, Load: load})
-		if got := newView(f).idle("h2"); got != want {
+		if got := newView(f).kubeletIdle("h2"); got != want {
 			t.Errorf("%s: idle is %v", state, got)
 		}
 	}
@@ -122,8 +122,8 @@ func TestAnAPIServerLacksEtcdIfNothingElseFails(t *testing.T) {
 	for failed, want := range map[string]bool{"etcd etcd-readiness": true, "etcd informer-sync": false, "": false} {
 		f := twoMachines()
 		f.Hosts[0].Node.APIServers = []cluster.APIServer{{Direct: true, Layer: cluster.LayerHTTP, Ready: cluster.Is(cluster.APIHealth{Failed: strings.Fields(failed)})}}
-		if v := newView(f); v.apiLacksEtcd("h1") != want || v.apiLacksEtcd("h2") {
-			t.Errorf("on h1 fail %q: it lacks etcd %v, that of h2 does %v", failed, v.apiLacksEtcd("h1"), v.apiLacksEtcd("h2"))
+		if v := newView(f); v.apiFailsOnlyEtcd("h1") != want || v.apiFailsOnlyEtcd("h2") {
+			t.Errorf("on h1 fail %q: it lacks etcd %v, that of h2 does %v", failed, v.apiFailsOnlyEtcd("h1"), v.apiFailsOnlyEtcd("h2"))
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestAPastedTextMeansAMessageByEightLetters(t *testing.T) {
 		{"no space", "write: no space left", true}, {"timeout", "there was a timeout", false},
 		{"member … is gone", "member 8e9e is gone", true}, {"member … is gone", "is gone: member", false},
 	} {
-		if meant(x.message, x.pasted) != x.want {
+		if matchesMessage(x.message, x.pasted) != x.want {
 			t.Errorf("%+v", x)
 		}
 	}

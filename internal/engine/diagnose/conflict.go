@@ -14,7 +14,7 @@ import (
 
 // conflicting reports whether no copy of the data is known to include all the others.
 func (v view) conflicting(fs []Finding) bool {
-	return twoWays(fs) || split(fs) || has(fs, RestoredAlone) || v.quorumReliesOnOtherData()
+	return hasRivalHistory(fs) || dataMayDiffer(fs) || has(fs, RestoredAlone) || v.quorumReliesOnOtherData()
 }
 
 // offerMembers adds the data dir of every member that is not a candidate yet, whatever its
@@ -27,13 +27,14 @@ func (v view) offerMembers(cs []Candidate) []Candidate {
 		if listed || m.replaced || m.facts.Disk.Value.State != cluster.DirData {
 			continue
 		}
-		if v.logless(m) {
+		if v.hasDBWithoutWAL(m) {
 			cs = append(cs, pageRecoveryOf(m))
 			continue
 		}
 		// Another member's db may belong to another history, so it must not be borrowed.
 		c := v.survivor(m, uncountedLoss())
-		if c.Integrity == Unusable || c.Base != nil || c.DB != "" && c.DB != m.cfg.Name {
+		borrowsDB := c.DB != "" && c.DB != m.cfg.Name
+		if c.Integrity == Unusable || c.Base != nil || borrowsDB {
 			continue
 		}
 		c.Loss, c.Why = uncountedLoss(), i18n.New("candidate.one-history", c.ID)
@@ -51,8 +52,8 @@ func MemberSources(f cluster.Facts) []Candidate {
 	v := newView(f)
 	sources := v.offerMembers(nil)
 	for i, c := range sources {
-		if v.named(c.Member).state == StateServing { // in a conflict, the diagnosis lists it
-			unknown := cluster.Unknown[int64]("the cluster still takes writes")
+		if v.member(c.Member).state == StateServing { // in a conflict, the diagnosis lists it
+			unknown := cluster.Unknown[int64]("the cluster is still accepting writes")
 			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, i18n.New("candidate.chosen.quorum")
 		}
 	}
@@ -61,10 +62,10 @@ func MemberSources(f cluster.Facts) []Candidate {
 }
 
 // doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
-// logs. All disks were then reverted, and other writes have replaced those in the snapshot.
+// WALs. All disks were then reverted, and other writes have replaced those in the snapshot.
 func (v view) doubtForked(cs []Candidate) {
 	for _, b := range v.backups() {
-		if !v.soundBackup(b) || !slices.ContainsFunc(v.members, func(m memberView) bool { return v.forkedFrom(b, m) }) {
+		if !v.isIntactBackup(b) || !slices.ContainsFunc(v.members, func(m memberView) bool { return v.forkedFrom(b, m) }) {
 			continue
 		}
 		doubt := i18n.New("candidate.forked", b.id())
@@ -76,22 +77,22 @@ func (v view) doubtForked(cs []Candidate) {
 	}
 }
 
-// forkedFrom reports whether a snapshot and a member's log cannot come from one history. Restored
-// logs and other clusters are skipped, because they count entries and terms from the start.
+// forkedFrom reports whether a snapshot and a member's WAL cannot come from one history. Restored
+// WALs and other clusters are skipped, because they count entries and terms from the start.
 func (v view) forkedFrom(b backup, m memberView) bool {
 	db, log := b.DB.Value, m.facts.Disk.Value.Log.Value
-	otherCluster := age{system: m.facts.Hazards.Value.System}.foreign(age{system: b.Hazards.Value.System})
-	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !lists(db, m) || db.Term == 0 {
+	otherCluster := leaseTime{kubeSystemUID: m.facts.Hazards.Value.System}.otherCluster(leaseTime{kubeSystemUID: b.Hazards.Value.System})
+	if !v.sameLineage(m) || otherCluster || log.Restored > 0 || !listsMember(db, m) || db.Term == 0 {
 		return false
 	}
 	switch term := log.TermAt(db.ConsistentIndex); {
 	case term == db.Term:
 		return slices.Contains(b.ForkedFromLogs, m.cfg.Name)
-	case db.ConsistentIndex <= settledUpTo(m):
+	case db.ConsistentIndex <= committedUpTo(m):
 		return term > 0
 	}
-	// Terms never decrease. A log that has lost its beginning may still follow a restore.
-	return log.FromBirth && log.TermAt(settledUpTo(m)) > db.Term
+	// Terms never decrease. A WAL that has lost its beginning may still follow a restore.
+	return log.FromBirth && log.TermAt(committedUpTo(m)) > db.Term
 }
 
 // markForked records that the time of a source does not limit its loss, because the histories may
@@ -124,11 +125,13 @@ func uncountedLoss() Loss {
 
 // resolution returns the command that ends a conflict by keeping the most writes, and its source.
 func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
-	if !v.conflicting(d.Findings) || d.Replaced() && d.Scenario != Rewound {
+	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
+	plainReplacement := d.Replaced() && d.Scenario != Rewound
+	if !v.conflicting(d.Findings) || plainReplacement {
 		return "", source, false
 	}
-	oneLog := shareOneLog(v.with(StateServing)) && !has(d.Findings, SameIDOtherHistory)
-	source, ok = v.fullest(d)
+	oneLog := shareOneLog(v.inState(StateServing)) && !has(d.Findings, SameIDOtherHistory)
+	source, ok = v.mostWrites(d)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
 	if has(d.Findings, Diverged, CorruptAlarm) && d.Scenario != Rewound && (oneLog || majorityHasMost) {
@@ -140,7 +143,7 @@ func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool
 	if source.Kind != FromQuorum {
 		return RestoreCommand(source.ID), source, true
 	}
-	if onlyReplacements(d) && len(v.with(StateServing)) >= v.quorum && v.canAddMember() {
+	if onlyReplacements(d) && len(v.inState(StateServing)) >= v.quorum && v.canAddMember() {
 		return "salvor recover --source quorum", source, true
 	}
 	source, ok = d.survivorOn(source.Member)
@@ -154,8 +157,8 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 		source, ok = d.Chosen()
 		return "salvor recover --hash --source quorum", source, ok
 	}
-	_, camps := v.camps()
-	for _, names := range camps {
+	_, groups := v.hashGroups()
+	for _, names := range groups {
 		if len(names) >= v.quorum {
 			source, ok = d.survivorOn(names[0])
 			return RestoreCommand(source.ID), source, ok
@@ -168,9 +171,9 @@ func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, 
 	return "", source, false
 }
 
-// fullest returns the usable source with the most writes. Among equals it prefers a member,
+// mostWrites returns the usable source with the most writes. Among equals it prefers a member,
 // then one whose hash more members share, and then the first.
-func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
+func (v view) mostWrites(d Diagnosis) (best Candidate, found bool) {
 	members, stored := v.contenders(d)
 	if len(members) > 0 {
 		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
@@ -181,7 +184,7 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 	own := v.ownRevision()
 	writes := func(c Candidate) int64 {
 		if bumped && HiddenByBump(own, c.Revision.Value) {
-			return c.Revision.Value + raised
+			return c.Revision.Value + revisionBump
 		}
 		return c.Revision.Value
 	}
@@ -195,8 +198,8 @@ func (v view) fullest(d Diagnosis) (best Candidate, found bool) {
 
 // sharingHash returns how many members have a member's hash, or 0 if no hashes differ.
 func (v view) sharingHash(member string) int {
-	_, camps := v.camps()
-	for _, names := range camps {
+	_, groups := v.hashGroups()
+	for _, names := range groups {
 		if slices.Contains(names, member) {
 			return len(names)
 		}
@@ -208,16 +211,16 @@ func (v view) sharingHash(member string) int {
 // and copies of this cluster.
 func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
 	// A quorum stands for its members only if they agree.
-	agreed := v.alive && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
-	superseded, expected := v.superseded(), age{system: v.facts.ExpectedIdentity().KubeSystemUID}
+	agreed := v.quorumServing && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	superseded, expected := v.superseded(), leaseTime{kubeSystemUID: v.facts.ExpectedIdentity().KubeSystemUID}
 	for _, c := range d.Candidates {
-		inQuorum := c.Kind == FromSurvivor && v.named(c.Member).state == StateServing
+		inQuorum := c.Kind == FromSurvivor && v.member(c.Member).state == StateServing
 		switch {
 		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
 		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed:
 		case !c.stored():
 			members = append(members, c)
-		case !expected.foreign(v.ageOf(c)):
+		case !expected.otherCluster(v.leaseTimeOf(c)):
 			stored = append(stored, c)
 		}
 	}
@@ -231,19 +234,19 @@ func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
 // copy that is a billion behind: it belongs to a history that the restore ended. The exception
 // is lostByBump.
 func (v view) compareMemberWrites(a, b Candidate) int {
-	return cmp.Compare(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), raised), 0)
+	return cmp.Compare(math.Remainder(float64(v.withoutRepeats(a)-v.withoutRepeats(b)), revisionBump), 0)
 }
 
 // withoutRepeats returns a source's revision without the writes that it has applied twice. A
 // member that was restored on its own and then rejoined has applied the leader's whole log on
 // top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
 func (v view) withoutRepeats(c Candidate) int64 {
-	m := v.named(c.Member)
+	m := v.member(c.Member)
 	if c.Kind != FromSurvivor || m.facts.Disk.Value.Log.Value.Restored == 0 {
 		return c.Revision.Value
 	}
-	for _, o := range v.with(StateServing) {
-		if r := revisionOf(o).Value; o.facts.Disk.Value.Log.Value.FromBirth && akin(m, o) && r < c.Revision.Value {
+	for _, o := range v.inState(StateServing) {
+		if r := revisionOf(o).Value; o.facts.Disk.Value.Log.Value.FromBirth && shareRequest(m, o) && r < c.Revision.Value {
 			return max(c.Revision.Value-r, r) + 1
 		}
 	}
@@ -267,9 +270,9 @@ func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
 }
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters
-// of one. Replacing such a member sets them aside.
+// of one. Replacing such a member moves them aside.
 func (v view) countSeparateWrites(cs []Candidate) {
-	for _, m := range v.with(StateOtherCluster) {
+	for _, m := range v.inState(StateOtherCluster) {
 		for i := range cs {
 			if len(memberList(m)) == 1 && cs[i].Member != m.cfg.Name {
 				cs[i].Loss.Separate += m.facts.Disk.Value.Log.Value.Writes

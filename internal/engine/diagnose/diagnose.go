@@ -7,12 +7,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Diagnose answers the facts.
+// Diagnose returns the diagnosis for the observed facts.
 func Diagnose(f cluster.Facts) Diagnosis {
 	v := newView(f)
-	d := Diagnosis{At: f.At, ClusterID: v.lineage, HighestRevision: v.seen()}
+	d := Diagnosis{At: f.At, ClusterID: v.lineage, HighestRevision: v.confirmedRevision()}
 	d.Findings = v.findings()
-	v.markForgetful(d.Findings)
+	v.markRevertedFromFindings(d.Findings)
 	for _, m := range v.members {
 		state := m.state
 		if v.cannotStart(m, d.Findings) {
@@ -23,14 +23,14 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Unknown = v.unknown(d.Findings)
 	d.Unjudged = v.unjudged()
 	d.Candidates = v.candidates()
-	v.doubtOtherLog(d.Candidates)
-	if _, two := v.twoHistories(); two || split(d.Findings) || v.dbsDisagree() {
-		doubtAll(d.Candidates)
+	v.doubtMismatchedWAL(d.Candidates)
+	if _, two := v.twoHistories(); two || dataMayDiffer(d.Findings) || v.dbsDisagree() {
+		markAllUnproven(d.Candidates)
 	}
-	v.loseReplacement(d.Candidates)
-	v.loseOtherLives(d.Candidates, d.Findings)
-	if twoWays(d.Findings) {
-		doubtBothWays(d.Candidates, d.Findings)
+	v.markReplacementLoss(d.Candidates)
+	v.markForkLossUnknown(d.Candidates, d.Findings)
+	if hasRivalHistory(d.Findings) {
+		doubtRivalHistories(d.Candidates, d.Findings)
 	}
 	if v.conflicting(d.Findings) {
 		d.Candidates = v.offerMembers(d.Candidates)
@@ -38,24 +38,24 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	v.countSeparateWrites(d.Candidates)
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
-		if c.Kind == FromSnapshot { // a survivor's log has more than its db, which was read
-			d.Candidates[i].dateByData(v.ageOf(c).renewed)
-			d.Candidates[i].Loss.Running = v.witnesses(v.hazardsOf(c).Value)
+		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
+			d.Candidates[i].dateByData(v.leaseTimeOf(c).renewed)
+			d.Candidates[i].Loss.Running = v.podsMissingFrom(v.hazardsOf(c).Value)
 		}
 	}
 	v.markForked(d)
-	if f, ok := root(d.Findings); ok {
+	if f, ok := rootCause(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
 	d.Scenario, d.Moves = v.withMoves(v.scenario(d.Findings), d.Findings), v.suggestedMoves()
 	d.Level = v.level(d)
 	d.Summary = v.summary(d)
 	d.Allowed, d.Forbidden = v.advice(d)
-	d.Next = v.nextWithMoves(d, v.nextWithLostFiles(d, v.next(d, v.rightsMissing())))
+	d.Next = v.nextWithMoves(d, v.nextWithLostFiles(d, v.next(d, v.needsRoot())))
 	return d
 }
 
-// unknown lists what could not be observed and matters.
+// unknown lists the failed observations that affect the diagnosis.
 func (v view) unknown(fs []Finding) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range v.facts.Hosts {
@@ -65,7 +65,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 	}
 	for _, h := range v.facts.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" && len(h.Reset()) == 0 && !v.lostFiles(h.Name, fs) {
-			out = append(out, i18n.New("unknown.client"+forWantOf(h.ClientReason), h.Name, h.ClientProblem))
+			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ClientProblem))
 		}
 	}
 	if v.vaultSilent() {
@@ -76,22 +76,22 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 	}
 	for _, h := range v.facts.Hosts {
 		for _, p := range h.Node.Places {
-			if h.Reached.OK && !v.alive && !p.Files.OK {
+			if h.Reached.OK && !v.quorumServing && !p.Files.OK {
 				out = append(out, i18n.New("unknown.place", h.Name, p.Path, p.Files.Explain()))
 			}
 		}
 	}
-	for _, e := range v.strangers {
-		out = append(out, i18n.New("unknown.stranger", called(e)[0], strings.Join(e.PeerURLs, ",")))
+	for _, e := range v.unconfigured {
+		out = append(out, i18n.New("unknown.stranger", entryNames(e)[0], strings.Join(e.PeerURLs, ",")))
 	}
-	if v.alive {
-		strange := v.strangeTo()
-		for _, h := range v.hidden() {
+	if v.quorumServing {
+		authErrors := v.authErrors()
+		for _, h := range v.partlyObserved() {
 			m, _ := v.facts.Config.Member(h)
-			switch why, as := strange[h], v.facts.Config.On(m.Host).Client; {
-			case why != "" && as.User != "":
+			switch why, as := authErrors[h], v.facts.Config.On(m.Host).Client; {
+			case !why.IsZero() && as.User != "":
 				out = append(out, i18n.New("unknown.login", h, why, as.User, as.PasswordFile))
-			case why != "":
+			case !why.IsZero():
 				out = append(out, i18n.New("unknown.user", h, why))
 			default:
 				out = append(out, i18n.New("unknown.hidden", h))
@@ -103,10 +103,10 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 			continue
 		}
 		if !m.facts.Process.OK {
-			out = append(out, i18n.New("unknown.process"+forWantOf(m.facts.Process.Reason), m.cfg.Name, m.facts.Process.Explain()))
+			out = append(out, i18n.New("unknown.process"+remedySuffix(m.facts.Process.Reason), m.cfg.Name, m.facts.Process.Explain()))
 		}
 		if !m.facts.Disk.OK && !m.facts.Live.OK {
-			out = append(out, i18n.New("unknown.disk"+forWantOf(m.facts.Disk.Reason), m.cfg.Name, m.facts.Disk.Explain()))
+			out = append(out, i18n.New("unknown.disk"+remedySuffix(m.facts.Disk.Reason), m.cfg.Name, m.facts.Disk.Explain()))
 		}
 	}
 	return out

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Codes gives every code in the order of the table.
+// Codes returns all finding codes in table order.
 func Codes() []Code {
 	var out []Code
 	for _, r := range rules() {
@@ -15,8 +15,7 @@ func Codes() []Code {
 	return out
 }
 
-// Explain gives the page of one class in Markdown; false when there is no such
-// class.
+// Explain returns the Markdown page for a finding code. It reports false if the code is unknown.
 func Explain(code Code, lang i18n.Language) (string, bool) {
 	all := rules()
 	for _, r := range all {
@@ -29,8 +28,7 @@ func Explain(code Code, lang i18n.Language) (string, bool) {
 	return "", false
 }
 
-// Pages gives the whole table in Markdown: docs/FAILURES.md and its Chinese
-// sister.
+// Pages returns the Markdown pages of all findings: docs/FAILURES.md or its Chinese version.
 func Pages(lang i18n.Language) string {
 	var b strings.Builder
 	all := rules()
@@ -92,7 +90,7 @@ func codeList(codes []Code) string {
 	return strings.Join(out, ", ")
 }
 
-// NeedsOf gives the facts without which a class cannot be judged.
+// NeedsOf returns the facts that are required to check for a finding.
 func NeedsOf(code Code) []Need {
 	for _, r := range rules() {
 		if r.code == code {

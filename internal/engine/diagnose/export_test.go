@@ -4,7 +4,7 @@ package diagnose
 func Gives(c Code) int {
 	for _, r := range rules() {
 		if r.code == c {
-			return len(r.gives)
+			return len(r.params)
 		}
 	}
 	return -1

@@ -278,7 +278,7 @@ func TestTwoFaults(t *testing.T) {
 			for _, c := range []diagnose.Code{x.Code, y.Code} {
 				if f, ok := find(d, c); !ok {
 					t.Errorf("%s and %s: %s is not found", x.Code, y.Code, c)
-				} else if len(f.CausedBy) > 0 && !explains(f.CausedBy, x.Code, y.Code) {
+				} else if len(f.CausedBy) > 0 && !explainsCritical(f.CausedBy, x.Code, y.Code) {
 					t.Errorf("%s and %s: %s is laid on %v", x.Code, y.Code, c, f.CausedBy)
 				}
 			}
@@ -286,8 +286,8 @@ func TestTwoFaults(t *testing.T) {
 	}
 }
 
-// explains tells whether one of two faults is a known cause of the other.
-func explains(causes []diagnose.Code, a, b diagnose.Code) bool {
+// explainsCritical tells whether one of two faults is a known cause of the other.
+func explainsCritical(causes []diagnose.Code, a, b diagnose.Code) bool {
 	for _, c := range causes {
 		if c == a || c == b {
 			return true

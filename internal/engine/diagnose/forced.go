@@ -8,9 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// forcedAlone finds the member that serves as a cluster of its own because it was
-// started with --force-new-cluster, and those of its former cluster that still have
-// data, or may: what they acknowledged without it, it does not know.
+// forcedAlone returns the member that serves as a single-member cluster because it was started with
+// --force-new-cluster. It also returns the former members that still have data, or may. They can
+// have acknowledged writes that it lacks.
 func (v view) forcedAlone() (alone memberView, others []memberView) {
 	for _, m := range v.members {
 		if !linearizable(m) || !v.sameLineage(m) || len(v.members) < 2 || len(memberList(m)) != 1 || !m.wasForced() {
@@ -26,14 +26,14 @@ func (v view) forcedAlone() (alone memberView, others []memberView) {
 	return memberView{}, nil
 }
 
-// apart tells a member that another one has thrown out by force: the two have gone
-// their own ways since.
-func (v view) apart(m memberView) bool {
+// excludedByForce reports whether another member removed m with --force-new-cluster. Their
+// histories have been separate since.
+func (v view) excludedByForce(m memberView) bool {
 	_, others := v.forcedAlone()
 	return slices.ContainsFunc(others, func(o memberView) bool { return o.cfg.Name == m.cfg.Name })
 }
 
-// wasForced tells a member that runs with --force-new-cluster, or would again.
+// wasForced reports whether a member runs with --force-new-cluster, or would at its next start.
 func (m memberView) wasForced() bool {
 	if len(m.facts.Start.Value.Forced) > 0 {
 		return true
@@ -46,7 +46,7 @@ func (m memberView) wasForced() bool {
 	return false
 }
 
-// doubtForced takes the proof from a quorum of one that was made by force.
+// doubtForced marks the loss as unknown if the quorum is a single member that was forced.
 func (v view) doubtForced(c *Candidate) {
 	if m, others := v.forcedAlone(); len(others) > 0 {
 		doubt := i18n.New("candidate.forced", m.cfg.Name, names(others))
@@ -55,9 +55,8 @@ func (v view) doubtForced(c *Candidate) {
 	}
 }
 
-// forceIsAll tells that a living quorum lacks nothing but that somebody takes
-// --force-new-cluster out of a file.
-func forceIsAll(fs []Finding) bool {
+// onlyForceFlagLeft reports whether a leftover --force-new-cluster is the only critical root cause.
+func onlyForceFlagLeft(fs []Finding) bool {
 	n := 0
 	for _, f := range fs {
 		if f.Severity == Critical && len(f.CausedBy) == 0 {

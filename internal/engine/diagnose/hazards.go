@@ -8,31 +8,31 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// finder finds what is hazardous in data that might be put back.
-type finder func(view, []hazardous) []sighting
+// hazardFinder finds hazards in data that may be restored.
+type hazardFinder func(view, []restoreData) []occurrence
 
-// hazardRules are the classes about data that might be put back. As findings they are
-// told only when it is about to be; with each candidate they are told in any case.
+// hazardRules returns the rules about data that may be restored. They are always listed with each
+// candidate, but become findings only for the data that a recovery would restore.
 func hazardRules() []rule {
 	return slices.Concat(hazardIdentityRules(), hazardAccessRules(), hazardAdmissionRules(), hazardQuotaRules(), hazardNodeRules(), hazardControllerRules(), hazardCacheRules(), hazardObjectRules())
 }
 
-// hazardous is a candidate's data with what would hurt of it.
-type hazardous struct {
+// restoreData is a candidate's data, as the hazard rules see it.
+type restoreData struct {
 	subject string
 	host    string
 	hazards cluster.Hazards
 	db      cluster.Known[cluster.DB]
-	// revision is where the candidate ends with its log; 0 when that is not known.
+	// revision is the candidate's revision after its WAL is replayed, or 0 if unknown.
 	revision int64
 }
 
-// toRestore are the data that a recovery would put back: the chosen snapshot
-// or survivor, when nothing serves.
-func (v view) toRestore() []hazardous { return v.restore }
+// toRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
+// serving and the members cannot simply be started.
+func (v view) toRestore() []restoreData { return v.restore }
 
-func (v view) findRestore() []hazardous {
-	if v.alive {
+func (v view) findRestore() []restoreData {
+	if v.quorumServing {
 		return nil
 	}
 	for _, c := range v.candidates() {
@@ -40,13 +40,13 @@ func (v view) findRestore() []hazardous {
 			continue
 		}
 		if h := v.hazardsOf(c); h.OK {
-			return []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
+			return []restoreData{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
 		}
 	}
 	return nil
 }
 
-// hazardsOf finds what was read of a candidate's objects.
+// hazardsOf returns the result of inspecting a candidate's objects.
 func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].Hazards
@@ -60,14 +60,13 @@ func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
 	if c.Scattered || c.LogAlone() {
 		return cluster.Known[cluster.Hazards]{}
 	}
-	return v.named(c.DB).facts.Hazards
+	return v.member(c.DB).facts.Hazards
 }
 
-// hazardTexts are the hazards of any candidate, in words; unknown says why its
-// objects could not be read.
+// hazardTexts describes a candidate's hazards. unknown explains why its objects were not inspected.
 func (v view) hazardTexts(c Candidate) (texts []i18n.Text, unknown *i18n.Text) {
 	if c.Integrity == Unusable || c.Kind == FromQuorum || c.Kind == FromDisks {
-		return nil, nil // nothing is put back from it
+		return nil, nil // nothing is restored from it
 	}
 	h := v.hazardsOf(c)
 	if !h.OK {
@@ -80,16 +79,16 @@ func (v view) hazardTexts(c Candidate) (texts []i18n.Text, unknown *i18n.Text) {
 		}
 		return nil, &why
 	}
-	one := []hazardous{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
+	one := []restoreData{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
 	for _, r := range hazardRules() {
 		for _, s := range r.hazard(v, one) {
-			texts = append(texts, r.tell(s))
+			texts = append(texts, r.describe(s))
 		}
 	}
 	return texts, nil
 }
 
-// dbOf is the db of a candidate, as far as it was read.
+// dbOf returns the facts about a candidate's db.
 func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
 	if c.Kind == FromSnapshot {
 		return v.files[c.ID].DB
@@ -100,39 +99,39 @@ func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
 	if c.Base != nil {
 		return v.files[snapshotID(c.Base.Host, c.Base.Path)].DB
 	}
-	return v.named(c.DB).facts.Disk.Value.DB
+	return v.member(c.DB).facts.Disk.Value.DB
 }
 
-// hazardNames tells a list of objects.
-func hazardNames(of func(cluster.Hazards) cluster.Names) finder {
-	return func(_ view, in []hazardous) []sighting {
-		var out []sighting
+// hazardNames returns a finder that reports the objects that of selects.
+func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
+	return func(_ view, in []restoreData) []occurrence {
+		var out []occurrence
 		for _, h := range in {
 			if n := of(h.hazards); n.Count > 0 {
-				out = append(out, sighting{h.subject, []any{n.Count, some(n.First)}, n.First})
+				out = append(out, occurrence{h.subject, []any{n.Count, firstFew(n.First)}, verbatim(n.First)})
 			}
 		}
 		return out
 	}
 }
 
-// listed is a list that is complete as Names are.
-func listed(list []string) cluster.Names { return cluster.Names{Count: int64(len(list)), First: list} }
+// toNames converts a complete list to cluster.Names.
+func toNames(list []string) cluster.Names { return cluster.Names{Count: int64(len(list)), First: list} }
 
-// some shows the first few of a list.
-func some(list []string) string {
+// firstFew joins the first five items of a list, and marks the rest with an ellipsis.
+func firstFew(list []string) string {
 	if len(list) > 5 {
 		return strings.Join(list[:5], ", ") + ", …"
 	}
 	return strings.Join(list, ", ")
 }
 
-// each tells the same of every candidate.
-func each(in []hazardous, list, evidence []string) []sighting {
-	var out []sighting
+// reportForEach returns the same occurrence for every item of in, unless list is empty.
+func reportForEach(in []restoreData, list []string, evidence []i18n.Text) []occurrence {
+	var out []occurrence
 	for _, h := range in {
 		if len(list) > 0 {
-			out = append(out, sighting{h.subject, []any{len(list), some(list)}, evidence})
+			out = append(out, occurrence{h.subject, []any{len(list), firstFew(list)}, evidence})
 		}
 	}
 	return out

@@ -15,17 +15,17 @@ func hasIncompleteWAL(m memberView) bool { return m.facts.Disk.Value.Log.Value.I
 
 // canAddMember reports whether no serving member is known to have an incomplete WAL.
 func (v view) canAddMember() bool {
-	return !slices.ContainsFunc(v.with(StateServing), hasIncompleteWAL)
+	return !slices.ContainsFunc(v.inState(StateServing), hasIncompleteWAL)
 }
 
 // joinIsUnsafe reports whether a recovery would add a voter that may get incomplete or damaged data.
 // A member on a host that was reset is only removed.
 func (v view) joinIsUnsafe() bool {
-	joining := v.with(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster, StateLearner)
+	joining := v.inState(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster, StateLearner)
 	return (!v.canAddMember() || len(v.tiedMembers()) > 0) && len(slices.DeleteFunc(joining, v.wasReset)) > 0
 }
 
-// rebuildSource returns the member to rebuild from, if another has to join and cannot.
+// rebuildSource returns the member to rebuild from, if another must join but cannot do so safely.
 // In a conflict, resolution chooses the source.
 func (v view) rebuildSource(d Diagnosis) (member string, ok bool) {
 	needsVoter := d.Scenario == MemberLost || d.Scenario == OtherCluster || v.needsPromotion(d)
@@ -37,7 +37,7 @@ func (v view) rebuildSource(d Diagnosis) (member string, ok bool) {
 
 // upToDateMember returns a member that has served a linearizable read.
 func (v view) upToDateMember() (member string, ok bool) {
-	for _, m := range v.with(StateServing) {
+	for _, m := range v.inState(StateServing) {
 		if linearizable(m) {
 			return m.cfg.Name, true
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// kubeView is the Kubernetes of one host.
+// kubeView is the Kubernetes installation on one host.
 type kubeView struct {
 	host  string
 	now   time.Time
@@ -16,7 +16,7 @@ type kubeView struct {
 	facts cluster.KubernetesFacts
 }
 
-// kubes are the reached hosts with Kubernetes on them.
+// kubes returns the reachable hosts that have Kubernetes installed.
 func (v view) kubes() []kubeView { return v.kubeViews }
 
 func (v view) findKubes() []kubeView {
@@ -38,10 +38,10 @@ func (v view) kube(host string) (kubeView, bool) {
 	return kubeView{}, false
 }
 
-// short is the beginning of a digest, enough to tell two apart.
-func short(digest string) string { return digest[:min(16, len(digest))] }
+// shortDigest returns a prefix of a digest that is long enough to distinguish it.
+func shortDigest(digest string) string { return digest[:min(16, len(digest))] }
 
-// urlHost gives the host part of a URL, empty when there is none.
+// urlHost returns the host name in a URL, or "" if there is none.
 func urlHost(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil {

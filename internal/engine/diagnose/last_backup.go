@@ -8,9 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// system is the identity of the cluster that the API servers speak for: the uid
-// of kube-system, if all that tell it tell the same.
-func (v view) system() (uid string, ok bool) {
+// kubeSystemUID returns the UID of the kube-system namespace, if all API servers that report one
+// agree.
+func (v view) kubeSystemUID() (uid string, ok bool) {
 	for _, o := range v.objects() {
 		switch {
 		case !o.System.OK:
@@ -23,26 +23,25 @@ func (v view) system() (uid string, ok bool) {
 	return uid, ok
 }
 
-// lastBackup is the newest snapshot of the cluster that the API servers speak for,
-// with its objects; false where none is, where a newer one could not be read or
-// may lie where nobody could look, and where the vault has a newer one, whose
-// objects are sealed.
+// lastBackup returns the newest inspected snapshot of the cluster that the API servers serve. It
+// reports false if there is none or if a newer one may exist: an unread snapshot, an unreadable
+// location, or an encrypted backup in the vault.
 func (v view) lastBackup() (backup, bool) {
-	uid, ok := v.system()
-	if !ok || v.perhapsNewer() {
+	uid, ok := v.kubeSystemUID()
+	if !ok || v.mayHaveUnreadSnapshots() {
 		return backup{}, false
 	}
-	all := slices.DeleteFunc(v.backups(), func(b backup) bool { return !v.soundBackup(b) })
+	all := slices.DeleteFunc(v.backups(), func(b backup) bool { return !v.isIntactBackup(b) })
 	slices.SortStableFunc(all, func(a, b backup) int { return cmp.Compare(b.DB.Value.Revision, a.DB.Value.Revision) })
 	for _, b := range all {
 		switch {
 		case !b.Hazards.OK, b.Hazards.Value.System == "":
 			return backup{}, false
 		case b.Hazards.Value.System != uid:
-			continue // another cluster's
+			continue // it belongs to another cluster
 		}
-		for _, sealed := range v.facts.Backups.Value {
-			if !sealed.Foreign && sealed.KubeSystemUID == uid && sealed.Revision > b.DB.Value.Revision {
+		for _, inVault := range v.facts.Backups.Value {
+			if !inVault.Foreign && inVault.KubeSystemUID == uid && inVault.Revision > b.DB.Value.Revision {
 				return backup{}, false
 			}
 		}
@@ -51,62 +50,60 @@ func (v view) lastBackup() (backup, bool) {
 	return backup{}, false
 }
 
-// perhapsNewer tells that snapshots lie, or may lie, where they could not be
-// read.
-func (v view) perhapsNewer() bool {
-	_, packed := v.packed()
-	return packed || len(v.unreadPlaces()) > 0
+// mayHaveUnreadSnapshots reports whether a newer snapshot may exist that could not be read.
+func (v view) mayHaveUnreadSnapshots() bool {
+	_, packed := v.newestPacked()
+	return packed || len(v.unreadLocations()) > 0
 }
 
-// unreadPlaces are the snapshots, and the places of snapshots, that could not be
-// read: HOST:PATH, or the host alone where it was not reached.
-func (v view) unreadPlaces() []string { return slices.Concat(v.unreadByKind()) }
+// unreadLocations returns the snapshots and snapshot locations that could not be read, as HOST:PATH,
+// or as HOST if the host was unreachable.
+func (v view) unreadLocations() []string { return slices.Concat(v.unreadByKind()) }
 
-// unreadByKind gives those behind a link that cannot be followed apart from the others:
-// time and rights do not help there.
+// unreadByKind is like unreadLocations, but returns dangling symlinks separately, because more time
+// or more permissions would not make them readable.
 func (v view) unreadByKind() (others, links []string) {
-	told := map[string]bool{}
-	note := func(place string, u unread) {
+	seen := map[string]bool{}
+	note := func(place string, u readFailure) {
 		switch {
-		case told[place]:
+		case seen[place]:
 		case u.reason == cluster.ReasonDangling:
-			links = append(links, linkName(place, u.why))
+			links = append(links, linkName(place, u.why.String()))
 		default:
 			others = append(others, place)
 		}
-		told[place] = true
+		seen[place] = true
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			if s.Packed == "" && (unreadSnapshot(s) || glanced(s)) && !v.olderThanRead(s) {
-				note(h.Name+":"+s.Path, partOf(s.DB))
+			if s.Packed == "" && (unreadSnapshot(s) || partlyRead(s)) && !v.olderThanRead(s) {
+				note(h.Name+":"+s.Path, failureOf(s.DB))
 			}
 		}
 	}
 	for _, p := range v.facts.Config.Snapshots {
 		if c, ok := v.facts.Config.Host(p.Host); ok && c.Gone {
-			continue // given up, with what lay there
+			continue // the host was given up, along with its snapshots
 		}
 		h, ok := v.facts.Host(p.Host)
 		if !ok || !h.Reached.OK {
-			note(p.Host, unread{})
+			note(p.Host, readFailure{})
 			continue
 		}
 		for _, b := range h.Node.Places {
 			if !b.Files.OK {
-				note(h.Name+":"+b.Path, partOf(b.Files))
+				note(h.Name+":"+b.Path, failureOf(b.Files))
 			}
 		}
 	}
 	return others, links
 }
 
-// linkName is a link with where it leads: its own name tells nobody what to mount.
+// linkName formats a dangling symlink with its target, which shows the operator what to mount.
 func linkName(place, why string) string { return place + ": " + why }
 
-// doubtOldLinks names the dead links that are older than a snapshot that was read, where
-// there is no graver doubt. They stand in the way of nothing, yet an old link may lead to
-// a folder of new snapshots.
+// doubtOldLinks mentions dangling symlinks on every candidate that has no other doubt. They do not
+// block the choice, but even an old link may point to a directory of new snapshots.
 func (v view) doubtOldLinks(cs []Candidate) {
 	var links []string
 	for _, b := range v.backups() {
@@ -117,7 +114,7 @@ func (v view) doubtOldLinks(cs []Candidate) {
 	if len(links) == 0 {
 		return
 	}
-	doubt := i18n.New("candidate.places-unread", some(links))
+	doubt := i18n.New("candidate.places-unread", firstFew(links))
 	for i := range cs {
 		if cs[i].Loss.Doubt == nil {
 			cs[i].Loss.Doubt = &doubt
@@ -125,9 +122,9 @@ func (v view) doubtOldLinks(cs []Candidate) {
 	}
 }
 
-// sealedOnly tells that nothing but the vault could say what was deleted: its
-// backups are sealed, and are opened only to be put back.
-func (v view) sealedOnly() bool {
-	_, told := v.system()
-	return told && v.facts.Config.Vault != nil && !slices.ContainsFunc(v.backups(), v.soundBackup)
+// onlyEncryptedBackups reports whether only the vault could show which objects were deleted. Its
+// backups are encrypted, and a diagnosis does not decrypt them.
+func (v view) onlyEncryptedBackups() bool {
+	_, known := v.kubeSystemUID()
+	return known && v.facts.Config.Vault != nil && !slices.ContainsFunc(v.backups(), v.isIntactBackup)
 }

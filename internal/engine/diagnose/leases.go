@@ -1,24 +1,24 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The controllers of a control plane renew their lease every 2 s and take one
-// over after 15 s (k8s.io/component-base/config: LeaseDuration, RetryPeriod).
+// By default, the controller manager and the scheduler renew their lease every 2 s, and another
+// instance takes it over after 15 s (k8s.io/component-base/config: LeaseDuration, RetryPeriod).
 const (
-	// leaseLive is how long ago a lease may have been renewed and be held.
+	// leaseLive is the maximum age of a lease that still counts as held.
 	leaseLive = 20 * time.Second
-	// leaseDead is from when on somebody else ought to have taken it.
+	// leaseDead is the age at which another instance should have taken the lease over.
 	leaseDead = time.Minute
 )
 
-// leaseView is one lease as one API server gave it.
+// leaseView is one lease as one API server returned it.
 type leaseView struct {
 	host, url string
 	at        time.Time
@@ -27,11 +27,11 @@ type leaseView struct {
 
 func (l leaseView) age() time.Duration { return l.at.Sub(l.Renewed) }
 
-func (l leaseView) evidence() string {
-	return fmt.Sprintf("%s (asked from %s): lease kube-system/%s of %s, renewed %s, %s before the answer", l.url, l.host, l.Name, l.Holder, stamp(l.Renewed), l.age().Round(time.Second))
+func (l leaseView) evidence() i18n.Text {
+	return i18n.Textf("%s (queried from %s): lease kube-system/%s is held by %s and was renewed at %s, %s before the response", l.url, l.host, l.Name, l.Holder, formatTime(l.Renewed), l.age().Round(time.Second))
 }
 
-// leases gives the leases of a component from all API servers that tell.
+// leases returns a component's lease from every API server that returned it.
 func (v view) leases(component string) []leaseView {
 	var out []leaseView
 	for _, o := range v.objects() {
@@ -48,13 +48,13 @@ func (v view) leases(component string) []leaseView {
 	return out
 }
 
-// electing are the components that elect one of theirs.
-func electing() []string { return []string{"kube-controller-manager", "kube-scheduler"} }
+// leaderElectedComponents returns the components that use leader election.
+func leaderElectedComponents() []string { return []string{"kube-controller-manager", "kube-scheduler"} }
 
-// apart tells whether two answers cannot be of one and the same data. A lease
-// moves on from one holder to the next: that is no quarrel while one of them is
-// not held any more.
-func apart(a, b leaseView) bool {
+// leasesConflict reports whether two API servers returned leases that cannot come from the same
+// data. Different holders are a conflict only if both leases are live, because a lease passes from
+// one holder to the next.
+func leasesConflict(a, b leaseView) bool {
 	if a.url == b.url {
 		return false
 	}
@@ -65,9 +65,8 @@ func apart(a, b leaseView) bool {
 	return a.Renewed.Sub(b.Renewed).Abs() > asked+leaseDead
 }
 
-// electsNot tells that some instance of a component does not elect: it works
-// without the lease.
-func (v view) electsNot(component string) bool {
+// leaderElectionOff reports whether any instance of a component runs with --leader-elect=false.
+func (v view) leaderElectionOff(component string) bool {
 	for _, k := range v.kubes() {
 		for _, f := range k.facts.Manifests.Value {
 			if p := f.Pod.Value; f.Pod.OK && strings.HasPrefix(p.Name, component) {
@@ -80,13 +79,13 @@ func (v view) electsNot(component string) bool {
 	return false
 }
 
-// backOff is more than the longest time for which a kubelet lets a container lie
-// that has ended: five minutes (kubelet's MaxContainerBackOff).
+// backOff exceeds the kubelet's longest delay before it restarts a container, which is five minutes
+// (MaxContainerBackOff).
 const backOff = 6 * time.Minute
 
-// staysDown tells that a component ended longer ago than a kubelet waits, and
-// does not run.
-func (v view) staysDown(s said) bool {
+// staysDown reports whether the component that logged s is not running, although the kubelet would
+// have restarted it by now.
+func (v view) staysDown(s logMatch) bool {
 	k, ok := v.kube(s.host)
 	if !ok || !k.facts.Running.OK || s.sign.Last.IsZero() {
 		return false
@@ -95,9 +94,9 @@ func (v view) staysDown(s said) bool {
 	return !runs && s.now.Sub(s.sign.Last) > backOff
 }
 
-// leadsAgain tells that a log line is of a run that has ended, and that the
-// lease has been renewed since and is held.
-func (v view) leadsAgain(s said) bool {
+// leadsAgain reports whether the component has restarted since it logged s, and its lease is held
+// again.
+func (v view) leadsAgain(s logMatch) bool {
 	if s.sign.Last.IsZero() {
 		return false
 	}

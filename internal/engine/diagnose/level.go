@@ -8,11 +8,11 @@ func (v view) availability(d Diagnosis) Availability {
 	switch {
 	case d.Scenario == Healthy:
 		return T0
-	case v.alive:
+	case v.quorumServing:
 		return T1
-	case v.perhapsAlive(), v.unseen() >= v.quorum:
+	case v.quorumMayBeServing(), v.unobservedVoters() >= v.quorum:
 		return TUnknown
-	case len(v.with(StateNoQuorum)) > 0:
+	case len(v.inState(StateNoQuorum)) > 0:
 		return T2
 	}
 	return T3
@@ -20,26 +20,26 @@ func (v view) availability(d Diagnosis) Availability {
 
 func (v view) data(d Diagnosis) Data {
 	switch {
-	case d.Scenario == Rewound, split(d.Findings):
+	case d.Scenario == Rewound, dataMayDiffer(d.Findings):
 		return DUnknown
-	case v.alive, len(v.sound()) >= v.quorum:
+	case v.quorumServing, len(v.intactVoters()) >= v.quorum:
 		return D0
 	case d.Scenario == Blocked:
 		return DUnknown
-	case d.Scenario == Unreachable, v.perhapsAlive():
+	case d.Scenario == Unreachable, v.quorumMayBeServing():
 		return DUnknown
-	case len(v.usable()) > 0, d.fromDB():
+	case len(v.usableSurvivors()) > 0, d.choseDBWithoutWAL():
 		return D1
 	case v.anyOvertaken():
 		return D2
-	case v.unseen() > 0, v.unread():
-		return DUnknown // what was not read is not lost
+	case v.unobservedVoters() > 0, v.hasUnreadMemberData():
+		return DUnknown // unread data is not lost data
 	}
 	if c, ok := d.Chosen(); ok && c.stored() {
 		return D2
 	}
-	if v.vaultHides() || v.perhapsNewer() {
-		return DUnknown // what did not answer is not lost
+	if v.vaultHides() || v.mayHaveUnreadSnapshots() {
+		return DUnknown // unreachable backups are not lost
 	}
 	return D3
 }

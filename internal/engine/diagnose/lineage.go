@@ -6,23 +6,23 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// lineage is one cluster identity and what speaks for it.
+// lineage is one etcd cluster ID and the evidence that it is the cluster's own.
 type lineage struct {
 	id       cluster.ID
-	holders  int  // configured members that show it
+	holders  int  // the number of configured members that have this ID
 	serving  bool // a linearizable read succeeded and more than one member is listed
-	listed   int  // configured names in its member lists
+	listed   int  // the most configured members that any of its member lists names
 	revision int64
 	index    uint64
 }
 
-// lineageOf decides which cluster the members belong to. An identity that
-// lists several configured members wins over one that lists only itself,
-// whatever either says of its health: a re-bootstrapped member is healthy too.
+// lineageOf returns the ID of the cluster that the members belong to. A cluster that lists several
+// configured members wins over one that lists a single member, regardless of health, because a
+// member that was bootstrapped again on its own is healthy too.
 func lineageOf(members []memberView) cluster.Known[cluster.ID] {
 	byID := map[cluster.ID]*lineage{}
 	for _, m := range members {
-		id, ok := identity(m)
+		id, ok := clusterIDOf(m)
 		if !ok {
 			continue
 		}
@@ -34,7 +34,7 @@ func lineageOf(members []memberView) cluster.Known[cluster.ID] {
 		l.add(m, members)
 	}
 	if len(byID) == 0 {
-		return cluster.Unknown[cluster.ID]("no member shows an identity, neither alive nor on disk")
+		return cluster.Unknown[cluster.ID]("no member reports a cluster ID or has one on disk")
 	}
 	all := make([]*lineage, 0, len(byID))
 	for _, l := range byID {
@@ -65,7 +65,7 @@ func (l *lineage) add(m memberView, all []memberView) {
 	}
 }
 
-// before orders lineages, the one to be trusted first.
+// before reports whether l is more likely than o to be the cluster's own lineage.
 func (l *lineage) before(o *lineage) bool {
 	switch {
 	case l.serving != o.serving:
@@ -82,7 +82,7 @@ func (l *lineage) before(o *lineage) bool {
 	return l.id < o.id
 }
 
-// listedNames counts configured members in the list that m holds.
+// listedNames returns the number of configured members in m's member list.
 func listedNames(m memberView, all []memberView) int {
 	n := 0
 	for _, e := range memberList(m) {

@@ -1,40 +1,37 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The shares, in per cent, from which on a machine's own load explains an etcd
-// that is late: tasks that wait for a CPU, time that the hypervisor took away,
-// scheduling periods without quota, and time in which everything waits for
-// memory, or for a disk.
+// The percentages above which a host's load explains a slow etcd.
 const (
-	muchCPUWait   = 50
-	muchSteal     = 20
-	muchThrottled = 10
-	muchMemory    = 10
-	muchDiskWait  = 50
+	highCPUWait    = 50 // time in which some tasks wait for a CPU
+	highSteal      = 20 // CPU time taken by the hypervisor
+	highThrottled  = 10 // scheduling periods in which etcd's cgroup is throttled
+	highMemoryWait = 10 // time in which all tasks wait for memory
+	highDiskWait   = 50 // time in which all tasks wait for I/O
 )
 
-// late are what an etcd says that comes too late, and slow how often it has to.
-const slow = 5
+// minSlowWarnings is how often etcd must log a latency warning before it counts.
+const minSlowWarnings = 5
 
-// complains gives the lines in which a machine's etcd says that it is late.
-func (v view) complains(host string) []string {
-	var out []string
-	for _, s := range components(v.said(cluster.SaidLateHeartbeat, cluster.SaidSlowApply, cluster.SaidLinearizableSlow), "etcd") {
-		if s.host == host && s.sign.Count >= slow {
+// latencyWarnings returns the log lines in which a host's etcd reports that it is slow.
+func (v view) latencyWarnings(host string) []i18n.Text {
+	var out []i18n.Text
+	for _, s := range fromComponents(v.logMatches(cluster.SaidLateHeartbeat, cluster.SaidSlowApply, cluster.SaidLinearizableSlow), "etcd") {
+		if s.host == host && s.sign.Count >= minSlowWarnings {
 			out = append(out, s.evidence())
 		}
 	}
 	return out
 }
 
-// slowDisk tells a machine whose etcd has measured that its disk is slow: then
-// the machine's load explains nothing.
+// slowDisk reports whether etcd's metrics on a host show a slow disk. The disk is then the cause,
+// not the host's load.
 func (v view) slowDisk(host string) bool {
 	for _, m := range v.members {
 		if k := m.facts.Metrics; m.cfg.Host == host && k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
@@ -44,113 +41,112 @@ func (v view) slowDisk(host string) bool {
 	return false
 }
 
-// withoutCPU says by what a machine has no time for its etcd.
-func withoutCPU(h cluster.HostFacts) []string {
-	var why []string
+// cpuStarvation returns the evidence that etcd on a host gets too little CPU time.
+func cpuStarvation(h cluster.HostFacts) []i18n.Text {
+	var why []i18n.Text
 	p := h.Node.Pressure.Value
-	if c := p.CPU; c.OK && c.Value.Some >= muchCPUWait {
-		why = append(why, fmt.Sprintf("/proc/pressure/cpu: tasks waited for a CPU in %.0f %% of the last minute", c.Value.Some))
+	if c := p.CPU; c.OK && c.Value.Some >= highCPUWait {
+		why = append(why, i18n.Textf("/proc/pressure/cpu: tasks waited for a CPU for %.0f%% of the last minute", c.Value.Some))
 	}
-	if s := p.Steal; s.OK && s.Value >= muchSteal {
-		why = append(why, fmt.Sprintf("/proc/stat: the hypervisor gave %.0f %% of the CPUs' time to others", s.Value))
+	if s := p.Steal; s.OK && s.Value >= highSteal {
+		why = append(why, i18n.Textf("/proc/stat: CPU steal time is %.0f%%", s.Value))
 	}
-	if t := p.Throttled; t.OK && t.Value >= muchThrottled {
-		why = append(why, fmt.Sprintf("cpu.stat: etcd's control group was out of its quota in %.0f %% of its periods", t.Value))
+	if t := p.Throttled; t.OK && t.Value >= highThrottled {
+		why = append(why, i18n.Textf("cpu.stat: etcd's cgroup was throttled in %.0f%% of its periods", t.Value))
 	}
 	return why
 }
 
-// hardlyAny is the share of the last minute in which tasks waited for a CPU, from which on
-// nothing on a machine is done in time.
-const hardlyAny = 90
+// severeCPUWait is the CPU pressure, in percent, at which nothing on a host finishes in time.
+const severeCPUWait = 90
 
-// late tells an API server that may only have had no time: beside a member that serves, on
-// a machine on which hardly anything is done in time. What it did not do in time says
-// nothing then of the way to its etcd; its own log would.
-func (v view) late(a apiView) bool {
+// apiStarved reports whether an API server may have failed its probe only for lack of CPU time: its
+// host is severely overloaded, and the member on that host is serving. The timeout then says nothing
+// about the connection to etcd, unless the API server's own log does.
+func (v view) apiStarved(a apiView) bool {
 	h, _ := v.facts.Host(a.host)
-	if c := h.Node.Pressure.Value.CPU; !c.OK || c.Value.Some < hardlyAny {
+	if c := h.Node.Pressure.Value.CPU; !c.OK || c.Value.Some < severeCPUWait {
 		return false
 	}
-	if slices.ContainsFunc(components(v.said(cluster.SaidEtcdUnreachable), "kube-apiserver"), func(s said) bool { return s.host == a.host }) {
+	if slices.ContainsFunc(fromComponents(v.logMatches(cluster.SaidEtcdUnreachable), "kube-apiserver"), func(s logMatch) bool { return s.host == a.host }) {
 		return false
 	}
 	serves := slices.ContainsFunc(v.members, func(m memberView) bool { return m.cfg.Host == a.host && m.state == StateServing })
 	hangs := a.api.Layer == cluster.LayerTCP || a.api.Layer == cluster.LayerTLS
 	_, check := failedEtcd(a)
-	return serves && v.alive && (hangs || check && !slices.ContainsFunc(a.api.Ready.Value.Failed, func(name string) bool { return !ofEtcd(name) }))
+	return serves && v.quorumServing && (hangs || check && !slices.ContainsFunc(a.api.Ready.Value.Failed, func(name string) bool { return !isEtcdCheck(name) }))
 }
 
-// lateAPIs says what the API servers of a machine did not do in time.
-func (v view) lateAPIs(host string) []string {
-	var out []string
+// starvedAPIs returns the evidence that a host's API servers timed out for lack of CPU time.
+func (v view) starvedAPIs(host string) []i18n.Text {
+	var out []i18n.Text
 	for _, a := range v.apis(true) {
-		if a.host == host && v.late(a) {
-			out = append(out, a.api.URL+" did not answer in time how it is")
+		if a.host == host && v.apiStarved(a) {
+			out = append(out, i18n.Textf("%s: the health check timed out", a.api.URL))
 		}
 	}
 	return out
 }
 
-// outOfTime says why a member that does not answer may only have had no time to do
-// so; empty when its machine has time, or when it is known that it cannot answer.
-func (v view) outOfTime(m memberView) []string {
+// overloadEvidence returns the evidence that an unresponsive member may only be slow. It returns nil
+// if the host is not overloaded, or if the member is frozen or refuses connections.
+func (v view) overloadEvidence(m memberView) []i18n.Text {
 	h, _ := v.facts.Host(m.cfg.Host)
 	if m.state != StateStuck || m.facts.Process.Value.Frozen || m.facts.Live.Reason == cluster.ReasonRefused {
 		return nil
 	}
-	why := withoutCPU(h)
-	if p := h.Node.Pressure.Value.Memory; p.OK && p.Value.Full >= muchMemory {
-		why = append(why, fmt.Sprintf("/proc/pressure/memory: everything waited for memory in %.0f %% of the last minute", p.Value.Full))
+	why := cpuStarvation(h)
+	if p := h.Node.Pressure.Value.Memory; p.OK && p.Value.Full >= highMemoryWait {
+		why = append(why, i18n.Textf("/proc/pressure/memory: all tasks waited for memory for %.0f%% of the last minute", p.Value.Full))
 	}
-	if p := h.Node.Pressure.Value.IO; p.OK && p.Value.Full >= muchDiskWait {
-		why = append(why, fmt.Sprintf("/proc/pressure/io: everything waited for a disk in %.0f %% of the last minute", p.Value.Full))
+	if p := h.Node.Pressure.Value.IO; p.OK && p.Value.Full >= highDiskWait {
+		why = append(why, i18n.Textf("/proc/pressure/io: all tasks waited for I/O for %.0f%% of the last minute", p.Value.Full))
 	}
 	return why
 }
 
-// perhapsSlow tells that a quorum serves, or would be there if those members served
-// that may only have had no time to answer, and that no other has to be started.
-func (v view) perhapsSlow() bool {
-	slow := 0
+// mayOnlyBeSlow reports whether overload may be the only problem: no voter is stopped, and there is
+// a quorum if the members that may only be slow are counted.
+func (v view) mayOnlyBeSlow() bool {
+	running := 0
 	for _, m := range v.members {
-		if v.votes(m) && m.state == StateStopped {
-			return false // starting it harms nobody
+		if v.isVoter(m) && m.state == StateStopped {
+			return false // starting a stopped member is harmless
 		}
-		if v.votes(m) && (m.state == StateServing || m.state == StateNoQuorum || len(v.outOfTime(m)) > 0) {
-			slow++
+		if v.isVoter(m) && (m.state == StateServing || m.state == StateNoQuorum || len(v.overloadEvidence(m)) > 0) {
+			running++
 		}
 	}
-	return (v.alive || slow >= v.quorum) && slices.ContainsFunc(v.members, func(m memberView) bool { return len(v.outOfTime(m)) > 0 })
+	return (v.quorumServing || running >= v.quorum) && slices.ContainsFunc(v.members, func(m memberView) bool { return len(v.overloadEvidence(m)) > 0 })
 }
 
-// waiting gives what a machine's kernel says of tasks that wait for its disks.
-func (v view) waiting(host string) []string {
+// ioPressure describes how long tasks on a host waited for I/O.
+func (v view) ioPressure(host string) []i18n.Text {
 	h, _ := v.facts.Host(host)
 	if io := h.Node.Pressure.Value.IO; h.Node.Pressure.OK && io.OK {
-		return []string{fmt.Sprintf("/proc/pressure/io: tasks waited for a disk in %.0f %% of the last minute", io.Value.Some)}
+		return []i18n.Text{i18n.Textf("/proc/pressure/io: tasks waited for I/O for %.0f%% of the last minute", io.Value.Some)}
 	}
 	return nil
 }
 
-// pressureMissing gives the reasons why a machine's load is unknown. What the
-// kernel does not measure is missed only where etcd says that it is late.
-func (v view) pressureMissing(h cluster.HostFacts) []string {
+// pressureMissing returns the reasons why a host's load is unknown. Values that the kernel does not
+// measure matter only if etcd reports that it is slow.
+func (v view) pressureMissing(h cluster.HostFacts) []i18n.Text {
 	p := h.Node.Pressure
 	if !p.OK {
-		return reasons(p.Why)
+		return distinctReasons(p.Explain())
 	}
-	if len(v.complains(h.Name)) == 0 {
+	if len(v.latencyWarnings(h.Name)) == 0 {
 		return nil
 	}
-	return reasons(p.Value.CPU.Why, p.Value.Memory.Why)
+	return distinctReasons(p.Value.CPU.Explain(), p.Value.Memory.Explain())
 }
 
-// reasons leaves out what is empty or said already.
-func reasons(all ...string) []string {
-	var out []string
+// distinctReasons returns all without empty messages and duplicates.
+func distinctReasons(all ...i18n.Text) []i18n.Text {
+	var out []i18n.Text
 	for _, why := range all {
-		if why != "" && !slices.Contains(out, why) {
+		if !why.IsZero() && !containsText(out, why) {
 			out = append(out, why)
 		}
 	}

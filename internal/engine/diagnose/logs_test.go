@@ -20,7 +20,7 @@ func TestLogsAreAkinByARequestOfOneTerm(t *testing.T) {
 		{{Term: 2, Sum: 7}, {Term: 3, Sum: 7}}: false,
 		{{Term: 2}, {Term: 2}}:                 false,
 	} {
-		if akin(withLog(cluster.Log{Terms: pair[:1]}), withLog(cluster.Log{Terms: pair[1:]})) != want {
+		if shareRequest(withLog(cluster.Log{Terms: pair[:1]}), withLog(cluster.Log{Terms: pair[1:]})) != want {
 			t.Errorf("%+v: want %v", pair, want)
 		}
 	}
@@ -38,7 +38,7 @@ func TestAMemberIsThrownOutIfItHasAnotherEntryThere(t *testing.T) {
 		{cluster.Log{LastIndex: 60}, false}, // no entries, a snapshot's record
 		{cluster.Log{FirstIndex: 1, LastIndex: 60, Forced: []uint64{50}}, false},
 	} {
-		if got := thrownOut(by, withLog(x.log)); (got != "") != x.want {
+		if got := removedByForce(by, withLog(x.log)); got.IsZero() == x.want {
 			t.Errorf("%+v: %q", x.log, got)
 		}
 	}
@@ -61,8 +61,8 @@ func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
 	} {
 		m := withLog(cluster.Log{Commit: 80, LastIndex: 100})
 		m.facts.Disk.Value.DB.Value.ConsistentIndex = 90
-		if x.change(&m.facts); settledUpTo(m) != x.want {
-			t.Errorf("%s: up to entry %d, want %d", name, settledUpTo(m), x.want)
+		if x.change(&m.facts); committedUpTo(m) != x.want {
+			t.Errorf("%s: up to entry %d, want %d", name, committedUpTo(m), x.want)
 		}
 	}
 }

@@ -9,26 +9,25 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ByMessage gives the classes that somebody may have who pastes an error message, in the
-// table's order.
+// ByMessage returns the codes of the findings that match a pasted error message, in table order.
 func ByMessage(pasted string) []Code {
 	var out []Code
 	for _, r := range rules() {
-		if slices.ContainsFunc(r.messages, func(m string) bool { return meant(m, pasted) }) {
+		if slices.ContainsFunc(r.messages, func(m string) bool { return matchesMessage(m, pasted) }) {
 			out = append(out, r.code)
 		}
 	}
 	return out
 }
 
-// enough is how many letters two messages have to share.
-const enough = 8
+// minMatchLength is the number of characters that two messages must share to match.
+const minMatchLength = 8
 
-// meant tells whether a pasted text has a message in it, or is a part of one. "…" stands
-// for anything.
-func meant(message, pasted string) bool {
+// matchesMessage reports whether pasted contains message, or is a part of it. A "…" in message
+// matches anything.
+func matchesMessage(message, pasted string) bool {
 	message, pasted = strings.ToLower(message), strings.ToLower(strings.TrimSpace(pasted))
-	if len(pasted) >= enough && strings.Contains(message, pasted) {
+	if len(pasted) >= minMatchLength && strings.Contains(message, pasted) {
 		return true
 	}
 	rest := pasted
@@ -39,10 +38,10 @@ func meant(message, pasted string) bool {
 		}
 		rest = after
 	}
-	return len(message) >= enough
+	return len(message) >= minMatchLength
 }
 
-// writeIndex lists what people see and search for, with the classes that answer it.
+// writeIndex writes a table of error messages, with links to the findings that explain them.
 func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 	answers := map[string][]string{}
 	var messages []string
@@ -58,7 +57,7 @@ func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 			answers[m] = append(answers[m], "["+title+"](#"+string(r.code)+")")
 		}
 	}
-	slices.SortFunc(messages, func(x, y string) int { return cmp.Or(strings.Compare(plainly(x), plainly(y)), strings.Compare(x, y)) })
+	slices.SortFunc(messages, func(x, y string) int { return cmp.Or(strings.Compare(sortKey(x), sortKey(y)), strings.Compare(x, y)) })
 	word := func(key string) string { return i18n.New(key).In(lang) }
 	b.WriteString("## " + word("page.index") + "\n\n| " + word("page.message") + " | " + word("page.answer") + " |\n|---|---|\n")
 	for _, m := range messages {
@@ -66,7 +65,7 @@ func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 	}
 }
 
-// plainly is a message as it is sorted: by its words.
-func plainly(s string) string {
+// sortKey returns a message in lower case, without leading punctuation.
+func sortKey(s string) string {
 	return strings.ToLower(strings.TrimLeftFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }))
 }

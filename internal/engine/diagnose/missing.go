@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// unjudged lists the classes that could not be judged, by the fact that is
-// missing for them. Hosts out of reach are told elsewhere, as a whole.
+// unjudged lists the facts that could not be read, with the checks that need them. Unreachable hosts
+// are reported by unknown instead.
 func (v view) unjudged() []Unjudged {
 	codes := map[Need][]Code{}
 	var order []Need
@@ -22,13 +23,21 @@ func (v view) unjudged() []Unjudged {
 	var out []Unjudged
 	for _, n := range order {
 		for _, m := range v.missing(n) {
-			out = append(out, Unjudged{Fact: n, Subject: m.subject, Why: m.why, Codes: codes[n]})
+			out = append(out, newUnjudged(n, m.subject, m.why, codes[n]))
 		}
 	}
 	return append(out, v.skipped(codes)...)
 }
 
-// skipped lists what was not asked for by choice.
+func newUnjudged(fact Need, subject string, why i18n.Text, codes []Code) Unjudged {
+	u := Unjudged{Fact: fact, Subject: subject, Why: why.String(), Codes: codes}
+	if why.IsTranslatable() {
+		u.WhyText = why
+	}
+	return u
+}
+
+// skipped lists the facts that were left out on purpose.
 func (v view) skipped(codes map[Need][]Code) []Unjudged {
 	var out []Unjudged
 	for _, m := range v.members {
@@ -36,41 +45,47 @@ func (v view) skipped(codes map[Need][]Code) []Unjudged {
 			out = append(out, Unjudged{Fact: NeedHash, Subject: m.cfg.Name, Why: why, Codes: codes[NeedHash], Skipped: true})
 		}
 	}
-	if v.sealedOnly() {
-		out = append(out, Unjudged{Fact: NeedHazards, Subject: "vault", Why: "its backups are sealed and were not opened: `salvor vault get` fetches one", Codes: []Code{DefinitionDeleted, NamespaceDeleted}, Skipped: true})
+	if v.onlyEncryptedBackups() {
+		why := i18n.Textf("the backups are encrypted and were not inspected; fetch one with `salvor vault get`")
+		u := newUnjudged(NeedHazards, "vault", why, []Code{DefinitionDeleted, NamespaceDeleted})
+		u.Skipped = true
+		out = append(out, u)
 	}
 	return out
 }
 
-// miss is a fact that could not be read, of a subject.
-type miss struct{ subject, why string }
+// missingFact is a subject for which a fact could not be read, and the reason.
+type missingFact struct {
+	subject string
+	why     i18n.Text
+}
 
-// missing finds the subjects of which a kind of fact was wanted and could not
-// be read. A fact without a reason was never asked for.
-func (v view) missing(n Need) []miss {
-	var out []miss
+// missing returns the subjects for which the fact n could not be read. An unknown fact without a
+// reason was never requested, and is left out.
+func (v view) missing(n Need) []missingFact {
+	var out []missingFact
 	for _, m := range v.members {
 		if !m.reached {
 			continue
 		}
-		if ok, why := memberFact(m.facts, n); !ok && why != "" {
-			out = append(out, miss{m.cfg.Name, why})
+		if ok, why := memberFact(m.facts, n); !ok && !why.IsZero() {
+			out = append(out, missingFact{m.cfg.Name, why})
 		}
 	}
 	if n == NeedVault {
 		if v.vaultSilent() {
-			out = append(out, miss{"vault", v.facts.Backups.Why})
-		} else if why := v.facts.Identity.Why; why != "" {
-			out = append(out, miss{"vault", why})
+			out = append(out, missingFact{"vault", v.facts.Backups.Explain()})
+		} else if why := v.facts.Identity.Explain(); !why.IsZero() {
+			out = append(out, missingFact{"vault", why})
 		} else if id := v.facts.Identity.Value; id.Partial && id.Backup == "" {
-			out = append(out, miss{"vault", "a target did not respond"})
+			out = append(out, missingFact{"vault", i18n.Textf("a target did not respond")})
 		}
 		return out
 	}
 	if n == NeedOutside {
 		for _, a := range v.facts.Outside {
 			if a.Layer == "" {
-				out = append(out, miss{a.URL, a.Why})
+				out = append(out, missingFact{a.URL, i18n.Verbatim(a.Why)})
 			}
 		}
 		return out
@@ -81,22 +96,22 @@ func (v view) missing(n Need) []miss {
 		}
 		if n == NeedPressure {
 			for _, why := range v.pressureMissing(h) {
-				out = append(out, miss{h.Name, why})
+				out = append(out, missingFact{h.Name, why})
 			}
 			continue
 		}
 		for _, why := range v.hostFact(h, n) {
-			out = append(out, miss{h.Name, why})
+			out = append(out, missingFact{h.Name, why})
 		}
 	}
 	return out
 }
 
-func known[T any](k cluster.Known[T]) (bool, string) { return k.OK, k.Why }
+func known[T any](k cluster.Known[T]) (bool, i18n.Text) { return k.OK, k.Explain() }
 
-// memberFact tells whether a fact of a member is known. What is inside of a
-// fact that is unknown itself is not told twice.
-func memberFact(m cluster.MemberFacts, n Need) (bool, string) {
+// memberFact reports whether a member's fact n is known, and if not, why. A part of an unknown fact
+// counts as known, so that the failure is reported only once.
+func memberFact(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
 	live, disk := m.Live.Value, m.Disk.Value
 	switch n {
 	case NeedProcess:
@@ -104,7 +119,7 @@ func memberFact(m cluster.MemberFacts, n Need) (bool, string) {
 	case NeedDisk:
 		return known(m.Disk)
 	case NeedLive:
-		return m.Live.OK || !m.Process.OK || !m.Process.Value.Running, m.Live.Why // a stopped member has nothing to say
+		return m.Live.OK || !m.Process.OK || !m.Process.Value.Running, m.Live.Explain() // a stopped member cannot respond
 	case NeedSpace:
 		if !m.Space.OK {
 			return known(m.Space)
@@ -115,7 +130,7 @@ func memberFact(m cluster.MemberFacts, n Need) (bool, string) {
 	case NeedStart:
 		return known(m.Start)
 	case NeedMetrics:
-		return m.Metrics.OK || !m.Live.OK, m.Metrics.Why
+		return m.Metrics.OK || !m.Live.OK, m.Metrics.Explain()
 	case NeedHazards:
 		return known(m.Hazards)
 	case NeedHealth:
@@ -132,7 +147,7 @@ func memberFact(m cluster.MemberFacts, n Need) (bool, string) {
 		case NeedLog:
 			return known(disk.Log)
 		case NeedDB:
-			return disk.DB.OK || m.Live.OK || len(disk.Damage) > 0, disk.DB.Why
+			return disk.DB.OK || m.Live.OK || len(disk.Damage) > 0, disk.DB.Explain()
 		}
 	}
 	if m.Live.OK {
@@ -144,25 +159,34 @@ func memberFact(m cluster.MemberFacts, n Need) (bool, string) {
 		case NeedAlarms:
 			return known(live.Alarms)
 		case NeedHash:
-			return live.CommonHash.OK || live.HashKV.OK, live.HashKV.Why + live.CommonHash.Why
+			return live.CommonHash.OK || live.HashKV.OK, hashWhy(live)
 		}
 	}
-	return true, ""
+	return true, i18n.Text{}
 }
 
-// healthWhy is why the first of a member's health endpoints said nothing.
-func healthWhy(m cluster.MemberFacts) string {
-	if len(m.Health) == 0 {
-		return ""
+// hashWhy explains why a member's hashes are unknown.
+func hashWhy(live cluster.LiveMember) i18n.Text {
+	own, common := live.HashKV.Explain(), live.CommonHash.Explain()
+	if own.IsZero() || common.IsZero() {
+		return firstText(own, common)
 	}
-	return m.Health[0].URL + ": " + m.Health[0].Health.Why
+	return i18n.Join([]i18n.Text{own, common}, "; ")
 }
 
-// hostFact gives the reasons why a fact of a host is unknown.
-func (v view) hostFact(h cluster.HostFacts, n Need) []string {
-	var out []string
-	note := func(ok bool, why string) {
-		if !ok && why != "" {
+// healthWhy explains why a member's first health endpoint gave no result.
+func healthWhy(m cluster.MemberFacts) i18n.Text {
+	if len(m.Health) == 0 {
+		return i18n.Text{}
+	}
+	return prefixed(m.Health[0].URL, m.Health[0].Health.Explain())
+}
+
+// hostFact returns the reasons why a host's fact n is unknown.
+func (v view) hostFact(h cluster.HostFacts, n Need) []i18n.Text {
+	var out []i18n.Text
+	note := func(ok bool, why i18n.Text) {
+		if !ok && !why.IsZero() {
 			out = append(out, why)
 		}
 	}
@@ -182,16 +206,16 @@ func (v view) hostFact(h cluster.HostFacts, n Need) []string {
 		}
 	case NeedLogs:
 		for _, l := range node.Logs {
-			note(l.Signs.OK, l.Source+": "+l.Signs.Why)
+			note(l.Signs.OK, prefixed(l.Source, l.Signs.Explain()))
 		}
 	case NeedSnapshots:
 		for _, s := range h.Snapshots {
-			note(s.DB.OK || s.Stray || s.Unfinished || s.Packed != "" || unreadSnapshot(s) && v.olderThanRead(s), s.Path+": "+s.DB.Why)
+			note(s.DB.OK || s.Stray || s.Unfinished || s.Packed != "" || unreadSnapshot(s) && v.olderThanRead(s), prefixed(s.Path, s.DB.Explain()))
 		}
 	case NeedPlaces:
 		for _, p := range node.Places {
-			note(p.Files.OK, p.Path+": "+p.Files.Why)
-			note(p.Parts.OK || p.Parts.Why == "" || !p.Files.OK, p.Path+": "+p.Parts.Why)
+			note(p.Files.OK, prefixed(p.Path, p.Files.Explain()))
+			note(p.Parts.OK || p.Parts.Why == "" || !p.Files.OK, prefixed(p.Path, p.Parts.Explain()))
 		}
 	case NeedPods:
 		note(known(node.Pods))
@@ -211,8 +235,8 @@ func (v view) hostFact(h cluster.HostFacts, n Need) []string {
 			if !s.DB.OK {
 				continue
 			}
-			for _, why := range reasons(s.Hazards.Why, s.Hazards.Value.Namespaces.Why, s.Hazards.Value.Definitions.Why) {
-				note(false, s.Path+": "+why)
+			for _, why := range distinctReasons(s.Hazards.Explain(), s.Hazards.Value.Namespaces.Explain(), s.Hazards.Value.Definitions.Explain()) {
+				note(false, prefixed(s.Path, why))
 			}
 		}
 	}
@@ -222,31 +246,31 @@ func (v view) hostFact(h cluster.HostFacts, n Need) []string {
 	return append(out, kubeFact(h.Node, n)...)
 }
 
-// unread is why a part of something is unknown, in words and by its kind.
-type unread struct {
-	why    string
+// readFailure is why a fact is unknown, as a message and as a classified reason.
+type readFailure struct {
+	why    i18n.Text
 	reason cluster.Reason
 }
 
-func partOf[T any](k cluster.Known[T]) unread { return unread{k.Why, k.Reason} }
+func failureOf[T any](k cluster.Known[T]) readFailure { return readFailure{k.Explain(), k.Reason} }
 
-// objectsFact gives the reasons why parts of what the API says are unknown.
-func objectsFact(o cluster.APIObjects) []unread {
-	var out []unread
-	for _, u := range []unread{partOf(o.Nodes), partOf(o.Endpoints), partOf(o.LostClaims), partOf(o.Terminating), partOf(o.Unavailable), partOf(o.Closed), partOf(o.Hooks),
-		partOf(o.Pods), partOf(o.Leases), partOf(o.Missing), partOf(o.KubeadmForces), partOf(o.Quarantine), partOf(o.Namespaces), partOf(o.Definitions), partOf(o.System)} {
-		if u.why != "" {
-			out = append(out, unread{o.URL + ": " + u.why, u.reason})
+// objectsFact returns the reasons why some of the objects could not be read from the API server.
+func objectsFact(o cluster.APIObjects) []readFailure {
+	var out []readFailure
+	for _, u := range []readFailure{failureOf(o.Nodes), failureOf(o.Endpoints), failureOf(o.LostClaims), failureOf(o.Terminating), failureOf(o.Unavailable), failureOf(o.Closed), failureOf(o.Hooks),
+		failureOf(o.Pods), failureOf(o.Leases), failureOf(o.Missing), failureOf(o.KubeadmForces), failureOf(o.Quarantine), failureOf(o.Namespaces), failureOf(o.Definitions), failureOf(o.System)} {
+		if !u.why.IsZero() {
+			out = append(out, readFailure{prefixed(o.URL, u.why), u.reason})
 		}
 	}
 	return out
 }
 
-// kubeFact gives the reasons why a fact of a host's Kubernetes is unknown.
-func kubeFact(node cluster.NodeFacts, n Need) []string {
-	var out []string
-	note := func(ok bool, why string) {
-		if !ok && why != "" {
+// kubeFact returns the reasons why the Kubernetes fact n of a host is unknown.
+func kubeFact(node cluster.NodeFacts, n Need) []i18n.Text {
+	var out []i18n.Text
+	note := func(ok bool, why i18n.Text) {
+		if !ok && !why.IsZero() {
 			out = append(out, why)
 		}
 	}
@@ -268,18 +292,18 @@ func kubeFact(node cluster.NodeFacts, n Need) []string {
 		note(known(k.Value.Images))
 	case NeedKubeCerts:
 		for _, c := range k.Value.Certs {
-			note(c.Certificate.OK, c.Path+": "+c.Certificate.Why)
+			note(c.Certificate.OK, prefixed(c.Path, c.Certificate.Explain()))
 		}
 	case NeedIdentity:
 		for _, f := range k.Value.Identity {
-			note(f.Digest.OK, f.Path+": "+f.Digest.Why)
+			note(f.Digest.OK, prefixed(f.Path, f.Digest.Explain()))
 		}
 	case NeedAPIServers:
 		for _, a := range node.APIServers {
 			if a.Layer == "" {
-				note(false, a.URL+": "+a.Why)
+				note(false, prefixed(a.URL, i18n.Verbatim(a.Why)))
 			} else if !a.Ready.OK && a.Layer == cluster.LayerHTTP {
-				note(false, a.URL+": "+a.Ready.Why)
+				note(false, prefixed(a.URL, a.Ready.Explain()))
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // oldPeerURLs returns the peer URLs that the member list still has for a member that has
-// moved. The member's own flags must agree with salvor.yaml, or a typing error there would
+// moved. The member's own flags must agree with salvor.yaml, or a typo there would
 // cut a healthy member off.
 func (v view) oldPeerURLs(m memberView) []string {
 	id, moves := memberID(m), v.facts.Config.Moves
@@ -23,7 +23,7 @@ func (v view) oldPeerURLs(m memberView) []string {
 	return nil
 }
 
-// isOnlyHolder reports whether a member is of this cluster, and no other has its ID, as a
+// isOnlyHolder reports whether a member belongs to this cluster, and no other has its ID, as a
 // copy of its data dir would.
 func (v view) isOnlyHolder(m memberView) bool {
 	return v.sameLineage(m) && !slices.ContainsFunc(v.members, func(o memberView) bool {
@@ -36,24 +36,24 @@ func (v view) hasMoved(m memberView) bool { return len(v.oldPeerURLs(m)) > 0 }
 // tooManyMoved reports whether too few members are at their listed peer URLs to form a quorum.
 // Only a quorum can change that list, so the cluster must be rebuilt.
 func (v view) tooManyMoved() bool {
-	sound := v.sound()
-	inPlace := len(slices.DeleteFunc(slices.Clone(sound), v.hasMoved))
-	return !v.alive && v.quorum > 1 && inPlace < len(sound) && inPlace+v.unseen() < v.quorum
+	intact := v.intactVoters()
+	inPlace := len(slices.DeleteFunc(slices.Clone(intact), v.hasMoved))
+	return !v.quorumServing && v.quorum > 1 && inPlace < len(intact) && inPlace+v.unobservedVoters() < v.quorum
 }
 
 // withMoves returns Readdressed instead of a scenario, if changed addresses are what a plan
 // has to repair. Plans for lost members and lost data repair them too.
 func (v view) withMoves(s Scenario, fs []Finding) Scenario {
 	changed := has(fs, AddressOutdated) || slices.ContainsFunc(v.members, v.hasMoved)
-	if !changed || has(fs, AddressNotHere, DataDirUnmounted) || split(fs) {
+	if !changed || has(fs, AddressNotHere, DataDirUnmounted) || dataMayDiffer(fs) {
 		return s
 	}
-	if slices.ContainsFunc(v.with(StateStopped, StateStuck), func(m memberView) bool { return !v.startable(m, fs) }) {
+	if slices.ContainsFunc(v.inState(StateStopped, StateStuck), func(m memberView) bool { return !v.startable(m, fs) }) {
 		return s
 	}
-	serves := v.alive && (s == Healthy || s == Degraded || s == Unreachable)
-	apart := s == Blocked && !v.unmountedDecide() && !v.held(fs)
-	if serves || apart || s == Stopped {
+	serves := v.quorumServing && (s == Healthy || s == Degraded || s == Unreachable)
+	partitioned := s == Blocked && !v.unmountedCouldFormQuorum() && !v.quorumBlocked(fs)
+	if serves || partitioned || s == Stopped {
 		return Readdressed
 	}
 	return s

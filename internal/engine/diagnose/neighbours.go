@@ -1,55 +1,57 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// seenNow is how long ago, in seconds, a neighbour may have proved its address and
-// still be held for its holder: Salvor's own probes make it prove it.
-const seenNow = 5.0
+// maxNeighborAge is the maximum age, in seconds, of a neighbor table (ARP) entry that still shows
+// who has an address. Salvor's own probes refresh the entries.
+const maxNeighborAge = 5.0
 
-// claim is hardware that answers for an address and is of no reached host: the name
-// of a host that is not reached or, of an unknown machine, the hardware's address.
-type claim struct{ name, line string }
+// addressClaim is a MAC address that answers for an IP address and belongs to no reachable host.
+type addressClaim struct {
+	name string // the unreachable host with that MAC address, or else the MAC address
+	line i18n.Text
+}
 
-// claims are those that answered for an address a moment ago. The hardware of a
-// reached host is none: that host says itself what it has. What an observer sees
-// counts where it sees others as they are, and not a router that answers for all.
-func (v view) claims(address string, holders []string) []claim {
-	var out []claim
+// addressClaims returns the MAC addresses that have just answered for an IP address. Reachable hosts
+// are left out, because they report their own addresses. A neighbor table counts only if it shows
+// real MAC addresses, and not those of a router that does proxy ARP.
+func (v view) addressClaims(address string, holders []string) []addressClaim {
+	var out []addressClaim
 	for _, h := range v.facts.Hosts {
 		if !h.Reached.OK || !h.Node.Addresses.OK || slices.Contains(holders, h.Name) {
 			continue
 		}
 		for _, n := range h.Node.Neighbours.Value {
-			if n.Address != address || !n.Confirmed || n.Seconds > seenNow || !v.seesTrue(h, n.Device) || v.hardwareKnown(n.Hardware, holders) {
+			if n.Address != address || !n.Confirmed || n.Seconds > maxNeighborAge || !v.seesRealMACs(h, n.Device) || v.macMayBeKnown(n.Hardware, holders) {
 				continue
 			}
 			name := n.Hardware
-			if away, ok := v.unreachedWith(n.Hardware); ok {
+			if away, ok := v.unreachableHostWithMAC(n.Hardware); ok {
 				name = away
 			}
-			out = append(out, claim{name, fmt.Sprintf("%s reaches %s at the hardware %s (%s), proved %.1f s before", h.Name, address, n.Hardware, n.Device, n.Seconds)})
+			out = append(out, addressClaim{name, i18n.Textf("%s reaches %s at MAC address %s (%s), confirmed %.1f s earlier", h.Name, address, n.Hardware, n.Device, n.Seconds)})
 		}
 	}
 	return out
 }
 
-// hardwareKnown tells hardware that certainly is, or may be, of a reached host: of a
-// holder whose own is not known, nothing is certain.
-func (v view) hardwareKnown(hardware string, holders []string) bool {
+// macMayBeKnown reports whether a MAC address belongs to a reachable host, or may belong to a holder
+// whose MAC addresses could not be read.
+func (v view) macMayBeKnown(hardware string, holders []string) bool {
 	return slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool {
 		own := h.Node.Hardware
 		return h.Reached.OK && slices.Contains(own.Value, hardware) || h.Reached.OK && !own.OK && (len(holders) == 0 || slices.Contains(holders, h.Name))
 	})
 }
 
-// seesTrue tells that a host sees another at that one's own hardware over a device:
-// there nobody answers in the place of all.
-func (v view) seesTrue(h cluster.HostFacts, device string) bool {
+// seesRealMACs reports whether a host sees another host's own MAC address on a device, which rules
+// out proxy ARP there.
+func (v view) seesRealMACs(h cluster.HostFacts, device string) bool {
 	return slices.ContainsFunc(h.Node.Neighbours.Value, func(n cluster.Neighbour) bool {
 		return n.Device == device && slices.ContainsFunc(v.facts.Hosts, func(o cluster.HostFacts) bool {
 			return o.Name != h.Name && o.Reached.OK && slices.Contains(o.Node.Addresses.Value, n.Address) && slices.Contains(o.Node.Hardware.Value, n.Hardware)
@@ -57,9 +59,9 @@ func (v view) seesTrue(h cluster.HostFacts, device string) bool {
 	})
 }
 
-// unreachedWith is the host out of reach at whose own address others see the
-// hardware.
-func (v view) unreachedWith(hardware string) (string, bool) {
+// unreachableHostWithMAC returns the unreachable host whose configured address other hosts resolve to
+// the given MAC address.
+func (v view) unreachableHostWithMAC(hardware string) (string, bool) {
 	for _, h := range v.facts.Hosts {
 		if h.Reached.OK {
 			continue
@@ -76,7 +78,7 @@ func (v view) unreachedWith(hardware string) (string, bool) {
 	return "", false
 }
 
-// addressesFor are the addresses by which the configuration names a host.
+// addressesFor returns a host's addresses from the configuration.
 func (v view) addressesFor(host string) []string {
 	var out []string
 	if h, ok := v.facts.Config.Host(host); ok {
@@ -97,7 +99,7 @@ func (v view) addressesFor(host string) []string {
 	return slices.DeleteFunc(out, func(a string) bool { return a == "" || loopback(a) })
 }
 
-// holders are the reached hosts that have an address and answer for it.
+// holders returns the reachable hosts that have an address and answer for it.
 func (v view) holders(address string) []string {
 	var out []string
 	for _, h := range v.facts.Hosts {

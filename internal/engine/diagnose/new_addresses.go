@@ -6,10 +6,14 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// boundAddress is an IP address that a program of a host needs to have locally.
-type boundAddress struct{ address, where string }
+// boundAddress is an IP address that a process binds to, and the setting that it comes from.
+type boundAddress struct {
+	address string
+	where   i18n.Text
+}
 
 // lostAddresses returns the addresses that etcd or the kubelet would bind after the
 // configured moves, and that the host does not have.
@@ -17,11 +21,11 @@ func (v view) lostAddresses(h cluster.HostFacts) []boundAddress {
 	var all []boundAddress
 	for _, m := range h.Members {
 		for _, u := range m.Start.Value.ListenURLs {
-			all = append(all, boundAddress{urlHost(u), "a listen URL of " + m.Name})
+			all = append(all, boundAddress{urlHost(u), i18n.Textf("a listen URL of %s", m.Name)})
 		}
 	}
 	for _, ip := range h.Node.AddressUse.Value.NodeIPs {
-		all = append(all, boundAddress{ip, "the kubelet's --node-ip"})
+		all = append(all, boundAddress{ip, i18n.Textf("the kubelet's --node-ip")})
 	}
 	return slices.DeleteFunc(all, func(b boundAddress) bool { return !lacks(h, v.facts.Config.Moves.Host(b.address)) })
 }
@@ -99,9 +103,8 @@ func (v view) configuredWeight(host, address string) int {
 	return 0
 }
 
-// awayAtAddress returns the SSH addresses of the hosts that could not be reached, where
-// those are IP addresses.
-func (v view) awayAtAddress() (out []string) {
+// unreachableIPs returns the SSH addresses of unreachable hosts, if they are IP addresses.
+func (v view) unreachableIPs() (out []string) {
 	for _, h := range v.facts.Config.Hosts {
 		facts, _ := v.facts.Host(h.Name)
 		if ssh, err := cluster.ParseSSHAddress(h.Address); err == nil && isIP(ssh.Host) && !facts.Reached.OK && !h.Gone {
@@ -116,7 +119,7 @@ func (v view) allowReaddress(d Diagnosis, allow func(a string, args ...any)) {
 	if d.Scenario == Readdressed {
 		allow(ActReaddress)
 	}
-	if away := v.awayAtAddress(); len(away) > 0 {
+	if away := v.unreachableIPs(); len(away) > 0 {
 		allow(ActReaddress+"-unreached", strings.Join(away, "=NEW,")+"=NEW")
 	}
 }

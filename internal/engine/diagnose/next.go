@@ -4,12 +4,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
-// next is the command to type now; none when there is nothing to do.
+// next returns the command to run next, or "" if there is nothing to do.
 func (v view) next(d Diagnosis, asRoot bool) string {
 	if has(d.Findings, LeftDisabled) {
-		return "salvor resume" // a case is open: a second one beside it would start from its middle
+		return "salvor resume" // a case is open, and a new one would start from its half-finished state
 	}
-	if c, ok := d.Chosen(); ok && v.replacementMayCount() && !v.quorumReliesOnOtherData() {
+	if c, ok := d.Chosen(); ok && v.replacementMayBeWanted() && !v.quorumReliesOnOtherData() {
 		return RestoreCommand(c.ID)
 	}
 	if command, _, ok := v.resolution(d); ok {
@@ -33,17 +33,17 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if d.Scenario == NoSpace && has(d.Findings, DiskFull) {
 		return "salvor explain " + string(DiskFull) // a plan would be refused
 	}
-	if d.Scenario == Stopped && v.perhapsSlow() || v.mayBeReconnecting(d) {
-		return "salvor diagnose" // again, before anything is restarted
+	if d.Scenario == Stopped && v.mayOnlyBeSlow() || v.mayBeReconnecting(d) {
+		return "salvor diagnose" // observe again before anything is restarted
 	}
-	if onlyForceFlag := d.Scenario == Degraded && v.alive && forceIsAll(d.Findings); onlyForceFlag || v.needsPromotion(d) {
+	if onlyForceFlag := d.Scenario == Degraded && v.quorumServing && onlyForceFlagLeft(d.Findings); onlyForceFlag || v.needsPromotion(d) {
 		return "salvor recover"
 	}
-	if d.Scenario == MemberLost && v.awaitsOthers() {
+	if d.Scenario == MemberLost && v.onlyResetHostsMissing() {
 		return "salvor explain " + string(NodeReset)
 	}
 	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
-		return d.lookAgain()
+		return d.retryCommand()
 	}
 	switch d.Scenario {
 	case Healthy:
@@ -68,8 +68,8 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 // nextAfterTotalLoss returns the next command when no member has usable data.
 func (v view) nextAfterTotalLoss(d Diagnosis) string {
 	_, waits := d.Waiting()
-	if _, packed := v.packed(); waits || packed && d.Level.Data == DUnknown {
-		return d.lookAgain()
+	if _, packed := v.newestPacked(); waits || packed && d.Level.Data == DUnknown {
+		return d.retryCommand()
 	}
 	if d.Level.Data == DUnknown && v.vaultHides() {
 		return "salvor vault ls"
@@ -88,15 +88,15 @@ func (v view) nextAfterTotalLoss(d Diagnosis) string {
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
 func (v view) needsPromotion(d Diagnosis) bool {
-	return d.Scenario == Degraded && v.alive && v.onlyLearners() && !ailing(d.Findings)
+	return d.Scenario == Degraded && v.quorumServing && v.onlyLearners() && !hasCritical(d.Findings)
 }
 
-// lookAgain is the command that sees a snapshot which could not be read.
-func (d Diagnosis) lookAgain() string {
+// retryCommand returns the command that reads a snapshot which could not be read this time.
+func (d Diagnosis) retryCommand() string {
 	if _, ok := d.waitsFor(); ok {
 		return "salvor diagnose --budget 5m"
 	}
-	return "salvor diagnose" // once it is unpacked, which the advice says how to do
+	return "salvor diagnose" // after unpacking the snapshot, as the advice describes
 }
 
 // keepsMore returns a source that has more of this cluster's data than the chosen one, but
@@ -106,11 +106,11 @@ func (v view) keepsMore(d Diagnosis) (Candidate, bool) {
 		return c, true
 	}
 	chosen, _ := d.Chosen()
-	c, ok := d.further()
+	c, ok := d.storedAheadOfSurvivor()
 	if !ok || d.Scenario != MajorityLost && d.Scenario != DataDamaged {
 		return c, false
 	}
-	own, its := v.ageOf(chosen), v.ageOf(c)
-	abandoned := own.foreign(its) || own.after(its) || v.superseded()[c.ID]
+	own, its := v.leaseTimeOf(chosen), v.leaseTimeOf(c)
+	abandoned := own.otherCluster(its) || own.after(its) || v.superseded()[c.ID]
 	return c, !abandoned
 }

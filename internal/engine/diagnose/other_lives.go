@@ -1,68 +1,67 @@
 package diagnose
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A cluster that was begun anew, empty or from a snapshot, counts its revisions by itself. That
-// it has more of them than what was left behind says nothing about what it lacks.
+// A cluster that was recreated, either empty or from a snapshot, counts revisions independently of
+// the old one. It can have a higher revision than the old data and still lack that data's writes.
 
-// findOtherLife finds the members that had a quorum under another cluster ID, and the old data
+// findDataLeftBehind finds the members that had a quorum under another cluster ID, and the old data
 // of a cluster that has just started empty or was restored with a revision bump. After a
 // rebuild by Salvor, the operator has already accepted the loss.
-func findOtherLife(v view) []sighting {
-	var out []sighting
-	note := func(m memberView, why string) {
+func findDataLeftBehind(v view) []occurrence {
+	var out []occurrence
+	note := func(m memberView, why i18n.Text) {
 		r := revisionOf(m).Value
-		if log := m.facts.Disk.Value.Log.Value; r == 0 && log.FromBirth { // its db is gone, and its log has it all
+		if log := m.facts.Disk.Value.Log.Value; r == 0 && log.FromBirth { // the db is gone, but the WAL has all writes
 			r = 1 + log.RevisionsBeyondDB
 		}
-		if r > 1 && (r <= v.ownRevision() || !revisionOf(m).OK) { // a db that has more is HistoryRewound's
-			out = append(out, sighting{m.cfg.Name, []any{r}, []string{why}})
+		if r > 1 && (r <= v.ownRevision() || !revisionOf(m).OK) { // a db with a higher revision is reported as HistoryRewound
+			out = append(out, occurrence{m.cfg.Name, []any{r}, []i18n.Text{why}})
 		}
 	}
 	for _, m := range v.members {
-		if id, _ := identity(m); v.foreign(m) && v.hadQuorum(m) && (v.fromBirth() || v.restoredByHand()) {
-			note(m, fmt.Sprintf("%s has the data of cluster %s, which was of the same members; cluster %s was begun without it", m.cfg.Name, id, v.lineage.Value))
+		if id, _ := clusterIDOf(m); v.foreign(m) && v.hadQuorum(m) && (v.hasBootstrapWAL() || v.restoredByHand()) {
+			note(m, i18n.Textf("%s has the data of cluster %s, which had the same members; cluster %s was created without that data", m.cfg.Name, id, v.lineage.Value))
 		}
 	}
 	if c, ok := v.lostByBump(); ok {
-		why := fmt.Sprintf("%s has revision %d; without the billion that a restore added, the cluster is at %d", c.id, c.revision, v.ownRevision()-raised)
-		out = append(out, sighting{c.id, []any{c.revision}, []string{why}})
+		why := i18n.Textf("%s has revision %d; without the one billion that a restore added, the cluster is at revision %d", c.id, c.revision, v.ownRevision()-revisionBump)
+		out = append(out, occurrence{c.id, []any{c.revision}, []i18n.Text{why}})
 	}
-	if !v.newborn() {
+	if !v.justBootstrapped() {
 		return out
 	}
 	for _, c := range v.copiesAsMembers() {
-		if why := v.ofOtherLife(c); why != "" {
+		if why := v.whyOtherHistory(c); !why.IsZero() {
 			note(c, why)
 		}
 	}
 	return out
 }
 
-// hadQuorum tells data that several of the configured members have written together, or may
-// have: a db that is broken, or was never written out, lists nobody.
+// hadQuorum reports whether several configured members wrote m's data together, or may have.
 func (v view) hadQuorum(m memberView) bool {
-	here := 0
+	configured := 0
 	for _, e := range memberList(m) {
 		if slices.ContainsFunc(v.members, func(c memberView) bool { return cluster.SharesURL(e.PeerURLs, c.cfg.PeerURLs) }) {
-			here++
+			configured++
 		}
 	}
-	return (here > 1 || len(memberList(m)) == 0 && !m.facts.Live.OK) && !justRestored(m)
+	// A db that is damaged or was never flushed lists no members, so it cannot be ruled out.
+	listUnknown := len(memberList(m)) == 0 && !m.facts.Live.OK
+	return (configured > 1 || listUnknown) && !justRestored(m)
 }
 
-// copiesAsMembers are the usable copies of data dirs, named as candidates.
+// copiesAsMembers returns each usable copied data dir as a member, named by its candidate ID.
 func (v view) copiesAsMembers() (out []memberView) {
 	for _, h := range v.facts.Hosts {
 		for _, f := range h.Copies {
-			if c := v.copied(h.Name, f, cluster.Known[int64]{}); c.Integrity != Unusable {
+			if c := v.copyCandidate(h.Name, f, cluster.Known[int64]{}); c.Integrity != Unusable {
 				out = append(out, memberView{cfg: cluster.Member{Name: c.ID}, facts: cluster.MemberFacts{Disk: f.Disk}})
 			}
 		}
@@ -70,27 +69,32 @@ func (v view) copiesAsMembers() (out []memberView) {
 	return out
 }
 
-// ofOtherLife says why a copy is none of the members' data; nothing where it may be.
-func (v view) ofOtherLife(c memberView) (why string) {
+// whyOtherHistory explains why a copy is not from the members' history, or returns the zero Text.
+func (v view) whyOtherHistory(c memberView) (why i18n.Text) {
 	if v.foreign(c) {
-		return c.cfg.Name + " has another cluster ID than the members, which began empty"
+		return i18n.Textf("%s has a different cluster ID than the members, which started empty", c.cfg.Name)
 	}
 	for _, m := range v.members {
 		if v.sameLineage(m) {
-			why = cmp.Or(why, contradiction(c, m))
+			why = firstText(why, contradiction(c, m))
 		}
 	}
 	return why
 }
 
-// twoWays tells that only the operator can say which data counts.
-func twoWays(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
+// hasRivalHistory reports whether another history has writes that the members lack. Only the
+// operator can decide which one to keep.
+func hasRivalHistory(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
 
-// doubtBothWays then takes the proof and the count from every candidate.
-func doubtBothWays(cs []Candidate, fs []Finding) {
+// doubtRivalHistories marks the candidates' loss as unknown when there is a rival history.
+func doubtRivalHistories(cs []Candidate, fs []Finding) {
 	uncounted := uncountedLoss()
 	for i, c := range cs {
-		if l := &cs[i].Loss; l.NoneKnown() || l.Revisions.OK && has(fs, OtherLife) {
+		// A loss of zero ignores the other history. A recreated cluster counts revisions independently,
+		// so there every count is meaningless.
+		l := &cs[i].Loss
+		countMisleads := l.NoneKnown() || l.Revisions.OK && has(fs, OtherLife)
+		if countMisleads {
 			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
 		}
 		if c.Chosen && !c.stored() {

@@ -7,11 +7,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// doubtOtherLog takes the count from what a stored candidate loses where a member's log
-// is of another life than its db: the db's revision does not tell how far that log went.
-func (v view) doubtOtherLog(cs []Candidate) {
-	at := slices.IndexFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && twoLives(m) })
-	if at < 0 || v.alive || len(v.sound()) >= v.quorum {
+// doubtMismatchedWAL marks the loss of stored candidates as unknown if a member's WAL and db come
+// from different histories. The db's revision does not show how many writes that WAL has.
+func (v view) doubtMismatchedWAL(cs []Candidate) {
+	at := slices.IndexFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && hasMismatchedWAL(m) })
+	if at < 0 || v.quorumServing || len(v.intactVoters()) >= v.quorum {
 		return
 	}
 	doubt := i18n.New("candidate.other-log", v.members[at].cfg.Name)

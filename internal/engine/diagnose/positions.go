@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// position is a place in raft's log; raft's own rule orders them.
+// position identifies an entry in the raft log. Positions are ordered by term, then by index.
 type position struct{ term, index uint64 }
 
 func (p position) less(o position) bool {
@@ -15,8 +15,8 @@ func (p position) less(o position) bool {
 
 func (c Candidate) position() position { return position{c.LastTerm, c.LastIndex} }
 
-// positionOf is the furthest point of a member's log or, where the damage of
-// its log lies before what its db has applied, of both together.
+// positionOf returns the end of a member's WAL. If the WAL is damaged only in a part that the db
+// has already applied, it returns the position that the db and the rest of the WAL reach together.
 func positionOf(m memberView) position {
 	d := m.facts.Disk
 	if !d.OK || !d.Value.Log.OK {
@@ -40,8 +40,8 @@ func modified(m memberView) time.Time {
 	return m.facts.Disk.Value.Modified
 }
 
-// revisionOf is the revision that a member's files lead to. Entries beyond the
-// db can be transactions that changed nothing, so the sum is an upper bound.
+// revisionOf returns the revision that a member's db and WAL lead to. It is an upper bound, because
+// entries beyond the db can be transactions that changed nothing.
 func revisionOf(m memberView) cluster.Known[int64] {
 	out := cluster.Unknown[int64]("the db cannot be read")
 	if m.facts.Live.OK {
@@ -57,18 +57,18 @@ func revisionOf(m memberView) cluster.Known[int64] {
 	return out
 }
 
-// usableDB tells a db that can be read from end to end. The db of a running
-// member is locked; that it serves its own reads speaks for it.
+// usableDB reports whether a member's db is fully readable. The db of a running member is locked,
+// and counts as usable if the member responds.
 func usableDB(m memberView) bool {
 	d := m.facts.Disk
 	if !d.OK || !d.Value.DB.OK && !m.facts.Live.OK {
 		return false
 	}
-	return usableDamage(d.Value.Damage)
+	return dbUndamaged(d.Value.Damage)
 }
 
-// usableDamage tells that no damage is the db's.
-func usableDamage(all []cluster.Damage) bool {
+// dbUndamaged reports whether none of the damage affects the db.
+func dbUndamaged(all []cluster.Damage) bool {
 	for _, dmg := range all {
 		switch dmg.Kind {
 		case cluster.DamageDB, cluster.DamageDBMissing, cluster.DamageDBTruncated:
@@ -78,7 +78,8 @@ func usableDamage(all []cluster.Damage) bool {
 	return true
 }
 
-func wholeLog(m memberView) bool {
+// walIntact reports whether a member's WAL has entries and can be read to its end.
+func walIntact(m memberView) bool {
 	d := m.facts.Disk
 	return d.OK && d.Value.Log.OK && d.Value.Log.Value.Whole && d.Value.Log.Value.LastIndex > 0
 }

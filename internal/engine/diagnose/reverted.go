@@ -1,55 +1,55 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A log that was synced does not become shorter, and a vote that was given is not
-// forgotten. What was committed is therefore in the logs of a quorum, and so is
-// the term of every entry, since its leader was elected by a quorum. Where fewer
-// have it, disks were put back in time (by a snapshot of a volume or of a virtual
-// machine, by a copy), or have lost what they said was written. Started together,
-// such members go on without the rest: they use a term twice, and raft, which
-// tells entries apart by term and index alone, leaves different data on the others
-// for ever.
+// Raft assumes that a synced WAL never gets shorter and that a vote is never forgotten. Every
+// committed entry is therefore in the WALs of a quorum. A quorum also knows the term of every entry,
+// because it elected that term's leader.
+//
+// If fewer members have them, disks were reverted to an earlier state (from a volume snapshot, a VM
+// snapshot or a copy), or lost writes that they had reported as synced. If such members are started
+// together, they continue without the others and reuse a term. Raft identifies entries only by term
+// and index, so the members then hold different data permanently.
 
-// proof is the furthest entry of which it is certain that it was committed, and
-// the member that proves it.
-type proof struct {
+// committedEntry is an entry that is known to be committed, and the member that shows it.
+type committedEntry struct {
 	position
 	by string
 }
 
-// moving tells a member that may write while it is looked at.
-func moving(m memberView) bool { return m.facts.Live.OK || m.facts.Process.Value.Running }
+// isRunning reports whether a member is running, and so may write during the observation.
+func isRunning(m memberView) bool { return m.facts.Live.OK || m.facts.Process.Value.Running }
 
-// speaksTo tells whether what one member knows may be held against another's log. Of
-// two that run, each was read at a moment of its own, and writes go on in between.
-func (v view) speaksTo(by, m memberView) bool { return v.sameLineage(by) && !(moving(by) && moving(m)) }
+// canCompare reports whether the state of by can be compared with m's WAL. Two running members
+// cannot be compared, because they are read at different times and writes continue in between.
+func (v view) canCompare(by, m memberView) bool {
+	return v.sameLineage(by) && !(isRunning(by) && isRunning(m))
+}
 
-// agreed gives the furthest entry that may be held against a member. Its term is 0
-// where nothing tells it.
-func (v view) agreed(against memberView) proof {
-	var out proof
+// lastCommitted returns the last committed entry that a member's WAL can be compared with. The
+// entry's term is 0 if it is unknown.
+func (v view) lastCommitted(against memberView) committedEntry {
+	var out committedEntry
 	for _, m := range v.members {
-		if !v.speaksTo(m, against) {
+		if !v.canCompare(m, against) {
 			continue
 		}
 		for _, p := range committed(m) {
 			if p.index > out.index || p.index == out.index && p.term > out.term {
-				out = proof{p, m.cfg.Name}
+				out = committedEntry{p, m.cfg.Name}
 			}
 		}
 	}
 	return out
 }
 
-// committed are the entries that a member itself knows as committed: by the last
-// state in its log, by the db, which applies nothing else, and by its own answer.
+// committed returns the entries that a member knows to be committed. They come from its status,
+// from the last hard state in its WAL, and from its db, which applies only committed entries.
 func committed(m memberView) []position {
 	var out []position
 	if l := m.facts.Live; l.OK {
@@ -64,21 +64,20 @@ func committed(m memberView) []position {
 		index := max(log.Commit, log.SnapshotIndex)
 		out = append(out, position{log.TermAt(index), index})
 	}
-	if db := d.Value.DB; db.OK && usableDB(m) && !twoLives(m) {
+	if db := d.Value.DB; db.OK && usableDB(m) && !hasMismatchedWAL(m) {
 		out = append(out, position{max(log.TermAt(db.Value.ConsistentIndex), db.Value.Term), db.Value.ConsistentIndex})
 	}
 	return out
 }
 
-// settled tells a member whose log says all that it has: it can be read to its end,
-// and no leader adds to it.
-func settled(m memberView) bool {
-	return wholeLog(m) && !crippled(m) && (!m.facts.Live.OK || m.facts.Live.Value.Leader == 0)
+// walIsFinal reports whether a member's WAL can be read to its end and no leader is appending to it.
+func walIsFinal(m memberView) bool {
+	return walIntact(m) && !hasFatalDamage(m) && (!m.facts.Live.OK || m.facts.Live.Value.Leader == 0)
 }
 
-// holds tells that a member's log has an entry; where it does not tell the entry's
-// term, that it reaches it.
-func holds(m memberView, p position) bool {
+// walHasEntry reports whether a member's WAL contains the entry at p. If either term is unknown, it
+// reports whether the WAL reaches that far.
+func walHasEntry(m memberView, p position) bool {
 	log := m.facts.Disk.Value.Log.Value
 	if term := log.TermAt(p.index); term > 0 && p.term > 0 {
 		return term == p.term
@@ -86,11 +85,11 @@ func holds(m memberView, p position) bool {
 	return log.LastIndex >= p.index && log.LastTerm >= p.term
 }
 
-// lastTerm is the highest term of which a log has an entry that may be held against a
-// member.
+// lastTerm returns the highest term of any entry in the WALs that a member can be compared with,
+// and the member that has the entry.
 func (v view) lastTerm(against memberView) (term uint64, by string) {
 	for _, m := range v.members {
-		if v.speaksTo(m, against) && wholeLog(m) && m.facts.Disk.Value.Log.Value.LastTerm > term {
+		if v.canCompare(m, against) && walIntact(m) && m.facts.Disk.Value.Log.Value.LastTerm > term {
 			term, by = m.facts.Disk.Value.Log.Value.LastTerm, m.cfg.Name
 		}
 	}
@@ -100,16 +99,15 @@ func (v view) lastTerm(against memberView) (term uint64, by string) {
 // revert is a set of members that lack a committed entry, with the evidence that disks were reverted.
 type revert struct {
 	members  []memberView
-	missing  proof
-	evidence []string
+	missing  committedEntry
+	evidence []i18n.Text
 }
 
-// findReverted gives the members without which no quorum has what was committed, or
-// knows the term of every entry; none when nothing proves that a disk was put back.
-// One that was only away is among them, too: it lacks the same.
+// findReverted returns the members that lack a committed entry or its term, if that proves that
+// disks were reverted. Members that were merely down are included, since they lack the same entries.
 func (v view) findReverted() revert {
-	if v.alive || v.perhapsAlive() {
-		return revert{} // what moves is not compared with what stands
+	if v.quorumServing || v.quorumMayBeServing() {
+		return revert{} // the WALs of a serving quorum keep changing and cannot be compared
 	}
 	short, why := v.findLacking()
 	if _, two := v.restoredApart(short); two {
@@ -118,7 +116,7 @@ func (v view) findReverted() revert {
 	if len(short) == 0 {
 		return v.findInvalidElection()
 	}
-	return revert{short, v.agreed(short[0]), why}
+	return revert{short, v.lastCommitted(short[0]), why}
 }
 
 // findInvalidElection returns the voters that lack a committed entry, if one of them has an entry
@@ -129,19 +127,19 @@ func (v view) findInvalidElection() revert {
 		return revert{}
 	}
 	voters := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool {
-		return !v.sameLineage(m) || !v.votes(m) || !wholeLog(m) || v.isDouble(m)
+		return !v.sameLineage(m) || !v.isVoter(m) || !walIntact(m) || v.isDuplicate(m)
 	})
 	for _, by := range voters {
-		log, index := by.facts.Disk.Value.Log.Value, settledUpTo(by)
+		log, index := by.facts.Disk.Value.Log.Value, committedUpTo(by)
 		entry := position{log.TermAt(index), index}
-		lacking := slices.DeleteFunc(slices.Clone(voters), func(m memberView) bool { return !settled(m) || holds(m, entry) })
+		lacking := slices.DeleteFunc(slices.Clone(voters), func(m memberView) bool { return !walIsFinal(m) || walHasEntry(m, entry) })
 		if v.voters-len(lacking)-1 >= v.quorum {
 			continue // the others may have committed the entry after that election (Raft paper, figure 8)
 		}
 		for _, m := range lacking {
 			if term := m.facts.Disk.Value.Log.Value.LastTerm; term > log.LastTerm {
-				why := fmt.Sprintf("%s has committed entry %d; the log of %s lacks it, but reaches the later term %d", by.cfg.Name, index, m.cfg.Name, term)
-				return revert{lacking, proof{entry, by.cfg.Name}, []string{why}}
+				why := i18n.Textf("%s has committed entry %d; the WAL of %s lacks it, but reaches the later term %d", by.cfg.Name, index, m.cfg.Name, term)
+				return revert{lacking, committedEntry{entry, by.cfg.Name}, []i18n.Text{why}}
 			}
 		}
 	}
@@ -149,63 +147,63 @@ func (v view) findInvalidElection() revert {
 }
 
 // findLacking returns a quorum that lacks a committed entry or a term, even if a restore explains that.
-func (v view) findLacking() (short []memberView, why []string) {
-	var lacking, forgetful []memberView
-	var less, older []string
+func (v view) findLacking() (short []memberView, why []i18n.Text) {
+	var lacking, lackingTerm []memberView
+	var entryEvidence, termEvidence []i18n.Text
 	for _, m := range v.members {
-		if !v.sameLineage(m) || !v.votes(m) || !settled(m) || v.isDouble(m) {
+		if !v.sameLineage(m) || !v.isVoter(m) || !walIsFinal(m) || v.isDuplicate(m) {
 			continue
 		}
 		log := m.facts.Disk.Value.Log.Value
-		if last := v.agreed(m); !holds(m, last.position) {
+		if last := v.lastCommitted(m); !walHasEntry(m, last.position) {
 			lacking = append(lacking, m)
-			less = append(less, fmt.Sprintf("%s knows entry %d as committed; the log of %s ends at entry %d, term %d", last.by, last.index, m.cfg.Name, log.LastIndex, log.LastTerm))
+			entryEvidence = append(entryEvidence, i18n.Textf("%s has committed entry %d, but the WAL of %s ends at entry %d, term %d", last.by, last.index, m.cfg.Name, log.LastIndex, log.LastTerm))
 		}
 		if term, by := v.lastTerm(m); log.Term < term {
-			forgetful = append(forgetful, m)
-			older = append(older, fmt.Sprintf("%s has an entry of term %d, whose leader a quorum elected; %s knows no term above %d", by, term, m.cfg.Name, log.Term))
+			lackingTerm = append(lackingTerm, m)
+			termEvidence = append(termEvidence, i18n.Textf("%s has an entry of term %d, so a quorum voted in that term, but %s has seen no term above %d", by, term, m.cfg.Name, log.Term))
 		}
 	}
 	switch {
 	case len(lacking) >= v.quorum:
-		return lacking, less
-	case len(forgetful) >= v.quorum:
-		return forgetful, older
+		return lacking, entryEvidence
+	case len(lackingTerm) >= v.quorum:
+		return lackingTerm, termEvidence
 	}
 	return nil, nil
 }
 
-// isDouble tells a copy of a data dir that its owner has too.
-func (v view) isDouble(m memberView) bool {
+// isDuplicate reports whether a member runs on a copy of a data dir that its owner still has.
+func (v view) isDuplicate(m memberView) bool {
 	id := memberID(m)
-	return v.borrowed(m).code != "" && slices.ContainsFunc(v.members, func(o memberView) bool {
-		return o.cfg.Name != m.cfg.Name && cluster.Equal(memberID(o), id) && v.borrowed(o).code == ""
+	return v.usesOthersDataDir(m).code != "" && slices.ContainsFunc(v.members, func(o memberView) bool {
+		return o.cfg.Name != m.cfg.Name && cluster.Equal(memberID(o), id) && v.usesOthersDataDir(o).code == ""
 	})
 }
 
-// speaking counts the voters whose logs speak for what was acknowledged: they can
-// be read to their end, and lack nothing that is known as committed. A log that
-// lacks some of it may have had more once. Copies of one log speak once.
-func (v view) speaking() int {
-	n, heard := 0, map[cluster.ID]bool{}
+// countCompleteWALs returns the number of voters whose WALs show what was acknowledged: they can be
+// read to the end and contain every known committed entry. A WAL that lacks such an entry does not
+// count, because it may have been longer once. Copies of one WAL count once.
+func (v view) countCompleteWALs() int {
+	n, counted := 0, map[cluster.ID]bool{}
 	for _, m := range v.members {
-		if !v.sameLineage(m) || !v.votes(m) || m.state == StateReverted {
+		if !v.sameLineage(m) || !v.isVoter(m) || m.state == StateReverted {
 			continue
 		}
-		last, id := v.agreed(m), memberID(m)
+		last, id := v.lastCommitted(m), memberID(m)
 		switch {
-		case id.OK && heard[id.Value]:
-		case wholeLog(m) && holds(m, last.position):
-			n, heard[id.Value] = n+1, true
+		case id.OK && counted[id.Value]:
+		case walIntact(m) && walHasEntry(m, last.position):
+			n, counted[id.Value] = n+1, true
 		case !m.facts.Disk.OK && m.facts.Live.OK && m.facts.Live.Value.Index >= last.index:
-			n++ // it answers, and only its files could not be read
+			n++ // it responds and is up to date; only its files could not be read
 		}
 	}
 	return n
 }
 
-// twoLives tells a db and a log that lie side by side and are not of one life.
-func twoLives(m memberView) bool {
+// hasMismatchedWAL reports whether a member's db and WAL come from different histories.
+func hasMismatchedWAL(m memberView) bool {
 	for _, d := range m.facts.Disk.Value.Damage {
 		if d.Kind == cluster.DamageOtherLog {
 			return true
@@ -214,8 +212,7 @@ func twoLives(m memberView) bool {
 	return false
 }
 
-// markReverted gives the members that were put back in time their state. What is
-// worse already stays that.
+// markReverted sets the state of reverted members, unless they are already in a worse state.
 func (v *view) markReverted() {
 	for _, r := range v.findReverted().members {
 		for i, m := range v.members {
@@ -226,23 +223,23 @@ func (v *view) markReverted() {
 	}
 }
 
-// lossOfDisks is what the members' disks lose together: nothing that is known, and
-// nothing at all where the logs that speak intersect every quorum.
+// lossOfDisks returns the loss of recovering from the members' disks. No loss is known, and that is
+// proven if the complete WALs intersect every possible quorum.
 func (v view) lossOfDisks() Loss {
-	n := v.speaking()
+	n := v.countCompleteWALs()
 	l := Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: n+v.quorum > v.voters}
 	if l.Proven {
 		return l
 	}
 	doubt := i18n.New("candidate.unproven", n, v.voters)
-	if back := v.with(StateReverted); len(back) > 0 {
-		doubt = i18n.New("candidate.reverted", names(back))
+	if reverted := v.inState(StateReverted); len(reverted) > 0 {
+		doubt = i18n.New("candidate.reverted", names(reverted))
 	} else if v.voters == 1 {
 		doubt = i18n.New("candidate.unproven-single")
 	} else if n == 0 {
 		doubt = i18n.New("candidate.unproven-none")
 	} else if slices.ContainsFunc(v.members, func(m memberView) bool {
-		return v.sameLineage(m) && v.votes(m) && wholeLog(m) && !holds(m, v.agreed(m).position)
+		return v.sameLineage(m) && v.isVoter(m) && walIntact(m) && !walHasEntry(m, v.lastCommitted(m).position)
 	}) {
 		doubt = i18n.New("candidate.unproven-short", n, v.voters)
 	}
@@ -250,14 +247,16 @@ func (v view) lossOfDisks() Loss {
 	return l
 }
 
-// markForgetful does the same beside a living quorum, which asks a member that was put
-// back for what it had: etcd says so itself, and ends. Such a member is replaced.
-func (v *view) markForgetful(fs []Finding) {
-	if !v.alive {
+// markRevertedFromFindings is like markReverted while a quorum serves. The leader then expects
+// entries that a reverted member had acknowledged, so that member logs an error and exits. It must
+// be replaced.
+func (v *view) markRevertedFromFindings(fs []Finding) {
+	if !v.quorumServing {
 		return
 	}
 	for _, f := range fs {
-		if f.Code != LogLostEntries && f.Code != WipedRejoin || f.Confidence == Possible {
+		lostEntries := f.Code == LogLostEntries || f.Code == WipedRejoin
+		if !lostEntries || f.Confidence == Possible {
 			continue
 		}
 		for i, m := range v.members {

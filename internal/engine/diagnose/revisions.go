@@ -8,39 +8,41 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// highest is the highest revision that anything is known to have seen. A
-// snapshot alone does not tell: it cannot know what came after it.
-func (v view) highest() cluster.Known[int64] {
-	out := cluster.Unknown[int64]("neither a member, nor a log, nor a witness tells")
-	if slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && wholeLog(m) }) {
-		out.Why = "the logs are kept, but no db is left on which they could be replayed"
+// highestRevision returns the highest revision that any source may have reached. It is unknown if
+// there are only snapshots, because a snapshot does not show what was written after it.
+func (v view) highestRevision() cluster.Known[int64] {
+	out := cluster.Unknown[int64]("no member, WAL or witness shows the latest revision")
+	if slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && walIntact(m) }) {
+		out = cluster.Unknown[int64]("the WALs are intact, but there is no db to replay them on")
 	}
 	note := func(r int64) {
 		if !out.OK || r > out.Value {
 			out = cluster.Is(r)
 		}
 	}
-	// Where the log's entries may have made fewer revisions than they are, the furthest
-	// log alone tells: one that is behind it leads to no more, whatever it may make.
+	// The revision of a WAL is an upper bound, because not every entry creates a revision. Only the
+	// most advanced WAL's bound counts: a shorter WAL cannot really lead to a higher revision.
 	var furthest memberView
 	for _, m := range v.members {
 		if r := revisionOf(m); !v.sameLineage(m) || !r.OK {
 			continue
 		}
-		note(certainRevision(m))
-		if p, q := positionOf(furthest), positionOf(m); p.less(q) || p == q && revisionOf(m).Value < revisionOf(furthest).Value || furthest.cfg.Name == "" {
+		note(appliedRevision(m))
+		p, q := positionOf(furthest), positionOf(m)
+		tighterBound := p == q && revisionOf(m).Value < revisionOf(furthest).Value
+		if p.less(q) || tighterBound || furthest.cfg.Name == "" {
 			furthest = m
 		}
 	}
 	if r := revisionOf(furthest); r.OK {
 		note(r.Value)
 	}
-	if furthest.state == StateReverted { // a reverted log lacks the writes of the intact members
-		for _, m := range v.sound() {
+	if furthest.state == StateReverted { // a reverted WAL lacks the writes of the intact members
+		for _, m := range v.intactVoters() {
 			note(revisionOf(m).Value)
 		}
 	}
-	witnesses, snapshots := v.testimonies()
+	witnesses, snapshots := v.externalRevisions()
 	for _, r := range witnesses {
 		note(r)
 	}
@@ -52,13 +54,13 @@ func (v view) highest() cluster.Known[int64] {
 	return out
 }
 
-// maxLead is how far a witness may be ahead of everything else before it is
-// disbelieved: a few rebuilds, each of which moves one billion ahead.
-const maxLead = 10_000_000_000
+// maxWitnessLead is how far a witness may be ahead of all other sources before it is ignored. It
+// allows for several rebuilds, each of which adds one billion to the revision.
+const maxWitnessLead = 10_000_000_000
 
-// testimonies gives the revisions that witnesses and snapshots of this cluster have
-// seen, without what is not believable.
-func (v view) testimonies() (witnesses, snapshots []int64) {
+// externalRevisions returns the revisions recorded by this cluster's witnesses and snapshots. It
+// leaves out implausible witnesses.
+func (v view) externalRevisions() (witnesses, snapshots []int64) {
 	base := int64(0)
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
@@ -77,13 +79,13 @@ func (v view) testimonies() (witnesses, snapshots []int64) {
 	}
 	for _, m := range v.members {
 		base = max(base, revisionOf(m).Value)
-		if v.logless(m) {
+		if v.hasDBWithoutWAL(m) {
 			snapshots = append(snapshots, revisionOf(m).Value)
 		}
 	}
 	for _, h := range v.facts.Hosts {
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= base+maxLead {
+			if w.Revision.OK && w.Revision.Value <= base+maxWitnessLead {
 				witnesses = append(witnesses, w.Revision.Value)
 			}
 		}
@@ -91,10 +93,10 @@ func (v view) testimonies() (witnesses, snapshots []int64) {
 	return witnesses, snapshots
 }
 
-// ownBackups are those of the vault that were made of this very cluster. Beside a
-// living one they tell nothing: it may have been restored from an older one since.
+// ownBackups returns the trusted vault backups with the lineage's cluster ID. It returns nil while
+// a quorum serves, because the cluster may have been restored from an older backup since.
 func (v view) ownBackups() []cluster.BackupFacts {
-	if v.alive || !v.lineage.OK {
+	if v.quorumServing || !v.lineage.OK {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(v.facts.Backups.Value), func(b cluster.BackupFacts) bool {
@@ -102,8 +104,8 @@ func (v view) ownBackups() []cluster.BackupFacts {
 	})
 }
 
-// certainRevision is the revision that a member has applied.
-func certainRevision(m memberView) int64 {
+// appliedRevision returns the revision that a member has applied.
+func appliedRevision(m memberView) int64 {
 	r := m.facts.Live.Value.Revision
 	if d := m.facts.Disk.Value.DB; m.facts.Disk.OK && d.OK {
 		r = max(r, d.Value.Revision)
@@ -111,20 +113,20 @@ func certainRevision(m memberView) int64 {
 	return r
 }
 
-// shared is the revision to which the logs of a quorum lead: every leader that they
-// elect has it. 0 where the logs do not tell it exactly.
-func (v view) shared() int64 {
+// quorumRevision returns the revision that the WALs of a quorum are known to reach, or 0. Any leader
+// that they elect has that revision.
+func (v view) quorumRevision() int64 {
 	var all []int64
 	last := uint64(0)
-	for _, m := range v.sound() {
+	for _, m := range v.intactVoters() {
 		log := m.facts.Disk.Value.Log.Value
-		if !wholeLog(m) || log.LastTerm < last {
-			continue // a leader of a later term may drop what it has more
+		if !walIntact(m) || log.LastTerm < last {
+			continue // a leader of a later term may discard this WAL's extra entries
 		}
 		if log.LastTerm > last {
 			last, all = log.LastTerm, nil
 		}
-		r := certainRevision(m)
+		r := appliedRevision(m)
 		if log.Exact {
 			r = revisionOf(m).Value
 		}
@@ -137,10 +139,10 @@ func (v view) shared() int64 {
 	return all[v.quorum-1]
 }
 
-// seen is the highest revision that certainly existed: unlike highest it
-// counts nothing that a log might merely contain.
-func (v view) seen() cluster.Known[int64] {
-	out := cluster.Unknown[int64]("neither a member, nor a db, nor a witness tells")
+// confirmedRevision returns the highest revision that certainly existed. Unlike highestRevision, it
+// does not count revisions that a WAL only may contain.
+func (v view) confirmedRevision() cluster.Known[int64] {
+	out := cluster.Unknown[int64]("no member, db or witness shows the latest revision")
 	note := func(r int64) {
 		if !out.OK || r > out.Value {
 			out = cluster.Is(r)
@@ -155,19 +157,18 @@ func (v view) seen() cluster.Known[int64] {
 			note(m.facts.Disk.Value.DB.Value.Revision)
 		}
 	}
-	witnesses, snapshots := v.testimonies()
+	witnesses, snapshots := v.externalRevisions()
 	for _, r := range append(witnesses, snapshots...) {
 		note(r)
 	}
-	if r := v.shared(); r > 0 {
+	if r := v.quorumRevision(); r > 0 {
 		note(r)
 	}
 	return out
 }
 
-// witnessed is the newest moment at which a witness noted the highest
-// revision.
-func (v view) witnessed() time.Time {
+// lastWitnessTime returns the last time that any witness recorded a revision.
+func (v view) lastWitnessTime() time.Time {
 	var at time.Time
 	for _, h := range v.facts.Hosts {
 		for _, w := range h.Witnesses {

@@ -7,48 +7,47 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// rule is one class of failure, with all that Salvor knows of it: what shows it, what
-// explains it, and what it says to people.
+// rule defines one kind of failure: how to detect it, what can cause it, and how to describe it.
 type rule struct {
 	code     Code
 	severity Severity
-	// needs are the facts without which nothing can be said.
+	// needs lists the facts that the rule requires.
 	needs []Need
-	// causes are the codes that explain this one. They stand earlier in the table.
+	// causes lists the codes that can explain this failure. They come earlier in the table.
 	causes []Code
-	// find gives a sighting for each subject that shows the failure; hazard does so for
-	// data that might be put back.
-	find   func(view) []sighting
-	hazard finder
-	// gives names the values of a sighting, in their order. It never changes: stored
-	// diagnoses have the values by number.
-	gives []string
-	// more gives what else is told as evidence of a sighting: it decides nothing.
-	more func(view, sighting) []string
-	// rate says how sure a sighting is and what speaks against it; without it
-	// every sighting is certain.
-	rate func(view, sighting) (Confidence, []string)
-	// passing is true for what may come and go from minute to minute: it is no
-	// part of a plan's basis.
-	passing bool
-	// title names the failure, finding tells of one: in both {subject} and what gives
-	// names are replaced. repair is what to do, wrong what makes it worse.
+	// find returns an occurrence for each affected subject. A rule about data that may be restored
+	// sets hazard instead.
+	find   func(view) []occurrence
+	hazard hazardFinder
+	// params names an occurrence's args, in order. The order must never change, because stored
+	// diagnoses refer to the values by position.
+	params []string
+	// extraEvidence returns additional evidence for an occurrence. It does not affect detection.
+	extraEvidence func(view, occurrence) []i18n.Text
+	// rate returns the confidence of an occurrence and the reasons to doubt it. If rate is nil,
+	// every occurrence is certain.
+	rate func(view, occurrence) (Confidence, []i18n.Text)
+	// transient is true for a failure that can come and go from minute to minute. A plan does not
+	// depend on it.
+	transient bool
+	// title names the failure, and finding describes one occurrence. Both can use {subject} and the
+	// names in params. repair says what to do, and wrong says what would make things worse.
 	title, finding, repair, wrong text
-	// messages are what people see and search for, versions where it applies,
-	// references where it is described.
+	// messages quotes the errors that operators see and search for. versions lists the affected
+	// versions, and references lists upstream issues and documentation.
 	messages   []string
 	versions   string
 	references []string
 }
 
-// sighting is one subject of a finding with what proves it.
-type sighting struct {
+// occurrence is one subject that a rule found to be affected, with the evidence.
+type occurrence struct {
 	subject  string
 	args     []any
-	evidence []string
+	evidence []i18n.Text
 }
 
-// rules is the table of all classes, causes first.
+// rules returns the rule table. Causes come before their effects.
 func rules() []rule {
 	return slices.Concat(
 		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
@@ -60,36 +59,36 @@ func rules() []rule {
 		startIdentityRules(), startSetupRules(), memberRules(), quorumRules(),
 		apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
 		latencyRules(), leaseRules(), nodeRules(), objectRules(), deletedRules(),
-		backupRules(), backupWorthRules(), hazardRules(),
+		backupRules(), backupGapRules(), hazardRules(),
 	)
 }
 
-// sight gives what shows the failure: of a hazard, in the data that is about to be put
-// back.
-func (r rule) sight(v view) []sighting {
+// detect returns the rule's occurrences. A hazard rule inspects the data that would be restored.
+func (r rule) detect(v view) []occurrence {
 	if r.hazard != nil {
 		return r.hazard(v, v.toRestore())
 	}
 	return r.find(v)
 }
 
-// tell is a sighting in words.
-func (r rule) tell(s sighting) i18n.Text {
+// describe returns the finding's message for an occurrence.
+func (r rule) describe(s occurrence) i18n.Text {
 	return i18n.New("finding."+string(r.code), append([]any{s.subject}, s.args...)...)
 }
 
-// findings runs the table. A finding whose cause was found on the same host,
-// or for the cluster as a whole, names it.
+// findings runs all rules. A finding is linked to a cause that was found on the same host or for
+// the whole cluster.
 func (v view) findings() []Finding {
 	out := []Finding{}
 	for _, r := range v.table {
-		for _, s := range r.sight(v) {
-			if r.more != nil {
-				s.evidence = append(slices.Clip(s.evidence), r.more(v, s)...)
+		for _, s := range r.detect(v) {
+			if r.extraEvidence != nil {
+				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
 			}
-			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: s.evidence, Confidence: Certain, Text: r.tell(s)}
+			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: english(s.evidence), EvidenceText: s.evidence, Confidence: Certain, Text: r.describe(s)}
 			if r.rate != nil {
-				f.Confidence, f.Against = r.rate(v, s)
+				f.Confidence, f.AgainstText = r.rate(v, s)
+				f.Against = english(f.AgainstText)
 			}
 			for _, c := range r.causes {
 				if v.causedBy(out, f, c) {
@@ -102,14 +101,14 @@ func (v view) findings() []Finding {
 	return out
 }
 
-// meek are the classes that explain nothing for certain as long as they are only
-// possible: what they would silence may have quite another cause.
-func meek(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
+// weakCause reports whether a failure that is only possible is too weak to explain a certain
+// finding. That finding may have a different cause and must stay visible.
+func weakCause(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
 
 func (v view) causedBy(found []Finding, f Finding, cause Code) bool {
 	host := v.hostOf(f.Subject)
 	for _, o := range found {
-		if o.Code != cause || meek(cause) && o.Confidence == Possible && f.Confidence == Certain {
+		if o.Code != cause || weakCause(cause) && o.Confidence == Possible && f.Confidence == Certain {
 			continue
 		}
 		if cause == TooManyOpenFiles && !v.etcdOutOfFiles(o.Subject) {
@@ -122,8 +121,7 @@ func (v view) causedBy(found []Finding, f Finding, cause Code) bool {
 	return false
 }
 
-// hostOf is the machine that a finding's subject is on; empty for the cluster
-// as a whole.
+// hostOf returns the host of a finding's subject, or "" if the subject is the whole cluster.
 func (v view) hostOf(subject string) string {
 	for _, m := range v.members {
 		if m.cfg.Name == subject {
@@ -164,10 +162,9 @@ func names(ms []memberView) string {
 	return strings.Join(out, ", ")
 }
 
-// root is the finding that explains most: the first in the table's order that
-// nothing else causes, the more severe before the less. What is only information
-// counts if it explains something graver.
-func root(fs []Finding) (Finding, bool) {
+// rootCause returns the first finding in table order that has no cause, preferring higher severity.
+// An informational finding counts only if it explains a more severe one.
+func rootCause(fs []Finding) (Finding, bool) {
 	for _, f := range fs {
 		if (f.Code == SameIDOtherHistory || f.Code == ClusterReplaced) && len(f.CausedBy) == 0 {
 			return f, true // no other repair is planned before the operator has chosen a history
@@ -181,16 +178,15 @@ func root(fs []Finding) (Finding, bool) {
 		}
 	}
 	for _, f := range fs {
-		if f.Severity == Info && len(f.CausedBy) == 0 && explainsGraver(f, fs) {
+		if f.Severity == Info && len(f.CausedBy) == 0 && explainsMoreSevere(f, fs) {
 			return f, true
 		}
 	}
 	return Finding{}, false
 }
 
-// explainsGraver tells whether something that is more than information falls
-// silent under a finding.
-func explainsGraver(cause Finding, fs []Finding) bool {
+// explainsMoreSevere reports whether cause explains a warning or a critical finding.
+func explainsMoreSevere(cause Finding, fs []Finding) bool {
 	for _, f := range fs {
 		if f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) {
 			return true

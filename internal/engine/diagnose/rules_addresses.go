@@ -6,51 +6,52 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of IP addresses.
+// Finding codes for IP addresses.
 const (
 	AddressOnTwoHosts Code = "address-on-two-hosts"
 	AddressNotHere    Code = "address-not-on-this-host"
 	AddressOutdated   Code = "address-outdated-in-files"
 )
 
-// addressRules are IP addresses that are on two hosts, or on none.
+// addressRules detects IP addresses that are duplicated, lost or outdated.
 func addressRules() []rule {
 	return []rule{
 		{
 			code: AddressOnTwoHosts, severity: Critical, needs: []Need{NeedAddresses, NeedNeighbours},
-			find: findTwins, gives: []string{"hosts"},
-			rate: rateTwins, passing: true,
+			find: findDuplicateAddresses, params: []string{"hosts"},
+			rate: rateDuplicateAddress, transient: true,
 			title: text{"Same IP address on two hosts", "两台主机使用同一 IP 地址"},
 			finding: text{
-				"The address {subject} is on {hosts} at once: clients reach now one, now the other.",
+				"The address {subject} is on {hosts} at the same time, so clients alternate between them.",
 				"地址 {subject} 同时出现在 {hosts} 上：客户端一会儿连到这台，一会儿连到那台。",
 			},
 			repair: text{
-				"Find out why both took it (VRRP blocked, kube-vip without a leader), and remove the address from one of them.",
+				"Find out why both hosts claim it (VRRP blocked, kube-vip without a leader), and remove the address from one of them.",
 				"查明为何两台都持有它（VRRP 被阻断、kube-vip 选不出 leader），并从其中一台移除。",
 			},
 			wrong: text{
-				"Restarting API servers or etcd: they are fine, only the way to them keeps changing.",
+				"Restarting API servers or etcd: they are healthy, and only the network path to them keeps changing.",
 				"重启 API server 或 etcd：它们没有问题，变来变去的只是通路。",
 			},
 			references: []string{"kube-vip/kube-vip#665"},
 		},
 		{
 			code: AddressNotHere, severity: Critical, needs: []Need{NeedAddresses},
-			find: findStrayAddress, gives: []string{"address", "where"},
+			find: findLostAddress, params: []string{"address", "where"},
 			title: text{"Host has lost its IP address", "主机的 IP 地址变了"},
 			finding: text{
-				"{subject} does not have the address {address} that {where} names: what listens there cannot start.",
+				"{subject} does not have the address {address}, which is set in {where}. Processes that listen on it cannot start.",
 				"{subject} 上没有地址 {address}，而 {where} 用的是它：监听该地址的进程无法启动。",
 			},
 			repair: text{
-				"If the address has changed for good, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
+				"If the address has changed permanently, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
 				"如果地址已永久变更，执行 `salvor recover --readdress 旧=新`。如果是意外丢失，把它加回来：`ip addr add 地址/32 dev 网卡`。",
 			},
 			wrong: text{
-				"`kubeadm reset` or `kubeadm init`: that makes a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
+				"`kubeadm reset` or `kubeadm init`: that creates a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
 				"执行 `kubeadm reset` 或 `kubeadm init`：那会生成带新 CA 的新集群。peer URL 保存在数据里，不只在启动参数中。",
 			},
 			messages:   []string{"bind: cannot assign requested address"},
@@ -58,7 +59,7 @@ func addressRules() []rule {
 		},
 		{
 			code: AddressOutdated, severity: Critical, needs: []Need{NeedAddresses},
-			find: findOutdated, gives: []string{"files"},
+			find: findOutdated, params: []string{"files"},
 			title: text{"Files have a host's old address or name", "文件中仍是主机的旧地址或旧主机名"},
 			finding: text{
 				"{subject} has files that lack the new address or name: {files}.",
@@ -77,10 +78,9 @@ func addressRules() []rule {
 	}
 }
 
-// findTwins finds an address that two hosts have: a virtual address with two
-// masters. Addresses of a host's own bridges are no one's business. A machine that
-// cannot be reached has it, too, where others are answered by its hardware.
-func findTwins(v view) []sighting {
+// findDuplicateAddresses finds API server and member addresses that two hosts have, such as a virtual
+// IP with two owners. An unreachable host counts if its MAC address answers for the address.
+func findDuplicateAddresses(v view) []occurrence {
 	var order []string
 	consider := func(a string) {
 		if !slices.Contains(order, a) && v.isEndpoint(a) {
@@ -100,65 +100,65 @@ func findTwins(v view) []sighting {
 			consider(n.Address)
 		}
 	}
-	var out []sighting
+	var out []occurrence
 	for _, a := range order {
-		names, evidence := v.holders(a), []string{}
+		names, evidence := v.holders(a), []i18n.Text{}
 		if len(names) > 0 {
-			evidence = append(evidence, fmt.Sprintf("%s is an address of %v", a, names))
+			evidence = append(evidence, i18n.Textf("%s is assigned to %v", a, names))
 		}
-		for _, c := range v.claims(a, names) {
+		for _, c := range v.addressClaims(a, names) {
 			if !slices.Contains(names, c.name) {
 				names = append(slices.Clip(names), c.name)
 			}
 			evidence = append(evidence, c.line)
 		}
 		if len(names) > 1 {
-			out = append(out, sighting{a, []any{fmt.Sprint(names)}, evidence})
+			out = append(out, occurrence{a, []any{fmt.Sprint(names)}, evidence})
 		}
 	}
 	return out
 }
 
-// rateTwins is certain of what two hosts say of themselves. What others see of a
-// third may be an address that has just moved.
-func rateTwins(v view, s sighting) (Confidence, []string) {
+// rateDuplicateAddress is certain if two hosts report the address themselves. A neighbor table entry
+// may instead show an address that has just moved.
+func rateDuplicateAddress(v view, s occurrence) (Confidence, []i18n.Text) {
 	if n := len(v.holders(s.subject)); n > 1 {
 		return Certain, nil
 	}
-	against := []string{"an address that moved to another machine within the last seconds looks the same: look again in a minute"}
-	for _, c := range v.claims(s.subject, v.holders(s.subject)) {
+	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
+	for _, c := range v.addressClaims(s.subject, v.holders(s.subject)) {
 		if strings.Contains(c.name, ":") {
-			return Possible, append(against, "whose hardware "+c.name+" is, is not known")
+			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))
 		}
 	}
 	return Likely, against
 }
 
-// findStrayAddress finds hosts that do not have the address at which their
-// member or API server is said to listen: the machine's address has changed.
-func findStrayAddress(v view) []sighting {
-	var out []sighting
+// findLostAddress finds hosts that no longer have the address that their member or API server is
+// configured to listen on.
+func findLostAddress(v view) []occurrence {
+	var out []occurrence
 	for _, h := range v.facts.Hosts {
 		if !h.Node.Addresses.OK || len(h.Node.Addresses.Value) == 0 {
 			continue
 		}
-		s := sighting{subject: h.Name}
-		stray := func(address, where string) {
+		s := occurrence{subject: h.Name}
+		stray := func(address string, where i18n.Text) {
 			if address = v.facts.Config.Moves.Host(address); lacks(h, address) && len(s.args) == 0 {
 				s.args = []any{address, where}
-				s.evidence = []string{fmt.Sprintf("%s names %s; this host has %v", where, address, h.Node.Addresses.Value)}
+				s.evidence = []i18n.Text{i18n.Textf("%s is set to %s, but this host has %v", where, address, h.Node.Addresses.Value)}
 			}
 		}
 		for _, m := range v.members {
 			if m.cfg.Host == h.Name && m.state != StateServing && m.state != StateNoQuorum {
 				for _, u := range m.cfg.PeerURLs {
-					stray(urlHost(u), "peerURLs of "+m.cfg.Name)
+					stray(urlHost(u), i18n.Textf("peerURLs of %s", m.cfg.Name))
 				}
 			}
 		}
 		for _, a := range h.Node.APIServers {
 			if a.Direct && a.Layer == cluster.LayerNone {
-				stray(urlHost(a.URL), a.Named)
+				stray(urlHost(a.URL), i18n.Verbatim(a.Named))
 			}
 		}
 		for _, b := range v.lostAddresses(h) {
@@ -172,19 +172,18 @@ func findStrayAddress(v view) []sighting {
 }
 
 // findOutdated finds hosts whose files lack a new address, or the node name that they must keep.
-func findOutdated(v view) []sighting {
-	var out []sighting
+func findOutdated(v view) []occurrence {
+	var out []occurrence
 	for _, h := range v.facts.Hosts {
 		use := h.Node.AddressUse.Value
 		if files := slices.Concat(use.Outdated, use.Unsignable); len(files) > 0 && h.Node.Addresses.OK {
-			out = append(out, sighting{h.Name, []any{some(files)}, files})
+			out = append(out, occurrence{h.Name, []any{firstFew(files)}, verbatim(files)})
 		}
 	}
 	return out
 }
 
-// isEndpoint tells whether an address is one at which clients look for an API
-// server or a member.
+// isEndpoint reports whether clients use an address to reach an API server or a member.
 func (v view) isEndpoint(address string) bool {
 	for _, h := range v.facts.Hosts {
 		for _, a := range h.Node.APIServers {

@@ -1,35 +1,35 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of API servers that cannot start.
+// Finding codes for API servers that cannot start.
 const (
 	APIBadFlag         Code = "apiserver-bad-flag"
 	APICannotDecrypt   Code = "apiserver-cannot-decrypt"
 	APIEtcdUnreachable Code = "apiserver-etcd-unreachable"
 )
 
-// apiServerRules are API servers that cannot start, by their own words.
+// apiServerRules detects API servers whose logs show why they cannot start.
 func apiServerRules() []rule {
 	return []rule{
 		{
 			code: APIBadFlag, severity: Critical, needs: []Need{NeedLogs, NeedRuns},
 			causes: []Code{ManifestDuplicate},
-			find:   findAPIBadFlag, gives: []string{"component", "line"},
-			more: lastRun("kube-apiserver"), rate: rateBrief(rateSign, againstFlag),
-			title: text{"Control-plane process exits because of a flag or file", "控制面进程因参数或文件问题退出"},
+			find:   findAPIBadFlag, params: []string{"component", "line"},
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateByLogAge, againstFlag()),
+			title: text{"Control plane process exits because of a flag or file", "控制平面进程因参数或文件问题退出"},
 			finding: text{
-				"{subject}: {component} exits at once: {line}. etcd is not the cause.",
+				"{subject}: {component} exits immediately: {line}. etcd is not the cause.",
 				"{subject}：{component} 一启动就退出：{line}。原因不在 etcd。",
 			},
 			repair: text{
-				"Correct the flag or file in the manifest: write the new manifest in another folder, then move it into place.",
+				"Correct the flag or file in the manifest. Write the new manifest to another directory, then move it into place.",
 				"修正清单中的参数或文件：在别的目录写好新清单，再移动到位。",
 			},
 			wrong: text{
@@ -41,19 +41,19 @@ func apiServerRules() []rule {
 		{
 			code: APICannotDecrypt, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{EncryptionDiffers},
-			find:   findCannotDecrypt, gives: []string{"component", "line"},
-			rate:  rateSign,
+			find:   findCannotDecrypt, params: []string{"component", "line"},
+			rate:  rateByLogAge,
 			title: text{"API server cannot decrypt stored objects", "API server 无法解密存储的对象"},
 			finding: text{
 				"{subject}: {component} cannot decrypt stored objects: {line}. It does not become ready until it has the key; the data is intact.",
 				"{subject}：{component} 无法解密存储的对象：{line}。没有密钥它就无法就绪；数据完好。",
 			},
 			repair: text{
-				"The stored values begin with k8s:enc:PROVIDER:v1:KEY: and so name their key. Put that key back into the encryption configuration of all control-plane nodes.",
-				"存储的值以 k8s:enc:PROVIDER:v1:KEY: 开头，其中写明了所用的密钥。把该密钥放回所有控制面节点的加密配置。",
+				"Each stored value starts with k8s:enc:PROVIDER:v1:KEY:, which names its key. Add that key back to the encryption configuration on all control plane nodes.",
+				"存储的值以 k8s:enc:PROVIDER:v1:KEY: 开头，其中写明了所用的密钥。把该密钥放回所有控制平面节点的加密配置。",
 			},
 			wrong: text{
-				"Deleting Secrets in etcd; putting identity first and writing everything again.",
+				"Deleting Secrets in etcd; making identity the first provider and rewriting all objects.",
 				"在 etcd 中删除 Secret；把 identity 放在最前并重写所有对象。",
 			},
 			messages:   []string{"identity transformer tried to read encrypted data", "storage is (re)initializing: … unable to transform key", "invalid padding on input", "no matching key was found for the provided AES transformer"},
@@ -62,15 +62,15 @@ func apiServerRules() []rule {
 		{
 			code: APIEtcdUnreachable, severity: Critical, needs: []Need{NeedLogs, NeedAPIServers, NeedRuns},
 			causes: etcdCauses(),
-			find:   findAPIEtcd, gives: []string{"component", "line"},
-			more: lastRun("kube-apiserver"), rate: rateBrief(rateAPIEtcd, againstEtcd),
-			title: text{"API server does not reach etcd", "API server 连不上 etcd"},
+			find:   findAPIEtcd, params: []string{"component", "line"},
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateAPIEtcd, againstEtcd()),
+			title: text{"API server cannot reach etcd", "API server 连不上 etcd"},
 			finding: text{
-				"{subject}: the API server does not reach etcd: {line}.",
+				"{subject}: the API server cannot reach etcd: {line}.",
 				"{subject}：API server 连不上 etcd：{line}。",
 			},
 			repair: text{
-				"Check etcd first. If it has served for three minutes without a restart, check the API server's client certificate, --etcd-servers, and the network between.",
+				"Check etcd first. If it has served for three minutes without a restart, check the API server's client certificate, --etcd-servers, and the network between them.",
 				"先检查 etcd。如果它已连续正常服务三分钟且没有重启，再检查 API server 的客户端证书、--etcd-servers 和两者之间的网络。",
 			},
 			wrong: text{
@@ -90,48 +90,46 @@ func etcdCauses() []Code {
 		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
 }
 
-// findAPIBadFlag finds API servers, controller managers and schedulers that
-// end at once for a flag they do not know. One that runs has got past its flags.
-func findAPIBadFlag(v view) []sighting {
-	var out []said
-	for _, s := range components(v.said(cluster.SaidBadFlag, cluster.SaidFeatureGate, cluster.SaidFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
-		if (s.component != "kube-apiserver" || !v.apiAnswers(s.host)) && !v.startedSince(s) && !v.outlived(s) {
+// findAPIBadFlag finds API servers, controller managers and schedulers that exit at startup because
+// of a flag or a file. A component that is running has accepted its flags.
+func findAPIBadFlag(v view) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(v.logMatches(cluster.SaidBadFlag, cluster.SaidFeatureGate, cluster.SaidFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
+		if (s.component != "kube-apiserver" || !v.apiResponds(s.host)) && !v.startedSince(s) && !v.laterRunSucceeded(s) {
 			out = append(out, s)
 		}
 	}
-	return merged(append(gatherSigns(out), v.briefAPI(0, flagEnd)...))
+	return merged(append(groupBySubject(out), v.shortLivedAPIServers(0, badFlagExit)...))
 }
 
-// findCannotDecrypt finds API servers that have no key for what is stored. What
-// one that answers has not said lately is past; and what was said in an earlier
-// run, where the server is ready or lacks nothing but etcd: it could read all
-// that it keeps.
-func findCannotDecrypt(v view) []sighting {
-	var out []said
-	for _, s := range v.said(cluster.SaidNoEncryptionKey) {
-		if !s.past() || !s.previous && !v.apiAnswers(s.host) || s.previous && !v.apiReady(s.host) && !v.apiLacksEtcd(s.host) {
+// findCannotDecrypt finds API servers that lack the key for stored objects. It ignores a stale error
+// if the server responds. It also ignores an error from an earlier run if the server is ready or
+// fails only its etcd checks, because it has then decrypted everything that it caches.
+func findCannotDecrypt(v view) []occurrence {
+	var out []logMatch
+	for _, s := range v.logMatches(cluster.SaidNoEncryptionKey) {
+		if !s.past() || !s.previous && !v.apiResponds(s.host) || s.previous && !v.apiReady(s.host) && !v.apiFailsOnlyEtcd(s.host) {
 			out = append(out, s)
 		}
 	}
-	return gatherSigns(out)
+	return groupBySubject(out)
 }
 
-// findAPIEtcd finds API servers that say that they do not reach etcd, in their
-// log or by the check "etcd" of their health.
-func findAPIEtcd(v view) []sighting {
-	var out []said
-	for _, s := range components(v.said(cluster.SaidEtcdUnreachable), "kube-apiserver") {
-		if !v.apiHasEtcd(s.host) && !v.outlived(s) {
+// findAPIEtcd finds API servers that cannot reach etcd, according to their log or health check.
+func findAPIEtcd(v view) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(v.logMatches(cluster.SaidEtcdUnreachable), "kube-apiserver") {
+		if !v.apiHasEtcd(s.host) && !v.laterRunSucceeded(s) {
 			out = append(out, s)
 		}
 	}
-	all := gatherSigns(out)
+	all := groupBySubject(out)
 	for _, a := range v.apis(true) {
-		if check, ok := failedEtcd(a); ok && !v.late(a) {
-			all = append(all, sighting{a.host, []any{"kube-apiserver", check}, []string{check}})
+		if check, ok := failedEtcd(a); ok && !v.apiStarved(a) {
+			all = append(all, occurrence{a.host, []any{"kube-apiserver", check}, []i18n.Text{check}})
 		}
 	}
-	return merged(append(all, v.briefAPI(etcdFrom, etcdWithin)...))
+	return merged(append(all, v.shortLivedAPIServers(etcdTimeoutMin, etcdTimeoutMax)...))
 }
 
 // maxReconnectDelay is gRPC's longest pause between two connection attempts: two minutes
@@ -141,7 +139,7 @@ const maxReconnectDelay = 144 * time.Second
 // mayBeReconnecting reports whether the root cause is an API server that may only be waiting
 // for its next attempt to connect to an etcd that has just started.
 func (v view) mayBeReconnecting(d Diagnosis) bool {
-	if d.Scenario != Degraded || !v.alive || d.Cause == nil || d.Cause.Code != APIEtcdUnreachable {
+	if d.Scenario != Degraded || !v.quorumServing || d.Cause == nil || d.Cause.Code != APIEtcdUnreachable {
 		return false
 	}
 	// An API server uses the member on its own host, or else any member of an external etcd.
@@ -154,30 +152,28 @@ func (v view) mayBeReconnecting(d Diagnosis) bool {
 	})
 }
 
-// ofEtcd tells a check of an API server's health that asks etcd.
-func ofEtcd(check string) bool { return check == "etcd" || check == "etcd-readiness" }
+// isEtcdCheck reports whether an API server health check queries etcd.
+func isEtcdCheck(check string) bool { return check == "etcd" || check == "etcd-readiness" }
 
-// failedEtcd gives the words in which an API server's own health check says that
-// it does not reach etcd.
-func failedEtcd(a apiView) (string, bool) {
+// failedEtcd describes an API server's failed etcd health check, if there is one.
+func failedEtcd(a apiView) (i18n.Text, bool) {
 	if a.api.Layer != cluster.LayerHTTP || !a.api.Ready.OK {
-		return "", false
+		return i18n.Text{}, false
 	}
 	for _, check := range a.api.Ready.Value.Failed {
-		if ofEtcd(check) {
-			return fmt.Sprintf("%s/readyz: the check %s failed", a.api.URL, check), true
+		if isEtcdCheck(check) {
+			return i18n.Textf("%s/readyz: the check %s failed", a.api.URL, check), true
 		}
 	}
-	return "", false
+	return i18n.Text{}, false
 }
 
-// rateAPIEtcd is certain of what the health check says, and of log lines what
-// rateSign says.
-func rateAPIEtcd(v view, s sighting) (Confidence, []string) {
+// rateAPIEtcd is certain of a failed health check, and otherwise rates the log lines by their age.
+func rateAPIEtcd(v view, s occurrence) (Confidence, []i18n.Text) {
 	for _, a := range v.apis(true) {
-		if check, ok := failedEtcd(a); ok && slices.Contains(s.evidence, check) {
+		if check, ok := failedEtcd(a); ok && containsText(s.evidence, check) {
 			return Certain, nil
 		}
 	}
-	return rateSign(v, s)
+	return rateByLogAge(v, s)
 }

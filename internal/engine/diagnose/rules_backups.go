@@ -1,14 +1,14 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of backups that cannot be restored, or are too old.
+// Finding codes for backups that cannot be restored or are too old.
 const (
 	BackupUnusable     Code = "backup-unusable"
 	BackupNoDigest     Code = "backup-without-digest"
@@ -17,23 +17,23 @@ const (
 	BackupStale        Code = "backup-stale"
 )
 
-// backupRules are backups that cannot be restored, or are too old.
+// backupRules detects backups that cannot be restored or are too old.
 func backupRules() []rule {
 	return []rule{
 		{
 			code: BackupUnusable, severity: Warning, needs: []Need{NeedSnapshots},
-			find: findBackupUnusable, gives: []string{"why"},
+			find: findBackupUnusable, params: []string{"why"},
 			title: text{"Backup cannot be restored", "备份无法恢复"},
 			finding: text{
 				"{subject} cannot be restored: {why}.",
 				"{subject} 无法用于恢复：{why}。",
 			},
 			repair: text{
-				"Save a new one. Keep this file only if there is nothing else.",
+				"Take a new snapshot. Rely on this file only if there is no other backup.",
 				"重新保存一份。除非没有别的备份，否则不要依赖这个文件。",
 			},
 			wrong: text{
-				"--skip-hash-check restores flipped bytes, too; `etcdutl snapshot status` accepts truncated files.",
+				"Using --skip-hash-check, which also restores corrupted data. Trusting `etcdutl snapshot status`, which accepts truncated files.",
 				"--skip-hash-check 会把出错的字节也恢复进去；`etcdutl snapshot status` 查不出被截断的文件。",
 			},
 			messages:   []string{"snapshot missing hash but --skip-hash-check=false", "expected sha256 […], got […]", "seek …: invalid argument"},
@@ -44,7 +44,7 @@ func backupRules() []rule {
 			find:  findBackupNoDigest,
 			title: text{"Backup has no checksum", "备份没有校验和"},
 			finding: text{
-				"{subject} does not end with a checksum: it is a copied db file, or was cut off exactly there. Nothing shows that it is complete.",
+				"{subject} does not end with a checksum. It is a copied db file, or was truncated just before the checksum, so its integrity cannot be verified.",
 				"{subject} 末尾没有校验和：它是直接拷贝的 db 文件，或恰好在那里被截断。无法确认它是完整的。",
 			},
 			repair: text{
@@ -59,14 +59,14 @@ func backupRules() []rule {
 		},
 		{
 			code: BackupOtherCluster, severity: Warning, needs: []Need{NeedSnapshots},
-			find: findBackupOther, gives: []string{"member", "members"},
+			find: findBackupOther, params: []string{"member", "members"},
 			title: text{"Backup of another cluster", "备份属于另一个集群"},
 			finding: text{
-				"{subject} lists member {member} ({members} members), which salvor.yaml does not have: it is a backup of another cluster.",
+				"{subject} lists member {member} ({members} members), which is not in salvor.yaml. It is a backup of another cluster.",
 				"{subject} 中的成员 {member}（共 {members} 个）不在 salvor.yaml 中：它是另一个集群的备份。",
 			},
 			repair: text{
-				"Move it to where it belongs, and look for this cluster's own.",
+				"Move it to where it belongs, and look for this cluster's own backups.",
 				"把它移到该放的地方，再找本集群自己的备份。",
 			},
 			wrong: text{
@@ -77,15 +77,15 @@ func backupRules() []rule {
 		{
 			code: BackupNone, severity: Warning, needs: []Need{NeedPlaces, NeedSnapshots},
 			causes: []Code{BackupUnusable, BackupOtherCluster},
-			find:   findBackupNone, gives: []string{"places", "files"},
+			find:   findBackupNone, params: []string{"places", "files"},
 			title: text{"No usable backup", "没有可用的备份"},
 			finding: text{
-				"{places} places for snapshots hold {files} files, and none of them can be restored.",
+				"{places} snapshot locations hold {files} files, and none of them can be restored.",
 				"{places} 个快照目录中共有 {files} 个文件，没有一个能用于恢复。",
 			},
 			repair: text{
-				"Save a snapshot to another machine now: `salvor backup`, or `etcdctl snapshot save` on any member that answers.",
-				"现在就把快照保存到另一台机器：执行 `salvor backup`，或在任一有应答的成员上执行 `etcdctl snapshot save`。",
+				"Save a snapshot to another host now: `salvor backup`, or `etcdctl snapshot save` on any member that responds.",
+				"现在就把快照保存到另一台主机：执行 `salvor backup`，或在任一有应答的成员上执行 `etcdctl snapshot save`。",
 			},
 			wrong: text{
 				"Waiting until a disk fails.",
@@ -95,9 +95,9 @@ func backupRules() []rule {
 		{
 			code: BackupStale, severity: Warning, needs: []Need{NeedSnapshots},
 			causes: []Code{BackupUnusable, BackupOtherCluster},
-			find:   findBackupStale, gives: []string{"age", "limit"},
-			passing: true,
-			title:   text{"Newest backup is too old", "最新备份过旧"},
+			find:   findBackupStale, params: []string{"age", "limit"},
+			transient: true,
+			title:     text{"Newest backup is too old", "最新备份过旧"},
 			finding: text{
 				"The newest intact snapshot {subject} is {age} old; the limit is {limit}.",
 				"最新的完好快照 {subject} 距今 {age}，上限为 {limit}。",
@@ -114,12 +114,11 @@ func backupRules() []rule {
 	}
 }
 
-// defaultRPO is how old the newest snapshot may be where salvor.yaml promises
-// nothing.
+// defaultRPO is the maximum age of the newest snapshot if salvor.yaml sets no RPO.
 const defaultRPO = 48 * time.Hour
 
-// promised is how old the newest backup may be.
-func (v view) promised() time.Duration {
+// rpo returns the maximum age of the newest backup.
+func (v view) rpo() time.Duration {
 	if limit := time.Duration(v.facts.Config.Objectives.RPO); limit != 0 {
 		return limit
 	}
@@ -136,7 +135,7 @@ func (v view) backups() []backup {
 	var out []backup
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
-			if !s.Stray && !s.Unfinished { // nobody has promised those
+			if !s.Stray && !s.Unfinished { // these were never meant as backups
 				out = append(out, backup{h.Name, s})
 			}
 		}
@@ -146,58 +145,58 @@ func (v view) backups() []backup {
 
 func (b backup) inPieces() bool { return b.Packed == cluster.PackedSplit }
 
-// sound tells whether a snapshot could be restored.
-func (v view) soundBackup(b backup) bool {
+// isIntactBackup reports whether a snapshot is verified, undamaged and from this cluster.
+func (v view) isIntactBackup(b backup) bool {
 	return b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerGood && v.ofThisCluster(b.DB.Value.Members)
 }
 
 func (b backup) id() string { return b.host + ":" + b.Path }
 
-func findBackupUnusable(v view) []sighting {
-	var out []sighting
+func findBackupUnusable(v view) []occurrence {
+	var out []occurrence
 	for _, b := range v.backups() {
-		why := ""
+		var why i18n.Text
 		switch {
 		case b.Trailer == "":
-			continue // it could not be read: that is unknown, not broken
+			continue // it could not be read, so it is not known to be damaged
 		case !b.DB.OK:
-			why = b.DB.Why
+			why = b.DB.Explain()
 		case b.Trailer == cluster.TrailerWrong:
-			why = "its digest is wrong: the file is not what was saved"
+			why = i18n.Textf("its checksum does not match, so the file has changed since it was saved")
 		case len(b.Damage) > 0:
-			why = b.Damage[0].What
+			why = i18n.Verbatim(b.Damage[0].What)
 		}
-		if why != "" {
-			out = append(out, sighting{b.id(), []any{why}, []string{fmt.Sprintf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)}})
+		if !why.IsZero() {
+			out = append(out, occurrence{b.id(), []any{why}, []i18n.Text{i18n.Textf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)}})
 		}
 	}
 	return out
 }
 
-func findBackupNoDigest(v view) []sighting {
-	var out []sighting
+func findBackupNoDigest(v view) []occurrence {
+	var out []occurrence
 	for _, b := range v.backups() {
 		if b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerMissing {
-			out = append(out, sighting{b.id(), []any{}, []string{fmt.Sprintf("%s: %d bytes end in no digest", b.Path, b.Size)}})
+			out = append(out, occurrence{b.id(), []any{}, []i18n.Text{i18n.Textf("%s: %d bytes, no checksum at the end", b.Path, b.Size)}})
 		}
 	}
 	return out
 }
 
-func findBackupOther(v view) []sighting {
-	var out []sighting
+func findBackupOther(v view) []occurrence {
+	var out []occurrence
 	for _, b := range v.backups() {
 		if b.DB.OK && !v.ofThisCluster(b.DB.Value.Members) {
 			e := b.DB.Value.Members[0]
-			out = append(out, sighting{b.id(), []any{e.Name, len(b.DB.Value.Members)}, []string{fmt.Sprintf("%s lists %s (%v), whom salvor.yaml does not know", b.Path, e.Name, e.PeerURLs)}})
+			out = append(out, occurrence{b.id(), []any{e.Name, len(b.DB.Value.Members)}, []i18n.Text{i18n.Textf("%s lists %s (%v), which is not in salvor.yaml", b.Path, e.Name, e.PeerURLs)}})
 		}
 	}
 	return out
 }
 
-// findBackupNone finds that places for snapshots are named, could be read, and
-// hold nothing that could be restored.
-func findBackupNone(v view) []sighting {
+// findBackupNone reports that all configured snapshot locations were read and none holds a restorable
+// backup.
+func findBackupNone(v view) []occurrence {
 	if len(v.facts.Config.Snapshots) == 0 {
 		return nil
 	}
@@ -205,7 +204,7 @@ func findBackupNone(v view) []sighting {
 	for _, h := range v.facts.Hosts {
 		for _, p := range h.Node.Places {
 			if !p.Files.OK {
-				return nil // perhaps it lies there
+				return nil // a backup may be in this unreadable location
 			}
 			read++
 		}
@@ -217,28 +216,28 @@ func findBackupNone(v view) []sighting {
 			}
 		}
 	}
-	if read == 0 || slices.ContainsFunc(v.copies(cluster.Known[int64]{}), func(c Candidate) bool { return c.Integrity != Unusable }) {
+	if read == 0 || slices.ContainsFunc(v.copyCandidates(cluster.Known[int64]{}), func(c Candidate) bool { return c.Integrity != Unusable }) {
 		return nil
 	}
 	for _, b := range v.backups() {
-		if v.soundBackup(b) || b.perhapsSound() {
+		if v.isIntactBackup(b) || b.mayBeIntact() {
 			return nil
 		}
 	}
-	return []sighting{{"snapshots", []any{read, len(v.backups())}, []string{fmt.Sprintf("%d places, %d files, none that could be restored", read, len(v.backups()))}}}
+	return []occurrence{{"snapshots", []any{read, len(v.backups())}, []i18n.Text{i18n.Textf("%d locations, %d files, none restorable", read, len(v.backups()))}}}
 }
 
-// perhapsSound tells a file that is there, and that nobody has read. A dead link must not
-// silence the warning that there is nothing to restore.
-func (b backup) perhapsSound() bool {
-	return unreadSnapshot(b.SnapshotFacts) && !deadLink(b.SnapshotFacts) || glanced(b.SnapshotFacts)
+// mayBeIntact reports whether a snapshot exists but was not fully read. A dangling symlink does not
+// count, because it must not suppress the warning that there is nothing to restore.
+func (b backup) mayBeIntact() bool {
+	return unreadSnapshot(b.SnapshotFacts) && !deadLink(b.SnapshotFacts) || partlyRead(b.SnapshotFacts)
 }
 
-func findBackupStale(v view) []sighting {
-	limit := v.promised()
+func findBackupStale(v view) []occurrence {
+	limit := v.rpo()
 	var newest *backup
 	for _, b := range v.backups() {
-		if v.soundBackup(b) && (newest == nil || b.saved().After(newest.saved())) {
+		if v.isIntactBackup(b) && (newest == nil || b.saved().After(newest.saved())) {
 			newest = &b
 		}
 	}
@@ -246,16 +245,16 @@ func findBackupStale(v view) []sighting {
 		return nil
 	}
 	for _, b := range v.backups() {
-		if b.perhapsSound() && v.facts.At.Sub(b.saved()) <= limit {
+		if b.mayBeIntact() && v.facts.At.Sub(b.saved()) <= limit {
 			return nil
 		}
 	}
 	age := v.facts.At.Sub(newest.saved()).Round(time.Minute)
-	return []sighting{{newest.id(), []any{age, limit}, []string{fmt.Sprintf("%s was written %s ago, the limit is %s", newest.Path, age, limit)}}}
+	return []occurrence{{newest.id(), []any{age, limit}, []i18n.Text{i18n.Textf("%s was written %s ago; the limit is %s", newest.Path, age, limit)}}}
 }
 
 // saved returns when a snapshot was taken. Copying it changes the file's time, but not the
 // last lease renewal in its data.
 func (b backup) saved() time.Time {
-	return age{renewed: b.Hazards.Value.Renewed}.caps(b.Modified, packing)
+	return leaseTime{renewed: b.Hazards.Value.Renewed}.limit(b.Modified, maxCompressTime)
 }

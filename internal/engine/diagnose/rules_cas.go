@@ -5,30 +5,30 @@ import (
 	"strings"
 )
 
-// The codes of CAs that have to be the same on all control-plane nodes.
+// Finding codes for CAs that differ between control plane nodes.
 const (
 	CADiffers         Code = "ca-differs-between-masters"
 	EtcdCADiffers     Code = "etcd-ca-differs-between-masters"
 	FrontProxyDiffers Code = "front-proxy-ca-differs-between-masters"
 )
 
-// caRules are CAs that have to be the same on all control-plane nodes.
+// caRules detects CAs that differ between control plane nodes.
 func caRules() []rule {
 	return []rule{
 		{
 			code: CADiffers, severity: Critical, needs: []Need{NeedIdentity},
-			find: findDiffers("ca"), gives: []string{"file", "groups"},
-			title: text{"Control-plane nodes have different CAs", "各控制面节点的 CA 不一致"},
+			find: findDiffers("ca"), params: []string{"file", "groups"},
+			title: text{"Control plane nodes have different CAs", "各控制平面节点的 CA 不一致"},
 			finding: text{
-				"The control-plane nodes do not have the same CA {file}: {groups}. What one signs, the other refuses.",
-				"各控制面节点的 CA {file} 不一致：{groups}。一个节点签发的证书，另一个会拒绝。",
+				"The control plane nodes do not have the same CA {file}: {groups}. Each rejects the certificates that the other has signed.",
+				"各控制平面节点的 CA {file} 不一致：{groups}。一个节点签发的证书，另一个会拒绝。",
 			},
 			repair: text{
-				"Find the CA that kubelets and kubeconfigs trust (ConfigMap kube-root-ca.crt). Copy it to every control-plane node, and issue the certificates there again.",
-				"找出 kubelet 和 kubeconfig 信任的 CA（ConfigMap kube-root-ca.crt），拷贝到每个控制面节点，并在那里重签证书。",
+				"Find the CA that kubelets and kubeconfigs trust (ConfigMap kube-root-ca.crt). Copy it to every control plane node, and reissue that node's certificates.",
+				"找出 kubelet 和 kubeconfig 信任的 CA（ConfigMap kube-root-ca.crt），拷贝到每个控制平面节点，并在那里重签证书。",
 			},
 			wrong: text{
-				"`kubeadm init phase certs all` on each node: every run makes one more CA.",
+				"`kubeadm init phase certs all` on each node: every run creates another CA.",
 				"在每个节点上执行 `kubeadm init phase certs all`：每执行一次就多一个 CA。",
 			},
 			messages:   []string{"x509: certificate signed by unknown authority"},
@@ -36,33 +36,33 @@ func caRules() []rule {
 		},
 		{
 			code: EtcdCADiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
-			find: findEtcdAuthority, gives: []string{"file", "groups"},
+			find: findEtcdCADiffers, params: []string{"file", "groups"},
 			title: text{"etcd members trust different CAs", "各 etcd 成员信任的 CA 不一致"},
 			finding: text{
-				"The etcd CA {file} is not the same everywhere: {groups}. The members refuse one another.",
+				"The etcd CA {file} is not the same everywhere: {groups}. The members reject each other.",
 				"各节点的 etcd CA {file} 不一致：{groups}。成员之间会互相拒绝。",
 			},
 			repair: text{
-				"Copy the CA of the majority to the others, and issue their server and peer certificates again.",
+				"Copy the CA of the majority to the others, and reissue their server and peer certificates.",
 				"把多数节点使用的 CA 拷贝到其余节点，并重签它们的 server 和 peer 证书。",
 			},
 			wrong: text{
-				"Restoring a snapshot: the members would refuse one another just the same.",
+				"Restoring a snapshot: the members would still reject each other.",
 				"恢复快照：恢复之后成员仍然互相拒绝。",
 			},
 			messages: []string{"x509: certificate signed by unknown authority", "remote error: tls: bad certificate"},
 		},
 		{
 			code: FrontProxyDiffers, severity: Warning, needs: []Need{NeedIdentity},
-			find: findDiffers("front-proxy-ca"), gives: []string{"file", "groups"},
-			title: text{"Control-plane nodes have different front-proxy CAs", "各控制面节点的 front-proxy CA 不一致"},
+			find: findDiffers("front-proxy-ca"), params: []string{"file", "groups"},
+			title: text{"Control plane nodes have different front-proxy CAs", "各控制平面节点的 front-proxy CA 不一致"},
 			finding: text{
-				"The control-plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that answers.",
-				"各控制面节点的 front-proxy CA {file} 不一致：{groups}。聚合 API 能否访问，取决于请求落到哪个节点。",
+				"The control plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that handles the request.",
+				"各控制平面节点的 front-proxy CA {file} 不一致：{groups}。聚合 API 能否访问，取决于请求落到哪个节点。",
 			},
 			repair: text{
-				"Copy one CA with its key to all control-plane nodes, issue front-proxy-client again, restart the API servers and the pods behind the aggregated APIs.",
-				"把同一个 CA 及其私钥拷贝到所有控制面节点，重签 front-proxy-client，重启 API server 和聚合 API 后端的 Pod。",
+				"Copy one CA with its key to all control plane nodes, reissue front-proxy-client, and restart the API servers and the pods behind the aggregated APIs.",
+				"把同一个 CA 及其私钥拷贝到所有控制平面节点，重签 front-proxy-client，重启 API server 和聚合 API 后端的 Pod。",
 			},
 			wrong: text{
 				"Looking for the fault in the pod behind the aggregated API.",
@@ -74,10 +74,9 @@ func caRules() []rule {
 	}
 }
 
-// findDiffers finds that something is not the same on all machines of the
-// control plane.
-func findDiffers(name string) func(view) []sighting {
-	return func(v view) []sighting {
+// findDiffers returns a detector for a CA or key file that differs between control plane nodes.
+func findDiffers(name string) func(view) []occurrence {
+	return func(v view) []occurrence {
 		by := map[string][]string{}
 		var order []string
 		path := ""
@@ -98,20 +97,20 @@ func findDiffers(name string) func(view) []sighting {
 		}
 		var groups []string
 		for _, d := range order {
-			groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), short(d)))
+			groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
 		}
-		return []sighting{{"kubernetes", []any{path, strings.Join(groups, "; ")}, groups}}
+		return []occurrence{{"kubernetes", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
 	}
 }
 
-// findEtcdAuthority finds that the members trust different authorities: as the
-// masters' PKI says it, or as the members' own files do while not all serve.
-// While an authority is replaced the files may differ for a time.
-func findEtcdAuthority(v view) []sighting {
+// findEtcdCADiffers finds members that trust different CAs. It compares the control plane nodes' PKI
+// first. The members' own CA files count only while some member is not serving, because they can
+// differ harmlessly during a CA rotation.
+func findEtcdCADiffers(v view) []occurrence {
 	if out := findDiffers("etcd-ca")(v); len(out) > 0 {
 		return out
 	}
-	if len(v.with(StateServing)) == len(v.members) {
+	if len(v.inState(StateServing)) == len(v.members) {
 		return nil
 	}
 	by := map[string][]string{}
@@ -134,7 +133,7 @@ func findEtcdAuthority(v view) []sighting {
 	}
 	var groups []string
 	for _, d := range order {
-		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), short(d)))
+		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
 	}
-	return []sighting{{"etcd", []any{path, strings.Join(groups, "; ")}, groups}}
+	return []occurrence{{"etcd", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
 }

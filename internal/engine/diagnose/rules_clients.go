@@ -2,7 +2,7 @@ package diagnose
 
 import "github.com/salvor-project/salvor/internal/base/cluster"
 
-// The codes of what controllers and kubelets complain of.
+// Finding codes for errors that controllers and kubelets log.
 const (
 	RVRegressed      Code = "resource-version-regressed"
 	ControllersFight Code = "controllers-fight-stale-cache"
@@ -10,21 +10,21 @@ const (
 	CannotReadClient Code = "client-certificates-refused"
 )
 
-// clientRules are what controllers and kubelets complain of.
+// clientRules detects errors that controllers and kubelets log.
 func clientRules() []rule {
 	return []rule{
 		{
 			code: RVRegressed, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{APICannotDecrypt},
-			find:   findRegressed, gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
+			find:   findRegressed, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
 			title: text{"Clients have seen a newer revision than the API server has", "客户端见过的 revision 比 API server 的新"},
 			finding: text{
-				"{subject}: {component}: {line}. The data went back to an older revision: kubelets, CNI, DNS and controllers work with stale caches and miss events.",
+				"{subject}: {component}: {line}. The data went back to an older revision: kubelets, CNI, DNS and controllers have stale caches and miss events.",
 				"{subject}：{component}：{line}。数据回到了旧的 revision：kubelet、CNI、DNS 和控制器的缓存已过时，还会漏掉事件。",
 			},
 			repair: text{
-				"Restart the API servers, then the kubelets in waves, then CNI, kube-proxy, CoreDNS and the controllers. Next time restore with a raised revision; `salvor recover` always does.",
+				"Restart the API servers, then the kubelets in batches, then CNI, kube-proxy, CoreDNS and the controllers. Next time, restore with a revision bump, as `salvor recover` always does.",
 				"重启 API server，再分批重启 kubelet，然后是 CNI、kube-proxy、CoreDNS 和控制器。下次恢复时要抬高 revision；`salvor recover` 始终会这样做。",
 			},
 			wrong: text{
@@ -37,15 +37,15 @@ func clientRules() []rule {
 		{
 			code: ControllersFight, severity: Warning, needs: []Need{NeedLogs},
 			causes: []Code{RVRegressed},
-			find:   findFights, gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
-			title: text{"Controllers work with a stale cache", "控制器使用了过时的缓存"},
+			find:   findFights, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Controllers use a stale cache", "控制器使用了过时的缓存"},
 			finding: text{
-				"{subject}: {component} fails again and again: {line}. A cache is older than the data.",
+				"{subject}: {component} fails repeatedly: {line}. A cache is older than the data.",
 				"{subject}：{component} 反复失败：{line}。某个缓存比数据旧。",
 			},
 			repair: text{
-				"Restart the API servers one after the other, then the controllers.",
+				"Restart the API servers one at a time, then the controllers.",
 				"逐台重启 API server，再重启控制器。",
 			},
 			wrong: text{
@@ -57,15 +57,15 @@ func clientRules() []rule {
 		},
 		{
 			code: RBACMissing, severity: Critical, needs: []Need{NeedLogs},
-			find: findRefused(cluster.SaidForbiddenRBAC), gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
+			find: findRefused(cluster.SaidForbiddenRBAC), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
 			title: text{"Default RBAC roles are missing", "缺少默认的 RBAC 角色"},
 			finding: text{
 				"{subject}: roles are missing: {line}.",
 				"{subject}：缺少角色：{line}。",
 			},
 			repair: text{
-				"Restart an API server: it creates its default roles again. Apply those of kubeadm and the CNI again, with super-admin.conf.",
+				"Restart an API server, which recreates the default roles. Reapply the roles of kubeadm and the CNI with super-admin.conf.",
 				"重启一台 API server：它会重新创建默认角色。kubeadm 和 CNI 的角色，用 super-admin.conf 重新 apply。",
 			},
 			wrong: text{
@@ -78,8 +78,8 @@ func clientRules() []rule {
 		{
 			code: CannotReadClient, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{KubeconfigExpired, CADiffers, KubeconfigOtherCA, ClockSkew},
-			find:   findRefused(cluster.SaidUnauthorized), gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
+			find:   findRefused(cluster.SaidUnauthorized), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
 			title: text{"Controllers get Unauthorized", "控制器得到 Unauthorized"},
 			finding: text{
 				"{subject}: {component} gets Unauthorized from the API server: {line}.",
@@ -98,17 +98,17 @@ func clientRules() []rule {
 	}
 }
 
-// findRegressed finds clients that have seen a later revision than the API has.
-// They ask again and again; a cache that is behind for a moment is said once.
-func findRegressed(v view) []sighting {
-	return gatherSigns(v.goingOn(cluster.SaidRVTooLarge, regressions))
+// findRegressed finds clients that have seen a higher revision than the API server has. They log the
+// error repeatedly, whereas a cache that is briefly behind causes it only once.
+func findRegressed(v view) []occurrence {
+	return groupBySubject(v.ongoing(cluster.SaidRVTooLarge, minRegressions))
 }
 
-func findFights(v view) []sighting {
-	return gatherSigns(v.goingOn(cluster.SaidObjectModified, fights))
+func findFights(v view) []occurrence {
+	return groupBySubject(v.ongoing(cluster.SaidObjectModified, minConflicts))
 }
 
-// findRefused finds controllers and schedulers that are refused again and again.
-func findRefused(cause cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting { return gatherSigns(v.goingOn(cause, refusals)) }
+// findRefused returns a detector for controllers and schedulers that are rejected repeatedly.
+func findRefused(cause cluster.Cause) func(view) []occurrence {
+	return func(v view) []occurrence { return groupBySubject(v.ongoing(cause, minRejections)) }
 }

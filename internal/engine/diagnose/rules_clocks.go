@@ -1,36 +1,36 @@
 package diagnose
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of clocks.
+// Finding codes for clocks.
 const (
 	ClockSkew     Code = "clock-skew"
 	HardwareClock Code = "hardware-clock-wrong"
 	ClockUnsynced Code = "clock-not-synchronized"
 )
 
-// clockRules are clocks: all that is judged by time rests on them.
+// clockRules detects wrong clocks, which affect every check that depends on time.
 func clockRules() []rule {
 	return []rule{
 		{
 			code: ClockSkew, severity: Warning, needs: []Need{NeedHost},
-			find: findSkew, gives: []string{"off"},
+			find: findSkew, params: []string{"off"},
 			title: text{"Clock is wrong", "时钟不准"},
 			finding: text{
-				"The clock of {subject} is off by {off} from this machine's. That alone makes valid certificates look expired or not yet valid: set the clock first.",
+				"The clock of {subject} differs from this host's by {off}. That alone can make valid certificates appear expired or not yet valid, so set the clock first.",
 				"{subject} 的时钟与本机相差 {off}。仅此一点就会让有效的证书显示为过期或尚未生效：先校时。",
 			},
 			repair: text{
-				"Set the clock of that host from a source that you trust (`chronyc makestep`, `timedatectl`). Look at certificates only after that.",
+				"Set the clock of that host from a source that you trust (`chronyc makestep`, `timedatectl`). Check the certificates only after that.",
 				"用可信的时间源校准该主机的时钟（`chronyc makestep`、`timedatectl`），然后再看证书。",
 			},
 			wrong: text{
-				"Renewing certificates while the clock is wrong: the new ones carry the wrong validity and fail once the clock is right. TLS says \"expired\" for a certificate that is not yet valid, too.",
+				"Renewing certificates while the clock is wrong: the new ones get the wrong validity period and fail once the clock is right. Note that TLS reports \"expired\" for a certificate that is not yet valid, too.",
 				"时钟不准时续签证书：新证书的有效期也是错的，时钟修正后照样失效。另外，证书尚未生效时，TLS 报的也是 expired。",
 			},
 			messages:   []string{"prober found high clock drift", "the clock difference against peer … is too high", "certificate has expired or is not yet valid: current time … is before …"},
@@ -38,29 +38,29 @@ func clockRules() []rule {
 		},
 		{
 			code: HardwareClock, severity: Warning, needs: []Need{NeedClock},
-			find: findHardwareClock, gives: []string{"off"},
-			passing: true,
-			title:   text{"Hardware clock is wrong", "硬件时钟不准"},
+			find: findHardwareClock, params: []string{"off"},
+			transient: true,
+			title:     text{"Hardware clock is wrong", "硬件时钟不准"},
 			finding: text{
-				"The hardware clock of {subject} is off by {off} from its system clock. After the next power cut the machine starts with that time, and valid certificates look invalid.",
-				"{subject} 的硬件时钟与系统时钟相差 {off}。下次断电后机器会以这个时间启动，有效的证书会显示为无效。",
+				"The hardware clock of {subject} differs from its system clock by {off}. After the next power cut the host boots with that time, and valid certificates look invalid.",
+				"{subject} 的硬件时钟与系统时钟相差 {off}。下次断电后主机会以这个时间启动，有效的证书会显示为无效。",
 			},
 			repair: text{
 				"Once the system clock is right, write it to the hardware clock: `hwclock --systohc`.",
 				"确认系统时钟正确后，写入硬件时钟：`hwclock --systohc`。",
 			},
 			wrong: text{
-				"Leaving it because everything works now: after the next power cut it shows as expired certificates on all hosts.",
+				"Ignoring it because everything works now: after the next power cut it appears as expired certificates on all hosts.",
 				"因为现在一切正常就不处理：下次断电后，表现出来的会是所有主机证书“过期”。",
 			},
 		},
 		{
 			code: ClockUnsynced, severity: Info, needs: []Need{NeedClock},
-			find:    findUnsynced,
-			passing: true,
-			title:   text{"Clock not synchronized", "时钟未同步"},
+			find:      findUnsynced,
+			transient: true,
+			title:     text{"Clock not synchronized", "时钟未同步"},
 			finding: text{
-				"{subject}: the kernel reports that the clock is not synchronized. It may drift until certificates and elections suffer.",
+				"{subject}: the kernel reports that the clock is not synchronized. It may drift far enough to break certificates and leader elections.",
 				"{subject}：内核报告时钟未同步。时钟可能逐渐漂移，最终影响证书和选举。",
 			},
 			repair: text{
@@ -75,17 +75,17 @@ func clockRules() []rule {
 	}
 }
 
-// maxSkew is the clock difference that does harm: etcd warns at 1 s, and
-// certificates are judged by the second.
+// maxSkew is the largest tolerated clock difference. etcd warns at 1 s, and certificate validity has
+// a resolution of one second.
 const maxSkew = 5 * time.Second
 
-// observationTime bounds what can pass between the coordinator's clock reading
-// and a host's, where nobody has noted it.
+// observationTime is the assumed maximum time between the coordinator's and a host's clock reading,
+// if the request and response times were not recorded.
 const observationTime = 30 * time.Second
 
-// offset is how far a host's clock is off the coordinator's at least: its
-// reading lies between question and answer.
-func (v view) offset(h cluster.HostFacts) (time.Duration, bool) {
+// clockOffset returns the minimum difference between a host's clock and the coordinator's, given
+// that the host read its clock between the request and the response.
+func (v view) clockOffset(h cluster.HostFacts) (time.Duration, bool) {
 	if !h.Reached.OK || h.Reached.Value.Clock.IsZero() {
 		return 0, false
 	}
@@ -102,9 +102,9 @@ func (v view) offset(h cluster.HostFacts) (time.Duration, bool) {
 	return 0, true
 }
 
-// findSkew compares all clocks. Where the hosts agree with one another and not
-// with the coordinator, the coordinator's is the wrong one.
-func findSkew(v view) []sighting {
+// findSkew finds hosts whose clock differs from the coordinator's. If all hosts agree with each other,
+// it reports the coordinator instead.
+func findSkew(v view) []occurrence {
 	type one struct {
 		name string
 		off  time.Duration
@@ -112,7 +112,7 @@ func findSkew(v view) []sighting {
 	var off []one
 	total := 0
 	for _, h := range v.facts.Hosts {
-		d, ok := v.offset(h)
+		d, ok := v.clockOffset(h)
 		if !ok {
 			continue
 		}
@@ -126,41 +126,41 @@ func findSkew(v view) []sighting {
 		agree = agree && (o.off-off[0].off).Abs() <= maxSkew
 	}
 	if agree {
-		return []sighting{{"coordinator", []any{(-off[0].off).Round(time.Second)},
-			[]string{fmt.Sprintf("all %d hosts agree with one another, and this machine's clock is %s off theirs", total, (-off[0].off).Round(time.Second))}}}
+		return []occurrence{{"coordinator", []any{(-off[0].off).Round(time.Second)},
+			[]i18n.Text{i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, (-off[0].off).Round(time.Second))}}}
 	}
-	var out []sighting
+	var out []occurrence
 	for _, o := range off {
 		h, _ := v.facts.Host(o.name)
-		out = append(out, sighting{o.name, []any{o.off.Round(time.Second)},
-			[]string{fmt.Sprintf("clock %s, coordinator %s", stamp(h.Reached.Value.Clock), stamp(v.facts.At))}})
+		out = append(out, occurrence{o.name, []any{o.off.Round(time.Second)},
+			[]i18n.Text{i18n.Textf("clock %s, coordinator %s", formatTime(h.Reached.Value.Clock), formatTime(v.facts.At))}})
 	}
 	return out
 }
 
-// findHardwareClock finds hardware clocks far from the system's: after the
-// next power cut the machine wakes in that time.
-func findHardwareClock(v view) []sighting {
-	var out []sighting
+// findHardwareClock finds hardware clocks that are far from the system clock. The host boots with
+// that time after the next power cut.
+func findHardwareClock(v view) []occurrence {
+	var out []occurrence
 	for _, h := range v.facts.Hosts {
 		c := h.Node.Clock
 		if !c.OK || !c.Value.RTC.OK || c.Value.System.IsZero() {
 			continue
 		}
-		// A hardware clock in local time is off by less than a day, and whole
-		// quarters of an hour: no fault.
+		// A hardware clock that runs in local time differs by the time zone offset, which is not a
+		// fault.
 		if d := c.Value.RTC.Value.Sub(c.Value.System).Round(time.Minute); d.Abs() > 15*time.Hour {
-			out = append(out, sighting{h.Name, []any{d}, []string{fmt.Sprintf("hardware clock %s, system clock %s", stamp(c.Value.RTC.Value), stamp(c.Value.System))}})
+			out = append(out, occurrence{h.Name, []any{d}, []i18n.Text{i18n.Textf("hardware clock %s, system clock %s", formatTime(c.Value.RTC.Value), formatTime(c.Value.System))}})
 		}
 	}
 	return out
 }
 
-func findUnsynced(v view) []sighting {
-	var out []sighting
+func findUnsynced(v view) []occurrence {
+	var out []occurrence
 	for _, h := range v.facts.Hosts {
 		if c := h.Node.Clock; c.OK && c.Value.Synchronized.OK && !c.Value.Synchronized.Value {
-			out = append(out, sighting{h.Name, []any{}, []string{"the kernel says that nobody keeps its clock right (adjtimex: STA_UNSYNC)"}})
+			out = append(out, occurrence{h.Name, []any{}, []i18n.Text{i18n.Textf("the kernel reports that the clock is not synchronized (adjtimex: STA_UNSYNC)")}})
 		}
 	}
 	return out

@@ -1,31 +1,32 @@
 package diagnose
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of members that belong to another cluster.
+// Finding codes for members that belong to another cluster.
 const (
 	SingleMemberBoot  Code = "etcd-silent-rebootstrap"
 	RestoredAlone     Code = "etcd-restored-alone"
 	ClusterIDMismatch Code = "etcd-cluster-id-mismatch"
 )
 
-// clusterIdentityRules are members that belong to another cluster.
+// clusterIdentityRules detects members that belong to another cluster.
 func clusterIdentityRules() []rule {
 	return []rule{
 		{
 			code: SingleMemberBoot, severity: Critical, needs: []Need{NeedMembers, NeedDB},
 			causes: []Code{ClusterReplaced},
-			find:   findRebootstrap, gives: []string{"id", "members", "revision", "cluster", "voters", "highest"},
+			find:   findRebootstrap, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member bootstrapped a new cluster of its own", "成员自己引导出了一个新集群"},
 			finding: text{
 				"{subject} bootstrapped a new cluster of its own: cluster ID {id}, {members} member, revision {revision}. The real cluster is {cluster} with {voters} members, revision {highest} or higher. This member reports itself as healthy and serves the wrong data.",
 				"{subject} 自己引导出了一个新集群：集群 ID {id}，{members} 个成员，revision {revision}。真正的集群是 {cluster}，{voters} 个成员，revision 不低于 {highest}。该成员自称健康，提供的却是错误的数据。",
 			},
 			repair: text{
-				"First stop that etcd and the API server on the same node. Then `salvor recover` removes the member from the real cluster, keeps its data aside, and lets it join as a learner.",
+				"First stop that etcd and the API server on the same node. Then `salvor recover` removes the member from the real cluster, moves its data aside, and adds it back as a learner.",
 				"先停掉这个 etcd 和同一节点上的 API server。然后执行 `salvor recover`：把该成员从真正的集群移除，保留它的数据，再以 learner 加入。",
 			},
 			wrong: text{
@@ -38,14 +39,14 @@ func clusterIdentityRules() []rule {
 		{
 			code: RestoredAlone, severity: Critical, needs: []Need{NeedMembers, NeedDB},
 			causes: []Code{ClusterReplaced, SingleMemberBoot},
-			find:   findRestoredAlone, gives: []string{"id", "name", "urls"},
+			find:   findRestoredAlone, params: []string{"id", "name", "urls"},
 			title: text{"Snapshot restored as a single-member cluster", "快照被恢复成了单成员集群"},
 			finding: text{
 				"{subject} is a cluster of one: member {id}, name {name}, {urls}. It was restored on its own, without --name and --initial-cluster.",
 				"{subject} 是单成员集群：成员 {id}，名称 {name}，{urls}。恢复它时没有指定 --name 和 --initial-cluster。",
 			},
 			repair: text{
-				"Restore one file for all members, with their names, peer URLs and one new token, as Salvor does when it restores.",
+				"Restore all members from the same file, with their names, their peer URLs and one new cluster token. Salvor's restore does this.",
 				"用同一个文件恢复所有成员，指定名称、peer URL 和同一个新 token；Salvor 恢复时就是这样做的。",
 			},
 			wrong: text{
@@ -58,18 +59,18 @@ func clusterIdentityRules() []rule {
 		{
 			code: ClusterIDMismatch, severity: Critical, needs: []Need{NeedDisk, NeedLive},
 			causes: []Code{ClusterReplaced, SingleMemberBoot, RestoredAlone},
-			find:   findMismatch, gives: []string{"id", "members", "revision", "cluster", "voters", "highest"},
+			find:   findMismatch, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member of another cluster", "成员属于另一个集群"},
 			finding: text{
 				"{subject} belongs to another cluster: ID {id}, {members} member(s), revision {revision}. The others are {cluster} with {voters} members, revision {highest} or higher.",
 				"{subject} 属于另一个集群：ID {id}，{members} 个成员，revision {revision}。其余成员属于 {cluster}，共 {voters} 个成员，revision 不低于 {highest}。",
 			},
 			repair: text{
-				"Find out which of the two has the quorum and the newer term and index. Keep a copy of the other, and let its members join again.",
+				"Find out which cluster has the quorum and the newer term and index. Keep a copy of the other, and let its members join again.",
 				"弄清哪一个有 quorum，且 term 和 index 更新；保留另一个的副本，让它的成员重新加入。",
 			},
 			wrong: text{
-				"Wiping the member that the log complains about: the log names the minority, not the one that is wrong.",
+				"Wiping the member that the log complains about: the log names the minority, which is not necessarily the wrong side.",
 				"清空日志里报错的那个成员：日志指的是少数一方，不一定是有问题的一方。",
 			},
 			messages:   []string{"request cluster ID mismatch", "request sent was ignored by remote peer due to cluster ID mismatch"},
@@ -78,41 +79,41 @@ func clusterIdentityRules() []rule {
 	}
 }
 
-// findRebootstrap finds a member that made a cluster of its own: it lists only
-// itself while the lineage lists several.
-func findRebootstrap(v view) []sighting {
-	var out []sighting
-	for _, m := range v.with(StateOtherCluster) {
+// findRebootstrap finds members that bootstrapped their own cluster: they list only themselves, while
+// the lineage has several members.
+func findRebootstrap(v view) []occurrence {
+	var out []occurrence
+	for _, m := range v.inState(StateOtherCluster) {
 		if list := memberList(m); len(list) == 1 && v.voters > 1 {
-			out = append(out, otherClusterSighting(v, m, len(list)))
+			out = append(out, otherClusterOccurrence(v, m, len(list)))
 		}
 	}
 	return out
 }
 
-func findMismatch(v view) []sighting {
-	var out []sighting
-	for _, m := range v.with(StateOtherCluster) {
-		out = append(out, otherClusterSighting(v, m, len(memberList(m))))
+func findMismatch(v view) []occurrence {
+	var out []occurrence
+	for _, m := range v.inState(StateOtherCluster) {
+		out = append(out, otherClusterOccurrence(v, m, len(memberList(m))))
 	}
 	return out
 }
 
-func otherClusterSighting(v view, m memberView, listed int) sighting {
-	id, _ := identity(m)
+func otherClusterOccurrence(v view, m memberView, listed int) occurrence {
+	id, _ := clusterIDOf(m)
 	rev := revisionOf(m)
-	return sighting{m.cfg.Name, []any{id, listed, rev.Value, v.lineage.Value, v.voters, v.seen().Value},
-		[]string{fmt.Sprintf("%s: cluster %s, %d member(s), revision %d", m.cfg.Name, id, listed, rev.Value),
-			fmt.Sprintf("the others: cluster %s, %d members, revision %d", v.lineage.Value, v.voters, v.seen().Value)}}
+	return occurrence{m.cfg.Name, []any{id, listed, rev.Value, v.lineage.Value, v.voters, v.confirmedRevision().Value},
+		[]i18n.Text{i18n.Textf("%s: cluster %s, members %d, revision %d", m.cfg.Name, id, listed, rev.Value),
+			i18n.Textf("the others: cluster %s, members %d, revision %d", v.lineage.Value, v.voters, v.confirmedRevision().Value)}}
 }
 
-// findRestoredAlone finds that several configured members each made a cluster
-// of one: a snapshot was restored on each without saying who the others are.
-func findRestoredAlone(v view) []sighting {
+// findRestoredAlone finds members that form single-member clusters because a snapshot was restored on
+// each without --initial-cluster.
+func findRestoredAlone(v view) []occurrence {
 	if len(v.members) < 2 {
 		return nil
 	}
-	var out []sighting
+	var out []occurrence
 	for _, m := range v.members {
 		list := memberList(m)
 		if len(list) != 1 || m.state == StateOtherCluster && v.voters > 1 {
@@ -120,20 +121,20 @@ func findRestoredAlone(v view) []sighting {
 		}
 		e := list[0]
 		local := strings.Contains(strings.Join(e.PeerURLs, ","), "localhost") || e.Name == "default"
-		if local || v.shows(m) {
-			out = append(out, sighting{m.cfg.Name, []any{e.ID, e.Name, strings.Join(e.PeerURLs, ",")},
-				[]string{fmt.Sprintf("%s lists one member: %s %q %s; salvor.yaml names %d", m.cfg.Name, e.ID, e.Name, strings.Join(e.PeerURLs, ","), len(v.members))}})
+		if local || v.anotherIsAlone(m) {
+			out = append(out, occurrence{m.cfg.Name, []any{e.ID, e.Name, strings.Join(e.PeerURLs, ",")},
+				[]i18n.Text{i18n.Textf("%s lists one member: %s %q %s; salvor.yaml lists %d", m.cfg.Name, e.ID, e.Name, strings.Join(e.PeerURLs, ","), len(v.members))}})
 		}
 	}
 	return out
 }
 
-// shows tells that another member shows a cluster of its own as well: then no
-// lineage has several members, and neither is an impostor of the other.
-func (v view) shows(m memberView) bool {
-	id, ok := identity(m)
+// anotherIsAlone reports whether another member also forms a single-member cluster with its own ID.
+// Neither of the two is then the real cluster.
+func (v view) anotherIsAlone(m memberView) bool {
+	id, ok := clusterIDOf(m)
 	for _, o := range v.members {
-		other, is := identity(o)
+		other, is := clusterIDOf(o)
 		if o.cfg.Name != m.cfg.Name && ok && is && other != id && len(memberList(o)) == 1 {
 			return true
 		}

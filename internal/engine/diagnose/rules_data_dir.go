@@ -1,13 +1,13 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of data dirs without data.
+// Finding codes for data dirs without data.
 const (
 	DataDirUnmounted Code = "data-dir-unmounted"
 	DataDirLost      Code = "etcd-data-dir-lost"
@@ -15,41 +15,41 @@ const (
 	DataDirForeign   Code = "etcd-data-dir-foreign"
 )
 
-// dataDirRules are data dirs without data.
+// dataDirRules detects data dirs without data.
 func dataDirRules() []rule {
 	return []rule{
 		{
 			code: DataDirUnmounted, severity: Critical, needs: []Need{NeedDisk, NeedMount},
-			find: findUnmounted, gives: []string{"volume", "from", "dir", "state", "wal"},
+			find: findUnmounted, params: []string{"volume", "from", "dir", "state", "wal"},
 			title: text{"Volume of the data dir is not mounted", "数据目录所在的卷未挂载"},
 			finding: text{
-				"{subject}: {from} says that {volume} is to be mounted, and it is not. That is why {the data dir {dir} looks {state}}{the WAL dir {wal} shows no log}; nothing shows that data is lost.",
+				"{subject}: {volume} should be mounted according to {from}, but it is not. That is why {the data dir {dir} appears {state}}{the WAL dir {wal} has no WAL}. There is no sign that data is lost.",
 				"{subject}：{from} 要求挂载 {volume}，但它没有挂载。所以{数据目录 {dir} 看起来是 {state}}{在 WAL 目录 {wal} 中看不到 WAL}；没有迹象表明数据已丢失。",
 			},
 			repair: text{
-				"Stop etcd there if it runs, mount the volume, check the data dir, then run `salvor diagnose` again. Where a symbolic link leads to nothing and its data is gone for good, make an empty folder where it points.",
+				"Stop etcd on that host if it is running, mount the volume, check the data dir, and run `salvor diagnose` again. If the path is a dangling symlink and its data is permanently lost, create an empty directory at the link's target.",
 				"如果 etcd 在运行，先停掉；挂载该卷，确认数据目录，然后重新运行 `salvor diagnose`。如果是符号链接指向的目录不存在，且其数据确已永久丢失，请在它指向的位置建一个空目录。",
 			},
 			wrong: text{
-				"Replacing or rebuilding the member, or starting it on the empty folder: it writes a second data dir below the mount point, and the real one turns up later with an identity that no longer fits.",
+				"Replacing or rebuilding the member, or starting it on the empty directory: it writes a second data dir under the mount point, and the real data no longer matches the cluster when it returns.",
 				"替换或重建该成员，或在空目录上启动它：它会在挂载点下写出第二个数据目录，等真正的数据再出现时，身份已经对不上了。",
 			},
 		},
 		{
 			code: DataDirLost, severity: Critical, needs: []Need{NeedDisk},
 			causes: []Code{DataDirUnmounted, NodeReset},
-			find:   findLost, gives: []string{"dir", "state"},
+			find:   findLost, params: []string{"dir", "state"},
 			title: text{"Data dir is gone", "成员数据目录丢失"},
 			finding: text{
-				"{subject}: the data dir {dir} is {state}. Unless a volume is not mounted there, this member's copy of the data is lost.",
+				"{subject}: the data dir {dir} is {state}. This member's copy of the data is lost, unless it is on a volume that is not mounted.",
 				"{subject}：数据目录 {dir} 不存在或为空（{state}）。除非是卷没有挂载，否则该成员的那份数据已经丢失。",
 			},
 			repair: text{
-				"`salvor recover`. With a quorum it replaces the member: removes it, adds it as a learner, promotes it. Without one it rebuilds the cluster from the best surviving disk.",
+				"Run `salvor recover`. If there is a quorum, it replaces the member by removing it, adding it as a learner and promoting it. Otherwise it rebuilds the cluster from the best surviving disk.",
 				"执行 `salvor recover`。quorum 还在时替换该成员：先移除，再以 learner 加入，然后提升；quorum 不在时，用幸存磁盘中最完整的一份重建集群。",
 			},
 			wrong: text{
-				"Starting the member on an empty folder with its old identity; adding the new member before the old one is removed.",
+				"Starting the member on an empty directory with its old identity; adding the new member before the old one is removed.",
 				"用旧身份在空目录上启动；还没移除旧成员就添加新成员。",
 			},
 			references: []string{"etcd-io/etcd#13509", "kubernetes/kubeadm#1300"},
@@ -57,28 +57,28 @@ func dataDirRules() []rule {
 		{
 			code: AllMembersLost, severity: Critical, needs: []Need{NeedDisk},
 			causes: []Code{DataDirLost, DataDirUnmounted},
-			find:   findAllLost, gives: []string{"count"},
+			find:   findAllLost, params: []string{"count"},
 			title: text{"All members have lost their data", "所有成员的数据都已丢失"},
 			finding: text{
 				"All {count} members have lost their data dirs. Only a backup has the data.",
 				"全部 {count} 个成员的数据目录都已丢失。只有备份里还有数据。",
 			},
 			repair: text{
-				"`salvor recover` restores the newest sound backup on all members, with a new cluster token and a raised revision. It asks you to accept the loss first.",
+				"`salvor recover` restores the newest intact backup on all members, with a new cluster token and a revision bump. It asks you to accept the loss first.",
 				"`salvor recover` 会用最新的完好备份恢复所有成员，并使用新的 cluster token、抬高 revision。执行前会要求你确认丢失。",
 			},
 			wrong: text{
-				"`kubeadm init` to get the cluster back: it makes new CAs and keys, which do not fit the old data.",
+				"`kubeadm init` to get the cluster back: it creates new CAs and keys, which do not match the old data.",
 				"用 `kubeadm init` 找回集群：它会生成新的 CA 和密钥，与旧数据对不上。",
 			},
 		},
 		{
 			code: DataDirForeign, severity: Critical, needs: []Need{NeedDisk},
 			causes: []Code{DataDirUnmounted},
-			find:   findForeign, gives: []string{"dir"},
+			find:   findForeign, params: []string{"dir"},
 			title: text{"Data dir holds no etcd data", "数据目录里不是 etcd 数据"},
 			finding: text{
-				"{subject}: {dir} holds files, but no etcd data. Is the path wrong, or a volume not mounted?",
+				"{subject}: {dir} holds files, but no etcd data. The path may be wrong, or a volume may not be mounted.",
 				"{subject}：{dir} 里有文件，但不是 etcd 数据。请检查路径是否写错、卷是否没有挂载。",
 			},
 			repair: text{
@@ -86,89 +86,87 @@ func dataDirRules() []rule {
 				"核对 salvor.yaml 中的 dataDir、进程的 --data-dir，以及卷是否已挂载。",
 			},
 			wrong: text{
-				"Emptying the folder.",
+				"Emptying the directory.",
 				"清空该目录。",
 			},
 		},
 	}
 }
 
-// unmounted tells that the machine's configuration wants a file system at the
-// data dir or the WAL dir that is not mounted, and that what is seen instead is no
-// proof of a loss.
+// unmounted reports whether a member's data or WAL appears to be missing because a volume that the
+// host is configured to mount there is not mounted.
 func unmounted(m memberView) bool {
 	f := m.facts.Mount
 	if f.OK && f.Value.ExpectedFor != "" {
 		return slices.ContainsFunc(m.facts.Disk.Value.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageWALMissing })
 	}
-	return f.OK && f.Value.Expected != "" && (dirGone(m) || newborn(m))
+	return f.OK && f.Value.Expected != "" && (dirGone(m) || neverWritten(m))
 }
 
-// newborn tells a data dir in which an etcd began that does not answer and to
-// which nothing was ever written: what a start over an empty folder leaves.
-func newborn(m memberView) bool {
+// neverWritten reports whether a member does not respond and its db was never written to. etcd leaves
+// such a db when it starts on an empty directory.
+func neverWritten(m memberView) bool {
 	d := m.facts.Disk.Value
 	return m.facts.Disk.OK && !m.facts.Live.OK && d.State == cluster.DirData && d.DB.OK && d.DB.Value.ConsistentIndex == 0 && d.DB.Value.Revision <= 1
 }
 
-// perhapsUnmounted tells a data dir that is not there on a machine whose mounts
-// could not be read: it may lie on a volume that is not mounted.
-func perhapsUnmounted(m memberView) bool {
+// mayBeUnmounted reports whether a data dir is missing on a host whose mounts could not be read.
+func mayBeUnmounted(m memberView) bool {
 	return dirGone(m) && !m.facts.Mount.OK && m.facts.Mount.Why != ""
 }
 
-func findUnmounted(v view) []sighting {
-	var out []sighting
+func findUnmounted(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		switch f := m.facts.Mount.Value; {
 		case !unmounted(m):
 		case f.ExpectedFor != "":
-			out = append(out, sighting{m.cfg.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
-				[]string{fmt.Sprintf("%s wants %s to be mounted; the log belongs in %s", f.ExpectedBy, f.Expected, f.ExpectedFor)}})
+			out = append(out, occurrence{m.cfg.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
+				[]i18n.Text{i18n.Textf("%s expects %s to be mounted; the WAL dir is %s", f.ExpectedBy, f.Expected, f.ExpectedFor)}})
 		default:
-			out = append(out, sighting{m.cfg.Name, []any{f.Expected, f.ExpectedBy, m.facts.Disk.Value.Path, m.facts.Disk.Value.State, ""},
-				[]string{fmt.Sprintf("%s wants %s to be mounted; %s lies on %s", f.ExpectedBy, f.Expected, m.facts.Disk.Value.Path, f.MountPoint)}})
+			out = append(out, occurrence{m.cfg.Name, []any{f.Expected, f.ExpectedBy, m.facts.Disk.Value.Path, m.facts.Disk.Value.State, ""},
+				[]i18n.Text{i18n.Textf("%s expects %s to be mounted; %s is currently on %s", f.ExpectedBy, f.Expected, m.facts.Disk.Value.Path, f.MountPoint)}})
 		}
 	}
 	return out
 }
 
-func findLost(v view) []sighting {
-	var out []sighting
+func findLost(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		d := m.facts.Disk
 		switch {
 		case hasOnlyBlankDB(m):
-			out = append(out, sighting{m.cfg.Name, []any{d.Value.Path, cluster.DirEmpty},
-				[]string{fmt.Sprintf("%s has no log, and nothing was ever written to its db: a start that failed left it", d.Value.Path)}})
+			out = append(out, occurrence{m.cfg.Name, []any{d.Value.Path, cluster.DirEmpty},
+				[]i18n.Text{i18n.Textf("%s has no WAL and an unused db, which a failed start leaves behind", d.Value.Path)}})
 		case d.OK && (d.Value.State == cluster.DirAbsent || d.Value.State == cluster.DirEmpty):
-			out = append(out, sighting{m.cfg.Name, []any{d.Value.Path, d.Value.State},
-				[]string{fmt.Sprintf("%s is %s", d.Value.Path, d.Value.State)}})
+			out = append(out, occurrence{m.cfg.Name, []any{d.Value.Path, d.Value.State},
+				[]i18n.Text{i18n.Textf("%s is %s", d.Value.Path, d.Value.State)}})
 		}
 	}
 	return out
 }
 
-func findAllLost(v view) []sighting {
-	lost := v.with(StateLost)
-	if len(lost) == 0 || len(lost) < len(v.members) || len(v.strangers) > 0 {
+func findAllLost(v view) []occurrence {
+	lost := v.inState(StateLost)
+	if len(lost) == 0 || len(lost) < len(v.members) || len(v.unconfigured) > 0 {
 		return nil
 	}
-	s := sighting{subject: "etcd", args: []any{len(lost)}}
+	s := occurrence{subject: "etcd", args: []any{len(lost)}}
 	for _, m := range lost {
 		if m.facts.Live.OK {
 			return nil
 		}
-		s.evidence = append(s.evidence, fmt.Sprintf("%s: %s is %s", m.cfg.Name, m.facts.Disk.Value.Path, m.facts.Disk.Value.State))
+		s.evidence = append(s.evidence, i18n.Textf("%s: %s is %s", m.cfg.Name, m.facts.Disk.Value.Path, m.facts.Disk.Value.State))
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-func findForeign(v view) []sighting {
-	var out []sighting
+func findForeign(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		if d := m.facts.Disk; d.OK && d.Value.State == cluster.DirForeign {
-			out = append(out, sighting{m.cfg.Name, []any{d.Value.Path}, []string{d.Value.Path + " has no member folder"}})
+			out = append(out, occurrence{m.cfg.Name, []any{d.Value.Path}, []i18n.Text{i18n.Textf("%s has no member directory", d.Value.Path)}})
 		}
 	}
 	return out

@@ -1,38 +1,38 @@
 package diagnose
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of what the newest backup has and the API has not.
+// Finding codes for objects that are in the newest backup but not in the cluster.
 const (
 	DefinitionDeleted Code = "crd-deleted"
 	NamespaceDeleted  Code = "namespace-deleted"
 )
 
-// deletedRules are what the newest backup has and the API has not.
+// deletedRules detects objects that are in the newest backup but not in the cluster.
 func deletedRules() []rule {
 	return []rule{
 		{
 			code: DefinitionDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
 			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
-			find:   findDeleted(definitionList()), gives: []string{"count", "names", "backup", "written"},
-			rate: rateDeleted, passing: true,
+			find:   findDeleted(definitionList()), params: []string{"count", "names", "backup", "written"},
+			rate: rateDeleted, transient: true,
 			title: text{"CustomResourceDefinition in the newest backup is missing in the cluster", "最新备份中的 CRD 在集群里已不存在"},
 			finding: text{
 				"{count} CustomResourceDefinitions in the backup {backup} (written {written}) are no longer in the API: {names}. All their custom resources are gone, too. That may be intended.",
 				"备份 {backup}（写于 {written}）中有 {count} 个 CRD 在 API 中已不存在：{names}。它们的所有自定义资源也一起没了。也可能是有意删除的。",
 			},
 			repair: text{
-				"First stop the operators of these kinds and what deploys them (GitOps). Copy the backup to the machine with salvor.yaml: the next ones will lack what is gone. There, while the cluster runs, `salvor undelete PLURAL.GROUP --from FILE` brings back all resources of a kind, with its definition; it shows first what it would do, and `salvor rollback` takes it back. Status is not brought back: `salvor browse FILE` shows it to whoever needs it. Compare the resources with what really exists, then start the operator. A definition that was created and deleted after that backup is not seen, nor is one that was created again under the same name.",
-				"先停掉这些类型的 operator，以及部署它们的工具（GitOps）。把备份复制到 salvor.yaml 所在的机器：以后的备份里不会再有已删除的内容。然后在集群照常运行的情况下，在那里执行 `salvor undelete 复数名.GROUP --from 文件`，恢复该类型的全部资源及其 CRD；它会先显示将要做什么，`salvor rollback` 可以撤销。status 不会恢复，需要时用 `salvor browse 文件` 查看。与实际存在的资源核对之后，再启动 operator。备份之后创建又删除的 CRD 看不到，以同名重建的也看不到。",
+				"First stop the operators for these kinds, and whatever deploys them (GitOps). Copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, `salvor undelete PLURAL.GROUP --from FILE` recreates the CRD and all its resources. It shows its plan first, and `salvor rollback` undoes it. Status fields are not restored, but `salvor browse FILE` shows them. Compare the resources with what really exists, then start the operator. Salvor cannot detect a CRD that was created and deleted after that backup, or one that was recreated with the same name.",
+				"先停掉这些类型的 operator，以及部署它们的工具（GitOps）。把备份复制到 salvor.yaml 所在的主机：以后的备份里不会再有已删除的内容。然后在集群照常运行的情况下，在那里执行 `salvor undelete 复数名.GROUP --from 文件`，恢复该类型的全部资源及其 CRD；它会先显示将要做什么，`salvor rollback` 可以撤销。status 不会恢复，需要时用 `salvor browse 文件` 查看。与实际存在的资源核对之后，再启动 operator。备份之后创建又删除的 CRD 看不到，以同名重建的也看不到。",
 			},
 			wrong: text{
-				"Restoring the whole cluster: everything that was written since the backup is lost. Installing the operator again, or leaving it running, before the resources are back: it may delete real databases, machines and volumes for which it finds no resource, or one that is being deleted. Putting the stored bytes back with etcdctl: if they contain a deletionTimestamp, the deletion continues.",
-				"恢复整个集群：备份之后的写入全部丢失。资源恢复之前就重装 operator 或让它继续运行：它可能把找不到对应资源、或资源正在删除的真实数据库、机器、卷删掉。用 etcdctl 写回原始字节：如果其中有 deletionTimestamp，删除会继续进行。",
+				"Restoring the whole cluster: everything that was written since the backup is lost. Installing the operator again, or leaving it running, before the resources are back: it may delete real databases, hosts and volumes whose resource is missing or being deleted. Putting the stored bytes back with etcdctl: if they contain a deletionTimestamp, the deletion continues.",
+				"恢复整个集群：备份之后的写入全部丢失。资源恢复之前就重装 operator 或让它继续运行：它可能把找不到对应资源、或资源正在删除的真实数据库、主机、卷删掉。用 etcdctl 写回原始字节：如果其中有 deletionTimestamp，删除会继续进行。",
 			},
 			messages:   []string{"the server could not find the requested resource", "no matches for kind", "error: the server doesn't have a resource type"},
 			references: []string{"crossplane-contrib/provider-azure#215"},
@@ -40,19 +40,19 @@ func deletedRules() []rule {
 		{
 			code: NamespaceDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
 			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
-			find:   findDeleted(namespaceList()), gives: []string{"count", "names", "backup", "written"},
-			rate: rateDeleted, passing: true,
+			find:   findDeleted(namespaceList()), params: []string{"count", "names", "backup", "written"},
+			rate: rateDeleted, transient: true,
 			title: text{"Namespace in the newest backup is missing in the cluster", "最新备份中的命名空间在集群里已不存在"},
 			finding: text{
 				"{count} namespaces in the backup {backup} (written {written}) are no longer in the API: {names}. That may be intended.",
 				"备份 {backup}（写于 {written}）中有 {count} 个命名空间在 API 中已不存在：{names}。也可能是有意删除的。",
 			},
 			repair: text{
-				"If it was deleted minutes ago: `salvor undelete --all-in NAMESPACE`. Otherwise copy the backup to the machine with salvor.yaml (the next ones will lack what is gone), and there, while the cluster runs: `salvor undelete --all-in NAMESPACE --from FILE`. Either shows first what it would do, and `salvor rollback` takes it back. Only what is in a backup can be missed: a namespace that was created and deleted after it is not seen, nor is one that was created again under the same name.",
-				"如果是几分钟前删除的：`salvor undelete --all-in 命名空间`。否则把备份复制到 salvor.yaml 所在的机器（以后的备份里不会再有已删除的内容），然后在集群照常运行的情况下，在那里执行 `salvor undelete --all-in 命名空间 --from 文件`。两者都会先显示将要做什么，`salvor rollback` 可以撤销。只有备份里有的才能发现缺失：备份之后创建又删除的命名空间看不到，以同名重建的也看不到。",
+				"If it was deleted minutes ago, run `salvor undelete --all-in NAMESPACE`. Otherwise copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, run `salvor undelete --all-in NAMESPACE --from FILE`. Both commands show their plan first, and `salvor rollback` undoes them. Salvor cannot detect a namespace that was created and deleted after that backup, or one that was recreated with the same name.",
+				"如果是几分钟前删除的：`salvor undelete --all-in 命名空间`。否则把备份复制到 salvor.yaml 所在的主机（以后的备份里不会再有已删除的内容），然后在集群照常运行的情况下，在那里执行 `salvor undelete --all-in 命名空间 --from 文件`。两者都会先显示将要做什么，`salvor rollback` 可以撤销。只有备份里有的才能发现缺失：备份之后创建又删除的命名空间看不到，以同名重建的也看不到。",
 			},
 			wrong: text{
-				"Restoring the whole cluster for one namespace: everything that was written since the backup is lost, volumes and addresses go back in time, and every API server and kubelet has to be restarted. Putting the stored bytes back with etcdctl: the owners have other uids by now, so the garbage collector deletes the objects again.",
+				"Restoring the whole cluster for one namespace: everything that was written since the backup is lost, volumes and addresses go back in time, and every API server and kubelet has to be restarted. Putting the stored bytes back with etcdctl: the owners now have different UIDs, so the garbage collector deletes the objects again.",
 				"为一个命名空间恢复整个集群：备份之后的写入全部丢失，卷和地址也退回到过去，所有 API server 和 kubelet 都得重启。用 etcdctl 写回原始字节：属主的 uid 已经变了，垃圾回收会再次删除这些对象。",
 			},
 			messages: []string{"namespaces \"shop\" not found"},
@@ -60,35 +60,35 @@ func deletedRules() []rule {
 	}
 }
 
-// list picks one list of names out of a backup's objects, and out of what an API
-// server says.
-type list struct {
-	kept func(cluster.Hazards) cluster.Known[[]string]
-	has  func(cluster.APIObjects) cluster.Known[[]string]
-	what string
+// nameList selects the same list of names from a backup and from an API server's objects.
+type nameList struct {
+	inBackup  func(cluster.Hazards) cluster.Known[[]string]
+	inCluster func(cluster.APIObjects) cluster.Known[[]string]
+	kind      string
 }
 
-func namespaceList() list {
-	return list{func(h cluster.Hazards) cluster.Known[[]string] { return h.Namespaces },
+func namespaceList() nameList {
+	return nameList{func(h cluster.Hazards) cluster.Known[[]string] { return h.Namespaces },
 		func(o cluster.APIObjects) cluster.Known[[]string] { return o.Namespaces }, "namespace"}
 }
 
-func definitionList() list {
-	return list{func(h cluster.Hazards) cluster.Known[[]string] { return h.Definitions },
-		func(o cluster.APIObjects) cluster.Known[[]string] { return o.Definitions }, "custom resource definition"}
+func definitionList() nameList {
+	return nameList{func(h cluster.Hazards) cluster.Known[[]string] { return h.Definitions },
+		func(o cluster.APIObjects) cluster.Known[[]string] { return o.Definitions }, "CRD"}
 }
 
-// deleted are the names that the newest backup has and no API server.
-func (v view) deleted(l list) (names []string, from backup, asked string) {
+// deleted returns the names that are in the newest backup but in no API server, and the URL of an
+// API server that was queried.
+func (v view) deleted(l nameList) (names []string, from backup, asked string) {
 	from, ok := v.lastBackup()
-	if !ok || !l.kept(from.Hazards.Value).OK {
+	if !ok || !l.inBackup(from.Hazards.Value).OK {
 		return nil, backup{}, ""
 	}
 	have := map[string]bool{}
 	for _, o := range v.objects() {
-		if told := l.has(o.APIObjects); told.OK && o.System.OK {
+		if current := l.inCluster(o.APIObjects); current.OK && o.System.OK {
 			asked = o.URL
-			for _, name := range told.Value {
+			for _, name := range current.Value {
 				have[name] = true
 			}
 		}
@@ -96,7 +96,7 @@ func (v view) deleted(l list) (names []string, from backup, asked string) {
 	if asked == "" {
 		return nil, backup{}, ""
 	}
-	for _, name := range l.kept(from.Hazards.Value).Value {
+	for _, name := range l.inBackup(from.Hazards.Value).Value {
 		if !have[name] {
 			names = append(names, name)
 		}
@@ -104,38 +104,36 @@ func (v view) deleted(l list) (names []string, from backup, asked string) {
 	return names, from, asked
 }
 
-// findDeleted finds what the newest backup of this very cluster has and the API
-// has not.
-func findDeleted(l list) func(view) []sighting {
-	return func(v view) []sighting {
+// findDeleted returns a detector for names that are in this cluster's newest backup but not in the API.
+func findDeleted(l nameList) func(view) []occurrence {
+	return func(v view) []occurrence {
 		names, from, asked := v.deleted(l)
 		if len(names) == 0 {
 			return nil
 		}
-		s := sighting{subject: "kubernetes", args: []any{len(names), some(names), from.id(), stamp(from.Modified)}}
+		s := occurrence{subject: "kubernetes", args: []any{len(names), firstFew(names), from.id(), formatTime(from.Modified)}}
 		for _, name := range names[:min(len(names), cluster.MaxHazardNames)] {
-			s.evidence = append(s.evidence, fmt.Sprintf("%s, revision %d, has the %s %s; %s has not", from.id(), from.DB.Value.Revision, l.what, name, asked))
+			s.evidence = append(s.evidence, i18n.Textf("%s (revision %d) has %s %s, but %s does not", from.id(), from.DB.Value.Revision, l.kind, name, asked))
 		}
-		return []sighting{s}
+		return []occurrence{s}
 	}
 }
 
-// rateDeleted: nothing tells a deletion that was wanted from one that was not.
-func rateDeleted(v view, _ sighting) (Confidence, []string) {
-	against := []string{"it may have been deleted on purpose"}
+// rateDeleted is never more than possible, because nothing shows whether a deletion was intended.
+func rateDeleted(v view, _ occurrence) (Confidence, []i18n.Text) {
+	against := []i18n.Text{i18n.Textf("it may have been deleted on purpose")}
 	if b, ok := v.lastBackup(); ok {
-		if age := v.facts.At.Sub(b.Modified).Round(time.Minute); age > v.promised() {
-			against = append(against, fmt.Sprintf("the backup is %s old: much may have been deleted since", age))
+		if age := v.facts.At.Sub(b.Modified).Round(time.Minute); age > v.rpo() {
+			against = append(against, i18n.Textf("the backup is %s old, and many objects may have been deleted on purpose since", age))
 		}
 	}
 	if v.facts.Config.Vault != nil && !v.facts.Backups.OK {
-		against = append(against, "the vault was not asked: it may hold a newer backup, made after a deletion that was wanted")
+		against = append(against, i18n.Textf("the vault was not read; it may hold a newer backup, taken after an intended deletion"))
 	}
 	return Possible, against
 }
 
-// extractable names what was deleted and nothing else explains, and the backup
-// that has it.
+// extractable returns the deleted names that no other finding explains, and the backup that has them.
 func (v view) extractable(fs []Finding) (names []string, from backup, ok bool) {
 	for _, f := range fs {
 		l := namespaceList()

@@ -1,14 +1,14 @@
 package diagnose
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of the CA and of the certificates of etcd.
+// Finding codes for the CA and etcd's certificates.
 const (
 	CAExpired       Code = "ca-expired"
 	CertExpired     Code = "etcd-cert-expired"
@@ -18,24 +18,24 @@ const (
 	CertWrongName   Code = "etcd-cert-address-missing"
 )
 
-// etcdCertificateRules judge the CA and the certificates of etcd by the clock of the machine they lie on.
+// etcdCertificateRules checks the CA and etcd's certificates against the clock of their own host.
 func etcdCertificateRules() []rule {
 	return []rule{
 		{
 			code: CAExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
 			causes: []Code{ClockSkew},
-			find:   findAuthorityExpired, gives: []string{"file", "from", "to", "clock"},
+			find:   findCAExpired, params: []string{"file", "from", "to", "clock"},
 			title: text{"CA has expired", "CA 已过期"},
 			finding: text{
 				"{subject}: the CA {file} expired at {to} (the clock says {clock}). No certificate that it signed is valid any more.",
 				"{subject}：CA {file} 已于 {to} 过期（时钟为 {clock}）。它签发的所有证书都已失效。",
 			},
 			repair: text{
-				"Sign the CA again with the same key and subject: the certificates below it stay valid. Copy it to every machine.",
-				"用同一私钥和相同的 Subject 重签 CA：它签发过的证书继续有效。然后分发到每台机器。",
+				"Sign the CA again with the same key and subject, so that the certificates it issued stay valid. Copy it to every host.",
+				"用同一私钥和相同的 Subject 重签 CA：它签发过的证书继续有效。然后分发到每台主机。",
 			},
 			wrong: text{
-				"Making a new CA with a new key: every kubelet, token and webhook bundle has to follow.",
+				"Creating a CA with a new key: every kubelet, token and webhook CA bundle must then be updated.",
 				"用新私钥做新 CA：所有 kubelet、token、webhook 的 CA bundle 都得跟着换。",
 			},
 			messages: []string{"x509: certificate has expired", "x509: certificate signed by unknown authority"},
@@ -43,15 +43,15 @@ func etcdCertificateRules() []rule {
 		{
 			code: CertExpired, severity: Critical, needs: []Need{NeedCertificates, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findCerts(expired), gives: []string{"file", "from", "to", "clock"},
+			find:   findCerts(expired), params: []string{"file", "from", "to", "clock"},
 			title: text{"etcd certificate has expired", "etcd 证书已过期"},
 			finding: text{
 				"{subject}: certificate {file} expired at {to} (the host's clock says {clock}). The data is not the problem.",
 				"{subject}：证书 {file} 已于 {to} 过期（该主机时钟为 {clock}）。数据没有问题。",
 			},
 			repair: text{
-				"Check the clock, then `salvor certs renew`: new certificates from the same CA on all machines, and only what does not reload them by itself is restarted.",
-				"先核对时钟，再执行 `salvor certs renew`：用原来的 CA 在所有机器上续签，只重启不会自动加载新证书的组件。",
+				"Check the clock, then run `salvor certs renew`. It issues new certificates from the same CA on all hosts, and restarts only the components that do not reload them.",
+				"先核对时钟，再执行 `salvor certs renew`：用原来的 CA 在所有主机上续签，只重启不会自动加载新证书的组件。",
 			},
 			wrong: text{
 				"Restoring a snapshot: restored members fail on the same certificate. Restarting members that still serve on old connections: a warning becomes an outage.",
@@ -63,7 +63,7 @@ func etcdCertificateRules() []rule {
 		{
 			code: CertNotYetValid, severity: Critical, needs: []Need{NeedCertificates, NeedHost},
 			causes: []Code{ClockSkew},
-			find:   findCerts(notYetValid), gives: []string{"file", "from", "to", "clock"},
+			find:   findCerts(notYetValid), params: []string{"file", "from", "to", "clock"},
 			title: text{"etcd certificate is not valid yet", "etcd 证书尚未生效"},
 			finding: text{
 				"{subject}: certificate {file} is valid only from {from}, and the host's clock says {clock}. Check the clock before you issue new certificates.",
@@ -81,14 +81,14 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: CertExpiring, severity: Warning, needs: []Need{NeedCertificates},
-			find: findCerts(expiring), gives: []string{"file", "from", "to", "clock"},
+			find: findCerts(expiring), params: []string{"file", "from", "to", "clock"},
 			title: text{"etcd certificate expires soon", "etcd 证书即将过期"},
 			finding: text{
-				"{subject}: certificate {file} expires at {to}. A running etcd may hide this until its next restart: renew it before.",
+				"{subject}: certificate {file} expires at {to}. A running etcd may hide this until its next restart, so renew it in advance.",
 				"{subject}：证书 {file} 将于 {to} 过期。运行中的 etcd 可能到下次重启才暴露问题：请提前续签。",
 			},
 			repair: text{
-				"`salvor certs renew` before it expires. It also checks that the new certificate is served.",
+				"Run `salvor certs renew` before it expires. It also checks that the new certificate is served.",
 				"在过期前执行 `salvor certs renew`；它还会确认新证书已经生效。",
 			},
 			wrong: text{
@@ -98,10 +98,10 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: ServesOldCert, severity: Warning, needs: []Need{NeedCertificates},
-			find: findServesOld, gives: []string{"served", "file"},
+			find: findServesOld, params: []string{"served", "file"},
 			title: text{"etcd serves an old certificate", "etcd 仍在使用旧证书"},
 			finding: text{
-				"{subject} serves another certificate at {served} than the one in {file}.",
+				"{subject} serves a different certificate at {served} than the one in {file}.",
 				"{subject} 在 {served} 上使用的证书与 {file} 中的不同。",
 			},
 			repair: text{
@@ -109,24 +109,24 @@ func etcdCertificateRules() []rule {
 				"查看启动参数指向哪个文件，并续签那一个。etcd 会在下一次连接时加载新文件。",
 			},
 			wrong: text{
-				"Checking only the files: what counts is what the port serves.",
+				"Checking only the files: what matters is the certificate that the port serves.",
 				"只检查文件：关键是端口上实际使用的证书。",
 			},
 		},
 		{
 			code: CertWrongName, severity: Critical, needs: []Need{NeedCertificates},
-			find: findWrongName, gives: []string{"file", "name"},
+			find: findWrongName, params: []string{"file", "name"},
 			title: text{"etcd certificate lacks the member's address", "etcd 证书中缺少成员地址"},
 			finding: text{
-				"{subject}: certificate {file} does not include {name}; the other members refuse it.",
+				"{subject}: certificate {file} does not include {name}; the other members reject it.",
 				"{subject}：证书 {file} 中没有 {name}，其他成员会拒绝它。",
 			},
 			repair: text{
-				"Issue it again with that address among its names (SANs), or give the host its old address back. The log says the same if the source address has become a virtual one: look at remote-addr.",
+				"Reissue it with that address in its SANs, or give the host its old address back. The same error appears if connections now come from a virtual IP, so check remote-addr in the log.",
 				"重签证书，在 SAN 中加入该地址；或恢复主机的旧地址。若源地址变成了 VIP，报错相同：看 remote-addr。",
 			},
 			wrong: text{
-				"Switching the check off for good (`--peer-skip-client-san-verification`).",
+				"Disabling the check permanently (`--peer-skip-client-san-verification`).",
 				"长期关闭校验（`--peer-skip-client-san-verification`）。",
 			},
 			messages:   []string{"certificate is valid for …, not …", "tls: … does not match any of DNSNames"},
@@ -135,18 +135,17 @@ func etcdCertificateRules() []rule {
 	}
 }
 
-// findAuthorityExpired finds authorities that have ended: of Kubernetes, and
-// of the members.
-func findAuthorityExpired(v view) []sighting {
-	var out []sighting
-	told := map[string]bool{}
+// findCAExpired finds expired CAs of Kubernetes and of the members.
+func findCAExpired(v view) []occurrence {
+	var out []occurrence
+	seen := map[string]bool{}
 	add := func(subject, path string, c cluster.Certificate, now time.Time) {
-		if told[subject] {
+		if seen[subject] {
 			return
 		}
-		told[subject] = true
-		out = append(out, sighting{subject, []any{path, stamp(c.NotBefore), stamp(c.NotAfter), stamp(now)},
-			[]string{fmt.Sprintf("%s (%s): valid %s to %s, clock %s", path, c.Subject, stamp(c.NotBefore), stamp(c.NotAfter), stamp(now))}})
+		seen[subject] = true
+		out = append(out, occurrence{subject, []any{path, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now)},
+			[]i18n.Text{i18n.Textf("%s (%s): valid %s to %s, clock %s", path, c.Subject, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now))}})
 	}
 	for _, k := range v.kubes() {
 		for _, c := range k.facts.Certs {
@@ -157,7 +156,7 @@ func findAuthorityExpired(v view) []sighting {
 	}
 	for _, m := range v.members {
 		for _, c := range m.facts.Certificates {
-			if c.OK && c.Value.Use == "ca" && expired(c.Value, m.now) && !told[m.cfg.Host] {
+			if c.OK && c.Value.Use == "ca" && expired(c.Value, m.now) && !seen[m.cfg.Host] {
 				add(m.cfg.Name, c.Value.Source, c.Value, m.now)
 			}
 		}
@@ -165,21 +164,21 @@ func findAuthorityExpired(v view) []sighting {
 	return out
 }
 
-// findCerts finds the certificates of each member that a test hits, judged by
-// the clock of the member's own host.
-func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view) []sighting {
-	return func(v view) []sighting {
-		var out []sighting
+// findCerts returns a detector for the member certificates for which hit is true, using the clock of
+// the member's own host.
+func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view) []occurrence {
+	return func(v view) []occurrence {
+		var out []occurrence
 		for _, m := range v.members {
-			s := sighting{subject: m.cfg.Name}
+			s := occurrence{subject: m.cfg.Name}
 			for _, c := range m.facts.Certificates {
 				if !c.OK || !hit(c.Value, m.now) {
 					continue
 				}
-				s.evidence = append(s.evidence, fmt.Sprintf("%s (%s, %s): valid %s to %s, clock %s", c.Value.Source, c.Value.Use,
-					c.Value.Subject, stamp(c.Value.NotBefore), stamp(c.Value.NotAfter), stamp(m.now)))
+				s.evidence = append(s.evidence, i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Value.Source, c.Value.Use,
+					c.Value.Subject, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.now)))
 				if len(s.args) == 0 {
-					s.args = []any{c.Value.Source, stamp(c.Value.NotBefore), stamp(c.Value.NotAfter), stamp(m.now)}
+					s.args = []any{c.Value.Source, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.now)}
 				}
 			}
 			if len(s.evidence) > 0 {
@@ -190,10 +189,9 @@ func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view) []sight
 	}
 }
 
-// findServesOld finds members that still show another certificate than the one
-// on disk.
-func findServesOld(v view) []sighting {
-	var out []sighting
+// findServesOld finds members that serve a different certificate than the one on disk.
+func findServesOld(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		disk := map[string]cluster.Certificate{}
 		for _, c := range m.facts.Certificates {
@@ -204,8 +202,8 @@ func findServesOld(v view) []sighting {
 		for _, c := range m.facts.Certificates {
 			d := disk[c.Value.Use]
 			if c.OK && strings.HasPrefix(c.Value.Source, "served:") && d.SHA256 != "" && c.Value.SHA256 != "" && d.SHA256 != c.Value.SHA256 {
-				out = append(out, sighting{m.cfg.Name, []any{c.Value.Source, d.Source},
-					[]string{fmt.Sprintf("%s shows serial %s until %s; %s has serial %s until %s", c.Value.Source, c.Value.Serial, stamp(c.Value.NotAfter), d.Source, d.Serial, stamp(d.NotAfter))}})
+				out = append(out, occurrence{m.cfg.Name, []any{c.Value.Source, d.Source},
+					[]i18n.Text{i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", c.Value.Source, c.Value.Serial, formatTime(c.Value.NotAfter), d.Source, d.Serial, formatTime(d.NotAfter))}})
 				break
 			}
 		}
@@ -213,14 +211,13 @@ func findServesOld(v view) []sighting {
 	return out
 }
 
-// findWrongName finds server and peer certificates that do not name the
-// address at which the member is reached. A certificate without any name is
-// not judged: it names the host elsewhere.
-func findWrongName(v view) []sighting {
-	var out []sighting
+// findWrongName finds server and peer certificates that are not valid for the member's address. A
+// certificate without SANs is skipped.
+func findWrongName(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
-		if m.state == StateServing && v.alive && len(v.with(StateServing)) == len(v.members) {
-			continue // what all accept is no fault
+		if m.state == StateServing && v.quorumServing && len(v.inState(StateServing)) == len(v.members) {
+			continue // all members accept the certificates, so they work
 		}
 		for _, c := range m.facts.Certificates {
 			if !c.OK || strings.HasPrefix(c.Value.Source, "served:") || len(c.Value.IPs)+len(c.Value.DNSNames) == 0 {
@@ -232,9 +229,9 @@ func findWrongName(v view) []sighting {
 			} else if c.Value.Use != "server" {
 				continue
 			}
-			if bad := unnamed(c.Value, urls); bad != "" {
-				out = append(out, sighting{m.cfg.Name, []any{c.Value.Source, bad},
-					[]string{fmt.Sprintf("%s (%s) names %v %v, not %s", c.Value.Source, c.Value.Use, c.Value.IPs, c.Value.DNSNames, bad)}})
+			if bad := uncoveredHost(c.Value, urls); bad != "" {
+				out = append(out, occurrence{m.cfg.Name, []any{c.Value.Source, bad},
+					[]i18n.Text{i18n.Textf("%s (%s) is valid for %v %v, but not for %s", c.Value.Source, c.Value.Use, c.Value.IPs, c.Value.DNSNames, bad)}})
 				break
 			}
 		}

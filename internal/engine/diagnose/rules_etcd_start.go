@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// The codes of members whose identity keeps them from starting.
+// Finding codes for members that cannot start because of their identity.
 const (
 	WipedRejoin         Code = "etcd-wiped-member-rejoined"
 	LogLostEntries      Code = "etcd-log-lost-entries"
@@ -15,25 +15,25 @@ const (
 	MemberNameUnknown   Code = "etcd-name-not-in-cluster"
 )
 
-// startIdentityRules are members that do not start, by their own log, because of their identity.
+// startIdentityRules detects members whose logs show that their identity prevents their start.
 func startIdentityRules() []rule {
 	return []rule{
 		{
 			code: WipedRejoin, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{DataDirUnmounted},
-			find:   findSilent(cluster.SaidWiped), gives: []string{"component", "line"},
-			more: lastRun("etcd"), rate: rateSign,
+			find:   findStartupErrors(cluster.SaidWiped), params: []string{"component", "line"},
+			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"Wiped member started with its old identity", "数据被清空的成员以旧身份启动"},
 			finding: text{
 				"{subject} was started on an empty data dir with its old member ID: {line}.",
 				"{subject} 在空数据目录上以旧的成员 ID 启动：{line}。",
 			},
 			repair: text{
-				"`salvor recover` removes the member, keeps its data dir aside, and lets it join as a learner.",
+				"`salvor recover` removes the member, moves its data dir aside, and adds it back as a learner.",
 				"`salvor recover` 会移除该成员，保留它的数据目录，再让它以 learner 加入。",
 			},
 			wrong: text{
-				"Restarting it, or emptying the data dir once more: it panics again.",
+				"Restarting it, or emptying the data dir again: it panics again.",
 				"重启它，或再清空一次数据目录：还是同样的 panic。",
 			},
 			messages: []string{"tocommit(…) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"},
@@ -41,15 +41,15 @@ func startIdentityRules() []rule {
 		{
 			code: LogLostEntries, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ClusterIDMismatch},
-			find:   findSilent(cluster.SaidLogLost), gives: []string{"component", "line"},
-			more: lastRun("etcd"), rate: rateSign,
+			find:   findStartupErrors(cluster.SaidLogLost), params: []string{"component", "line"},
+			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"WAL has lost acknowledged entries", "WAL 丢失了已确认的记录"},
 			finding: text{
-				"{subject}: its log lacks entries that it once had: {line}. Either the disk confirmed writes that it had not stored, or the machine was rolled back to an old image.",
-				"{subject}：它的 WAL 缺少曾经写入过的记录：{line}。可能是磁盘没有真正落盘就返回成功，或机器被回滚到了旧镜像。",
+				"{subject}: its WAL lacks entries that it once had: {line}. Either the disk confirmed writes that it had not stored, or the host was rolled back to an old image.",
+				"{subject}：它的 WAL 缺少曾经写入过的记录：{line}。可能是磁盘没有真正落盘就返回成功，或主机被回滚到了旧镜像。",
 			},
 			repair: text{
-				"`salvor recover` replaces the member. Then find the cause: a write cache, VM snapshots.",
+				"`salvor recover` replaces the member. Then find the cause, such as a disk write cache or a VM snapshot.",
 				"`salvor recover` 会替换该成员。然后查明原因：磁盘写缓存、虚拟机快照回滚。",
 			},
 			wrong: text{
@@ -61,30 +61,30 @@ func startIdentityRules() []rule {
 		{
 			code: AlreadyBootstrapped, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{DataDirUnmounted, DataDirLost},
-			find:   findBootstrapped, gives: []string{"component", "line"},
-			more: lastRun("etcd"), rate: rateSign,
+			find:   findBootstrapped, params: []string{"component", "line"},
+			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd refuses to bootstrap with an old identity", "etcd 拒绝以旧身份重新引导"},
 			finding: text{
-				"{subject}: the other members say that this one has already been bootstrapped: {line}. Its data dir is new, its identity is not. This is a safety check of etcd, not the fault itself.",
+				"{subject}: the other members report that this member has already been bootstrapped: {line}. Its data dir is new, but its identity is old. The error comes from a safety check in etcd and is not the underlying fault.",
 				"{subject}：其他成员说它已经引导过：{line}。数据目录是新的，身份却是旧的。这是 etcd 的安全检查，不是故障本身。",
 			},
 			repair: text{
-				"Look for the data dir that was there before: is a volume not mounted? If the data is gone, `salvor recover` removes the member and lets it join as a learner.",
+				"Look for the previous data dir, which may be on a volume that is not mounted. If the data is gone, `salvor recover` removes the member and adds it back as a learner.",
 				"先找原来的数据目录：是不是卷没有挂载？如果数据确实没了，`salvor recover` 会移除该成员，再让它以 learner 加入。",
 			},
 			wrong: text{
-				"--initial-cluster-state=existing (etcd panics), or an --initial-cluster with only this member (a second cluster).",
+				"Setting --initial-cluster-state=existing, which makes etcd panic. Listing only this member in --initial-cluster, which creates a second cluster.",
 				"使用 --initial-cluster-state=existing（etcd 会 panic），或在 --initial-cluster 中只写自己（会产生第二个集群）。",
 			},
 			messages: []string{"discovery failed … member … has already been bootstrapped"},
 		},
 		{
 			code: MemberNameUnknown, severity: Critical, needs: []Need{NeedLogs},
-			find: findSilent(cluster.SaidNameUnknown), gives: []string{"component", "line"},
-			more: lastRun("etcd"), rate: rateSign,
-			title: text{"etcd's name is missing in --initial-cluster", "--initial-cluster 中没有 etcd 自己的名称"},
+			find: findStartupErrors(cluster.SaidNameUnknown), params: []string{"component", "line"},
+			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			title: text{"etcd's name is missing from --initial-cluster", "--initial-cluster 中没有 etcd 自己的名称"},
 			finding: text{
-				"{subject}: etcd's own name is missing in --initial-cluster: {line}.",
+				"{subject}: etcd's own name is missing from --initial-cluster: {line}.",
 				"{subject}：--initial-cluster 中没有 etcd 自己的名称：{line}。",
 			},
 			repair: text{
@@ -100,13 +100,13 @@ func startIdentityRules() []rule {
 	}
 }
 
-// findSilent finds the members that do not serve and whose logs name one of
-// the causes: of one that serves, an old line says nothing.
-func findSilent(causes ...cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting {
-		var out []said
-		for _, s := range v.said(causes...) {
-			if s.component != "etcd" || v.outlived(s) {
+// findStartupErrors returns a detector for members that are down and whose logs indicate one of the
+// causes. For a member that responds, an old log line means nothing.
+func findStartupErrors(causes ...cluster.Cause) func(view) []occurrence {
+	return func(v view) []occurrence {
+		var out []logMatch
+		for _, s := range v.logMatches(causes...) {
+			if s.component != "etcd" || v.laterRunSucceeded(s) {
 				continue
 			}
 			for _, m := range v.members {
@@ -115,7 +115,7 @@ func findSilent(causes ...cluster.Cause) func(view) []sighting {
 				}
 			}
 		}
-		return gatherSigns(out)
+		return groupBySubject(out)
 	}
 }
 
@@ -130,12 +130,11 @@ func mayBeFixed(m memberView, s cluster.Sign) bool {
 	return m.state == StateStopped && slices.Contains(ofSetup, s.Cause) && !s.Last.IsZero() && m.facts.Start.Value.Changed.After(logged)
 }
 
-// findBootstrapped finds the members that a start refused as already
-// bootstrapped, and that have no log of their own: with one the line is of a time
-// in which etcd did not see it (an absent volume, a folder without rights), and
-// "remove the member" would throw it away.
-func findBootstrapped(v view) []sighting {
-	return slices.DeleteFunc(findSilent(cluster.SaidBootstrapped)(v), func(s sighting) bool {
+// findBootstrapped finds members without a WAL whose start failed as "already bootstrapped". If the
+// member has a WAL, the error dates from a time when etcd could not see it, for example because of an
+// unmounted volume or missing permissions. Removing the member would then discard good data.
+func findBootstrapped(v view) []occurrence {
+	return slices.DeleteFunc(findStartupErrors(cluster.SaidBootstrapped)(v), func(s occurrence) bool {
 		for _, m := range v.members {
 			if d := m.facts.Disk; m.cfg.Name == s.subject && d.OK && d.Value.State == cluster.DirData && d.Value.Log.OK && d.Value.MemberID.OK {
 				return true

@@ -4,7 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// The codes of what controllers would do with the data.
+// Finding codes for what controllers would do after a restore.
 const (
 	HazardVolumes     Code = "hazard-volumes-deleted"
 	HazardAttachments Code = "hazard-volume-attachments-stale"
@@ -15,16 +15,16 @@ const (
 	HazardExternal    Code = "hazard-outside-state"
 )
 
-// hazardControllerRules are what controllers would do with the data.
+// hazardControllerRules detects harm that controllers could do after a restore.
 func hazardControllerRules() []rule {
 	return []rule{
 		{
 			code: HazardVolumes, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Volumes }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Volumes would be deleted", "卷会被删除"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Volumes }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Volumes would be deleted", "卷会被删除"},
 			finding: text{
-				"{subject}: {count} released PersistentVolumes have reclaim policy Delete: {names}. The controller would delete the volumes on the storage.",
+				"{subject}: {count} released PersistentVolumes have reclaim policy Delete: {names}. The controller would delete the underlying storage volumes.",
 				"{subject}：{count} 个处于 Released 的 PV 回收策略为 Delete：{names}。控制器会删除存储上对应的卷。",
 			},
 			repair: text{
@@ -39,15 +39,15 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardAttachments, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Attachments }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Volume attachments in the data are out of date", "数据中的 VolumeAttachment 已过时"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Attachments }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Volume attachments in the data are out of date", "数据中的 VolumeAttachment 已过时"},
 			finding: text{
 				"{subject}: {count} VolumeAttachments belong to nodes or volumes that the data does not have: {names}. Such a volume may be attached elsewhere by now.",
 				"{subject}：{count} 个 VolumeAttachment 对应的节点或卷不在数据中：{names}。这些卷现在可能挂载在别处。",
 			},
 			repair: text{
-				"Compare them with the storage before the controllers start, and delete those that are wrong.",
+				"Compare them with the storage system before the controllers start, and delete those that are wrong.",
 				"在控制器启动之前，与存储侧核对，并删除不对的。",
 			},
 			wrong: text{
@@ -58,33 +58,33 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardJobs, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardJobs, gives: []string{"jobs", "cron", "names"},
-			passing: true,
-			title:   text{"Jobs would run again", "Job 会再次运行"},
+			hazard: hazardJobs, params: []string{"jobs", "cron", "names"},
+			transient: true,
+			title:     text{"Jobs would run again", "Job 会再次运行"},
 			finding: text{
 				"{subject}: {jobs} unfinished Jobs and {cron} CronJobs would start: {names}.",
 				"{subject}：{jobs} 个未完成的 Job 和 {cron} 个 CronJob 会启动：{names}。",
 			},
 			repair: text{
-				"Before the controllers start, suspend what must not run twice.",
+				"Before the controllers start, suspend the ones that must not run twice.",
 				"在控制器启动之前，把不能重复执行的设为 suspend。",
 			},
 			wrong: text{
-				"Letting payments or mails go out twice.",
+				"Letting payments or emails go out twice.",
 				"让付款或邮件重复执行。",
 			},
 		},
 		{
 			code: HazardAutoscalers, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Autoscalers }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Autoscalers would act without metrics", "自动扩缩容会在没有指标时动作"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Autoscalers }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Autoscalers would act without metrics", "自动扩缩容会在没有指标时动作"},
 			finding: text{
 				"{subject}: {count} autoscalers may change the number of pods as soon as they run: {names}.",
 				"{subject}：{count} 个自动扩缩容对象一运行就可能改变 Pod 数量：{names}。",
 			},
 			repair: text{
-				"Start the controller manager with --controllers=*,-horizontalpodautoscaling until metrics.k8s.io answers.",
+				"Start the controller manager with --controllers=*,-horizontalpodautoscaling until metrics.k8s.io is available.",
 				"在 metrics.k8s.io 可用之前，启动 controller-manager 时加上 --controllers=*,-horizontalpodautoscaling。",
 			},
 			wrong: text{
@@ -95,11 +95,11 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardGitOps, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.GitOps }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"GitOps would change the restored state", "GitOps 会改动恢复后的状态"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.GitOps }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"GitOps would change the restored state", "GitOps 会改动恢复后的状态"},
 			finding: text{
-				"{subject}: {count} objects apply a state to the cluster that is defined elsewhere: {names}. They may overwrite what was restored, or bring back what was deleted.",
+				"{subject}: {count} objects apply an externally defined state to the cluster: {names}. They may overwrite what was restored, or bring back what was deleted.",
 				"{subject}：{count} 个对象会把在别处定义的状态应用到集群：{names}。它们可能覆盖恢复的结果，或让已删除的重新出现。",
 			},
 			repair: text{
@@ -107,21 +107,21 @@ func hazardControllerRules() []rule {
 				"在控制器启动之前先暂停它们，或把对应的控制器缩容到 0；核对之后再恢复。",
 			},
 			wrong: text{
-				"Finding out from changed objects.",
+				"Noticing only after objects have been changed.",
 				"等对象被改了才发现。",
 			},
 		},
 		{
 			code: HazardStores, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardStores, gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Cluster state outside this data", "集群状态还存在于其他存储中"},
+			hazard: hazardStores, params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Cluster state outside this data", "集群状态还存在于其他存储中"},
 			finding: text{
-				"{subject}: {count} other stores hold state of the cluster: {names}. They are not restored with this data and may not fit it.",
+				"{subject}: {count} other stores hold cluster state: {names}. They are not restored with this data and may be inconsistent with it.",
 				"{subject}：另有 {count} 个存储保存着集群的状态：{names}。它们不会随这份数据一起恢复，可能与之不一致。",
 			},
 			repair: text{
-				"Restore them to the same moment, or empty those that may be empty (events).",
+				"Restore them to the same point in time, or clear those whose data is disposable, such as events.",
 				"把它们恢复到同一时刻；可以为空的（如 event）直接清空。",
 			},
 			wrong: text{
@@ -131,19 +131,19 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardExternal, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.External }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Services have addresses outside the cluster", "Service 在集群外有地址"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.External }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Services have addresses outside the cluster", "Service 在集群外有地址"},
 			finding: text{
-				"{subject}: {count} Services have load balancers or addresses outside the cluster: {names}. What was created or deleted there since is not in the data.",
+				"{subject}: {count} Services have load balancers or addresses outside the cluster: {names}. What was created or deleted there since the backup is not in the data.",
 				"{subject}：{count} 个 Service 在集群外有负载均衡或地址：{names}。此后在外部新建或删除的内容不在数据中。",
 			},
 			repair: text{
-				"Compare them with the load balancers, DNS records and routes outside before the cloud controller manager starts.",
+				"Compare them with the external load balancers, DNS records and routes before the cloud controller manager starts.",
 				"在 cloud-controller-manager 启动之前，与外部的负载均衡、DNS 记录和路由核对。",
 			},
 			wrong: text{
-				"Letting the controller delete what it does not know.",
+				"Letting the controller delete resources that it does not recognize.",
 				"任由控制器删掉它不认识的资源。",
 			},
 			references: []string{"openshift/openshift-docs#33930"},
@@ -151,24 +151,24 @@ func hazardControllerRules() []rule {
 	}
 }
 
-func hazardJobs(_ view, in []hazardous) []sighting {
-	var out []sighting
+func hazardJobs(_ view, in []restoreData) []occurrence {
+	var out []occurrence
 	for _, h := range in {
 		j, c := h.hazards.Jobs, h.hazards.CronJobs
 		if j.Count+c.Count > 0 {
-			out = append(out, sighting{h.subject, []any{j.Count, c.Count, some(append(append([]string{}, j.First...), c.First...))}, append(append([]string{}, j.First...), c.First...)})
+			names := append(append([]string{}, j.First...), c.First...)
+			out = append(out, occurrence{h.subject, []any{j.Count, c.Count, firstFew(names)}, verbatim(names)})
 		}
 	}
 	return out
 }
 
-// hazardStores tells other stores that hold state of the cluster and are not in
-// the data.
-func hazardStores(_ view, in []hazardous) []sighting {
-	var out []sighting
+// hazardStores finds other stores that hold cluster state and are not restored with the data.
+func hazardStores(_ view, in []restoreData) []occurrence {
+	var out []occurrence
 	for _, h := range in {
 		if list := h.hazards.Stores; len(list) > 0 {
-			out = append(out, sighting{h.subject, []any{len(list), some(list)}, list})
+			out = append(out, occurrence{h.subject, []any{len(list), firstFew(list)}, verbatim(list)})
 		}
 	}
 	return out

@@ -1,14 +1,14 @@
 package diagnose
 
 import (
-	"fmt"
 	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of data that does not fit the machines.
+// Finding codes for data that does not match the hosts.
 const (
 	HazardSystem     Code = "hazard-data-of-other-cluster"
 	HazardEncryption Code = "hazard-encryption-key-missing"
@@ -16,57 +16,57 @@ const (
 	HazardEssentials Code = "hazard-essentials-missing"
 )
 
-// hazardIdentityRules are data of another cluster, key or version.
+// hazardIdentityRules detects data from another cluster, encryption key or etcd version.
 func hazardIdentityRules() []rule {
 	return []rule{
 		{
 			code: HazardSystem, severity: Critical, needs: []Need{NeedHazards},
-			hazard: hazardSystem, gives: []string{"uid", "others"},
-			rate: rateSystem, passing: true,
+			hazard: hazardOtherCluster, params: []string{"uid", "others"},
+			rate: rateOtherCluster, transient: true,
 			title: text{"Data belongs to another cluster", "数据属于另一个集群"},
 			finding: text{
-				"{subject}: its namespace kube-system has the uid {uid}, that of other data is {others}. It belongs to another cluster, or the cluster was built again since.",
+				"{subject}: its kube-system namespace has the UID {uid}, but other data has {others}. It belongs to another cluster, or the cluster has been recreated since.",
 				"{subject}：其中 kube-system 的 uid 为 {uid}，而其他数据中是 {others}。它属于另一个集群，或集群后来重建过。",
 			},
 			repair: text{
-				"Look for a backup of this cluster. `salvor snapshot inspect` shows which cluster a file is of.",
+				"Look for a backup of this cluster. `salvor snapshot inspect` shows which cluster a file belongs to.",
 				"找本集群的备份。`salvor snapshot inspect` 会显示文件属于哪个集群。",
 			},
 			wrong: text{
-				"Restoring it because the names of the members fit.",
+				"Restoring it because the member names match.",
 				"因为成员名称对得上就用它恢复。",
 			},
 		},
 		{
 			code: HazardEncryption, severity: Critical, needs: []Need{NeedHazards},
-			hazard: hazardEncryption, gives: []string{"count", "key", "why"},
-			passing: true,
-			title:   text{"Encryption key for the data is missing", "缺少解密数据所需的密钥"},
+			hazard: hazardEncryption, params: []string{"count", "key", "why"},
+			transient: true,
+			title:     text{"Encryption key for the data is missing", "缺少解密数据所需的密钥"},
 			finding: text{
 				"{subject}: {count} values are encrypted with {key}: {why}. After a restore no API server becomes ready.",
 				"{subject}：{count} 个值用 {key} 加密：{why}。恢复后，没有 API server 能够就绪。",
 			},
 			repair: text{
-				"Find the encryption configuration of that time (a backup of /etc/kubernetes) before you restore.",
+				"Find the encryption configuration from the time of the backup (in a copy of /etc/kubernetes) before you restore.",
 				"恢复之前，先找到当时的加密配置（/etc/kubernetes 的备份）。",
 			},
 			wrong: text{
-				"Restoring first: without the key these values cannot be read, ever.",
+				"Restoring first: without the key these values can never be read.",
 				"先恢复再说：没有密钥，这些值永远读不出来。",
 			},
 			references: []string{"rancher/rke#2559", "kubernetes/kubernetes#66844"},
 		},
 		{
 			code: HazardNewer, severity: Critical, needs: []Need{NeedHazards},
-			hazard: hazardNewer, gives: []string{"data", "oldest"},
-			passing: true,
-			title:   text{"Data was written by a newer etcd", "数据由更新版本的 etcd 写入"},
+			hazard: hazardNewer, params: []string{"data", "oldest"},
+			transient: true,
+			title:     text{"Data was written by a newer etcd", "数据由更新版本的 etcd 写入"},
 			finding: text{
-				"{subject}: the data was written by etcd {data}, and the oldest member runs {oldest}: it refuses to start with this data.",
+				"{subject}: the data was written by etcd {data}, but a member runs the older version {oldest}, which refuses to start with this data.",
 				"{subject}：数据由 etcd {data} 写入，而版本最低的成员是 {oldest}：它会拒绝用这份数据启动。",
 			},
 			repair: text{
-				"Give the members that version of etcd (image or binary) before the data is restored.",
+				"Upgrade the members to that version of etcd (image or binary) before the data is restored.",
 				"恢复数据之前，先让各成员使用该版本的 etcd（镜像或二进制）。",
 			},
 			wrong: text{
@@ -77,9 +77,9 @@ func hazardIdentityRules() []rule {
 		},
 		{
 			code: HazardEssentials, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return listed(h.Missing) }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Data lacks objects that every cluster has", "数据中缺少集群必有的对象"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.Missing) }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Data lacks objects that every cluster has", "数据中缺少集群必有的对象"},
 			finding: text{
 				"{subject}: {count} objects that every cluster has are missing: {names}. It may be the snapshot of an empty cluster, or of another one.",
 				"{subject}：缺少 {count} 个集群必有的对象：{names}。它可能是空集群或其他集群的快照。",
@@ -96,10 +96,9 @@ func hazardIdentityRules() []rule {
 	}
 }
 
-// systems are the uids of the namespace kube-system, with who says so: the
-// members' own data and the vault's backups of their cluster; sure is false
-// where only the other snapshots can tell.
-func (v view) systems() (uids map[string]string, sure bool) {
+// knownSystemUIDs maps the known kube-system UIDs to where they were seen. sure is true if they come
+// from the members' own data or their vault backups, and false if only from snapshot files.
+func (v view) knownSystemUIDs() (uids map[string]string, sure bool) {
 	uids = map[string]string{}
 	for _, m := range v.members {
 		if h := m.facts.Hazards; h.OK && h.Value.System != "" && v.sameLineage(m) {
@@ -124,11 +123,10 @@ func (v view) systems() (uids map[string]string, sure bool) {
 	return uids, false
 }
 
-// hazardSystem tells data whose namespace kube-system has another uid than that
-// of the members' own data: it is another cluster's.
-func hazardSystem(v view, in []hazardous) []sighting {
-	uids, sure := v.systems()
-	var out []sighting
+// hazardOtherCluster finds data whose kube-system UID differs from that of the members' own data.
+func hazardOtherCluster(v view, in []restoreData) []occurrence {
+	uids, sure := v.knownSystemUIDs()
+	var out []occurrence
 	for _, h := range in {
 		if _, same := uids[h.hazards.System]; sure && same || h.hazards.System == "" {
 			continue
@@ -141,34 +139,33 @@ func hazardSystem(v view, in []hazardous) []sighting {
 		}
 		sort.Strings(others)
 		if len(others) > 0 {
-			out = append(out, sighting{h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
-				[]string{fmt.Sprintf("kube-system of this data has uid %s, that of others %s", h.hazards.System, strings.Join(others, ", "))}})
+			out = append(out, occurrence{h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
+				[]i18n.Text{i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", "))}})
 		}
 	}
 	return out
 }
 
-// rateSystem is sure only where the members themselves, or backups of their
-// cluster, tell which uid is theirs.
-func rateSystem(v view, _ sighting) (Confidence, []string) {
-	if _, sure := v.systems(); !sure {
-		return Possible, []string{"only the snapshots differ from one another: which of them is this cluster's is not known"}
+// rateOtherCluster is certain only if the members or their backups show which UID is theirs.
+func rateOtherCluster(v view, _ occurrence) (Confidence, []i18n.Text) {
+	if _, sure := v.knownSystemUIDs(); !sure {
+		return Possible, []i18n.Text{i18n.Textf("the snapshots differ from each other, but it is unknown which one belongs to this cluster")}
 	}
 	return Certain, nil
 }
 
-// hazardEncryption tells values whose key is certainly not in the encryption
-// configuration at hand, or does not open them.
-func hazardEncryption(_ view, in []hazardous) []sighting {
-	var out []sighting
+// hazardEncryption finds encrypted values whose key is missing from the current encryption
+// configuration, or cannot decrypt them.
+func hazardEncryption(_ view, in []restoreData) []occurrence {
+	var out []occurrence
 	for _, h := range in {
 		for _, e := range h.hazards.Encrypted {
 			if e.Configured.OK && !e.Configured.Value || e.Opened.OK && !e.Opened.Value {
-				why := "no such key is configured"
+				why := i18n.Textf("no such key is configured")
 				if e.Opened.OK && !e.Opened.Value {
-					why = "the configured key of that name does not open them: " + e.Opened.Why
+					why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
 				}
-				out = append(out, sighting{h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, []string{fmt.Sprintf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)}})
+				out = append(out, occurrence{h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, []i18n.Text{i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)}})
 				break
 			}
 		}
@@ -176,21 +173,20 @@ func hazardEncryption(_ view, in []hazardous) []sighting {
 	return out
 }
 
-// hazardNewer tells data that a newer etcd wrote than the members would run:
-// they refuse it.
-func hazardNewer(v view, in []hazardous) []sighting {
+// hazardNewer finds data that was written by a newer etcd than a member runs, which refuses it.
+func hazardNewer(v view, in []restoreData) []occurrence {
 	var versions []string
 	for _, m := range v.members {
 		versions = append(versions, m.facts.Process.Value.Version, m.facts.Live.Value.Version)
 	}
 	has := cluster.OldestMinor(versions...)
-	var out []sighting
+	var out []occurrence
 	for _, h := range in {
 		wrote := h.db.Value.RecordedBy()
 		if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
 			continue
 		}
-		out = append(out, sighting{h.subject, []any{wrote, has}, []string{fmt.Sprintf("the data belongs to etcd %s; the oldest of the members is %s", wrote, has)}})
+		out = append(out, occurrence{h.subject, []any{wrote, has}, []i18n.Text{i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has)}})
 	}
 	return out
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// The codes of machines and pods that are not those of the data.
+// Finding codes for hosts and pods that differ from those in the data.
 const (
 	HazardLeases  Code = "hazard-masterleases-stale"
 	HazardHolders Code = "hazard-leases-of-gone-holders"
@@ -14,20 +14,20 @@ const (
 	HazardPods    Code = "hazard-pods-not-in-data"
 )
 
-// hazardNodeRules are machines and pods that are not those of the data.
+// hazardNodeRules detects hosts and pods that differ from those in the data.
 func hazardNodeRules() []rule {
 	return []rule{
 		{
 			code: HazardLeases, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardLeases, gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Data lists API servers that no longer exist", "数据中有已不存在的 API server"},
+			hazard: hazardLeases, params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Data lists API servers that no longer exist", "数据中有已不存在的 API server"},
 			finding: text{
 				"{subject}: {count} API server addresses in the data belong to no host: {names}. Connections to the Service \"kubernetes\" hang when they are sent there.",
 				"{subject}：数据中有 {count} 个 API server 地址不属于任何主机：{names}。访问 Service“kubernetes”时，被转发到这些地址的连接会卡住。",
 			},
 			repair: text{
-				"After the restore delete their keys /registry/masterleases/ADDRESS.",
+				"After the restore, delete their keys /registry/masterleases/ADDRESS.",
 				"恢复后，在 etcd 中删除对应的键 /registry/masterleases/地址。",
 			},
 			wrong: text{
@@ -38,33 +38,33 @@ func hazardNodeRules() []rule {
 		},
 		{
 			code: HazardHolders, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Leases }), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Leases in the data belong to holders that are gone", "数据中 Lease 的持有者已不存在"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Leases }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Leases in the data belong to holders that are gone", "数据中 Lease 的持有者已不存在"},
 			finding: text{
-				"{subject}: {count} leases belong to machines that are gone, or were renewed later than now: {names}. Controllers wait until they expire, and API servers that no longer exist stay listed for an hour.",
+				"{subject}: {count} leases belong to hosts that are gone, or have a renewal time in the future: {names}. Controllers wait until they expire, and API servers that no longer exist stay listed for an hour.",
 				"{subject}：{count} 个 Lease 的持有者已不存在，或续约时间晚于现在：{names}。控制器要等它们过期，已不存在的 API server 还会被列出一小时。",
 			},
 			repair: text{
-				"Check the clocks first. Then wait, or delete the leases that delay something.",
+				"Check the clocks first. Then wait, or delete the leases that cause a delay.",
 				"先核对时钟；然后等待，或删除影响恢复的 Lease。",
 			},
 			wrong: text{
-				"Restarting controllers again and again: they have to wait just the same.",
+				"Restarting controllers repeatedly: they still have to wait for the lease.",
 				"反复重启控制器：还是得等。",
 			},
 		},
 		{
 			code: HazardNodes, severity: Info, needs: []Need{NeedHazards},
-			hazard: hazardNodes, gives: []string{"extra", "extraNames", "missing", "missingNames"},
-			passing: true,
-			title:   text{"Nodes in the data differ from today's", "数据中的节点与现在不一致"},
+			hazard: hazardNodes, params: []string{"extra", "extraNames", "missing", "missingNames"},
+			transient: true,
+			title:     text{"Nodes in the data differ from the current nodes", "数据中的节点与现在不一致"},
 			finding: text{
 				"{subject}: the nodes differ.{ {extra} nodes in the data are not in salvor.yaml ({extraNames}).}{ {missing} nodes in salvor.yaml are not in the data ({missingNames}).}",
 				"{subject}：节点不一致。{数据中有 {extra} 个节点不在 salvor.yaml 中（{extraNames}）。}{salvor.yaml 中有 {missing} 个节点不在数据中（{missingNames}）。}",
 			},
 			repair: text{
-				"Delete the nodes that no longer exist. Restart the kubelets of the new ones: then they register.",
+				"Delete the nodes that no longer exist. Restart the kubelets of the new nodes so that they register.",
 				"删除已不存在的节点；重启新节点的 kubelet，让它们重新注册。",
 			},
 			wrong: text{
@@ -75,15 +75,15 @@ func hazardNodeRules() []rule {
 		},
 		{
 			code: HazardPods, severity: Warning, needs: []Need{NeedHazards, NeedPods},
-			hazard: hazardPhantoms, gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Pods run that are not in the data", "正在运行的 Pod 不在数据中"},
+			hazard: hazardPhantoms, params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Running pods are not in the data", "正在运行的 Pod 不在数据中"},
 			finding: text{
-				"{subject}: {count} pods run on the machines and are not in the data: {names}. After a restore kubectl does not show them, and they keep ports, devices and volumes.",
-				"{subject}：机器上有 {count} 个正在运行的 Pod 不在数据中：{names}。恢复后 kubectl 看不到它们，但它们仍占用端口、设备和卷。",
+				"{subject}: {count} pods are running on the hosts but are not in the data: {names}. After a restore kubectl does not show them, and they keep ports, devices and volumes.",
+				"{subject}：主机上有 {count} 个正在运行的 Pod 不在数据中：{names}。恢复后 kubectl 看不到它们，但它们仍占用端口、设备和卷。",
 			},
 			repair: text{
-				"Write them down. After the restore, restart the kubelets before the controllers start: a kubelet ends pods that the API does not have.",
+				"Record them. After the restore, restart the kubelets before the controllers start: a kubelet stops pods that are not in the API.",
 				"先记录下来。恢复后，在控制器启动之前重启 kubelet：它会停掉 API 中不存在的 Pod。",
 			},
 			wrong: text{
@@ -95,25 +95,25 @@ func hazardNodeRules() []rule {
 	}
 }
 
-// hazardLeases tells addresses of API servers that no configured host has.
-func hazardLeases(v view, in []hazardous) []sighting {
-	here := v.apiAddresses()
-	var out []sighting
+// hazardLeases finds API server addresses in the data that no configured host has.
+func hazardLeases(v view, in []restoreData) []occurrence {
+	known := v.apiAddresses()
+	var out []occurrence
 	for _, h := range in {
 		var stale []string
 		for _, a := range h.hazards.MasterLeases {
-			if !here[a] {
+			if !known[a] {
 				stale = append(stale, a)
 			}
 		}
-		if len(stale) > 0 && len(here) > 0 {
-			out = append(out, sighting{h.subject, []any{len(stale), some(stale)}, stale})
+		if len(stale) > 0 && len(known) > 0 {
+			out = append(out, occurrence{h.subject, []any{len(stale), firstFew(stale)}, verbatim(stale)})
 		}
 	}
 	return out
 }
 
-// apiAddresses are the addresses of the API servers as far as they are known.
+// apiAddresses returns the known addresses of the API servers.
 func (v view) apiAddresses() map[string]bool {
 	out := map[string]bool{}
 	for _, h := range v.facts.Hosts {
@@ -131,13 +131,13 @@ func (v view) apiAddresses() map[string]bool {
 	return out
 }
 
-// hazardNodes compares the nodes in the data with those of the configuration.
-func hazardNodes(v view, in []hazardous) []sighting {
+// hazardNodes compares the nodes in the data with those in the configuration.
+func hazardNodes(v view, in []restoreData) []occurrence {
 	inventory := map[string]bool{}
 	for _, n := range v.facts.Config.Kubernetes.Nodes {
 		inventory[n.NodeName()] = true
 	}
-	var out []sighting
+	var out []occurrence
 	for _, h := range in {
 		if len(inventory) == 0 {
 			continue
@@ -156,23 +156,23 @@ func hazardNodes(v view, in []hazardous) []sighting {
 			}
 		}
 		if len(extra)+len(lacking) > 0 {
-			out = append(out, sighting{h.subject, []any{len(extra), some(extra), len(lacking), some(lacking)}, append(append([]string{}, extra...), lacking...)})
+			out = append(out, occurrence{h.subject, []any{len(extra), firstFew(extra), len(lacking), firstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))})
 		}
 	}
 	return out
 }
 
-// hazardPhantoms tells pods that run on the machines and that the data does not
-// know: they would run on, unseen, with their ports and volumes.
-func hazardPhantoms(v view, in []hazardous) []sighting {
-	var out []sighting
+// hazardPhantoms finds running pods that are missing from the data. After a restore they would keep
+// running, invisible to the API, and hold on to their ports and volumes.
+func hazardPhantoms(v view, in []restoreData) []occurrence {
+	var out []occurrence
 	for _, h := range in {
 		var pods []string
-		for _, p := range v.witnesses(h.hazards) {
+		for _, p := range v.podsMissingFrom(h.hazards) {
 			pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
 		}
 		if len(pods) > 0 {
-			out = append(out, sighting{h.subject, []any{len(pods), some(pods)}, pods[:min(len(pods), cluster.MaxHazardNames)]})
+			out = append(out, occurrence{h.subject, []any{len(pods), firstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])})
 		}
 	}
 	return out

@@ -2,34 +2,34 @@ package diagnose
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// HazardQuota is the code of data that nearly fills the quota.
+// HazardQuota is the finding code for data that nearly fills the quota.
 const (
 	HazardQuota Code = "hazard-db-near-quota"
 )
 
-// hazardQuotaRules are data that nearly fills the quota.
+// hazardQuotaRules detects data that nearly fills the quota.
 func hazardQuotaRules() []rule {
 	return []rule{
 		{
 			code: HazardQuota, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardQuota, gives: []string{"size", "quota", "from"},
-			rate: rateQuota, passing: true,
+			hazard: hazardQuota, params: []string{"size", "quota", "from"},
+			rate: rateQuota, transient: true,
 			title: text{"Data nearly fills the quota", "数据几乎占满配额"},
 			finding: text{
-				"{subject}: the db has {size} MiB, the quota is {quota} MiB ({from}): soon after the restore etcd may refuse writes.",
+				"{subject}: the db is {size} MiB and the quota is {quota} MiB ({from}). etcd may reject writes soon after the restore.",
 				"{subject}：db 有 {size} MiB，配额为 {quota} MiB（{from}）：恢复后不久，etcd 可能拒绝写入。",
 			},
 			repair: text{
-				"Raise --quota-backend-bytes of all members before they start, or defragment right after.",
+				"Raise --quota-backend-bytes on all members before they start, or defragment them right after.",
 				"在成员启动之前，调高所有成员的 --quota-backend-bytes，或启动后立即 defrag。",
 			},
 			wrong: text{
-				"Answering the NOSPACE alarm with another restore.",
+				"Responding to the NOSPACE alarm with another restore.",
 				"出现 NOSPACE 告警后再恢复一次。",
 			},
 			references: []string{"etcd-io/etcd#16779"},
@@ -37,38 +37,38 @@ func hazardQuotaRules() []rule {
 	}
 }
 
-// defaultQuota is etcd's when no --quota-backend-bytes is given
+// defaultQuota is etcd's default for --quota-backend-bytes
 // (etcd/server/storage/quota.go: DefaultQuotaBytes).
 const defaultQuota = 2 << 30
 
-// quotaPart is the share of the quota from which on a restored db is too close
-// to the alarm: a rebuild writes, and a compaction needs room.
-const quotaPart = 0.9
+// nearQuotaRatio is the fraction of the quota at which a restored db is too close to the alarm. A
+// rebuild adds writes, and a compaction needs free space.
+const nearQuotaRatio = 0.9
 
-// hazardQuota tells a db that would raise the quota alarm soon after it was put
-// back.
-func hazardQuota(v view, in []hazardous) []sighting {
-	quota, from := v.quota()
-	var out []sighting
+// hazardQuota finds a db that would raise the NOSPACE alarm soon after it is restored.
+func hazardQuota(v view, in []restoreData) []occurrence {
+	quota, from, _ := v.quota()
+	var out []occurrence
 	for _, h := range in {
-		if h.db.OK && float64(h.db.Value.Size) >= quotaPart*float64(quota) {
-			out = append(out, sighting{h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
-				[]string{fmt.Sprintf("the db has %d bytes, %d of them in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)}})
+		if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
+			out = append(out, occurrence{h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
+				[]i18n.Text{i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)}})
 		}
 	}
 	return out
 }
 
-// quota is the lowest that a member has, or etcd's default, and who says so.
-func (v view) quota() (bytes int64, from string) {
-	note := func(n int64, who string) {
+// quota returns the lowest quota of any member and where it was found. If none was observed, it
+// returns etcd's default.
+func (v view) quota() (bytes int64, from i18n.Text, observed bool) {
+	note := func(n int64, who i18n.Text) {
 		if n > 0 && (bytes == 0 || n < bytes) {
 			bytes, from = n, who
 		}
 	}
 	for _, m := range v.members {
-		note(m.facts.Live.Value.DBQuota, m.cfg.Name+" says so")
-		note(m.facts.Metrics.Value.Quota, m.cfg.Name+" says so")
+		note(m.facts.Live.Value.DBQuota, i18n.Textf("reported by %s", m.cfg.Name))
+		note(m.facts.Metrics.Value.Quota, i18n.Textf("reported by %s", m.cfg.Name))
 		commands := [][]string{m.facts.Process.Value.Command}
 		if p := m.cfg.Run.Process; p != nil {
 			commands = append(commands, p.Command)
@@ -84,21 +84,21 @@ func (v view) quota() (bytes int64, from string) {
 			if flag, ok := (cluster.StaticPod{Command: c}).Flag("quota-backend-bytes"); ok {
 				var n int64
 				if _, err := fmt.Sscan(flag, &n); err == nil {
-					note(n, "--quota-backend-bytes of "+m.cfg.Name)
+					note(n, i18n.Textf("--quota-backend-bytes of %s", m.cfg.Name))
 				}
 			}
 		}
 	}
 	if bytes == 0 {
-		return defaultQuota, "etcd's default; no flag was seen"
+		return defaultQuota, i18n.Textf("etcd's default; no flag was found"), false
 	}
-	return bytes, from
+	return bytes, from, true
 }
 
-// rateQuota is sure only where a quota was seen.
-func rateQuota(v view, _ sighting) (Confidence, []string) {
-	if _, from := v.quota(); strings.HasPrefix(from, "etcd's default") {
-		return Likely, []string{"no quota was seen on the members: a unit or an environment file may set another"}
+// rateQuota is certain only if a quota was observed.
+func rateQuota(v view, _ occurrence) (Confidence, []i18n.Text) {
+	if _, _, observed := v.quota(); !observed {
+		return Likely, []i18n.Text{i18n.Textf("no quota was found on the members, but a unit or an environment file may set one")}
 	}
 	return Certain, nil
 }

@@ -1,32 +1,32 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of data that has gone two ways.
+// Finding codes for data with two histories.
 const (
 	HistoryRewound     Code = "etcd-history-rewound"
 	OtherLife          Code = "etcd-data-left-behind"
 	SameIDOtherHistory Code = "etcd-same-id-other-history"
 )
 
-// historyRules are data that has gone two ways.
+// historyRules detects data with two histories.
 func historyRules() []rule {
 	return []rule{
 		{
 			code: HistoryRewound, severity: Critical, needs: []Need{NeedDB, NeedLive, NeedSnapshots},
-			find: findRewound, gives: []string{"cluster", "revision", "who", "seen"},
-			title: text{"Newer data than this cluster's exists", "存在比该集群更新的数据"},
+			find: findRewound, params: []string{"cluster", "revision", "who", "seen"},
+			title: text{"Data exists that is newer than this cluster's", "存在比该集群更新的数据"},
 			finding: text{
-				"There are two histories: cluster {cluster} has revisions up to {revision}, but {who} has seen {seen}. The cluster was bootstrapped again or restored from old data. You decide which history counts.",
+				"There are two histories: cluster {cluster} has revisions up to {revision}, but {who} has seen {seen}. The cluster was bootstrapped again or restored from old data. You must choose which history to keep.",
 				"存在两段历史：集群 {cluster} 最高到 revision {revision}，而 {who} 见过 {seen}。该集群曾被重新引导，或由旧数据恢复。以哪一段为准，需要由你决定。",
 			},
 			repair: text{
-				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose with `salvor restore SOURCE`, named as `salvor diagnose` lists it.",
+				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose one with `salvor restore SOURCE`, using a source that `salvor diagnose` lists.",
 				"在有新的写入之前做决定，两份都留副本；`salvor snapshot diff` 可以对比。用 `salvor restore 来源` 指定，名称见 `salvor diagnose`。",
 			},
 			wrong: text{
@@ -36,31 +36,31 @@ func historyRules() []rule {
 		},
 		{
 			code: OtherLife, severity: Critical, needs: []Need{NeedDB, NeedLog},
-			find: findOtherLife, gives: []string{"revision"},
-			title: text{"The cluster was begun anew, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
+			find: findDataLeftBehind, params: []string{"revision"},
+			title: text{"The cluster was recreated, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
 			finding: text{
-				"{subject} holds data of another history of this cluster, up to revision {revision}. The cluster was begun empty or restored by hand, and may lack those writes whatever its own revision is.",
+				"{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty or restored by hand, and may lack those writes even if its own revision is higher.",
 				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
 			},
 			repair: text{
-				"Compare the two (`salvor snapshot diff`), and name the one that counts: `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
-				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。如果要保留正在运行的集群，请把旧文件移到其他目录；如果配置了 vault，再执行 `salvor backup --new-cluster`。",
+				"Compare the two (`salvor snapshot diff`), and choose one with `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
+				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。如果要保留正在运行的集群，请把旧文件移到其他目录；如果配置了备份库，再执行 `salvor backup --new-cluster`。",
 			},
 			wrong: text{
-				"Taking the higher revision for the newer data.",
+				"Assuming that the higher revision is the newer data.",
 				"把 revision 更高的一份当作更新的数据。",
 			},
 		},
 		{
 			code: SameIDOtherHistory, severity: Critical, needs: []Need{NeedLog, NeedLive},
-			find: findOtherHistory, gives: []string{"committed", "serving"},
+			find: findOtherHistory, params: []string{"committed", "serving"},
 			title: text{"Two histories under one cluster ID", "同一集群 ID 下有两段历史"},
 			finding: text{
-				"{subject} has committed writes, up to entry {committed}, that the serving members of the same cluster ID do not have: the cluster was restored with its old token, or disks went back to an earlier state. This member must not run: its log could be replayed onto the others.",
+				"{subject} has committed writes, up to entry {committed}, that the serving members with the same cluster ID do not have. The cluster was restored with its old token, or disks were reverted to an earlier state. This member must not run: its WAL could be replayed onto the others.",
 				"{subject} 有已提交的写入（到 entry {committed}），而集群 ID 相同、正在服务的成员没有：集群是用旧 token 恢复的，或磁盘回退到了旧状态。该成员不得运行：它的 WAL 可能被重放到其他成员上。",
 			},
 			repair: text{
-				"Stop it if it is running, and compare (`salvor snapshot diff`): it has what the others lost. To continue with the others' data, `salvor recover --source quorum` lets it join again and keeps its data aside.",
+				"Stop it if it is running, and compare the data (`salvor snapshot diff`), because it has writes that the others lost. To continue with the others' data, `salvor recover --source quorum` moves its data aside and adds it back.",
 				"若它仍在运行，先将其停止，再做对比（`salvor snapshot diff`）：它有其他成员丢失的写入。如果以其他成员的数据为准，`salvor recover --source quorum` 会让它重新加入，并保留它的数据。",
 			},
 			wrong: text{
@@ -71,40 +71,39 @@ func historyRules() []rule {
 	}
 }
 
-// observationLead is how far a witness may be ahead of a living cluster only
-// because it was read a moment later.
+// observationLead is how many revisions a witness may be ahead of a running cluster merely because it
+// was read slightly later.
 const observationLead = 100_000
 
-// findRewound finds that somebody has seen more than the cluster that serves
-// (or the best that could be served from disks) holds: it was bootstrapped
-// anew, or restored from something old. Then two histories exist, and an
-// identity alone cannot tell which one counts.
-func findRewound(v view) []sighting {
+// findRewound finds evidence of writes that the cluster lacks, whether it is serving or could be
+// started from its disks. The cluster was then bootstrapped again or restored from old data. There
+// are two histories, and the cluster ID cannot show which one to keep.
+func findRewound(v view) []occurrence {
 	own := v.ownRevision()
 	if own < 0 {
 		return nil
 	}
-	s := sighting{subject: "etcd"}
+	s := occurrence{subject: "etcd"}
 	note := func(r int64, who string) {
-		s.evidence = append(s.evidence, fmt.Sprintf("%s has seen revision %d, the cluster %s holds up to %d", who, r, v.lineage.Value, own))
+		s.evidence = append(s.evidence, i18n.Textf("%s has seen revision %d, but cluster %s has only reached %d", who, r, v.lineage.Value, own))
 		if len(s.args) == 0 {
 			s.args = []any{v.lineage.Value, own, who, r}
 		}
 	}
 	for _, m := range v.members {
-		if r := revisionOf(m); (v.foreign(m) || v.apart(m)) && r.OK && r.Value > own {
+		if r := revisionOf(m); (v.foreign(m) || v.excludedByForce(m)) && r.OK && r.Value > own {
 			note(r.Value, m.cfg.Name)
 		}
 	}
-	if v.alive || len(v.sound()) >= v.quorum {
-		v.noteOutside(own, note)
+	if v.quorumServing || len(v.intactVoters()) >= v.quorum {
+		v.noteNewerRevisions(own, note)
 	}
-	if more, ok := v.bornAnew(own); ok && more.entry == 0 {
+	if more, ok := v.dataBeforeRecreation(own); ok && more.entry == 0 {
 		note(more.revision, more.id)
 	} else if ok {
-		s.evidence = append(s.evidence, fmt.Sprintf("%s has a damaged db and %d committed entries; the cluster %s was started anew beside it", more.id, more.entry, v.lineage.Value))
+		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed entries; cluster %s was recreated without it", more.id, more.entry, v.lineage.Value))
 		if len(s.args) == 0 {
-			s.args = []any{v.lineage.Value, own, more.id, fmt.Sprint("entry ", more.entry)}
+			s.args = []any{v.lineage.Value, own, more.id, i18n.Textf("entry %d", more.entry)}
 		}
 	}
 	if two, ok := v.twoHistories(); ok {
@@ -126,56 +125,63 @@ func findRewound(v view) []sighting {
 	if len(s.evidence) == 0 {
 		return nil
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-// ownRevision is the highest revision to which the files or the answer of a member of the
-// lineage lead; -1 when nothing tells. Members that one has thrown out by force count
-// with their own histories.
+// ownRevision returns the highest revision of any member of the lineage, or -1 if it is unknown. It
+// leaves out members that were excluded by --force-new-cluster, which have their own history.
 func (v view) ownRevision() int64 {
 	own := int64(-1)
 	for _, m := range v.members {
-		if r := revisionOf(m); v.sameLineage(m) && !v.apart(m) && !v.leftWithDB(m) && r.OK {
+		if r := revisionOf(m); v.sameLineage(m) && !v.excludedByForce(m) && !v.leftWithDB(m) && r.OK {
 			own = max(own, r.Value)
 		}
 	}
 	return own
 }
 
-// leftWithDB reports whether a member beside a quorum has a db that its log does not lead to.
-// It applies nothing, even if it runs, so its db says what the cluster once had.
-func (v view) leftWithDB(m memberView) bool { return v.alive && !m.facts.Live.OK && lostItsLog(m) }
+// leftWithDB reports whether a quorum is serving while m has a db that is ahead of its own WAL. Such
+// a member applies nothing even if it runs, so its db shows what the cluster once had.
+func (v view) leftWithDB(m memberView) bool {
+	return v.quorumServing && !m.facts.Live.OK && walBehindDB(m)
+}
 
-// lead is how far somebody outside may be ahead of the members and prove nothing: they
-// may have written since they were looked at.
-func (v view) lead() int64 {
-	if slices.ContainsFunc(v.members, moving) {
+// toleratedLead returns how far another source may be ahead of the members without proving a loss.
+// Running members may have accepted writes since they were observed.
+func (v view) toleratedLead() int64 {
+	if slices.ContainsFunc(v.members, isRunning) {
 		return observationLead
 	}
 	return 0
 }
 
-// noteOutside compares a living cluster, or one that only has to be started, with
-// witnesses and snapshots: all its disks may have been put back together. One that has
-// to be rebuilt is compared too, but as the loss of its candidates.
-func (v view) noteOutside(own int64, note func(int64, string)) {
-	lead := v.lead()
+// noteNewerRevisions calls note for each witness, snapshot or backup that is ahead of revision own.
+// It is for a cluster that is serving or only has to be started, because all of its disks may have
+// been reverted together. For a cluster that must be rebuilt, the candidates' loss covers this.
+func (v view) noteNewerRevisions(own int64, note func(int64, string)) {
+	lead := v.toleratedLead()
 	for _, h := range v.facts.Hosts {
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value > own+lead && w.Revision.Value <= own+maxLead {
+			if w.Revision.OK && w.Revision.Value > own+lead && w.Revision.Value <= own+maxWitnessLead {
 				note(w.Revision.Value, w.Path)
 			}
 		}
 		for _, s := range h.Snapshots {
-			if (!v.alive || v.facts.AskedLast) && s.DB.OK && !s.Stray && s.DB.Value.Revision > own && s.Trailer == cluster.TrailerGood && v.ofThisCluster(s.DB.Value.Members) {
+			// A serving cluster can be compared only if it was queried after the snapshot was read.
+			// Otherwise the snapshot may simply have been saved in between.
+			canCompare := !v.quorumServing || v.facts.AskedLast
+			if canCompare && s.DB.OK && !s.Stray && s.DB.Value.Revision > own && s.Trailer == cluster.TrailerGood && v.ofThisCluster(s.DB.Value.Members) {
 				note(s.DB.Value.Revision, s.Path)
 			}
 		}
 	}
 	for _, m := range v.members {
-		r, atRest := revisionOf(m).Value, !moving(m) || v.leftWithDB(m)
-		ahead := r > own+lead || r > own && atRest && v.facts.AskedLast
-		if ahead && (v.logless(m) || v.leftWithDB(m) && v.sameLineage(m)) {
+		r, atRest := revisionOf(m).Value, !isRunning(m) || v.leftWithDB(m)
+		// Any lead counts if the db cannot have changed and the cluster was queried after it was read.
+		isAhead := r > own+lead || r > own && atRest && v.facts.AskedLast
+		// Only these dbs are left out of own, so only they can be ahead of it.
+		outsideCluster := v.hasDBWithoutWAL(m) || v.leftWithDB(m) && v.sameLineage(m)
+		if isAhead && outsideCluster {
 			note(r, m.cfg.Name)
 		}
 	}
@@ -183,7 +189,9 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 		note(r, where)
 	}
 	for _, b := range v.ownBackups() {
-		if b.Revision > own+lead || b.Revision > own && later(v.facts.At, b.Created) {
+		// Writes during the observation cannot explain the lead of a backup that was taken before it.
+		aheadAndOlder := b.Revision > own && clearlyAfter(v.facts.At, b.Created)
+		if b.Revision > own+lead || aheadAndOlder {
 			note(b.Revision, vaultID(b))
 		}
 	}
@@ -194,9 +202,9 @@ func (v view) noteOutside(own int64, note func(int64, string)) {
 // election among members with reverted disks. If such a member runs, it can reject the leader's
 // entries forever and never finish starting, so a restart does not help.
 //
-// A longer log alone is evidence only if it cannot have grown since the others answered.
-func findOtherHistory(v view) []sighting {
-	if !v.alive {
+// A longer WAL alone is evidence only if it cannot have grown since the others responded.
+func findOtherHistory(v view) []occurrence {
+	if !v.quorumServing {
 		return nil
 	}
 	var live uint64
@@ -205,22 +213,22 @@ func findOtherHistory(v view) []sighting {
 			live = max(live, m.facts.Live.Value.Index)
 		}
 	}
-	var out []sighting
+	var out []occurrence
 	for _, m := range v.members {
 		d := m.facts.Disk
-		mayServe := moving(m) && m.state != StateStuck
-		if mayServe || !v.sameLineage(m) || v.apart(m) || !d.OK || !d.Value.Log.OK {
+		mayServe := isRunning(m) && m.state != StateStuck
+		if mayServe || !v.sameLineage(m) || v.excludedByForce(m) || !d.OK || !d.Value.Log.OK {
 			continue
 		}
 		commit := d.Value.Log.Value.Commit
-		if commit > live && v.facts.AskedLast && !moving(m) {
-			out = append(out, sighting{m.cfg.Name, []any{commit, live},
-				[]string{fmt.Sprintf("%s has committed index %d; the members that serve are at %d under the same cluster ID", m.cfg.Name, commit, live)}})
+		if commit > live && v.facts.AskedLast && !isRunning(m) {
+			out = append(out, occurrence{m.cfg.Name, []any{commit, live},
+				[]i18n.Text{i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.cfg.Name, commit, live)}})
 			continue
 		}
 		for _, o := range v.referenceMembers() {
-			if why := contradiction(m, o); why != "" {
-				out = append(out, sighting{m.cfg.Name, []any{commit, live}, []string{why}})
+			if why := contradiction(m, o); !why.IsZero() {
+				out = append(out, occurrence{m.cfg.Name, []any{commit, live}, []i18n.Text{why}})
 				break
 			}
 		}

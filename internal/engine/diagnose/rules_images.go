@@ -1,30 +1,30 @@
 package diagnose
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of pods that the container runtime cannot make.
+// Finding codes for pods that the container runtime cannot create.
 const (
 	ImageMissing    Code = "image-missing"
 	SandboxReserved Code = "sandbox-name-reserved"
 )
 
-// imageRules are pods that the container runtime cannot make.
+// imageRules detects pods that the container runtime cannot create.
 func imageRules() []rule {
 	return []rule{
 		{
 			code: ImageMissing, severity: Critical, needs: []Need{NeedLogs, NeedImages},
-			find: findImageMissing, gives: []string{"component", "line"},
-			rate: rateImage, passing: true,
+			find: findImageMissing, params: []string{"component", "line"},
+			rate: rateImage, transient: true,
 			title: text{"Required image missing", "缺少所需镜像"},
 			finding: text{
-				"{subject}: a control-plane pod needs an image that this machine does not have: {line}.",
-				"{subject}：控制面 Pod 所需的镜像在本机不存在：{line}。",
+				"{subject}: a control plane pod needs an image that this host does not have: {line}.",
+				"{subject}：控制平面 Pod 所需的镜像在本机不存在：{line}。",
 			},
 			repair: text{
 				"Export the image on another node and import it here (`ctr -n k8s.io images export`, `import`). Check with `tar -tf` first that the file is complete, and do not forget the pause image.",
@@ -32,27 +32,27 @@ func imageRules() []rule {
 			},
 			wrong: text{
 				"Setting imagePullPolicy: Always where no registry can be reached.",
-				"在访问不到镜像仓库的机器上设置 imagePullPolicy: Always。",
+				"在访问不到镜像仓库的主机上设置 imagePullPolicy: Always。",
 			},
 			messages:   []string{"ErrImagePull", "ImagePullBackOff"},
 			references: []string{"kubernetes/kubernetes#81756", "kubernetes/kubernetes#111796"},
 		},
 		{
 			code: SandboxReserved, severity: Warning, needs: []Need{NeedLogs},
-			find: findRepeated(cluster.SaidSandboxReserved), gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
+			find: findRepeated(cluster.SaidSandboxReserved), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
 			title: text{"Pods do not start: sandbox name is reserved", "Pod 无法启动：sandbox 名称被占用"},
 			finding: text{
-				"{subject}: the container runtime makes no new sandboxes: {line}.",
+				"{subject}: the container runtime cannot create new sandboxes: {line}.",
 				"{subject}：容器运行时无法创建新的 sandbox：{line}。",
 			},
 			repair: text{
-				"Restart the container runtime. If the sandbox that it names is still there, remove it (`crictl rmp -f ID`).",
+				"Restart the container runtime. If the sandbox in the error message still exists, remove it (`crictl rmp -f ID`).",
 				"重启容器运行时。若报错中的 sandbox 仍在，删除它（`crictl rmp -f ID`）。",
 			},
 			wrong: text{
-				"Rebooting all control-plane nodes at once.",
-				"同时重启所有控制面节点。",
+				"Rebooting all control plane nodes at once.",
+				"同时重启所有控制平面节点。",
 			},
 			messages:   []string{"failed to reserve sandbox name"},
 			references: []string{"containerd/cri#1014"},
@@ -60,29 +60,28 @@ func imageRules() []rule {
 	}
 }
 
-// findImageMissing finds the machines whose kubelet cannot have the image of a
-// pod of the control plane that does not run, by its own words or by those of the
-// runtime. One that runs has its image.
-func findImageMissing(v view) []sighting {
-	var out []said
-	for _, s := range v.said(cluster.SaidImage) {
+// findImageMissing finds hosts that lack the image of a control plane pod that is not running,
+// according to the kubelet's log or the container runtime. A running pod has its image.
+func findImageMissing(v view) []occurrence {
+	var out []logMatch
+	for _, s := range v.logMatches(cluster.SaidImage) {
 		if k, ok := v.kube(s.host); !ok || !k.facts.Running.OK || idlePod(k, s.sign.Names) {
 			out = append(out, s)
 		}
 	}
-	all := gatherSigns(out)
+	all := groupBySubject(out)
 	for _, k := range v.kubes() {
 		lines, first := absentImages(k)
-		if len(lines) > 0 && (!k.facts.Kubelet.OK || !down(k.facts.Kubelet.Value)) {
-			all = append(all, sighting{k.host, []any{"kubelet", first}, lines})
+		if len(lines) > 0 && (!k.facts.Kubelet.OK || !serviceDown(k.facts.Kubelet.Value)) {
+			all = append(all, occurrence{k.host, []any{"kubelet", first}, lines})
 		}
 	}
 	return merged(all)
 }
 
-// absentImages are the images that the runtime says it does not have, of pods that
-// do not run: their own, and that of every pod's sandbox.
-func absentImages(k kubeView) (lines []string, first string) {
+// absentImages describes the images that the runtime lacks for pods that are not running, including
+// the sandbox image. first is the name of the first of them.
+func absentImages(k kubeView) (lines []i18n.Text, first string) {
 	idle := map[string]bool{}
 	if k.facts.Running.OK {
 		idle = idlePods(k)
@@ -93,7 +92,7 @@ func absentImages(k kubeView) (lines []string, first string) {
 			if i.Present || !idle[pod] && (pod != cluster.SandboxImage || !waits) {
 				continue
 			}
-			lines = append(lines, fmt.Sprintf("the runtime at %s does not have %s, for %s", k.facts.Runtime.Value.Endpoint, i.Name, pod))
+			lines = append(lines, i18n.Textf("the runtime at %s does not have image %s, which %s needs", k.facts.Runtime.Value.Endpoint, i.Name, pod))
 			if first == "" {
 				first = i.Name
 			}
@@ -102,9 +101,9 @@ func absentImages(k kubeView) (lines []string, first string) {
 	return lines, first
 }
 
-// imageless tells that the runtime may lack what a member's pod needs: its own
-// image, or that of the sandbox. Another pod's is none of it.
-func (v view) imageless(m memberView) bool {
+// mayLackImage reports whether the runtime may lack the etcd image or the sandbox image that a
+// member's pod needs.
+func (v view) mayLackImage(m memberView) bool {
 	k, ok := v.kube(m.cfg.Host)
 	if !ok || !k.facts.Images.OK {
 		return true
@@ -120,29 +119,28 @@ func (v view) imageless(m memberView) bool {
 	return !etcd
 }
 
-// rateImage is certain where the kubelet says that it cannot pull what the runtime
-// says it does not have. Without the first, it may be pulling; without the second,
-// the line may be past.
-func rateImage(v view, s sighting) (Confidence, []string) {
+// rateImage is certain if the kubelet logs a failed pull and the runtime lacks the image. Without the
+// log line, a pull may be in progress. If the runtime has the image, the log line may be outdated.
+func rateImage(v view, s occurrence) (Confidence, []i18n.Text) {
 	k, ok := v.kube(s.subject)
 	lines, _ := absentImages(k)
 	switch {
 	case !ok || !k.facts.Images.OK:
-		return rateSign(v, s)
+		return rateByLogAge(v, s)
 	case len(lines) == len(s.evidence):
-		return Likely, []string{"no log says that it cannot be pulled: the kubelet may be doing so now"}
+		return Likely, []i18n.Text{i18n.Textf("no log shows a failed pull, so the kubelet may be pulling the image now")}
 	case len(lines) > 0:
 		return Certain, nil
 	}
-	confidence, against := rateSign(v, s)
+	confidence, against := rateByLogAge(v, s)
 	if slices.ContainsFunc(k.facts.Images.Value, func(i cluster.Image) bool { return slices.Contains(i.For, cluster.SandboxImage) }) {
-		return Possible, append(against, "the runtime has the images of all static pods and of their sandboxes now")
+		return Possible, append(against, i18n.Textf("the runtime now has the images of all static pods and their sandboxes"))
 	}
 	return confidence, against
 }
 
-// idlePod tells whether a pod of the control plane has a manifest and no
-// process: the one that a line names or, if it names none, any.
+// idlePod reports whether one of the named control plane pods has a manifest but no process. If named
+// is empty, any such pod counts. It is also true if there are no manifests.
 func idlePod(k kubeView, named []string) bool {
 	idle := idlePods(k)
 	for name, is := range idle {
@@ -153,12 +151,11 @@ func idlePod(k kubeView, named []string) bool {
 	return len(idle) == 0
 }
 
-// idlePods are the control plane's pods that have a manifest, and whether each has
-// no process.
+// idlePods maps each control plane pod that has a manifest to whether it has no process.
 func idlePods(k kubeView) map[string]bool {
 	idle := map[string]bool{}
 	for _, f := range k.facts.Manifests.Value {
-		if name := f.Pod.Value.Name; f.Pod.OK && controlPlane(name) {
+		if name := f.Pod.Value.Name; f.Pod.OK && isControlPlanePod(name) {
 			_, runs := k.facts.Running.Value[name]
 			idle[name] = !runs
 		}

@@ -1,13 +1,13 @@
 package diagnose
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of certificates of Kubernetes that are not valid.
+// Finding codes for Kubernetes certificates that are expired or not yet valid.
 const (
 	APIEtcdClientExpired Code = "apiserver-etcd-client-cert-expired"
 	APICertExpired       Code = "apiserver-cert-expired"
@@ -18,24 +18,24 @@ const (
 	KubeCertNotYetValid  Code = "kube-cert-not-yet-valid"
 )
 
-// kubernetesCertificateRules are certificates of Kubernetes that are not valid.
+// kubernetesCertificateRules detects Kubernetes certificates that are expired or not yet valid.
 func kubernetesCertificateRules() []rule {
 	return []rule{
 		{
 			code: APIEtcdClientExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("apiserver-etcd-client")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("apiserver-etcd-client")), params: []string{"file", "from", "to", "clock"},
 			title: text{"API server's client certificate for etcd has expired", "API server 访问 etcd 的客户端证书已过期"},
 			finding: text{
 				"{subject}: {file}, the API server's client certificate for etcd, expired at {to} (the clock says {clock}). The API server exits after 20 s; etcd and its data are fine.",
 				"{subject}：API server 访问 etcd 的客户端证书 {file} 已于 {to} 过期（时钟为 {clock}）。API server 约 20 秒后退出；etcd 和数据没有问题。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: `kubeadm certs renew apiserver-etcd-client`, then restart the API server's pod.",
+				"Run `salvor certs renew`. Or run `kubeadm certs renew apiserver-etcd-client`, then restart the API server's pod.",
 				"执行 `salvor certs renew`。手工处理：`kubeadm certs renew apiserver-etcd-client`，再重启 API server 的 Pod。",
 			},
 			wrong: text{
-				"Restoring etcd, or switching off client-cert-auth.",
+				"Restoring etcd, or disabling client-cert-auth.",
 				"恢复 etcd，或关闭 client-cert-auth。",
 			},
 			messages: []string{"rejected connection on client endpoint … certificate has expired", "error creating storage factory: context deadline exceeded"},
@@ -43,18 +43,18 @@ func kubernetesCertificateRules() []rule {
 		{
 			code: APICertExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("apiserver")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("apiserver")), params: []string{"file", "from", "to", "clock"},
 			title: text{"API server certificate has expired", "API server 证书已过期"},
 			finding: text{
-				"{subject}: the API server's certificate {file} expired at {to} (the clock says {clock}). Every client refuses it.",
+				"{subject}: the API server's certificate {file} expired at {to} (the clock says {clock}). Every client rejects it.",
 				"{subject}：API server 的证书 {file} 已于 {to} 过期（时钟为 {clock}）。所有客户端都会拒绝它。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: `kubeadm certs renew apiserver` on every control-plane node, then move the manifest away for 20 s and back, and check what the port serves.",
-				"执行 `salvor certs renew`。手工处理：在每个控制面节点上执行 `kubeadm certs renew apiserver`，把清单移走 20 秒再放回，并核对端口上实际使用的证书。",
+				"Run `salvor certs renew`. Or run `kubeadm certs renew apiserver` on every control plane node, then move the manifest away for 20 s and back, and check what the port serves.",
+				"执行 `salvor certs renew`。手工处理：在每个控制平面节点上执行 `kubeadm certs renew apiserver`，把清单移走 20 秒再放回，并核对端口上实际使用的证书。",
 			},
 			wrong: text{
-				"Adding insecure-skip-tls-verify to kubeconfigs: it stays there.",
+				"Adding insecure-skip-tls-verify to kubeconfigs: it tends to stay there permanently.",
 				"在 kubeconfig 里加 insecure-skip-tls-verify：加了就不会有人去掉。",
 			},
 			messages: []string{"x509: certificate has expired or is not yet valid", "Unable to connect to the server: x509"},
@@ -62,18 +62,18 @@ func kubernetesCertificateRules() []rule {
 		{
 			code: APIClientExpired, severity: Warning, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("apiserver-kubelet-client")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("apiserver-kubelet-client")), params: []string{"file", "from", "to", "clock"},
 			title: text{"API server's client certificate for kubelets has expired", "API server 访问 kubelet 的客户端证书已过期"},
 			finding: text{
 				"{subject}: {file}, the API server's client certificate for kubelets, expired at {to} (the clock says {clock}): `kubectl logs` and `exec` fail.",
 				"{subject}：API server 访问 kubelet 的客户端证书 {file} 已于 {to} 过期（时钟为 {clock}）：`kubectl logs` 和 `exec` 会失败。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: `kubeadm certs renew apiserver-kubelet-client`, then restart the API server's pod.",
+				"Run `salvor certs renew`. Or run `kubeadm certs renew apiserver-kubelet-client`, then restart the API server's pod.",
 				"执行 `salvor certs renew`。手工处理：`kubeadm certs renew apiserver-kubelet-client`，再重启 API server 的 Pod。",
 			},
 			wrong: text{
-				"Looking for the fault in the kubelets: they are right to refuse.",
+				"Looking for the fault in the kubelets: they are right to reject the certificate.",
 				"在 kubelet 上找原因：它们的拒绝是对的。",
 			},
 			messages: []string{"the server has asked for the client to provide credentials"},
@@ -81,33 +81,33 @@ func kubernetesCertificateRules() []rule {
 		{
 			code: KubeletCertExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("kubelet-client")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("kubelet-client")), params: []string{"file", "from", "to", "clock"},
 			title: text{"Kubelet's client certificate has expired", "kubelet 客户端证书已过期"},
 			finding: text{
 				"{subject}: the kubelet's client certificate {file} expired at {to} (the clock says {clock}). At its next start the kubelet exits, and this host's API server and etcd do not start.",
 				"{subject}：kubelet 客户端证书 {file} 已于 {to} 过期（时钟为 {clock}）。kubelet 下次启动就会退出，本机的 API server 和 etcd 也就起不来。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: sign a certificate for system:node:NAME of group system:nodes with the cluster's CA (`kubeadm kubeconfig user`), put it in place, start the kubelet.",
+				"Run `salvor certs renew`. Or sign a certificate for system:node:NAME in group system:nodes with the cluster's CA (`kubeadm kubeconfig user`), put it in place, and start the kubelet.",
 				"执行 `salvor certs renew`。手工处理：用集群 CA 为该节点签发证书（用户 `system:node:NODE`，组 `system:nodes`；`kubeadm kubeconfig user`），放到位后启动 kubelet。",
 			},
 			wrong: text{
-				"`kubeadm certs renew all` does not touch this certificate. A reboot makes it worse, and so does `kubeadm reset`: it removes the etcd member.",
-				"`kubeadm certs renew all` 不处理这张证书。重启机器会更糟；`kubeadm reset` 也是：它会移除 etcd 成员。",
+				"`kubeadm certs renew all` does not renew this certificate. A reboot makes it worse, and so does `kubeadm reset`: it removes the etcd member.",
+				"`kubeadm certs renew all` 不处理这张证书。重启主机会更糟；`kubeadm reset` 也是：它会移除 etcd 成员。",
 			},
 			messages: []string{"part of the existing bootstrap client certificate in …kubelet.conf is expired", "unable to load bootstrap kubeconfig: stat …/bootstrap-kubelet.conf: no such file or directory", "The currently active client certificate has expired, but the server is not responsive"},
 		},
 		{
 			code: KubeconfigExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("kubeconfig")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("kubeconfig")), params: []string{"file", "from", "to", "clock"},
 			title: text{"Certificate in a kubeconfig has expired", "kubeconfig 中的证书已过期"},
 			finding: text{
-				"{subject}: the certificate in {file} expired at {to} (the clock says {clock}): whoever uses it gets Unauthorized.",
+				"{subject}: the certificate in {file} expired at {to} (the clock says {clock}). Clients that use it get Unauthorized.",
 				"{subject}：{file} 中的证书已于 {to} 过期（时钟为 {clock}）：使用它会得到 Unauthorized。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: `kubeadm certs renew` for that file (admin.conf, controller-manager.conf, scheduler.conf), then restart what uses it.",
+				"Run `salvor certs renew`. Or run `kubeadm certs renew` for that file (admin.conf, controller-manager.conf, scheduler.conf), then restart what uses it.",
 				"执行 `salvor certs renew`。手工处理：对该文件执行 `kubeadm certs renew`（admin.conf、controller-manager.conf、scheduler.conf），再重启使用它的组件。",
 			},
 			wrong: text{
@@ -119,18 +119,18 @@ func kubernetesCertificateRules() []rule {
 		{
 			code: FrontProxyExpired, severity: Warning, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
-			find:   findKube(expiredOf("front-proxy-client")), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certExpired("front-proxy-client")), params: []string{"file", "from", "to", "clock"},
 			title: text{"Front-proxy client certificate has expired", "front-proxy 客户端证书已过期"},
 			finding: text{
-				"{subject}: the front-proxy certificate {file} expired at {to} (the clock says {clock}): aggregated APIs such as metrics fail, and namespaces hang while they are deleted.",
+				"{subject}: the front-proxy certificate {file} expired at {to} (the clock says {clock}): aggregated APIs such as metrics fail, and namespaces get stuck terminating.",
 				"{subject}：front-proxy 证书 {file} 已于 {to} 过期（时钟为 {clock}）：metrics 等聚合 API 会失败，删除命名空间会卡住。",
 			},
 			repair: text{
-				"`salvor certs renew`. By hand: `kubeadm certs renew front-proxy-client`, then restart the API server's pod.",
+				"Run `salvor certs renew`. Or run `kubeadm certs renew front-proxy-client`, then restart the API server's pod.",
 				"执行 `salvor certs renew`。手工处理：`kubeadm certs renew front-proxy-client`，再重启 API server 的 Pod。",
 			},
 			wrong: text{
-				"Removing the finalizers of namespaces that hang.",
+				"Removing the finalizers of namespaces that are stuck terminating.",
 				"去掉卡住的命名空间的 finalizer。",
 			},
 			messages: []string{"x509: certificate has expired", "APIService … 503"},
@@ -138,7 +138,7 @@ func kubernetesCertificateRules() []rule {
 		{
 			code: KubeCertNotYetValid, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew},
-			find:   findKube(earlyOf()), gives: []string{"file", "from", "to", "clock"},
+			find:   findKubeCerts(certNotYetValid()), params: []string{"file", "from", "to", "clock"},
 			title: text{"Kubernetes certificate is not valid yet", "Kubernetes 证书尚未生效"},
 			finding: text{
 				"{subject}: certificate {file} is valid only from {from}, and the clock says {clock}.",
@@ -157,26 +157,26 @@ func kubernetesCertificateRules() []rule {
 	}
 }
 
-// certTest picks certificates by role and time.
+// certTest selects certificates by their role and validity period.
 type certTest func(c cluster.KubeCertificate, now time.Time) bool
 
-func expiredOf(roles ...string) certTest {
+func certExpired(roles ...string) certTest {
 	return func(c cluster.KubeCertificate, now time.Time) bool {
 		return roleIn(c.Role, roles) && expired(c.Certificate.Value, now)
 	}
 }
 
-func earlyOf() certTest {
+func certNotYetValid() certTest {
 	return func(c cluster.KubeCertificate, now time.Time) bool { return notYetValid(c.Certificate.Value, now) }
 }
 
-func soonOf() certTest {
+func certExpiring() certTest {
 	return func(c cluster.KubeCertificate, now time.Time) bool {
 		return expiring(c.Certificate.Value, now) && !rotates(c)
 	}
 }
 
-// rotates tells a certificate that the kubelet renews by itself.
+// rotates reports whether the kubelet renews a certificate by itself.
 func rotates(c cluster.KubeCertificate) bool {
 	return c.Role == "kubelet-client" || c.Role == "kubelet-server"
 }
@@ -190,21 +190,21 @@ func roleIn(role string, roles []string) bool {
 	return false
 }
 
-// findKube finds the hosts with a certificate that a test hits. The one that
-// was made for an account which nothing runs by is no finding.
-func findKube(hit certTest) func(view) []sighting {
-	return func(v view) []sighting {
-		var out []sighting
+// findKubeCerts returns a detector for hosts with a certificate for which hit is true. The kubelet's
+// serving certificate is ignored.
+func findKubeCerts(hit certTest) func(view) []occurrence {
+	return func(v view) []occurrence {
+		var out []occurrence
 		for _, k := range v.kubes() {
-			s := sighting{subject: k.host}
+			s := occurrence{subject: k.host}
 			for _, c := range k.facts.Certs {
 				if !c.Certificate.OK || !hit(c, k.now) || c.Role == "kubelet-server" {
 					continue
 				}
-				s.evidence = append(s.evidence, fmt.Sprintf("%s (%s, %s): valid %s to %s, clock %s", c.Path, c.Role, c.Certificate.Value.Subject,
-					stamp(c.Certificate.Value.NotBefore), stamp(c.Certificate.Value.NotAfter), stamp(k.now)))
+				s.evidence = append(s.evidence, i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Path, c.Role, c.Certificate.Value.Subject,
+					formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)))
 				if len(s.args) == 0 {
-					s.args = []any{c.Path, stamp(c.Certificate.Value.NotBefore), stamp(c.Certificate.Value.NotAfter), stamp(k.now)}
+					s.args = []any{c.Path, formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)}
 				}
 			}
 			if len(s.evidence) > 0 {

@@ -4,29 +4,30 @@ import (
 	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of an etcd that is slow.
+// Finding codes for a slow etcd.
 const (
 	DiskSlow       Code = "etcd-disk-slow"
 	LateHeartbeats Code = "etcd-late-heartbeats"
 	LeaderUnstable Code = "etcd-leader-unstable"
 )
 
-// latencyRules are what makes a running etcd slow.
+// latencyRules detects what slows down a running etcd.
 func latencyRules() []rule {
 	return []rule{
 		{
 			code: DiskSlow, severity: Warning, needs: []Need{NeedMetrics},
-			find: findSlowDisk, gives: []string{"fsync", "commit"},
-			passing: true,
-			title:   text{"Disk is too slow for etcd", "磁盘太慢"},
+			find: findSlowDisk, params: []string{"fsync", "commit"},
+			transient: true,
+			title:     text{"Disk is too slow for etcd", "磁盘太慢"},
 			finding: text{
-				"{subject}: 99 of 100 log fsyncs take up to {fsync} s, db commits up to {commit} s. This disk is too slow for etcd.",
+				"{subject}: the 99th percentile is {fsync} s for WAL fsyncs and {commit} s for db commits. This disk is too slow for etcd.",
 				"{subject}：WAL fsync 的 P99 为 {fsync} 秒，db commit 的 P99 为 {commit} 秒。磁盘对 etcd 来说太慢。",
 			},
 			repair: text{
-				"Move other load off that disk (a backup job?), or the data dir to a faster one.",
+				"Move other load, such as a backup job, off that disk, or move the data dir to a faster disk.",
 				"移走该盘上的其他负载（备份任务？），或把数据目录迁到更快的盘。",
 			},
 			wrong: text{
@@ -39,15 +40,15 @@ func latencyRules() []rule {
 		{
 			code: LateHeartbeats, severity: Info, needs: []Need{NeedLogs, NeedMetrics},
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow},
-			find:   findLateHeartbeats, gives: []string{"component", "line"},
-			rate: rateSign, passing: true,
+			find:   findLateHeartbeats, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
 			title: text{"Leader's heartbeats are late", "leader 心跳延迟"},
 			finding: text{
-				"{subject}: the leader's heartbeats are late: {line}. The log blames the disk. If fsyncs are fast, it is the CPU, a paused machine, or the network.",
+				"{subject}: the leader's heartbeats are late: {line}. The log blames the disk. If fsyncs are fast, the cause is the CPU, a paused VM, or the network.",
 				"{subject}：leader 的心跳延迟：{line}。日志把原因归结为磁盘；如果 fsync 不慢，原因就是 CPU、虚拟机暂停或网络。",
 			},
 			repair: text{
-				"Compare with the fsync times. Look at CPU steal, paused virtual machines, packet loss.",
+				"Compare with the fsync times. Check for CPU steal, paused VMs and packet loss.",
 				"与 fsync 耗时对照；检查 CPU steal、虚拟机暂停、丢包。",
 			},
 			wrong: text{
@@ -59,19 +60,19 @@ func latencyRules() []rule {
 		{
 			code: LeaderUnstable, severity: Warning, needs: []Need{NeedMetrics},
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow, LateHeartbeats, ClockSkew},
-			find:   findElections, gives: []string{"changes", "hourly"},
-			passing: true,
-			title:   text{"Leader changes too often", "leader 频繁切换"},
+			find:   findElections, params: []string{"changes", "hourly"},
+			transient: true,
+			title:     text{"Leader changes too often", "leader 频繁切换"},
 			finding: text{
-				"{subject} has seen {changes} leader changes, {hourly} an hour.",
+				"{subject} has seen {changes} leader changes, {hourly} per hour.",
 				"{subject} 记录到 leader 切换 {changes} 次，每小时 {hourly} 次。",
 			},
 			repair: text{
-				"Find the cause: a slow disk, lost packets, too little CPU. Only then adjust the heartbeat and election timeouts, if at all.",
+				"Find the cause: a slow disk, packet loss or too little CPU. Only then adjust the heartbeat and election timeouts, if at all.",
 				"查明原因：磁盘慢、丢包、CPU 不足。之后如有必要，再调整心跳和选举超时。",
 			},
 			wrong: text{
-				"Restarting members in turn: more elections.",
+				"Restarting members in turn: that causes more elections.",
 				"轮流重启成员：选举只会更多。",
 			},
 			messages:   []string{"lost leader", "etcdserver: leader changed", "leaderelection lost"},
@@ -80,34 +81,33 @@ func latencyRules() []rule {
 	}
 }
 
-// The latency from which etcd's own alerts call a disk too slow (etcd
-// contrib/mixin: 99th percentile of fsync 1 s critical, of commit 0.25 s).
+// slowFsync and slowCommit are the 99th percentile latencies, in seconds, above which a disk is too
+// slow. For comparison, etcd's own alerts (contrib/mixin) use 1 s for fsync and 0.25 s for commits.
 const (
 	slowFsync   = 1.0
 	slowCommit  = 1.0
 	manyLeaders = 50
 )
 
-func findSlowDisk(v view) []sighting {
-	var out []sighting
+func findSlowDisk(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		k := m.facts.Metrics
 		if k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
-			out = append(out, sighting{m.cfg.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
-				append([]string{fmt.Sprintf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, v.waiting(m.cfg.Host)...)})
+			out = append(out, occurrence{m.cfg.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
+				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, v.ioPressure(m.cfg.Host)...)})
 		}
 	}
 	return out
 }
 
-func findLateHeartbeats(v view) []sighting {
-	return gatherSigns(often(components(v.said(cluster.SaidLateHeartbeat), "etcd"), lateBeats))
+func findLateHeartbeats(v view) []occurrence {
+	return groupBySubject(often(fromComponents(v.logMatches(cluster.SaidLateHeartbeat), "etcd"), minLateHeartbeats))
 }
 
-// findElections finds members that have seen so many leaders that elections
-// cannot be the exception.
-func findElections(v view) []sighting {
-	var out []sighting
+// findElections finds members that have seen abnormally frequent leader changes.
+func findElections(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		k := m.facts.Metrics
 		if !k.OK || k.Value.LeaderChanges < 4 {
@@ -120,8 +120,8 @@ func findElections(v view) []sighting {
 			continue
 		}
 		if perHour := float64(k.Value.LeaderChanges) / hours; perHour >= 8 {
-			out = append(out, sighting{m.cfg.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
-				[]string{fmt.Sprintf("%d leader changes seen, %.0f an hour", k.Value.LeaderChanges, perHour)}})
+			out = append(out, occurrence{m.cfg.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
+				[]i18n.Text{i18n.Textf("%d leader changes seen, %.0f per hour", k.Value.LeaderChanges, perHour)}})
 		}
 	}
 	return out

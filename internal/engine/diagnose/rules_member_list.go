@@ -1,29 +1,30 @@
 package diagnose
 
 import (
-	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of member lists that do not fit.
+// Finding codes for inconsistent member lists.
 const (
 	PeerURLDrift    Code = "etcd-peer-url-drift"
 	MembersDisagree Code = "etcd-members-disagree"
 )
 
-// memberListRules are member lists that do not fit salvor.yaml, or one another.
+// memberListRules detects member lists that differ from salvor.yaml or from each other.
 func memberListRules() []rule {
 	return []rule{
 		{
 			code: PeerURLDrift, severity: Warning, needs: []Need{NeedMembers, NeedDB},
 			causes: []Code{SingleMemberBoot, RestoredAlone, DirOfOtherMember},
-			find:   findDrift, gives: []string{"listed", "configured"},
+			find:   findDrift, params: []string{"listed", "configured"},
 			title: text{"Member's peer URL differs from salvor.yaml", "成员的 peer URL 与 salvor.yaml 不一致"},
 			finding: text{
-				"{subject}: the member list says {listed}, salvor.yaml says {configured}. The list counts: once a log exists, etcd ignores the flags.",
+				"{subject}: the member list has {listed}, but salvor.yaml has {configured}. The member list takes precedence, because etcd ignores the flags once it has a WAL.",
 				"{subject}：成员列表中是 {listed}，salvor.yaml 中是 {configured}。以成员列表为准：有了 WAL 之后，etcd 会忽略启动参数。",
 			},
 			repair: text{
@@ -39,10 +40,10 @@ func memberListRules() []rule {
 		{
 			code: MembersDisagree, severity: Critical, needs: []Need{NeedMembers, NeedLive},
 			causes: []Code{HistoryRewound, OtherLife, SingleMemberBoot, RestoredAlone, MemberRemoved},
-			find:   findDisagreement, gives: []string{"what"},
-			title: text{"Answering members are not one cluster", "有应答的成员不属于同一个集群"},
+			find:   findDisagreement, params: []string{"what"},
+			title: text{"Responding members do not form one cluster", "有应答的成员不属于同一个集群"},
 			finding: text{
-				"The members that answer are not the one cluster that salvor.yaml describes: {what}.",
+				"The responding members do not form the single cluster that salvor.yaml describes: {what}.",
 				"有应答的成员与 salvor.yaml 描述的集群不一致：{what}。",
 			},
 			repair: text{
@@ -57,38 +58,37 @@ func memberListRules() []rule {
 	}
 }
 
-// findDrift finds members whose peer URLs in the list are not those of the
-// configuration.
-func findDrift(v view) []sighting {
-	var out []sighting
+// findDrift finds members whose peer URLs in the member list differ from the configuration.
+func findDrift(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		if !v.sameLineage(m) {
 			continue
 		}
 		for _, e := range v.list {
 			if id := memberID(m); id.OK && e.ID == id.Value && len(e.PeerURLs) > 0 && !cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) {
-				out = append(out, sighting{m.cfg.Name, []any{strings.Join(e.PeerURLs, ","), strings.Join(m.cfg.PeerURLs, ",")},
-					[]string{fmt.Sprintf("the member list says %v, salvor.yaml says %v", e.PeerURLs, m.cfg.PeerURLs)}})
+				out = append(out, occurrence{m.cfg.Name, []any{strings.Join(e.PeerURLs, ","), strings.Join(m.cfg.PeerURLs, ",")},
+					[]i18n.Text{i18n.Textf("the member list has %v, but salvor.yaml has %v", e.PeerURLs, m.cfg.PeerURLs)}})
 			}
 		}
 	}
 	return out
 }
 
-// findDisagreement finds that the members that answer do not form one cluster
-// as salvor.yaml describes it: different leaders or lists, one member behind
-// two names, or a member whose API shows another identity than its disk.
-func findDisagreement(v view) []sighting {
-	s := sighting{subject: "etcd"}
+// findDisagreement reports that the responding members do not form the cluster in salvor.yaml. They
+// have different leaders or member lists, one member responds under two names, or a member reports a
+// different ID than the one on its disk.
+func findDisagreement(v view) []occurrence {
+	s := occurrence{subject: "etcd"}
 	leaders, lists, ids := map[uint64]cluster.ID{}, map[string]bool{}, map[cluster.ID]string{}
 	for _, m := range v.members {
 		if !m.facts.Live.OK || !v.sameLineage(m) {
 			continue
 		}
 		l := m.facts.Live.Value
-		// Of different terms one is only older: there was an election in between.
-		if other, told := leaders[l.Term]; told && l.Leader != 0 && other != l.Leader {
-			s.evidence = append(s.evidence, fmt.Sprintf("leaders %s and %s are named of term %d", other, l.Leader, l.Term))
+		// Different leaders in different terms only mean that there was an election in between.
+		if other, seen := leaders[l.Term]; seen && l.Leader != 0 && other != l.Leader {
+			s.evidence = append(s.evidence, i18n.Textf("both %s and %s are reported as the leader of term %d", other, l.Leader, l.Term))
 		} else if l.Leader != 0 {
 			leaders[l.Term] = l.Leader
 		}
@@ -96,22 +96,22 @@ func findDisagreement(v view) []sighting {
 			lists[listKey(l.Members.Value)] = true
 		}
 		if other, twice := ids[l.MemberID]; twice {
-			s.evidence = append(s.evidence, fmt.Sprintf("%s and %s are answered by one member, %s: check clientURLs", other, m.cfg.Name, l.MemberID))
+			s.evidence = append(s.evidence, i18n.Textf("%s and %s both lead to member %s; check clientURLs", other, m.cfg.Name, l.MemberID))
 		}
 		ids[l.MemberID] = m.cfg.Name
 		if d := m.facts.Disk; d.OK && d.Value.MemberID.OK && d.Value.MemberID.Value != l.MemberID {
-			s.evidence = append(s.evidence, fmt.Sprintf("%s answers as member %s, its data dir is that of %s: check clientURLs and dataDir", m.cfg.Name, l.MemberID, d.Value.MemberID.Value))
+			s.evidence = append(s.evidence, i18n.Textf("%s responds as member %s, but its data dir belongs to %s; check clientURLs and dataDir", m.cfg.Name, l.MemberID, d.Value.MemberID.Value))
 		}
 	}
 	if len(lists) > 1 {
-		s.evidence = append(s.evidence, fmt.Sprintf("%d different member lists are held", len(lists)))
+		s.evidence = append(s.evidence, i18n.Textf("the members have %d different member lists", len(lists)))
 	}
 	if len(s.evidence) == 0 {
 		return nil
 	}
-	sort.Strings(s.evidence)
-	s.args = []any{strings.Join(s.evidence, "; ")}
-	return []sighting{s}
+	slices.SortFunc(s.evidence, compareTexts)
+	s.args = []any{i18n.Join(s.evidence, "; ")}
+	return []occurrence{s}
 }
 
 func listKey(list []cluster.MemberEntry) string {

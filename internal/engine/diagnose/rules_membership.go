@@ -1,11 +1,12 @@
 package diagnose
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of members that vote and do not run, or run and do not vote.
+// Finding codes for incomplete or outdated membership changes.
 const (
 	VoterNotConfigured Code = "etcd-voter-not-configured"
 	VoterUnstarted     Code = "etcd-voter-unstarted"
@@ -14,19 +15,19 @@ const (
 	LearnerWaiting     Code = "etcd-learner-waiting"
 )
 
-// membershipRules are members that vote and do not run, or run and do not vote.
+// membershipRules detects voters that are not running, and members that cannot vote.
 func membershipRules() []rule {
 	return []rule{
 		{
 			code: VoterNotConfigured, severity: Warning, needs: []Need{NeedMembers, NeedDB},
-			find: findStrangers, gives: []string{"urls"},
-			title: text{"Voting member missing in salvor.yaml", "salvor.yaml 中缺少一个投票成员"},
+			find: findUnconfiguredVoters, params: []string{"urls"},
+			title: text{"Voting member missing from salvor.yaml", "salvor.yaml 中缺少一个投票成员"},
 			finding: text{
-				"{subject} ({urls}) votes in this cluster, but is not in salvor.yaml: Salvor knows nothing of it.",
+				"{subject} ({urls}) votes in this cluster, but is not in salvor.yaml, so Salvor cannot observe it.",
 				"{subject}（{urls}）在该集群中有投票权，但 salvor.yaml 中没有它：Salvor 对它一无所知。",
 			},
 			repair: text{
-				"Add it to salvor.yaml; `salvor init --force` writes the file again.",
+				"Add it to salvor.yaml, or regenerate the file with `salvor init --force`.",
 				"把它写入 salvor.yaml；也可用 `salvor init --force` 重新生成。",
 			},
 			wrong: text{
@@ -36,14 +37,14 @@ func membershipRules() []rule {
 		},
 		{
 			code: VoterUnstarted, severity: Warning, needs: []Need{NeedMembers, NeedDB},
-			find: findGhosts, gives: []string{"id", "quorum", "voters"},
+			find: findUnstartedVoters, params: []string{"id", "quorum", "voters"},
 			title: text{"Voting member was added but never started", "投票成员已添加但从未启动"},
 			finding: text{
-				"{subject} was added as a voting member and has never started: now {quorum} of {voters} members are needed. Start its etcd, or remove it: `etcdctl member remove {id}`.",
+				"{subject} was added as a voting member but has never started, so a quorum now needs {quorum} of {voters} members. Start its etcd, or remove it: `etcdctl member remove {id}`.",
 				"{subject} 已作为投票成员加入，但从未启动：现在 {voters} 个成员中需要 {quorum} 个。启动它的 etcd，或将其移除：`etcdctl member remove {id}`。",
 			},
 			repair: text{
-				"While there is a quorum, `salvor recover` removes it; then add it as a learner (`--learner`). Without one: if the other members are intact, start its etcd with --initial-cluster-state=existing, which brings the missing vote; if not, `salvor recover`.",
+				"If there is a quorum, `salvor recover` removes it, and you can add it again as a learner (`--learner`). Without a quorum, if the other members are intact, start its etcd with --initial-cluster-state=existing to supply the missing vote. Otherwise run `salvor recover`.",
 				"quorum 还在时，`salvor recover` 会移除它；再以 learner 加入（`--learner`）。quorum 已丢失时：若其余成员完好，用 --initial-cluster-state=existing 启动它的 etcd，即可补上缺的一票；否则执行 `salvor recover`。",
 			},
 			wrong: text{
@@ -55,28 +56,28 @@ func membershipRules() []rule {
 		},
 		{
 			code: MemberRemoved, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			find: findRemoved, gives: []string{"id"},
+			find: findRemoved, params: []string{"id"},
 			title: text{"Member was removed from the cluster", "成员已被移出集群"},
 			finding: text{
-				"{subject} has the data of member {id}, which was removed from the cluster. That ID cannot come back: the member has to join again.",
+				"{subject} has the data of member {id}, which was removed from the cluster. That ID cannot be reused, so the member must join again.",
 				"{subject} 的数据属于成员 {id}，它已被移出集群。这个 ID 无法恢复：该成员必须重新加入。",
 			},
 			repair: text{
-				"`salvor recover` keeps its data aside and lets it join as a new member.",
+				"`salvor recover` moves its data aside and adds it back as a new member.",
 				"`salvor recover` 会保留它的数据，并让它作为新成员加入。",
 			},
 			wrong: text{
-				"Starting it again and again.",
+				"Restarting it repeatedly.",
 				"反复启动它。",
 			},
 			messages: []string{"the member has been permanently removed from the cluster", "rejected stream from remote peer because it was removed"},
 		},
 		{
 			code: LearnerUnstarted, severity: Warning, needs: []Need{NeedMembers},
-			find: findUnstartedLearners, gives: []string{"id"},
+			find: findUnstartedLearners, params: []string{"id"},
 			title: text{"Learner was added but never started", "learner 已添加但从未启动"},
 			finding: text{
-				"The learner {id} at {subject} has never started: look at its pod or unit.",
+				"The learner {id} at {subject} has never started. Check its pod or unit.",
 				"位于 {subject} 的 learner {id} 从未启动：请检查它的 Pod 或 unit。",
 			},
 			repair: text{
@@ -84,7 +85,7 @@ func membershipRules() []rule {
 				"`salvor recover` 会移除该 learner。解决它无法启动的问题后，再重新加入节点。",
 			},
 			wrong: text{
-				"Running `kubeadm join` again and again: it ends in \"too many learner members\".",
+				"Running `kubeadm join` repeatedly: it fails with \"too many learner members\".",
 				"反复执行 `kubeadm join`：会报 too many learner members。",
 			},
 			messages:   []string{"etcdserver: can only promote a learner member which is in sync with leader", "etcdserver: too many learner members in cluster"},
@@ -114,54 +115,53 @@ func membershipRules() []rule {
 // FailedJoin reports whether the member list has an entry that was added and never started.
 func (d Diagnosis) FailedJoin() bool { return has(d.Findings, LearnerUnstarted, VoterUnstarted) }
 
-func findStrangers(v view) []sighting {
-	var out []sighting
-	for _, e := range v.strangers {
+func findUnconfiguredVoters(v view) []occurrence {
+	var out []occurrence
+	for _, e := range v.unconfigured {
 		urls := strings.Join(e.PeerURLs, ",")
-		out = append(out, sighting{called(e)[0], []any{urls}, []string{fmt.Sprintf("member %s (%s) votes and is not in salvor.yaml", e.ID, urls)}})
+		out = append(out, occurrence{entryNames(e)[0], []any{urls}, []i18n.Text{i18n.Textf("member %s (%s) is a voter but is not in salvor.yaml", e.ID, urls)}})
 	}
 	return out
 }
 
-// findGhosts finds voters without a name: they were added and have never started,
-// and every decision waits for one vote more than there are members.
-func findGhosts(v view) []sighting {
-	var out []sighting
+// findUnstartedVoters finds voters that were added but never started, and so have no name. They count
+// toward the quorum size without ever voting.
+func findUnstartedVoters(v view) []occurrence {
+	var out []occurrence
 	for _, e := range v.list {
 		if !e.Learner && e.Name == "" {
-			out = append(out, sighting{called(e)[0], []any{e.ID, v.quorum, v.voters},
-				[]string{fmt.Sprintf("member %s (%s) has a vote and no name", e.ID, strings.Join(e.PeerURLs, ","))}})
+			out = append(out, occurrence{entryNames(e)[0], []any{e.ID, v.quorum, v.voters},
+				[]i18n.Text{i18n.Textf("member %s (%s) is a voter without a name", e.ID, strings.Join(e.PeerURLs, ","))}})
 		}
 	}
 	return out
 }
 
-func findRemoved(v view) []sighting {
-	var out []sighting
-	for _, m := range v.with(StateRemoved) {
+func findRemoved(v view) []occurrence {
+	var out []occurrence
+	for _, m := range v.inState(StateRemoved) {
 		id := memberID(m)
-		out = append(out, sighting{m.cfg.Name, []any{id.Value}, []string{fmt.Sprintf("member %s is not in the cluster's list any more", id.Value)}})
+		out = append(out, occurrence{m.cfg.Name, []any{id.Value}, []i18n.Text{i18n.Textf("member %s is no longer in the member list", id.Value)}})
 	}
 	return out
 }
 
-// findUnstartedLearners finds learners without a name: they were added and
-// have never started.
-func findUnstartedLearners(v view) []sighting {
-	var out []sighting
+// findUnstartedLearners finds learners that were added but never started, and so have no name.
+func findUnstartedLearners(v view) []occurrence {
+	var out []occurrence
 	for _, e := range v.list {
 		if e.Learner && e.Name == "" {
 			urls := strings.Join(e.PeerURLs, ",")
-			out = append(out, sighting{urls, []any{e.ID}, []string{fmt.Sprintf("member %s (%s) is a learner without a name", e.ID, urls)}})
+			out = append(out, occurrence{urls, []any{e.ID}, []i18n.Text{i18n.Textf("member %s (%s) is a learner without a name", e.ID, urls)}})
 		}
 	}
 	return out
 }
 
-func findLearners(v view) []sighting {
-	var out []sighting
-	for _, m := range v.with(StateLearner) {
-		out = append(out, sighting{m.cfg.Name, []any{}, []string{fmt.Sprintf("member %s has no vote", memberID(m).Value)}})
+func findLearners(v view) []occurrence {
+	var out []occurrence
+	for _, m := range v.inState(StateLearner) {
+		out = append(out, occurrence{m.cfg.Name, []any{}, []i18n.Text{i18n.Textf("member %s has no vote", memberID(m).Value)}})
 	}
 	return out
 }

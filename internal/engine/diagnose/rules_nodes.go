@@ -1,33 +1,32 @@
 package diagnose
 
 import (
-	"fmt"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of nodes, by what the API says of them.
+// Finding codes for Kubernetes nodes.
 const (
 	NodesDown     Code = "nodes-not-ready-together"
 	NodesNotReady Code = "node-not-ready"
 	PhantomPods   Code = "phantom-pods"
 )
 
-// nodeRules are nodes, by what the API says of them.
+// nodeRules detects node problems from the objects in the API.
 func nodeRules() []rule {
 	return []rule{
 		{
 			code: NodesDown, severity: Critical, needs: []Need{NeedObjects},
 			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, APICertExpired, BalancerDown, AddressOnTwoHosts, ClockSkew, RVRegressed, CannotReadClient, APIOverloaded},
-			find:   findNodesDown, gives: []string{"down", "all"},
-			passing: true,
-			title:   text{"Most nodes became NotReady together", "多数节点同时 NotReady"},
+			find:   findNodesDown, params: []string{"down", "all"},
+			transient: true,
+			title:     text{"Most nodes became NotReady together", "多数节点同时 NotReady"},
 			finding: text{
-				"{down} of {all} nodes are NotReady at the same time: they share one cause (certificates, the load balancer, clocks, the network).",
+				"{down} of {all} nodes are NotReady at the same time, so there is a common cause, such as certificates, the load balancer, clocks or the network.",
 				"{all} 个节点中有 {down} 个同时 NotReady：原因是共同的（证书、负载均衡、时钟、网络），不在单个节点。",
 			},
 			repair: text{
-				"Keep the controller manager from evicting pods until the kubelets are back: stop it, or run it with --controllers=*,-nodelifecycle. Then find what the nodes share.",
+				"Keep the controller manager from evicting pods until the kubelets are back: stop it, or run it with --controllers=*,-nodelifecycle. Then find the common cause.",
 				"kubelet 恢复之前，不要让 controller-manager 驱逐 Pod：停掉它，或加参数 --controllers=*,-nodelifecycle。然后找出共同的原因。",
 			},
 			wrong: text{
@@ -40,16 +39,16 @@ func nodeRules() []rule {
 		{
 			code: NodesNotReady, severity: Warning, needs: []Need{NeedObjects},
 			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, KubeletRefuses, NodeDiskFull, HostUnreachable, HostGivenUp, ClockSkew, BalancerDown, APIOverloaded},
-			find:   findNodesNotReady, gives: []string{"node", "why"},
-			passing: true,
-			title:   text{"Node is NotReady", "节点 NotReady"},
+			find:   findNodesNotReady, params: []string{"node", "why"},
+			transient: true,
+			title:     text{"Node is NotReady", "节点 NotReady"},
 			finding: text{
 				"Node {node} is NotReady: {why}.",
 				"节点 {node} NotReady：{why}。",
 			},
 			repair: text{
-				"Check its kubelet and its container runtime. If the machine is in salvor.yaml, `salvor diagnose` may name the cause.",
-				"检查它的 kubelet 和容器运行时。如果该机器在 salvor.yaml 中，`salvor diagnose` 可能指出原因。",
+				"Check its kubelet and its container runtime. If the host is in salvor.yaml, `salvor diagnose` may name the cause.",
+				"检查它的 kubelet 和容器运行时。如果该主机在 salvor.yaml 中，`salvor diagnose` 可能指出原因。",
 			},
 			wrong: text{
 				"Deleting the Node object first.",
@@ -60,15 +59,15 @@ func nodeRules() []rule {
 		{
 			code: PhantomPods, severity: Warning, needs: []Need{NeedObjects, NeedPods},
 			causes: []Code{RVRegressed},
-			find:   findPhantoms, gives: []string{"count", "names"},
-			rate: ratePhantoms, passing: true,
-			title: text{"Pods run that the API does not know", "有 API 中不存在的 Pod 在运行"},
+			find:   findPhantoms, params: []string{"count", "names"},
+			rate: ratePhantoms, transient: true,
+			title: text{"Running pods are missing from the API", "有 API 中不存在的 Pod 在运行"},
 			finding: text{
-				"{subject}: {count} pods run that the API does not have on this node: {names}. They keep ports, addresses and volumes, and kubectl does not show them.",
+				"{subject}: {count} pods are running on this node but are not in the API: {names}. They keep ports, addresses and volumes, and kubectl does not show them.",
 				"{subject}：有 {count} 个 Pod 在运行，但 API 中该节点上没有它们：{names}。它们占用端口、地址和卷，kubectl 却看不到。",
 			},
 			repair: text{
-				"Restart the kubelet: it ends pods that the API does not have. If some stay, find out what they are, then stop them (`crictl stopp ID`).",
+				"Restart the kubelet, which stops pods that are not in the API. If some remain, find out what they are, then stop them (`crictl stopp ID`).",
 				"重启 kubelet：它会停掉 API 中不存在的 Pod。如果还有残留，先弄清是什么，再停止（`crictl stopp ID`）。",
 			},
 			wrong: text{
@@ -80,15 +79,13 @@ func nodeRules() []rule {
 	}
 }
 
-// together is how many nodes have to be gone, and which share of all, to be one
-// failure and not several.
+// Nodes count as failing together if at least this many, and this fraction of all, are not ready.
 const (
-	togetherLeast = 3
-	togetherShare = 0.5
+	massFailureMinNodes = 3
+	massFailureRatio    = 0.5
 )
 
-// notReady lists the nodes that are not ready, as the first API server that
-// tells has them.
+// notReady returns the nodes that are not ready, according to the first API server that lists them.
 func (v view) notReady() (down []cluster.NodeState, all int, source string) {
 	for _, o := range v.objects() {
 		if !o.Nodes.OK {
@@ -106,46 +103,44 @@ func (v view) notReady() (down []cluster.NodeState, all int, source string) {
 
 func (v view) downTogether() bool {
 	down, all, _ := v.notReady()
-	return len(down) >= togetherLeast && float64(len(down)) >= togetherShare*float64(all)
+	return len(down) >= massFailureMinNodes && float64(len(down)) >= massFailureRatio*float64(all)
 }
 
-func nodeEvidence(n cluster.NodeState, source string) string {
-	renewed := "never"
-	if !n.Renewed.IsZero() {
-		renewed = stamp(n.Renewed)
+func nodeEvidence(n cluster.NodeState, source string) i18n.Text {
+	if n.Renewed.IsZero() {
+		return i18n.Textf("%s: node %s is not ready (%s); its lease was never renewed", source, n.Name, n.Why)
 	}
-	return fmt.Sprintf("%s: node %s is not ready (%s), its lease was last renewed %s", source, n.Name, n.Why, renewed)
+	return i18n.Textf("%s: node %s is not ready (%s); its lease was last renewed at %s", source, n.Name, n.Why, formatTime(n.Renewed))
 }
 
-// findNodesDown finds that most nodes went together: the cause is common to
-// them, and eviction must not begin.
-func findNodesDown(v view) []sighting {
+// findNodesDown reports that most nodes are not ready at once. They share a cause, and their pods
+// must not be evicted.
+func findNodesDown(v view) []occurrence {
 	down, all, source := v.notReady()
 	if !v.downTogether() {
 		return nil
 	}
-	s := sighting{subject: "kubernetes", args: []any{len(down), all}}
+	s := occurrence{subject: "kubernetes", args: []any{len(down), all}}
 	for _, n := range down[:min(len(down), cluster.MaxHazardNames)] {
 		s.evidence = append(s.evidence, nodeEvidence(n, source))
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-// findNodesNotReady finds single nodes that are not ready.
-func findNodesNotReady(v view) []sighting {
+// findNodesNotReady finds individual nodes that are not ready.
+func findNodesNotReady(v view) []occurrence {
 	down, _, source := v.notReady()
 	if v.downTogether() {
 		return nil
 	}
-	var out []sighting
+	var out []occurrence
 	for _, n := range down {
-		out = append(out, sighting{v.hostOfNode(n.Name), []any{n.Name, n.Why}, []string{nodeEvidence(n, source)}})
+		out = append(out, occurrence{v.hostOfNode(n.Name), []any{n.Name, n.Why}, []i18n.Text{nodeEvidence(n, source)}})
 	}
 	return out
 }
 
-// hostOfNode is the machine that a node runs on, or the node's own name where
-// the configuration does not have it.
+// hostOfNode returns the host of a node, or the node's name if it is not in the configuration.
 func (v view) hostOfNode(node string) string {
 	for _, n := range v.facts.Config.Kubernetes.Nodes {
 		if n.NodeName() == node {
@@ -155,14 +150,14 @@ func (v view) hostOfNode(node string) string {
 	return node
 }
 
-// fresh is how young a pod may be, in seconds, and not yet, or no more, be in the API's
-// answer: both questions are asked one after the other.
-const fresh = 30
+// newPodSeconds is the age below which a pod may be missing from the API's response only because the
+// runtime and the API were queried at different times.
+const newPodSeconds = 30
 
-// findPhantoms finds pods that run on a machine and that the API does not have
-// there: it was put back to before they were made, or lost them.
-func findPhantoms(v view) []sighting {
-	var out []sighting
+// findPhantoms finds pods that run on a host but are not in the API. The data was restored from
+// before they were created, or has lost them.
+func findPhantoms(v view) []occurrence {
+	var out []occurrence
 	for _, h := range v.facts.Hosts {
 		o := h.Node.Objects.Value
 		if !h.Reached.OK || !h.Node.Objects.OK || !o.Pods.OK || !h.Node.Pods.OK {
@@ -172,26 +167,26 @@ func findPhantoms(v view) []sighting {
 		for _, u := range o.Pods.Value {
 			known[u] = true
 		}
-		s := sighting{subject: h.Name}
+		s := occurrence{subject: h.Name}
 		var names []string
 		for _, p := range h.Node.Pods.Value {
-			if age := v.clockOf(h).Sub(p.Created).Seconds(); known[p.UID] || age >= 0 && age < fresh {
+			if age := v.clockOf(h).Sub(p.Created).Seconds(); known[p.UID] || age >= 0 && age < newPodSeconds {
 				continue
 			}
 			names = append(names, p.Namespace+"/"+p.Name)
 			if len(s.evidence) < cluster.MaxHazardNames {
-				s.evidence = append(s.evidence, fmt.Sprintf("pod %s/%s (uid %s) runs since %s; %s has no such pod on this node", p.Namespace, p.Name, p.UID, stamp(p.Created), o.URL))
+				s.evidence = append(s.evidence, i18n.Textf("pod %s/%s (UID %s) has been running since %s, but %s lists no such pod on this node", p.Namespace, p.Name, p.UID, formatTime(p.Created), o.URL))
 			}
 		}
 		if len(names) > 0 {
-			s.args = []any{len(names), some(names)}
+			s.args = []any{len(names), firstFew(names)}
 			out = append(out, s)
 		}
 	}
 	return out
 }
 
-// ratePhantoms: pods that are just being deleted run on for a while.
-func ratePhantoms(view, sighting) (Confidence, []string) {
-	return Likely, []string{"a pod that was deleted a moment ago runs on until its grace period ends"}
+// ratePhantoms is never certain, because a deleted pod keeps running for a while.
+func ratePhantoms(view, occurrence) (Confidence, []i18n.Text) {
+	return Likely, []i18n.Text{i18n.Textf("a pod that was just deleted keeps running until its grace period ends")}
 }

@@ -1,13 +1,13 @@
 package diagnose
 
 import (
-	"fmt"
 	"sort"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of objects that the API lacks, or cannot get rid of.
+// Finding codes for API objects that are missing, stale or stuck.
 const (
 	EndpointsStale    Code = "kubernetes-endpoints-stale"
 	ClaimsLost        Code = "volume-claims-lost"
@@ -16,21 +16,21 @@ const (
 	NamespaceStuck    Code = "namespace-stuck-terminating"
 )
 
-// objectRules are objects that the API lacks, or cannot get rid of.
+// objectRules detects API objects that are missing, stale or stuck.
 func objectRules() []rule {
 	return []rule{
 		{
 			code: EndpointsStale, severity: Warning, needs: []Need{NeedObjects, NeedAPIServers},
 			causes: []Code{APIDown, APIHangs, APINotReady, APIOverloaded},
-			find:   findEndpointsStale, gives: []string{"dead", "deadNames", "missing", "missingNames"},
-			passing: true,
-			title:   text{"Service \"kubernetes\" does not match the running API servers", "Service“kubernetes”的端点与实际的 API server 不符"},
+			find:   findEndpointsStale, params: []string{"dead", "deadNames", "missing", "missingNames"},
+			transient: true,
+			title:     text{"Service \"kubernetes\" does not match the running API servers", "Service“kubernetes”的端点与实际的 API server 不符"},
 			finding: text{
-				"The endpoints of the Service \"kubernetes\" are not those of the ready API servers.{ {dead} lead to none ({deadNames}).}{ {missing} ready ones are missing ({missingNames}).} Some connections from pods fail.",
+				"The endpoints of the Service \"kubernetes\" do not match the ready API servers.{ {dead} have no ready API server ({deadNames}).}{ {missing} ready API servers are missing ({missingNames}).} Some connections from pods fail.",
 				"Service“kubernetes”的端点与就绪的 API server 不符。{{dead} 个端点没有就绪的 API server（{deadNames}）。}{缺少 {missing} 个就绪的 API server（{missingNames}）。}Pod 的部分连接会失败。",
 			},
 			repair: text{
-				"Wait a minute. If it stays so, delete the key /registry/masterleases/ADDRESS of the API server that is gone, and check the one that is missing.",
+				"Wait a minute. If nothing changes, delete the key /registry/masterleases/ADDRESS of the API server that is gone, and check the one that is missing.",
 				"先等一分钟。如果没有变化，在 etcd 中删除已不存在的 API server 对应的键 /registry/masterleases/地址，并检查缺少的那台。",
 			},
 			wrong: text{
@@ -42,19 +42,19 @@ func objectRules() []rule {
 		},
 		{
 			code: ClaimsLost, severity: Critical, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, "lost:"), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, i18n.Textf("lost PVC")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},
 			finding: text{
-				"{count} PersistentVolumeClaims are Lost: {names}. The PersistentVolume object is gone; the data may still be on the storage.",
+				"{count} PersistentVolumeClaims are Lost: {names}. The PersistentVolume object is gone; the data may still be in the storage system.",
 				"{count} 个 PVC 处于 Lost 状态：{names}。PV 对象没有了，但存储上的数据可能还在。",
 			},
 			repair: text{
-				"Find the volume on the storage. Create its PersistentVolume again, with reclaim policy Retain and the claim's name and uid in claimRef.",
+				"Find the volume in the storage system. Recreate its PersistentVolume with reclaim policy Retain, and with the PVC's name and UID in claimRef.",
 				"在存储上找到对应的卷，重新创建 PV：回收策略设为 Retain，并在 claimRef 中写上该 PVC 的名称和 uid。",
 			},
 			wrong: text{
-				"Deleting the claim to get a new one: it is empty.",
+				"Deleting the PVC to get a new one: the new volume is empty.",
 				"删掉 PVC 重建一个：新的是空卷。",
 			},
 			messages:   []string{"Bound claim has lost its PersistentVolume. Data on the volume is lost!"},
@@ -62,11 +62,11 @@ func objectRules() []rule {
 		},
 		{
 			code: EssentialsMissing, severity: Warning, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, "has no"), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"kubeadm's objects are missing in kube-system", "缺少 kubeadm 创建的对象"},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, i18n.Textf("missing object")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"kubeadm's objects are missing from kube-system", "缺少 kubeadm 创建的对象"},
 			finding: text{
-				"{count} objects that kubeadm created are missing: {names}. Nothing creates them again by itself; joins, upgrades and name resolution fail without them.",
+				"{count} objects that kubeadm created are missing: {names}. They are not recreated automatically. Joins, upgrades and name resolution fail without them.",
 				"缺少 {count} 个 kubeadm 创建的对象：{names}。它们不会自动重建；没有它们，节点加入、升级和域名解析会失败。",
 			},
 			repair: text{
@@ -81,19 +81,19 @@ func objectRules() []rule {
 		},
 		{
 			code: QuarantineLong, severity: Warning, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, "held:"), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Quarantine not lifted", "隔离尚未解除"},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, i18n.Textf("not lifted")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Quarantine not lifted", "隔离尚未解除"},
 			finding: text{
-				"{count} waves of Salvor's quarantine have been held for over an hour: {names}.",
+				"{count} waves of Salvor's quarantine have been in effect for over an hour: {names}.",
 				"Salvor 的隔离中有 {count} 项已持续超过一小时：{names}。",
 			},
 			repair: text{
-				"`salvor quarantine show` says what each would do, `salvor quarantine lift WAVE` lets it go.",
+				"`salvor quarantine show` shows what lifting each wave would do, and `salvor quarantine lift WAVE` lifts it.",
 				"`salvor quarantine show` 说明各项解除后会发生什么，`salvor quarantine lift WAVE` 解除隔离。",
 			},
 			wrong: text{
-				"Deleting its policies by hand: role bindings, webhooks and pods stay as it has changed them.",
+				"Deleting its policies by hand: its changes to role bindings, webhooks and pods are not undone.",
 				"手动删除其准入策略：被修改的角色绑定、webhook 和 Pod 不会恢复。",
 			},
 			messages: []string{"held by Salvor since case"},
@@ -101,19 +101,19 @@ func objectRules() []rule {
 		{
 			code: NamespaceStuck, severity: Warning, needs: []Need{NeedObjects},
 			causes: []Code{AggregatedAPIDown, ControllersDown},
-			find:   objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, "ending:"), gives: []string{"count", "names"},
-			passing: true,
-			title:   text{"Namespace stuck in Terminating", "命名空间卡在 Terminating"},
+			find:   objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, i18n.Textf("terminating namespace")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Namespace stuck in Terminating", "命名空间卡在 Terminating"},
 			finding: text{
 				"{count} namespaces have been Terminating for minutes: {names}.",
 				"{count} 个命名空间处于 Terminating 已有数分钟：{names}。",
 			},
 			repair: text{
-				"Find what they wait for: an aggregated API that does not answer, or a finalizer whose controller does not run.",
+				"Find what they wait for: an aggregated API that does not respond, or a finalizer whose controller is not running.",
 				"找出它们在等什么：没有应答的聚合 API，或控制器没有运行的 finalizer。",
 			},
 			wrong: text{
-				"Removing the namespace's finalizers: what is in it stays behind, invisible.",
+				"Removing the namespace's finalizers: its objects stay behind in etcd, hidden.",
 				"去掉命名空间的 finalizer：里面的对象会残留下来，而且看不到。",
 			},
 			messages: []string{"NamespaceDeletionDiscoveryFailure", "NamespaceContentRemaining", "NamespaceFinalizersRemaining"},
@@ -121,7 +121,7 @@ func objectRules() []rule {
 	}
 }
 
-// objectsView is what one API server says, as one machine heard it.
+// objectsView holds the objects that one host read from one API server.
 type objectsView struct {
 	host string
 	cluster.APIObjects
@@ -137,10 +137,10 @@ func (v view) objects() []objectsView {
 	return out
 }
 
-// findEndpointsStale holds the endpoints of the service "kubernetes" against the
-// API servers: an address at which none is ready takes its share of all
-// connections, and one that is missing takes none.
-func findEndpointsStale(v view) []sighting {
+// findEndpointsStale compares the endpoints of the Service "kubernetes" with the API servers. An
+// endpoint without a ready API server still receives its share of connections, and an API server
+// without an endpoint receives none.
+func findEndpointsStale(v view) []occurrence {
 	ready, known := map[string]bool{}, map[string]string{}
 	for _, a := range v.apis(true) {
 		address := urlHost(a.api.URL)
@@ -151,7 +151,8 @@ func findEndpointsStale(v view) []sighting {
 		if !o.Endpoints.OK || len(known) == 0 {
 			continue
 		}
-		var dead, evidence []string
+		var dead []string
+		var evidence []i18n.Text
 		listed := map[string]bool{}
 		for _, e := range o.Endpoints.Value {
 			listed[e] = true
@@ -159,10 +160,10 @@ func findEndpointsStale(v view) []sighting {
 			switch {
 			case ours && !ready[e]:
 				dead = append(dead, e)
-				evidence = append(evidence, fmt.Sprintf("%s lists %s; the API server there (%s) is not ready", o.URL, e, host))
-			case !ours && v.allKnown():
+				evidence = append(evidence, i18n.Textf("%s lists %s; the API server there (%s) is not ready", o.URL, e, host))
+			case !ours && v.allAPIServersProbed():
 				dead = append(dead, e)
-				evidence = append(evidence, fmt.Sprintf("%s lists %s, at which no API server of this control plane is", o.URL, e))
+				evidence = append(evidence, i18n.Textf("%s lists %s, which is not an API server of this control plane", o.URL, e))
 			}
 		}
 		var missing []string
@@ -173,18 +174,18 @@ func findEndpointsStale(v view) []sighting {
 		}
 		sort.Strings(missing)
 		for _, a := range missing {
-			evidence = append(evidence, fmt.Sprintf("%s does not list %s, at which an API server is ready", o.URL, a))
+			evidence = append(evidence, i18n.Textf("%s does not list %s, where an API server is ready", o.URL, a))
 		}
 		if len(evidence) > 0 {
-			return []sighting{{"kubernetes", []any{len(dead), some(dead), len(missing), some(missing)}, evidence}}
+			return []occurrence{{"kubernetes", []any{len(dead), firstFew(dead), len(missing), firstFew(missing)}, evidence}}
 		}
 	}
 	return nil
 }
 
-// allKnown tells that every host was reached and every API server of the
-// configuration has an address that is known: only then is another one strange.
-func (v view) allKnown() bool {
+// allAPIServersProbed reports whether every host was reached and every API server was probed. Only
+// then is it certain that an unknown address is not one of them.
+func (v view) allAPIServersProbed() bool {
 	for _, h := range v.facts.Hosts {
 		if !h.Reached.OK {
 			return false
@@ -198,10 +199,10 @@ func (v view) allKnown() bool {
 	return true
 }
 
-// objectNames finds a list that API servers tell alike; the first that tells
-// counts.
-func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what string) func(view) []sighting {
-	return func(v view) []sighting {
+// objectNames returns a detector for the list that of selects, taken from the first API server that
+// returned it. what labels each name in the evidence.
+func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what i18n.Text) func(view) []occurrence {
+	return func(v view) []occurrence {
 		for _, o := range v.objects() {
 			n := of(o.APIObjects)
 			if !n.OK {
@@ -210,11 +211,11 @@ func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what 
 			if n.Value.Count == 0 {
 				return nil
 			}
-			s := sighting{subject: "kubernetes", args: []any{n.Value.Count, some(n.Value.First)}}
+			s := occurrence{subject: "kubernetes", args: []any{n.Value.Count, firstFew(n.Value.First)}}
 			for _, name := range n.Value.First {
-				s.evidence = append(s.evidence, fmt.Sprintf("%s: %s %s", o.URL, what, name))
+				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{i18n.Verbatim(o.URL), what, i18n.Verbatim(name)}, ": "))
 			}
-			return []sighting{s}
+			return []occurrence{s}
 		}
 		return nil
 	}

@@ -1,12 +1,11 @@
 package diagnose
 
 import (
-	"fmt"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of a quorum that is lost, or nearly.
+// Finding codes for a quorum that is lost or at risk.
 const (
 	NoQuorumThoughLive Code = "etcd-no-leader-though-running"
 	QuorumGone         Code = "etcd-quorum-lost-for-good"
@@ -14,25 +13,25 @@ const (
 	NoSpareMember      Code = "etcd-no-spare-member"
 )
 
-// quorumRules are a quorum that is lost, or nearly.
+// quorumRules detects a quorum that is lost or at risk.
 func quorumRules() []rule {
 	return []rule{
 		{
 			code: NoQuorumThoughLive, severity: Critical, needs: []Need{NeedLive},
-			causes: apartCauses(),
-			find:   findLeaderless, gives: []string{"members"},
-			more:  ownHealth,
-			title: text{"Members run but do not reach one another", "成员在运行，但彼此连不通"},
+			causes: partitionCauses(),
+			find:   findLeaderless, params: []string{"members"},
+			extraEvidence: healthEvidence,
+			title:         text{"Members are running but cannot reach each other", "成员在运行，但彼此连不通"},
 			finding: text{
-				"{members} run but elect no leader: they do not reach one another. Check the network, firewalls and peer certificates; the data is not the problem.",
+				"{members} are running but cannot elect a leader, because they cannot reach each other. Check the network, firewalls and peer certificates; the data is not the problem.",
 				"{members} 在运行，但选不出 leader：成员之间连不通。请检查网络、防火墙和 peer 证书；数据没有问题。",
 			},
 			repair: text{
-				"Check the network between the peer ports (2380), firewalls and peer certificates. There is nothing else to do: they elect a leader as soon as they reach one another.",
+				"Check the network between the peer ports (2380), firewalls and peer certificates. There is nothing else to do: they elect a leader as soon as they can reach each other.",
 				"检查 peer 端口（2380）之间的网络、防火墙和 peer 证书。其他都不用做：恢复连通后会自动选出 leader。",
 			},
 			wrong: text{
-				"--force-new-cluster on either side of the partition.",
+				"Using --force-new-cluster on either side of the partition.",
 				"在网络分区的任一侧使用 --force-new-cluster。",
 			},
 			messages: []string{"{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}", "etcdserver: no leader"},
@@ -40,47 +39,47 @@ func quorumRules() []rule {
 		{
 			code: QuorumGone, severity: Critical, needs: []Need{NeedDisk, NeedLive},
 			causes: append([]Code{DataDirLost, DataDirForeign, AllMembersLost, VoterUnstarted}, startCauses()...),
-			find:   findQuorumGone, gives: []string{"members", "voters", "quorum"},
-			title: text{"Quorum cannot come back by itself", "quorum 无法自行恢复"},
+			find:   findQuorumGone, params: []string{"members", "voters", "quorum"},
+			title: text{"Quorum cannot recover by itself", "quorum 无法自行恢复"},
 			finding: text{
-				"{members} cannot come back: fewer than {quorum} of {voters} voting members have usable data. The cluster has to be rebuilt from what survives.",
+				"{members} cannot come back: fewer than {quorum} of {voters} voting members have usable data. The cluster has to be rebuilt from the surviving data.",
 				"{members} 无法恢复：{voters} 个投票成员中，数据可用的不足 {quorum} 个。只能用幸存的数据重建集群。",
 			},
 			repair: text{
-				"`salvor recover` rebuilds the cluster from the most advanced surviving disk, with a new token and a raised revision, and keeps every data dir.",
+				"`salvor recover` rebuilds the cluster from the most advanced surviving disk, with a new token and a revision bump, and keeps every data dir.",
 				"`salvor recover` 会用数据最新的幸存磁盘重建集群，使用新的 token 并抬高 revision，原有数据目录全部保留。",
 			},
 			wrong: text{
-				"--force-new-cluster on a surviving member: it may drop the last acknowledged writes; on two members it makes two clusters with one ID.",
+				"Using --force-new-cluster on a surviving member: it may drop the last acknowledged writes; on two members it creates two clusters with the same ID.",
 				"在幸存成员上使用 --force-new-cluster：可能丢掉最后确认的写入；在两个成员上使用，会产生 ID 相同的两个集群。",
 			},
 			messages: []string{"etcdserver: no leader", "linearizable_read failed: etcdserver: request timed out"},
 		},
 		{
 			code: QuorumLost, severity: Critical, needs: []Need{NeedProcess, NeedLive, NeedLinearizable},
-			causes: append([]Code{HostUnreachable, HostGivenUp, DataDirLost, DataDirForeign, AllMembersLost, VoterUnstarted, MemberStopped, MemberStuck, NoQuorumThoughLive, QuorumGone}, noAnswerCauses()...),
-			find:   findQuorumLost, gives: []string{"answering", "voters", "quorum"},
+			causes: append([]Code{HostUnreachable, HostGivenUp, DataDirLost, DataDirForeign, AllMembersLost, VoterUnstarted, MemberStopped, MemberStuck, NoQuorumThoughLive, QuorumGone}, noResponseCauses()...),
+			find:   findQuorumLost, params: []string{"answering", "voters", "quorum"},
 			title: text{"etcd has no quorum", "etcd 失去 quorum"},
 			finding: text{
-				"etcd has no quorum: {answering} of {voters} members answer, {quorum} are needed. Nothing can be written.",
+				"etcd has no quorum: {answering} of {voters} members respond, and {quorum} are needed. Nothing can be written.",
 				"etcd 失去 quorum：{voters} 个成员中只有 {answering} 个应答，至少需要 {quorum} 个。无法写入。",
 			},
 			repair: text{
-				"Bring the members back: `salvor recover`. A member that still answers can save a snapshot meanwhile; that needs no quorum.",
+				"Run `salvor recover` to bring the members back. Meanwhile, you can save a snapshot from any member that responds, which needs no quorum.",
 				"让成员恢复：`salvor recover`。期间可以从仍有应答的成员保存快照：这不需要 quorum。",
 			},
 			wrong: text{
-				"--force-new-cluster, restoring an old snapshot, restarting the members that still run: each of them loses what the others hold.",
+				"Using --force-new-cluster, restoring an old snapshot, or restarting the members that are still running: each can lose data that the other members hold.",
 				"使用 --force-new-cluster、恢复旧快照、重启仍在运行的成员：都会丢掉其他成员上的数据。",
 			},
 			messages: []string{"{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}", "waiting for ReadIndex response took too long, retrying", "apply request took too long", "504 Timeout: request did not complete within requested timeout"},
 		},
 		{
 			code: NoSpareMember, severity: Info, needs: []Need{NeedLive},
-			find: findNoSpare, gives: []string{"serving", "voters"},
+			find: findNoSpare, params: []string{"serving", "voters"},
 			title: text{"One more failure stops etcd", "再有一个成员故障，etcd 就不可用"},
 			finding: text{
-				"{serving} of {voters} voting members serve: one more failure stops etcd.",
+				"{serving} of {voters} voting members are serving, so one more failure stops etcd.",
 				"{voters} 个投票成员中有 {serving} 个在服务：再有一个故障，etcd 就不可用。",
 			},
 			repair: text{
@@ -95,67 +94,66 @@ func quorumRules() []rule {
 	}
 }
 
-func findLeaderless(v view) []sighting {
-	ms := v.with(StateNoQuorum)
-	if v.alive || len(ms) < v.quorum {
+func findLeaderless(v view) []occurrence {
+	ms := v.inState(StateNoQuorum)
+	if v.quorumServing || len(ms) < v.quorum {
 		return nil
 	}
-	s := sighting{subject: "etcd", args: []any{names(ms)}}
+	s := occurrence{subject: "etcd", args: []any{names(ms)}}
 	for _, m := range ms {
-		s.evidence = append(s.evidence, fmt.Sprintf("%s runs, leader %s: %s", m.cfg.Name, m.facts.Live.Value.Leader, m.facts.Live.Value.Linearizable.Why))
+		s.evidence = append(s.evidence, i18n.Textf("%s is running, leader %s: %s", m.cfg.Name, m.facts.Live.Value.Leader, m.facts.Live.Value.Linearizable.Explain()))
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-// findQuorumGone finds that so many disks are certainly lost that no quorum can
-// come back by itself.
-func findQuorumGone(v view) []sighting {
+// findQuorumGone reports that so many members have certainly lost their data that no quorum can form.
+func findQuorumGone(v view) []occurrence {
 	var gone []memberView
 	for _, m := range v.members {
-		if v.votes(m) && !m.facts.Live.OK && (m.state == StateLost || m.state == StateDamaged || m.state == StateRemoved) {
+		if v.isVoter(m) && !m.facts.Live.OK && (m.state == StateLost || m.state == StateDamaged || m.state == StateRemoved) {
 			gone = append(gone, m)
 		}
 	}
-	if len(gone) == 0 || v.alive || v.perhapsAlive() || v.voters-len(gone) >= v.quorum {
+	if len(gone) == 0 || v.quorumServing || v.quorumMayBeServing() || v.voters-len(gone) >= v.quorum {
 		return nil
 	}
-	s := sighting{subject: "etcd", args: []any{names(gone), v.voters, v.quorum}}
+	s := occurrence{subject: "etcd", args: []any{names(gone), v.voters, v.quorum}}
 	for _, m := range gone {
-		s.evidence = append(s.evidence, fmt.Sprintf("%s is %s", m.cfg.Name, m.state))
+		s.evidence = append(s.evidence, i18n.Textf("%s is %s", m.cfg.Name, m.state))
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }
 
-func findQuorumLost(v view) []sighting {
-	if len(v.members) == 0 || v.alive || v.perhapsAlive() || v.unseen() >= v.quorum {
+func findQuorumLost(v view) []occurrence {
+	if len(v.members) == 0 || v.quorumServing || v.quorumMayBeServing() || v.unobservedVoters() >= v.quorum {
 		return nil
 	}
-	running := v.with(StateNoQuorum, StateServing)
-	return []sighting{{"etcd", []any{len(running), v.voters, v.quorum},
-		[]string{fmt.Sprintf("%d of %d members answer, %d are needed, no linearizable read succeeded", len(running), v.voters, v.quorum)}}}
+	running := v.inState(StateNoQuorum, StateServing)
+	return []occurrence{{"etcd", []any{len(running), v.voters, v.quorum},
+		[]i18n.Text{i18n.Textf("%d of %d members respond and %d are needed; no linearizable read succeeded", len(running), v.voters, v.quorum)}}}
 }
 
-// findNoSpare finds a cluster that serves and that one more failure would
-// stop: an even number of voters, or a single one, or one of three missing.
-func findNoSpare(v view) []sighting {
-	if !v.alive {
+// findNoSpare reports that a cluster of three or more voters has lost members, and that one more
+// failure would cost it its quorum.
+func findNoSpare(v view) []occurrence {
+	if !v.quorumServing {
 		return nil
 	}
-	serving := len(v.with(StateServing))
+	serving := len(v.inState(StateServing))
 	if v.voters < 3 || serving >= v.voters || serving > v.quorum {
 		return nil
 	}
-	return []sighting{{"etcd", []any{serving, v.voters}, []string{fmt.Sprintf("%d of %d voters serve, %d are needed", serving, v.voters, v.quorum)}}}
+	return []occurrence{{"etcd", []any{serving, v.voters}, []i18n.Text{i18n.Textf("%d of %d voters are serving and %d are needed", serving, v.voters, v.quorum)}}}
 }
 
 // QuorumNeeds reports whether a serving cluster may lose its quorum when a member stops.
 // A voter that could not be reached, or is not in salvor.yaml, counts as not serving.
 func QuorumNeeds(f cluster.Facts, member string) bool {
 	v, others := newView(f), 0
-	for _, m := range v.with(StateServing) {
+	for _, m := range v.inState(StateServing) {
 		if m.cfg.Name != member {
 			others++
 		}
 	}
-	return v.alive && others < v.quorum
+	return v.quorumServing && others < v.quorum
 }

@@ -5,9 +5,10 @@ import (
 	"math"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of a db's size.
+// Finding codes for the size of a db.
 const (
 	NoSpaceAlarm    Code = "etcd-nospace-alarm"
 	QuotaFullOfData Code = "etcd-quota-full-of-data"
@@ -15,19 +16,19 @@ const (
 	Fragmented      Code = "etcd-db-fragmented"
 )
 
-// quotaRules are a db's size and its quota.
+// quotaRules detects a db that is too large for its quota, or fragmented.
 func quotaRules() []rule {
 	return []rule{
 		{
 			code: NoSpaceAlarm, severity: Critical, needs: []Need{NeedAlarms, NeedHealth},
-			find: findAlarm("NOSPACE"), gives: []string{"members"},
+			find: findAlarm("NOSPACE"), params: []string{"members"},
 			title: text{"NOSPACE alarm: the db has reached its quota", "NOSPACE 告警：db 达到配额"},
 			finding: text{
-				"etcd refuses writes: NOSPACE alarm of {members}. The db has reached its quota. All data is there, and /readyz may still say ok.",
+				"etcd rejects writes because of a NOSPACE alarm on {members}. The db has reached its quota. No data is lost, and /readyz may still report ok.",
 				"etcd 拒绝写入：成员 {members} 触发 NOSPACE 告警，db 已达到配额。数据完好；/readyz 可能仍显示 ok。",
 			},
 			repair: text{
-				"`salvor recover` does it in this order: snapshot, compact, defragment one member after the other (the leader last), disarm. Then raise the quota, or delete what fills it.",
+				"`salvor recover` takes a snapshot, compacts, defragments one member at a time (the leader last), and disarms the alarm. Then raise the quota, or delete what fills it.",
 				"`salvor recover` 按此顺序处理：保存快照、compact、逐个成员 defrag（leader 最后）、解除告警。随后调高配额，或清理占用空间的对象。",
 			},
 			wrong: text{
@@ -39,55 +40,55 @@ func quotaRules() []rule {
 		},
 		{
 			code: QuotaFullOfData, severity: Critical, needs: []Need{NeedAlarms, NeedLive},
-			find: findFullOfData, gives: []string{"used", "quota"},
+			find: findFullOfData, params: []string{"used", "quota"},
 			title: text{"Quota is full of live data", "配额已被有效数据占满"},
 			finding: text{
-				"{subject}: {used} bytes of a quota of {quota} are in use. Defragmentation makes no room, and compaction only as far as old revisions take it up.",
+				"{subject}: {used} bytes of a quota of {quota} are in use. Defragmentation frees no space, and compaction frees only what old revisions use.",
 				"{subject}：配额 {quota} 字节，其中 {used} 字节是在用数据。defrag 腾不出空间，compact 也只能清理其中的旧 revision。",
 			},
 			repair: text{
-				"Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one after the other. Then find and delete what grows: events, jobs, custom resources. Deleting works under the alarm, too.",
+				"Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
 				"调高 --quota-backend-bytes（etcd 建议不超过 8 GiB），并逐个重启成员。然后找出并清理不断增长的对象：event、Job、自定义资源。告警期间也可以删除。",
 			},
 			wrong: text{
-				"Defragmenting again and again.",
+				"Defragmenting repeatedly.",
 				"反复 defrag。",
 			},
 		},
 		{
 			code: NearQuota, severity: Warning, needs: []Need{NeedLive},
 			causes: []Code{NoSpaceAlarm},
-			find:   findNearQuota, gives: []string{"size", "quota", "used"},
-			passing: true,
-			title:   text{"db is close to its quota", "db 接近配额"},
+			find:   findNearQuota, params: []string{"size", "quota", "used"},
+			transient: true,
+			title:     text{"db is close to its quota", "db 接近配额"},
 			finding: text{
-				"{subject}: the db has {size} of the {quota} bytes of its quota ({used} in use). At the quota, etcd refuses every write.",
+				"{subject}: the db is {size} bytes ({used} in use), and its quota is {quota} bytes. At the quota, etcd rejects every write.",
 				"{subject}：db 为 {size} 字节，配额 {quota} 字节（在用 {used}）。达到配额后，etcd 会拒绝所有写入。",
 			},
 			repair: text{
-				"Compact, then defragment one member after the other; or raise the quota before it is reached.",
+				"Compact, then defragment one member at a time, or raise the quota before it is reached.",
 				"先 compact，再逐个成员 defrag；或在达到之前调高配额。",
 			},
 			wrong: text{
-				"Waiting for the alarm: Kubernetes' own compaction does not work under it.",
+				"Waiting for the alarm: Kubernetes' own compaction does not work during the alarm.",
 				"等到告警再处理：告警之后，Kubernetes 自带的 compact 也无法执行。",
 			},
 		},
 		{
 			code: Fragmented, severity: Info, needs: []Need{NeedLive},
-			find: findFragmented, gives: []string{"size", "used"},
-			passing: true,
-			title:   text{"db is mostly free pages", "db 大部分是空闲页"},
+			find: findFragmented, params: []string{"size", "used"},
+			transient: true,
+			title:     text{"db is mostly free pages", "db 大部分是空闲页"},
 			finding: text{
 				"{subject}: only {used} of the db's {size} bytes are in use.",
 				"{subject}：db 共 {size} 字节，只有 {used} 字节在用。",
 			},
 			repair: text{
-				"Defragment when there is little load, one member after the other, the leader last.",
+				"Defragment at a quiet time, one member at a time and the leader last.",
 				"在负载低的时段逐个成员 defrag，leader 最后。",
 			},
 			wrong: text{
-				"`etcdctl defrag --cluster` under load: each member stops for seconds per GB.",
+				"Running `etcdctl defrag --cluster` under load: each member stops for seconds per GB.",
 				"业务高峰执行 `etcdctl defrag --cluster`：每 GB 数据会让成员停顿数秒。",
 			},
 			references: []string{"etcd-io/etcd#7551"},
@@ -95,13 +96,12 @@ func quotaRules() []rule {
 	}
 }
 
-// fullOfData is the share of the quota from which the data itself, and not its
-// fragmentation, fills the db: defragmented, it would still be near it.
+// fullOfData is the fraction of the quota above which live data, and not fragmentation, fills the db.
 const fullOfData = 0.8
 
-// quotaOf is a member's quota: by its status (etcd 3.6 and later), its metrics or
-// its command line; etcd's default where nothing says it. Below zero it is switched
-// off (server/storage/quota.go, NewBackendQuota), and nothing reaches it.
+// quotaOf returns a member's quota from its status (etcd 3.6 and later), its metrics or its command
+// line, or else etcd's default. A negative value disables the quota (server/storage/quota.go,
+// NewBackendQuota), and is returned as math.MaxInt64.
 func quotaOf(m memberView) int64 {
 	for _, q := range []int64{m.facts.Live.Value.DBQuota, m.facts.Metrics.Value.Quota} {
 		switch {
@@ -121,8 +121,8 @@ func quotaOf(m memberView) int64 {
 	return defaultQuota
 }
 
-func findFullOfData(v view) []sighting {
-	var out []sighting
+func findFullOfData(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		l := m.facts.Live
 		if !l.OK || !v.sameLineage(m) || l.Value.DBInUse == 0 || len(l.Value.Alarms.Value) == 0 {
@@ -130,8 +130,8 @@ func findFullOfData(v view) []sighting {
 		}
 		for _, a := range l.Value.Alarms.Value {
 			if a.Type == "NOSPACE" && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
-				out = append(out, sighting{m.cfg.Name, []any{l.Value.DBInUse, quotaOf(m)},
-					[]string{fmt.Sprintf("%s: %d bytes in use of a quota of %d", m.cfg.Name, l.Value.DBInUse, quotaOf(m))}})
+				out = append(out, occurrence{m.cfg.Name, []any{l.Value.DBInUse, quotaOf(m)},
+					[]i18n.Text{i18n.Textf("%s: %d bytes in use of a quota of %d", m.cfg.Name, l.Value.DBInUse, quotaOf(m))}})
 				break
 			}
 		}
@@ -139,25 +139,25 @@ func findFullOfData(v view) []sighting {
 	return out
 }
 
-func findNearQuota(v view) []sighting {
-	var out []sighting
+func findNearQuota(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		if l := m.facts.Live; l.OK && float64(l.Value.DBSize) > 0.8*float64(quotaOf(m)) {
-			out = append(out, sighting{m.cfg.Name, []any{l.Value.DBSize, quotaOf(m), l.Value.DBInUse},
-				[]string{sizesOf(m)}})
+			out = append(out, occurrence{m.cfg.Name, []any{l.Value.DBSize, quotaOf(m), l.Value.DBInUse},
+				[]i18n.Text{dbSizes(m)}})
 		}
 	}
 	return out
 }
 
-// findFragmented finds dbs that are mostly air (etcd contrib/mixin: less than
-// half in use, and more than 100 MB).
-func findFragmented(v view) []sighting {
-	var out []sighting
+// findFragmented finds dbs that are larger than 100 MiB and less than half in use, like the alert in
+// etcd's contrib/mixin.
+func findFragmented(v view) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
 		if l := m.facts.Live; l.OK && l.Value.DBSize > 100<<20 && l.Value.DBInUse > 0 && l.Value.DBInUse*2 < l.Value.DBSize {
-			out = append(out, sighting{m.cfg.Name, []any{l.Value.DBSize, l.Value.DBInUse},
-				[]string{fmt.Sprintf("%s: db %d bytes, %d in use", m.cfg.Name, l.Value.DBSize, l.Value.DBInUse)}})
+			out = append(out, occurrence{m.cfg.Name, []any{l.Value.DBSize, l.Value.DBInUse},
+				[]i18n.Text{i18n.Textf("%s: db %d bytes, %d in use", m.cfg.Name, l.Value.DBSize, l.Value.DBInUse)}})
 		}
 	}
 	return out

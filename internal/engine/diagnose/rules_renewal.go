@@ -1,14 +1,14 @@
 package diagnose
 
 import (
-	"fmt"
 	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of certificates that have to be renewed, or were and are not in use.
+// Finding codes for certificates that need renewal, or were renewed but are not in use.
 const (
 	ComponentCertExpired Code = "component-serving-cert-expired"
 	KubeCertExpiring     Code = "kube-cert-expiring"
@@ -16,39 +16,39 @@ const (
 	RenewalPartial       Code = "cert-renewal-partial"
 )
 
-// renewalRules are certificates that have to be renewed, or were and are not in use.
+// renewalRules detects certificates that need renewal, or were renewed but are not in use.
 func renewalRules() []rule {
 	return []rule{
 		{
 			code: ComponentCertExpired, severity: Info, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew},
-			find:   findComponentCerts, gives: []string{"component", "url", "to"},
+			find:   findComponentCerts, params: []string{"component", "url", "to"},
 			title: text{"Component serves an expired certificate", "组件使用的服务端证书已过期"},
 			finding: text{
-				"{subject}: {component} serves a certificate at {url} that expired at {to}. Only what verifies it is affected: logs, exec, metrics.",
+				"{subject}: {component} serves a certificate at {url} that expired at {to}. This affects only clients that verify it, such as logs, exec and metrics.",
 				"{subject}：{component} 在 {url} 上使用的证书已于 {to} 过期。只影响会校验它的 logs、exec 和指标采集。",
 			},
 			repair: text{
-				"Restart the component: the controller manager and the scheduler make a new one. The kubelet does so after kubelet.crt and kubelet.key were moved away; with serverTLSBootstrap, approve its request instead.",
+				"Restart the component. The controller manager and the scheduler then generate a new certificate. For the kubelet, first move kubelet.crt and kubelet.key away, or with serverTLSBootstrap, approve its CSR instead.",
 				"重启该组件：controller-manager 和 scheduler 会生成新证书。kubelet 需先移走 kubelet.crt 和 kubelet.key；若启用了 serverTLSBootstrap，则批准它的 CSR。",
 			},
 			wrong: text{
-				"Taking it for the cause of an API outage.",
+				"Mistaking it for the cause of an API outage.",
 				"把它当成 API 不可用的原因。",
 			},
 			messages: []string{"x509: certificate has expired or is not yet valid", "Error from server: Get \"https://…:10250/containerLogs/…\": tls: failed to verify certificate"},
 		},
 		{
 			code: KubeCertExpiring, severity: Warning, needs: []Need{NeedKubeCerts},
-			find: findKube(soonOf()), gives: []string{"file", "from", "to", "clock"},
+			find: findKubeCerts(certExpiring()), params: []string{"file", "from", "to", "clock"},
 			title: text{"Kubernetes certificate expires soon", "Kubernetes 证书即将过期"},
 			finding: text{
 				"{subject}: certificate {file} expires at {to}.",
 				"{subject}：证书 {file} 将于 {to} 过期。",
 			},
 			repair: text{
-				"`salvor certs renew` renews all of them on all control-plane nodes and restarts what needs it. By hand: `kubeadm certs renew all` on every one, restart the static pods, check what the ports serve; kubelet.conf is not part of it.",
-				"`salvor certs renew` 会在所有控制面节点上全部续签，并重启需要重启的组件。手工处理：在每个控制面节点上执行 `kubeadm certs renew all`，重启静态 Pod，核对端口上实际使用的证书；它不包含 kubelet.conf。",
+				"`salvor certs renew` renews all of them on all control plane nodes and restarts what needs it. Or run `kubeadm certs renew all` on each node, restart the static pods, and check which certificates the ports serve. That command does not renew kubelet.conf.",
+				"`salvor certs renew` 会在所有控制平面节点上全部续签，并重启需要重启的组件。手工处理：在每个控制平面节点上执行 `kubeadm certs renew all`，重启静态 Pod，核对端口上实际使用的证书；它不包含 kubelet.conf。",
 			},
 			wrong: text{
 				"Renewing on one node only.",
@@ -58,7 +58,7 @@ func renewalRules() []rule {
 		{
 			code: APIServesOldCert, severity: Warning, needs: []Need{NeedKubeCerts, NeedAPIServers},
 			causes: []Code{APICertExpired},
-			find:   findAPIServesOld, gives: []string{"url", "served", "disk"},
+			find:   findAPIServesOld, params: []string{"url", "served", "disk"},
 			title: text{"API server serves an old certificate", "API server 仍在使用旧证书"},
 			finding: text{
 				"{subject}: {url} still serves a certificate that expires at {served}; the one on disk expires at {disk}.",
@@ -76,14 +76,14 @@ func renewalRules() []rule {
 		},
 		{
 			code: RenewalPartial, severity: Warning, needs: []Need{NeedKubeCerts},
-			find: findPartialRenewal, gives: []string{"roles"},
+			find: findPartialRenewal, params: []string{"roles"},
 			title: text{"Certificates renewed on some nodes only", "只有部分节点续签了证书"},
 			finding: text{
-				"Certificates ({roles}) were renewed on some control-plane nodes and not on others: whether a request fails depends on the node that answers.",
-				"证书（{roles}）只在部分控制面节点上续签过：请求是否失败，取决于落到哪个节点。",
+				"Certificates ({roles}) were renewed on some control plane nodes but not on others, so whether a request fails depends on the node that handles it.",
+				"证书（{roles}）只在部分控制平面节点上续签过：请求是否失败，取决于落到哪个节点。",
 			},
 			repair: text{
-				"`salvor certs renew` renews on the others, too, and restarts what needs it.",
+				"`salvor certs renew` renews them on the other nodes too, and restarts what needs it.",
 				"`salvor certs renew` 会在其余节点上也续签，并重启需要重启的组件。",
 			},
 			wrong: text{
@@ -94,17 +94,17 @@ func renewalRules() []rule {
 	}
 }
 
-// findComponentCerts finds components that show a certificate which has ended.
-// Few verify it: logs, exec and metrics do, if somebody told them to.
-func findComponentCerts(v view) []sighting {
-	var out []sighting
+// findComponentCerts finds components that serve an expired certificate. Only logs, exec and metrics
+// verify these certificates, and only if they are configured to.
+func findComponentCerts(v view) []occurrence {
+	var out []occurrence
 	for _, k := range v.kubes() {
-		s := sighting{subject: k.host}
+		s := occurrence{subject: k.host}
 		for _, c := range k.facts.Served {
 			if c.Certificate.OK && expired(c.Certificate.Value, k.now) {
-				s.evidence = append(s.evidence, fmt.Sprintf("%s (%s): valid until %s, clock %s", c.Path, c.Role, stamp(c.Certificate.Value.NotAfter), stamp(k.now)))
+				s.evidence = append(s.evidence, i18n.Textf("%s (%s): valid until %s, clock %s", c.Path, c.Role, formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)))
 				if len(s.args) == 0 {
-					s.args = []any{c.Role, c.Path, stamp(c.Certificate.Value.NotAfter)}
+					s.args = []any{c.Role, c.Path, formatTime(c.Certificate.Value.NotAfter)}
 				}
 			}
 		}
@@ -115,10 +115,9 @@ func findComponentCerts(v view) []sighting {
 	return out
 }
 
-// findAPIServesOld finds API servers that still show another certificate than
-// the one on disk: renewed, and not taken up.
-func findAPIServesOld(v view) []sighting {
-	var out []sighting
+// findAPIServesOld finds API servers that still serve a different certificate than the one on disk.
+func findAPIServesOld(v view) []occurrence {
+	var out []occurrence
 	for _, k := range v.kubes() {
 		disk := cluster.Known[cluster.Certificate]{}
 		for _, c := range k.facts.Certs {
@@ -130,24 +129,24 @@ func findAPIServesOld(v view) []sighting {
 			if !disk.OK || !a.Direct || !a.Certificate.OK || a.Certificate.Value.SHA256 == disk.Value.SHA256 {
 				continue
 			}
-			out = append(out, sighting{k.host, []any{a.URL, stamp(a.Certificate.Value.NotAfter), stamp(disk.Value.NotAfter)},
-				[]string{fmt.Sprintf("%s shows serial %s until %s; %s has serial %s until %s", a.URL, a.Certificate.Value.Serial, stamp(a.Certificate.Value.NotAfter),
-					disk.Value.Source, disk.Value.Serial, stamp(disk.Value.NotAfter))}})
+			out = append(out, occurrence{k.host, []any{a.URL, formatTime(a.Certificate.Value.NotAfter), formatTime(disk.Value.NotAfter)},
+				[]i18n.Text{i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", a.URL, a.Certificate.Value.Serial, formatTime(a.Certificate.Value.NotAfter),
+					disk.Value.Source, disk.Value.Serial, formatTime(disk.Value.NotAfter))}})
 		}
 	}
 	return out
 }
 
-// findPartialRenewal finds that some masters' certificates were renewed and
-// others' are about to end, or have ended.
-func findPartialRenewal(v view) []sighting {
-	fresh, old := map[string][]string{}, map[string][]string{}
+// findPartialRenewal finds certificates that were renewed on some control plane nodes, but are
+// expiring or expired on others.
+func findPartialRenewal(v view) []occurrence {
+	fresh, old := map[string][]i18n.Text{}, map[string][]i18n.Text{}
 	for _, k := range v.kubes() {
 		for _, c := range k.facts.Certs {
 			if !c.Certificate.OK || (c.Role != "apiserver" && c.Role != "apiserver-etcd-client" && c.Role != "etcd-peer") {
 				continue
 			}
-			line := fmt.Sprintf("%s: %s until %s", k.host, c.Path, stamp(c.Certificate.Value.NotAfter))
+			line := i18n.Textf("%s: %s is valid until %s", k.host, c.Path, formatTime(c.Certificate.Value.NotAfter))
 			if expired(c.Certificate.Value, k.now) || expiring(c.Certificate.Value, k.now) {
 				old[c.Role] = append(old[c.Role], line)
 			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*expiryWarning {
@@ -165,9 +164,9 @@ func findPartialRenewal(v view) []sighting {
 	if len(roles) == 0 {
 		return nil
 	}
-	s := sighting{subject: "kubernetes", args: []any{strings.Join(roles, ", ")}}
+	s := occurrence{subject: "kubernetes", args: []any{strings.Join(roles, ", ")}}
 	for _, r := range roles {
 		s.evidence = append(append(s.evidence, old[r]...), fresh[r]...)
 	}
-	return []sighting{s}
+	return []occurrence{s}
 }

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,13 +9,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ClusterReplaced is the code of members that hold another cluster than the expected one.
+// ClusterReplaced is the finding code for members that hold a different cluster than the expected one.
 const ClusterReplaced Code = "etcd-cluster-replaced"
 
 func replacedRules() []rule {
 	return []rule{{
 		code: ClusterReplaced, severity: Critical, needs: []Need{NeedLive, NeedHazards, NeedVault},
-		find: findReplaced, gives: []string{"members", "uid", "expected", "source", "accept"},
+		find: findReplaced, params: []string{"members", "uid", "expected", "source", "accept"},
 		title: text{"The cluster was replaced by an empty or different one", "集群被一个空集群或其他集群取代"},
 		finding: text{
 			"The data on {members} is not this cluster's: its kube-system UID is {uid}, but {source} shows {expected}. This happens when etcd starts on empty data dirs. If you rebuilt the cluster on purpose, run `{accept}`.",
@@ -65,13 +64,13 @@ func (v *view) inferIdentity() {
 	}
 }
 
-// markReplaced finds members that would be taken for the cluster although their data is
+// markReplaced finds members that would be mistaken for the cluster although their data is
 // another cluster's, and chooses the lineage among the others. Data that Salvor has built
 // is exempt, because an operator has approved that restore.
 func (v *view) markReplaced() {
 	expected := v.facts.ExpectedIdentity().KubeSystemUID
 	differs := func(m memberView) bool {
-		id, _ := identity(m)
+		id, _ := clusterIDOf(m)
 		return !v.built(id) && v.contradicted(m)
 	}
 	if !slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && differs(m) }) {
@@ -79,7 +78,7 @@ func (v *view) markReplaced() {
 	}
 	for i, m := range v.members {
 		uid, _ := dataUID(m)
-		// A peer of the replacement may not tell its UID, as when it is still starting.
+		// A peer of the replacement may not report its UID, for example while it is starting.
 		peer := v.sameLineage(m) && m.facts.Process.Value.Running && (uid == "" || uid != expected) && !v.servesExpected()
 		v.members[i].replaced = differs(m) || peer
 	}
@@ -98,7 +97,7 @@ func (v view) servesExpected() bool {
 // or inferred.
 func ExpectedUID(f cluster.Facts) string { return newView(f).facts.ExpectedIdentity().KubeSystemUID }
 
-// built reports whether a case has built the etcd cluster with an ID.
+// built reports whether a Salvor case created the etcd cluster with the given ID.
 func (v view) built(id cluster.ID) bool {
 	return slices.ContainsFunc(v.facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
 }
@@ -120,9 +119,9 @@ func (v view) contradicted(m memberView) bool {
 // quorumIsEmpty reports whether a member and a quorum of its etcd cluster were bootstrapped
 // and have no kube-system namespace on disk. Such a member is not merely catching up.
 func (v view) quorumIsEmpty(m memberView) bool {
-	id, _ := identity(m)
+	id, _ := clusterIDOf(m)
 	isEmpty := func(o memberView) bool {
-		its, _ := identity(o)
+		its, _ := clusterIDOf(o)
 		log, objects := o.facts.Disk.Value.Log.Value, o.facts.Hazards
 		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && revisionOf(o).Value < cluster.Young
 	}
@@ -136,12 +135,12 @@ func (v view) quorumIsEmpty(m memberView) bool {
 }
 
 // podsOlderThan returns the number of running pods if all of them started before a member's
-// kube-system namespace was created, and 0 otherwise. Its data cannot know such pods.
+// kube-system namespace was created, and 0 otherwise. Such pods cannot be in its data.
 func (v view) podsOlderThan(m memberView) (n int) {
 	const clockSkew = time.Minute
 	created := m.facts.Live.Value.KubeSystemCreated
 	if created.After(v.facts.At.Add(clockSkew)) {
-		return 0 // a wrong clock has dated it
+		return 0 // the creation time comes from a wrong clock
 	}
 	for _, h := range v.facts.Hosts {
 		for _, p := range h.Node.Pods.Value {
@@ -166,7 +165,7 @@ func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
 	serving := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !linearizable(m) })
 	for _, m := range slices.Concat(serving, v.members) {
 		if uid, _ := dataUID(m); v.sameLineage(m) && uid != "" && uid == cmp.Or(id.KubeSystemUID, uid) {
-			id.KubeSystemUID, id.Revision = uid, max(id.Revision, certainRevision(m))
+			id.KubeSystemUID, id.Revision = uid, max(id.Revision, appliedRevision(m))
 		}
 	}
 	if cas := f.CAs(); id.KubeSystemUID != "" && len(cas) == 1 {
@@ -207,25 +206,25 @@ func (v view) replaced() []memberView {
 // quorumReliesOnOtherData reports whether the cluster serves only with the votes of members that
 // hold other data. Replacing those one at a time could copy their data to the new members.
 func (v view) quorumReliesOnOtherData() bool {
-	voters := slices.DeleteFunc(v.replaced(), func(m memberView) bool { return !v.votes(m) })
-	return v.alive && v.voters-len(voters) < v.quorum
+	voters := slices.DeleteFunc(v.replaced(), func(m memberView) bool { return !v.isVoter(m) })
+	return v.quorumServing && v.voters-len(voters) < v.quorum
 }
 
-// replacementMayCount reports whether only the operator can decide to discard the replacement:
+// replacementMayBeWanted reports whether only the operator can decide to discard the replacement:
 // it has so many writes that people may depend on it, it was installed with a new CA, or it
-// may have been accepted on a target that does not answer.
-func (v view) replacementMayCount() bool {
+// may have been accepted on a target that does not respond.
+func (v view) replacementMayBeWanted() bool {
 	return slices.ContainsFunc(v.replaced(), func(m memberView) bool {
-		if uid, known := dataUID(m); known && uid == "" && v.alive {
+		if uid, known := dataUID(m); known && uid == "" && v.quorumServing {
 			return false // it is an incomplete copy of the cluster that serves
 		}
 		return revisionOf(m).Value >= cluster.Young || v.reinstalled() || v.facts.ExpectedIdentity().Partial
 	})
 }
 
-// loseReplacement makes the loss of every candidate unknown. The replacement's writes are
+// markReplacementLoss makes the loss of every candidate unknown. The replacement's writes are
 // discarded too, and revisions of two clusters cannot be subtracted.
-func (v view) loseReplacement(cs []Candidate) {
+func (v view) markReplacementLoss(cs []Candidate) {
 	members := v.replaced()
 	if len(members) == 0 {
 		return
@@ -238,8 +237,8 @@ func (v view) loseReplacement(cs []Candidate) {
 	}
 }
 
-// ofReplacement reports whether a snapshot was saved from the replacement, as a cron job
-// goes on doing.
+// ofReplacement reports whether a snapshot was taken of the replacement, for example by a cron job
+// that kept running.
 func (v view) ofReplacement(s cluster.SnapshotFacts) bool {
 	members := v.replaced()
 	if len(members) == 0 || !s.Hazards.OK {
@@ -254,26 +253,28 @@ func (v view) ofReplacement(s cluster.SnapshotFacts) bool {
 	})
 }
 
-func findReplaced(v view) []sighting {
+func findReplaced(v view) []occurrence {
 	members, expected := v.replaced(), v.facts.ExpectedIdentity()
 	if len(members) == 0 {
 		return nil
 	}
-	found, source := "", expected.Source()
-	evidence := []string{fmt.Sprintf("%s has the kube-system UID %s", source, expected.KubeSystemUID)}
+	found, source := "", i18n.Verbatim(expected.Source())
+	evidence := []i18n.Text{i18n.Textf("%s has the kube-system UID %s", source, expected.KubeSystemUID)}
 	if expected.KubeSystemUID == "" {
-		source, evidence[0] = "the age of the running pods", "all running pods are older than the namespace kube-system"
+		source, evidence[0] = i18n.Textf("the age of the running pods"), i18n.Textf("all running pods are older than the kube-system namespace")
 	}
 	if v.reinstalled() {
-		evidence = append(evidence, "no host has the CA that salvor.yaml records")
+		evidence = append(evidence, i18n.Textf("no host has the CA that salvor.yaml records"))
 	}
 	for _, m := range members {
 		uid, _ := dataUID(m)
 		found = cmp.Or(found, uid)
-		evidence = append(evidence, fmt.Sprintf("%s has the kube-system UID %q at revision %d", m.cfg.Name, uid, revisionOf(m).Value))
+		evidence = append(evidence, i18n.Textf("%s has the kube-system UID %q at revision %d", m.cfg.Name, uid, revisionOf(m).Value))
 	}
-	return []sighting{{"etcd", []any{names(members), cmp.Or(found, "missing"), cmp.Or(expected.KubeSystemUID, "an earlier cluster"), source, v.facts.Config.AcceptCommand()}, evidence}}
+	foundUID := firstText(i18n.Verbatim(found), i18n.Textf("missing"))
+	expectedUID := firstText(i18n.Verbatim(expected.KubeSystemUID), i18n.Textf("an earlier cluster"))
+	return []occurrence{{"etcd", []any{names(members), foundUID, expectedUID, source, v.facts.Config.AcceptCommand()}, evidence}}
 }
 
-// Replaced reports whether members hold another cluster than the expected one.
+// Replaced reports whether members hold a different cluster than the expected one.
 func (d Diagnosis) Replaced() bool { return has(d.Findings, ClusterReplaced) }

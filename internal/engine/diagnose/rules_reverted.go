@@ -1,23 +1,23 @@
 package diagnose
 
-// DiskReverted is the code of disks in an earlier state.
+// DiskReverted is the finding code for disks that were reverted to an earlier state.
 const (
 	DiskReverted Code = "etcd-disk-reverted"
 )
 
-// revertedRules are disks in an earlier state.
+// revertedRules detects disks that were reverted to an earlier state.
 func revertedRules() []rule {
 	return []rule{
 		{
 			code: DiskReverted, severity: Critical, needs: []Need{NeedDisk, NeedLog, NeedDB},
-			find: findRevertedDisks, gives: []string{"members", "entry", "witness"},
-			title: text{"Disks went back to an earlier state", "成员磁盘回退到了旧状态"},
+			find: findRevertedDisks, params: []string{"members", "entry", "witness"},
+			title: text{"Disks were reverted to an earlier state", "成员磁盘回退到了旧状态"},
 			finding: text{
-				"The disks of {members} are in an earlier state: {witness} knows that entry {entry} was committed, and too few logs still have it or know its term. The disks were restored from volume or VM snapshots, or lost writes that they had confirmed. Started together, the members would forget acknowledged writes and hold different data from then on.",
+				"The disks of {members} are in an earlier state: {witness} knows that entry {entry} was committed, but too few WALs still have it or know its term. The disks were restored from volume or VM snapshots, or lost writes that they had confirmed. If the members were started together, they would lose acknowledged writes and hold different data from then on.",
 				"{members} 的磁盘处于较早的状态：{witness} 知道 entry {entry} 已提交，但仍有这条记录（或知道其 term）的 WAL 不足 quorum。原因是磁盘从卷快照或虚拟机快照回滚过，或丢失了已确认落盘的写入。如果直接一起启动，成员会忘掉已确认的写入，此后各成员的数据也不再一致。",
 			},
 			repair: text{
-				"Keep all of them stopped. `salvor recover` rebuilds the members from the disk that has the most.",
+				"Keep all of them stopped. `salvor recover` rebuilds the members from the disk that has the most writes.",
 				"让它们全部保持停止。`salvor recover` 会用数据最全的磁盘重建各成员。",
 			},
 			wrong: text{
@@ -30,11 +30,11 @@ func revertedRules() []rule {
 	}
 }
 
-// findRevertedDisks tells the disks that were put back in time.
-func findRevertedDisks(v view) []sighting {
+// findRevertedDisks reports the members whose disks were reverted.
+func findRevertedDisks(v view) []occurrence {
 	r := v.findReverted()
 	if len(r.members) == 0 {
 		return nil
 	}
-	return []sighting{{"etcd", []any{names(r.members), r.missing.index, r.missing.by}, r.evidence}}
+	return []occurrence{{"etcd", []any{names(r.members), r.missing.index, r.missing.by}, r.evidence}}
 }

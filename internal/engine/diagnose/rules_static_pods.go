@@ -1,73 +1,73 @@
 package diagnose
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of static pods that lack something.
+// Finding codes for static pods that lack a manifest, a file or a flag.
 const (
 	ManifestMissing Code = "static-pod-manifest-missing"
 	RunsOtherFlags  Code = "static-pod-runs-other-flags"
 	ManifestFiles   Code = "static-pod-file-missing"
 )
 
-// staticPodRules are static pods that lack their manifest, a file or a flag.
+// staticPodRules detects static pods that lack a manifest, a file or a flag.
 func staticPodRules() []rule {
 	return []rule{
 		{
 			code: ManifestMissing, severity: Critical, needs: []Need{NeedManifests},
 			causes: []Code{ManifestBroken, NodeReset},
-			find:   findManifestMissing, gives: []string{"pod"},
+			find:   findManifestMissing, params: []string{"pod"},
 			title: text{"Static pod manifest missing", "缺少静态 Pod 清单"},
 			finding: text{
 				"{subject} has no manifest for {pod}: the kubelet has nothing to start.",
 				"{subject} 上没有 {pod} 的清单：kubelet 无从启动它。",
 			},
 			repair: text{
-				"Put it back from where it was moved to, or make it from another control-plane node's: the finding's evidence has the command where enough is known. Read the result before you move it into place.",
-				"如果是被移走的，放回即可；否则根据其他控制面节点的清单生成：信息足够时，诊断证据中会给出命令。移动到位之前先检查内容。",
+				"If it was moved, move it back. Otherwise create it from another control plane node's manifest. The finding's evidence includes the command, if enough is known. Review the result before you move it into place.",
+				"如果是被移走的，放回即可；否则根据其他控制平面节点的清单生成：信息足够时，诊断证据中会给出命令。移动到位之前先检查内容。",
 			},
 			wrong: text{
-				"`kubeadm init`.",
+				"Running `kubeadm init`.",
 				"执行 `kubeadm init`。",
 			},
 		},
 		{
 			code: RunsOtherFlags, severity: Warning, needs: []Need{NeedManifests, NeedKubernetes},
 			causes: []Code{ManifestDuplicate, LeftDisabled, RuntimeDown, KubeletDown, KubeletCertExpired},
-			find:   findOtherFlags, gives: []string{"pod", "lacks", "has"},
-			passing: true,
-			title:   text{"Static pod runs with other flags than its manifest has", "静态 Pod 的运行参数与清单不一致"},
+			find:   findOtherFlags, params: []string{"pod", "lacks", "has"},
+			transient: true,
+			title:     text{"Static pod runs with different flags than its manifest", "静态 Pod 的运行参数与清单不一致"},
 			finding: text{
-				"{subject}: {pod} runs without {lacks} and with {has}: this manifest is not the one in effect, or not yet.",
+				"{subject}: {pod} runs without {lacks} and with {has}. This manifest has not taken effect yet, or another one is in use.",
 				"{subject}：{pod} 运行时缺少 {lacks}，却带有 {has}：该清单尚未生效，或生效的是另一个文件。",
 			},
 			repair: text{
-				"After a change wait a minute. Then check that the kubelet runs and reads this folder. Moving the manifest away for 20 s and back restarts the pod.",
+				"After a change, wait a minute. Then check that the kubelet is running and reads this directory. Moving the manifest away for 20 s and back restarts the pod.",
 				"修改后先等一分钟；再检查 kubelet 是否在运行、是否读取这个目录。把清单移走 20 秒再放回，Pod 会重启。",
 			},
 			wrong: text{
-				"Editing a file again and again that nothing reads.",
+				"Repeatedly editing a file that nothing reads.",
 				"反复修改一个没有组件读取的文件。",
 			},
 			references: []string{"kubernetes/kubernetes#55596"},
 		},
 		{
 			code: ManifestFiles, severity: Critical, needs: []Need{NeedManifests},
-			find: findManifestFiles, gives: []string{"file", "missing"},
+			find: findManifestFiles, params: []string{"file", "missing"},
 			title: text{"File of a static pod is missing", "静态 Pod 引用的文件不存在"},
 			finding: text{
-				"{subject}: {file} refers to {missing}, which does not exist: the process exits at once.",
+				"{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
 				"{subject}：{file} 引用的 {missing} 不存在：进程一启动就退出。",
 			},
 			repair: text{
 				"On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
-				"在 kubeadm 集群上，`salvor nodes repair HOST` 可根据其他控制面节点生成该文件；否则请从备份拷贝。",
+				"在 kubeadm 集群上，`salvor nodes repair HOST` 可根据其他控制平面节点生成该文件；否则请从备份拷贝。",
 			},
 			wrong: text{
 				"Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",
@@ -78,45 +78,45 @@ func staticPodRules() []rule {
 	}
 }
 
-// findManifestMissing finds a control plane machine without one of the
-// manifests that the others have: etcd's only where a member is expected.
-func findManifestMissing(v view) []sighting {
+// findManifestMissing finds control plane hosts that lack a manifest that the others have. An etcd
+// manifest is expected only on hosts with a member.
+func findManifestMissing(v view) []occurrence {
 	all := map[string]int{}
-	masters := 0
+	controlPlaneHosts := 0
 	has := map[string]map[string]bool{}
 	for _, k := range v.kubes() {
-		if !k.facts.Manifests.OK || !master(k) {
+		if !k.facts.Manifests.OK || !isControlPlaneHost(k) {
 			continue
 		}
-		masters++
+		controlPlaneHosts++
 		has[k.host] = map[string]bool{}
 		for _, f := range k.facts.Manifests.Value {
-			if f.Pod.OK && controlPlane(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
+			if f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
 				has[k.host][f.Pod.Value.Name] = true
 				all[f.Pod.Value.Name]++
 			}
 		}
-		for _, f := range k.facts.DisabledManifests.Value { // held back, not missing
+		for _, f := range k.facts.DisabledManifests.Value { // disabled by Salvor, not missing
 			has[k.host][f.Pod.Value.Name] = true
 		}
 	}
-	var out []sighting
+	var out []occurrence
 	for _, k := range v.kubes() {
 		if has[k.host] == nil {
 			continue
 		}
 		for _, name := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
-			wanted := all[name] > 0 || masters == 1 && name != "etcd"
+			wanted := all[name] > 0 || controlPlaneHosts == 1 && name != "etcd"
 			if name == "etcd" {
 				wanted = wanted && v.hasMember(k.host)
 			}
 			wanted = wanted || v.configuredPod(k.host, name)
 			if wanted && !has[k.host][name] {
-				evidence := []string{fmt.Sprintf("no manifest names pod %s here; %d of %d masters have one", name, all[name], masters)}
-				if line := v.adapted(k.host, name); line != "" {
-					evidence = append(evidence, line)
+				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane nodes have one", name, all[name], controlPlaneHosts)}
+				if line := v.adaptManifestCommand(k.host, name); line != "" {
+					evidence = append(evidence, i18n.Verbatim(line))
 				}
-				out = append(out, sighting{k.host, []any{name}, evidence})
+				out = append(out, occurrence{k.host, []any{name}, evidence})
 				break
 			}
 		}
@@ -124,8 +124,8 @@ func findManifestMissing(v view) []sighting {
 	return out
 }
 
-// configuredPod tells whether the configuration says that a static pod runs on
-// a machine: then it is missed even when it is gone from all of them.
+// configuredPod reports whether the configuration places a static pod on a host. Its manifest is then
+// expected even if all hosts have lost it.
 func (v view) configuredPod(host, pod string) bool {
 	for _, m := range v.members {
 		if pod == "etcd" && m.cfg.Host == host && m.cfg.Run.StaticPod != "" {
@@ -149,9 +149,9 @@ func (v view) hasMember(host string) bool {
 	return false
 }
 
-// master tells a machine that has, or ought to have, an API server: it keeps
-// the API server's certificate.
-func master(k kubeView) bool {
+// isControlPlaneHost reports whether a host should run an API server, because it has the API server's
+// certificate.
+func isControlPlaneHost(k kubeView) bool {
 	for _, c := range k.facts.Certs {
 		if c.Role == "apiserver" {
 			return true
@@ -160,29 +160,28 @@ func master(k kubeView) bool {
 	return false
 }
 
-func controlPlane(name string) bool { return cluster.IsComponent(name) }
+func isControlPlanePod(name string) bool { return cluster.IsComponent(name) }
 
-// findOtherFlags finds static pods that run with other flags than their manifest
-// has: what was written there has not come into force.
-func findOtherFlags(v view) []sighting {
-	var out []sighting
+// findOtherFlags finds static pods that run with different flags than their manifest specifies.
+func findOtherFlags(v view) []occurrence {
+	var out []occurrence
 	for _, k := range v.kubes() {
 		for _, f := range k.facts.Manifests.Value {
-			p, ok := f.Pod.Value, f.Pod.OK && controlPlane(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // which may be several
+			p, ok := f.Pod.Value, f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // a host may run several etcd processes
 			runs, seen := k.facts.Running.Value[p.Name]
-			if !ok || !k.facts.Running.OK || !seen || !literal(p.Command) || !literal(runs.Command) {
+			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(runs.Command) {
 				continue
 			}
-			added, gone := others(p.Command, runs.Command), others(runs.Command, p.Command)
+			added, gone := argsMissingFrom(p.Command, runs.Command), argsMissingFrom(runs.Command, p.Command)
 			if len(added)+len(gone) == 0 {
 				continue
 			}
-			s := sighting{k.host + ":" + f.Path, []any{p.Name, orNothing(added), orNothing(gone)}, nil}
+			s := occurrence{k.host + ":" + f.Path, []any{p.Name, orNothing(added), orNothing(gone)}, nil}
 			for _, a := range added {
-				s.evidence = append(s.evidence, fmt.Sprintf("%s says %s; %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
+				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
 			}
 			for _, a := range gone {
-				s.evidence = append(s.evidence, fmt.Sprintf("%s (PID %d) runs with %s; %s does not say so", p.Name, runs.PID, a, f.Path))
+				s.evidence = append(s.evidence, i18n.Textf("%s (PID %d) runs with %s, which %s does not set", p.Name, runs.PID, a, f.Path))
 			}
 			out = append(out, s)
 		}
@@ -190,15 +189,15 @@ func findOtherFlags(v view) []sighting {
 	return out
 }
 
-// literal tells a command of which every word stands for itself: no shell, no
-// variable of the pod's environment.
-func literal(command []string) bool {
+// isLiteralCommand reports whether a command runs a component directly, with no shell and no
+// environment variable references.
+func isLiteralCommand(command []string) bool {
 	return len(command) > 1 && cluster.IsComponent(path.Base(command[0])) &&
 		!slices.ContainsFunc(command, func(a string) bool { return strings.Contains(a, "$(") })
 }
 
-// others are the words of one command that the other does not have.
-func others(of, than []string) []string {
+// argsMissingFrom returns the arguments in of that are not in than.
+func argsMissingFrom(of, than []string) []string {
 	var out []string
 	for _, a := range of[1:] {
 		if !slices.Contains(than, a) {
@@ -208,20 +207,20 @@ func others(of, than []string) []string {
 	return out
 }
 
-func orNothing(list []string) string {
+func orNothing(list []string) i18n.Text {
 	if len(list) == 0 {
-		return "nothing"
+		return i18n.Textf("nothing")
 	}
-	return some(list)
+	return i18n.Verbatim(firstFew(list))
 }
 
-func findManifestFiles(v view) []sighting {
-	var out []sighting
+func findManifestFiles(v view) []occurrence {
+	var out []occurrence
 	for _, k := range v.kubes() {
 		for _, f := range k.facts.Manifests.Value {
 			if f.Pod.OK && len(f.Pod.Value.Missing) > 0 {
-				out = append(out, sighting{k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},
-					[]string{fmt.Sprintf("%s names %s, which does not exist", f.Path, strings.Join(f.Pod.Value.Missing, ", "))}})
+				out = append(out, occurrence{k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},
+					[]i18n.Text{i18n.Textf("%s refers to %s, which does not exist", f.Path, strings.Join(f.Pod.Value.Missing, ", "))}})
 				break
 			}
 		}

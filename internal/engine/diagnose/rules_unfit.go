@@ -1,49 +1,49 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of data dirs that are whole, and on which their member must not be started.
+// Finding codes for intact data dirs that their member must not be started on.
 const (
 	DirOfOtherMember Code = "etcd-data-dir-of-other-member"
 	RestoredBeside   Code = "etcd-restored-beside-others"
 	VersionSkipped   Code = "etcd-version-skipped"
 )
 
-// unfitRules are data dirs that are whole, and on which their member must not be started.
+// unfitRules detects intact data dirs that their member must not be started on.
 func unfitRules() []rule {
 	return []rule{
 		{
 			code: DirOfOtherMember, severity: Critical, needs: []Need{NeedDisk},
-			find: findUnfit(DirOfOtherMember), gives: []string{"owner"},
-			title: text{"A member has the data dir of another one", "成员用的是另一个成员的数据目录"},
+			find: findUnfit(DirOfOtherMember), params: []string{"owner"},
+			title: text{"Member has another member's data dir", "成员用的是另一个成员的数据目录"},
 			finding: text{
-				"{subject} has the data dir of {owner}: it was copied, or the disks were mixed up. A data dir holds its member's ID, so {subject} cannot take its own place with it.",
-				"{subject} 用的是 {owner} 的数据目录：目录是拷贝来的，或磁盘装错了机器。数据目录里存有成员 ID，{subject} 无法用它以自己的身份加入集群。",
+				"{subject} has the data dir of {owner}: it was copied, or the disks were mixed up. A data dir holds its member's ID, so {subject} cannot join as itself with this one.",
+				"{subject} 用的是 {owner} 的数据目录：目录是拷贝来的，或磁盘装错了主机。数据目录里存有成员 ID，{subject} 无法用它以自己的身份加入集群。",
 			},
 			repair: text{
-				"Keep it stopped. `salvor recover` replaces the member, or rebuilds all from the disk that has the most.",
+				"Keep it stopped. `salvor recover` replaces the member, or rebuilds all members from the disk that has the most writes.",
 				"让它保持停止。`salvor recover` 会替换该成员，或用数据最全的磁盘重建所有成员。",
 			},
 			wrong: text{
-				"Copying the last data dir to the other machines to get a quorum.",
-				"把仅存的数据目录拷贝到其他机器上来凑 quorum。",
+				"Copying the last data dir to the other hosts to get a quorum.",
+				"把仅存的数据目录拷贝到其他主机上来凑 quorum。",
 			},
 		},
 		{
 			code: RestoredBeside, severity: Critical, needs: []Need{NeedDisk, NeedLog},
-			find: findUnfit(RestoredBeside), gives: []string{"other"}, rate: rateRestoredBeside,
-			title: text{"A member was restored from a snapshot that the others may not have begun with", "某个成员从快照恢复，而其他成员未必始于同一快照"},
+			find: findUnfit(RestoredBeside), params: []string{"other"}, rate: rateRestoredBeside,
+			title: text{"Member was restored from a snapshot that the others may not share", "某个成员从快照恢复，而其他成员未必始于同一快照"},
 			finding: text{
-				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has gone on without it. If it is started, the others' log is replayed onto the snapshot. Unless they began with the very same one, it holds different data from then on.",
+				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has continued without it. If it is started, the others' raft log is replayed onto the snapshot. Unless they started from the same snapshot, it holds different data from then on.",
 				"{subject} 是从快照恢复的，集群 ID 未变，而 {other} 一直在继续写入。如果启动它，其他成员的 WAL 会被重放到快照之上。除非它们始于同一个快照，否则此后它的数据将与其他成员不一致。",
 			},
 			repair: text{
-				"Keep it stopped. `salvor recover` lets it join again with the others' data.",
+				"Keep it stopped. `salvor recover` adds it back with the others' data.",
 				"让它保持停止。`salvor recover` 会让它以其他成员的数据重新加入。",
 			},
 			wrong: text{
@@ -53,7 +53,7 @@ func unfitRules() []rule {
 		},
 		{
 			code: VersionSkipped, severity: Critical, needs: []Need{NeedDisk, NeedDB, NeedProcess},
-			find: findUnfit(VersionSkipped), gives: []string{"versions"},
+			find: findUnfit(VersionSkipped), params: []string{"versions"},
 			title: text{"etcd was upgraded past a minor version", "etcd 跨次版本升级"},
 			finding: text{
 				"{subject} cannot start on its data: the upgrade ({versions}) skips a minor version.",
@@ -72,32 +72,34 @@ func unfitRules() []rule {
 	}
 }
 
-// unfit is why a member must not be started on its data dir; the code is empty where it may.
+// unfit is the reason that a member must not be started on its data dir. code is empty if it may be.
 type unfit struct {
-	code          Code
-	arg, evidence string
+	code     Code
+	arg      string
+	evidence i18n.Text
 }
 
-func findUnfit(code Code) func(view) []sighting {
-	return func(v view) []sighting {
-		var out []sighting
+func findUnfit(code Code) func(view) []occurrence {
+	return func(v view) []occurrence {
+		var out []occurrence
 		for _, m := range v.members {
 			if m.unfit.code == code {
-				out = append(out, sighting{m.cfg.Name, []any{m.unfit.arg}, []string{m.unfit.evidence}})
+				out = append(out, occurrence{m.cfg.Name, []any{m.unfit.arg}, []i18n.Text{m.unfit.evidence}})
 			}
 		}
 		return out
 	}
 }
 
-// markUnfit has such members count as damaged: they make no quorum and are replaced,
-// and what they hold can still be salvaged.
+// markUnfit marks such members as damaged. They then do not count toward a quorum and are replaced,
+// but their data can still be salvaged.
 func (v *view) markUnfit() {
 	for i, m := range v.members {
-		if !v.sameLineage(m) || !m.facts.Disk.OK || m.state != StateStopped && m.state != StateStuck && m.state != StateNoQuorum {
+		notServing := m.state == StateStopped || m.state == StateStuck || m.state == StateNoQuorum
+		if !v.sameLineage(m) || !m.facts.Disk.OK || !notServing {
 			continue
 		}
-		for _, u := range []unfit{v.borrowed(m), v.restoredBeside(m), v.tooNew(m)} {
+		for _, u := range []unfit{v.usesOthersDataDir(m), v.restoredBeside(m), v.tooNew(m)} {
 			if u.code != "" && v.members[i].unfit.code == "" {
 				v.members[i].unfit, v.members[i].state = u, StateDamaged
 			}
@@ -105,35 +107,35 @@ func (v *view) markUnfit() {
 	}
 }
 
-// borrowed finds the data dir of another member. Where the member's own place is held by
-// one that serves, that place cannot be given anew, and nothing is to be replaced.
-func (v view) borrowed(m memberView) unfit {
+// usesOthersDataDir checks whether a member has another member's data dir. It reports nothing if a
+// serving member has this member's ID, because replacing this member would remove that one.
+func (v view) usesOthersDataDir(m memberView) unfit {
 	id, all := memberID(m), v.facts.Config.Members
 	own, listed := cluster.FindEntry(v.list, m.cfg, id, all)
-	if listed && slices.ContainsFunc(v.with(StateServing), func(o memberView) bool { return memberID(o).Value == own.ID }) {
+	if listed && slices.ContainsFunc(v.inState(StateServing), func(o memberView) bool { return memberID(o).Value == own.ID }) {
 		return unfit{}
 	}
 	for _, e := range v.list {
 		if owner := cluster.Owner(e, m.cfg, all); id.OK && e.ID == id.Value && owner != "" {
-			return unfit{DirOfOtherMember, owner, fmt.Sprintf("%s has the member ID %s, which the member list gives to %s", m.cfg.DataDir, e.ID, owner)}
+			return unfit{DirOfOtherMember, owner, i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.cfg.DataDir, e.ID, owner)}
 		}
 	}
 	return unfit{}
 }
 
-// justRestored tells a member that a restore has made and that has taken no entry since.
+// justRestored reports whether a member was restored and has not appended any entry since.
 func justRestored(m memberView) bool {
 	d := m.facts.Disk
 	return d.OK && d.Value.DB.OK && d.Value.Log.OK && d.Value.Log.Value.Restored > 0 && d.Value.Log.Value.LastIndex == d.Value.Log.Value.Restored
 }
 
-// raised is the least revision at which Salvor begins a cluster, which has a token of its own.
-const raised = 1_000_000_000
+// revisionBump is what a restore by Salvor adds to the revision. Such a restore also uses a new token.
+const revisionBump = 1_000_000_000
 
-// restoredBeside finds a member that was restored while another has a log from the first
-// entry on. Raft takes the entries that add the members for the same, and sends the rest.
-// That is right only if both began with the same snapshot, which nothing tells of a restore
-// by hand.
+// restoredBeside checks whether a member was restored while another has a WAL that starts at the first
+// entry. Raft treats their initial membership entries as identical, and sends the restored member the
+// rest. That is correct only if both started from the same snapshot, which a manual restore does not
+// record.
 func (v view) restoredBeside(m memberView) unfit {
 	if !justRestored(m) {
 		return unfit{}
@@ -141,41 +143,41 @@ func (v view) restoredBeside(m memberView) unfit {
 	d := m.facts.Disk.Value
 	for _, o := range v.members {
 		log := o.facts.Disk.Value.Log.Value
-		together := log.Restored > 0 && d.DB.Value.CompactRevision >= raised
-		if v.sameLineage(o) && log.FirstIndex == 1 && settledUpTo(o) > d.Log.Value.Restored && !together && contradiction(m, o) == "" {
-			return unfit{RestoredBeside, o.cfg.Name, fmt.Sprintf("the log of %s ends with a restore at revision %d; that of %s goes from entry 1 to %d",
+		together := log.Restored > 0 && d.DB.Value.CompactRevision >= revisionBump
+		if v.sameLineage(o) && log.FirstIndex == 1 && committedUpTo(o) > d.Log.Value.Restored && !together && !contradicts(m, o) {
+			return unfit{RestoredBeside, o.cfg.Name, i18n.Textf("the WAL of %s ends with a restore at revision %d; the WAL of %s has entries 1 to %d",
 				m.cfg.Name, d.DB.Value.Revision, o.cfg.Name, log.LastIndex)}
 		}
 	}
 	return unfit{}
 }
 
-// rateRestoredBeside doubts where the other member was restored too.
-func rateRestoredBeside(v view, s sighting) (Confidence, []string) {
+// rateRestoredBeside is only possible if the other member was restored too.
+func rateRestoredBeside(v view, s occurrence) (Confidence, []i18n.Text) {
 	for _, o := range v.members {
 		if o.cfg.Name == s.args[0] && o.facts.Disk.Value.Log.Value.Restored > 0 {
-			return Possible, []string{o.cfg.Name + " began with a restore too, and nothing tells any more of which snapshot; to join anew is right either way"}
+			return Possible, []i18n.Text{i18n.Textf("%s was restored too, and it is unknown from which snapshot; joining again is safe either way", o.cfg.Name)}
 		}
 	}
 	return Certain, nil
 }
 
-// tooNew finds a program that is too new for the data: one that has died of it, or 3.7 on
-// the log of a 3.4, whose requests to the old store it cannot read. Beside a living quorum
-// the program is what has to change.
+// tooNew checks whether a member's etcd binary is too new for its data. That is so if it skips a minor
+// version and has crashed, or if it is 3.7 with the WAL of 3.4, whose v2 requests it cannot read.
+// While a quorum serves, nothing is reported, because the binary must be changed instead.
 func (v view) tooNew(m memberView) unfit {
-	was, is := m.facts.Disk.Value.DB.Value.ClusterVersion, m.facts.Process.Value.Version
-	data, known := parseVersion(was)
-	program, told := parseVersion(is)
-	if v.alive || m.state != StateStopped || !known || !told || data[1] < 4 || program[1] < data[1]+2 {
+	dataVersion, binaryVersion := m.facts.Disk.Value.DB.Value.ClusterVersion, m.facts.Process.Value.Version
+	data, known := parseVersion(dataVersion)
+	binary, binaryKnown := parseVersion(binaryVersion)
+	if v.quorumServing || m.state != StateStopped || !known || !binaryKnown || data[1] < 4 || binary[1] < data[1]+2 {
 		return unfit{}
 	}
 	h, _ := v.facts.Host(m.cfg.Host)
 	died := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
 		return l.Member == m.cfg.Name && l.Fatal != "" && len(l.Signs.Value) == 0
 	})
-	if !died && (data[1] > 4 || program[1] < 7) {
+	if !died && (data[1] > 4 || binary[1] < 7) {
 		return unfit{}
 	}
-	return unfit{VersionSkipped, was + " → " + is, fmt.Sprintf("%s is of cluster version %s, the program is etcd %s", m.cfg.DB(), was, is)}
+	return unfit{VersionSkipped, dataVersion + " → " + binaryVersion, i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.cfg.DB(), dataVersion, binaryVersion)}
 }

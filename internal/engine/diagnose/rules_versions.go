@@ -4,9 +4,11 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The codes of etcd's versions.
+// Finding codes for etcd versions.
 const (
 	VersionHazard  Code = "etcd-version-corrupts-data"
 	VersionRace    Code = "etcd-version-defrag-race"
@@ -14,12 +16,12 @@ const (
 	VersionsMixed  Code = "etcd-versions-mixed"
 )
 
-// versionRules are versions of etcd with a known fault, or that do not fit together.
+// versionRules detects etcd versions with known bugs, and mixed versions.
 func versionRules() []rule {
 	return []rule{
 		{
 			code: VersionHazard, severity: Warning, needs: []Need{NeedLive, NeedProcess},
-			find: findVersionHazard, gives: []string{"version"},
+			find: findVersionHazard, params: []string{"version"},
 			title: text{"etcd version with a data corruption bug", "该 etcd 版本有损坏数据的缺陷"},
 			finding: text{
 				"{subject} runs etcd {version}. In this version members may hold different data after a crash.",
@@ -38,7 +40,7 @@ func versionRules() []rule {
 		},
 		{
 			code: VersionRace, severity: Info, needs: []Need{NeedLive},
-			find: findVersionRace, gives: []string{"version"},
+			find: findVersionRace, params: []string{"version"},
 			title: text{"etcd version whose defragmentation may damage the db", "该 etcd 版本 defrag 时可能损坏 db"},
 			finding: text{
 				"{subject} runs etcd {version}. In this version the db is damaged if the leader sends a snapshot during a defragmentation.",
@@ -57,7 +59,7 @@ func versionRules() []rule {
 		},
 		{
 			code: VersionZombies, severity: Info, needs: []Need{NeedLive},
-			find: findVersionZombies, gives: []string{"version"},
+			find: findVersionZombies, params: []string{"version"},
 			title: text{"etcd version that must not be upgraded to 3.6 directly", "该 etcd 版本不能直接升级到 3.6"},
 			finding: text{
 				"{subject} runs etcd {version}. Upgrade to 3.5.26 or later before 3.6, or removed members come back.",
@@ -76,7 +78,7 @@ func versionRules() []rule {
 		},
 		{
 			code: VersionsMixed, severity: Warning, needs: []Need{NeedLive},
-			find: findVersionsMixed, gives: []string{"versions"},
+			find: findVersionsMixed, params: []string{"versions"},
 			title: text{"Members run different minor versions", "各成员的 etcd 次版本不同"},
 			finding: text{
 				"The members run different minor versions of etcd: {versions}.",
@@ -113,41 +115,43 @@ func parseVersion(s string) (version, bool) {
 	return v, true
 }
 
-// versionFinder finds members whose version a test hits: as living ones say, and,
-// if stopped is wanted, as the program of those that do not answer says.
-func versionFinder(v view, stopped bool, hit func(version) bool) []sighting {
-	var out []sighting
+// versionFinder finds running members for whose version hit is true. If stopped is true, it also
+// checks the binaries of members that do not respond.
+func versionFinder(v view, stopped bool, hit func(version) bool) []occurrence {
+	var out []occurrence
 	for _, m := range v.members {
-		text, said := m.facts.Live.Value.Version, " runs etcd "
+		text := m.facts.Live.Value.Version
+		evidence := i18n.Textf("%s runs etcd %s", m.cfg.Name, text)
 		if p := m.facts.Process; !m.facts.Live.OK && p.OK && stopped {
-			text, said = p.Value.Version, "'s program is etcd "
+			text = p.Value.Version
+			evidence = i18n.Textf("the binary of %s is etcd %s", m.cfg.Name, text)
 		}
 		if n, ok := parseVersion(text); ok && hit(n) {
-			out = append(out, sighting{m.cfg.Name, []any{text}, []string{m.cfg.Name + said + text}})
+			out = append(out, occurrence{m.cfg.Name, []any{text}, []i18n.Text{evidence}})
 		}
 	}
 	return out
 }
 
-// findVersionHazard looks at stopped members, too: it is the crash that does the
-// harm, and what they hold has to be compared once they serve.
-func findVersionHazard(v view) []sighting {
+// findVersionHazard includes stopped members, because a crash causes the damage. Their data must be
+// compared once they serve again.
+func findVersionHazard(v view) []occurrence {
 	return versionFinder(v, true, func(n version) bool { return n[0] == 3 && n[1] == 5 && n[2] <= 5 })
 }
 
-// findVersionRace finds versions in which a defragmentation that meets a snapshot
-// from the leader damages the db. What is worse already is told as that.
-func findVersionRace(v view) []sighting {
+// findVersionRace finds versions that damage the db if the leader sends a snapshot during a
+// defragmentation. Versions that findVersionHazard reports are left out.
+func findVersionRace(v view) []occurrence {
 	return versionFinder(v, false, func(n version) bool {
 		return n[0] == 3 && (n[1] == 4 && n[2] <= 37 || n[1] == 5 && n[2] > 5 && n[2] <= 22 || n[1] == 6 && n[2] <= 4)
 	})
 }
 
-func findVersionZombies(v view) []sighting {
+func findVersionZombies(v view) []occurrence {
 	return versionFinder(v, false, func(n version) bool { return n[0] == 3 && n[1] == 5 && n[2] > 5 && n[2] <= 25 })
 }
 
-func findVersionsMixed(v view) []sighting {
+func findVersionsMixed(v view) []occurrence {
 	minors := map[int][]string{}
 	var order []int
 	for _, m := range v.members {
@@ -168,5 +172,5 @@ func findVersionsMixed(v view) []sighting {
 	for _, o := range order {
 		lines = append(lines, strings.Join(minors[o], ", "))
 	}
-	return []sighting{{"etcd", []any{strings.Join(lines, "; ")}, lines}}
+	return []occurrence{{"etcd", []any{strings.Join(lines, "; ")}, verbatim(lines)}}
 }

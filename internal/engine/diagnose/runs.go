@@ -1,28 +1,31 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// How long an API server runs that ends by itself (measured with 1.36): one that
-// does not know a flag is gone at once, one that does not reach its etcd gives up
-// after twenty seconds.
+// How many seconds a failing API server runs before it exits (measured with Kubernetes 1.36). With an
+// unknown flag it exits at once. If it cannot reach etcd, it exits after 20 seconds.
 const (
-	flagEnd              = 2.0
-	etcdFrom, etcdWithin = 18.0, 30.0
+	badFlagExit                    = 2.0
+	etcdTimeoutMin, etcdTimeoutMax = 18.0, 30.0
 )
 
-// What speaks against a cause of which only the length of a run tells.
-const (
-	againstFlag = "its log cannot be read: only how soon it ended speaks for it, and a certificate file that is missing ends it as soon"
-	againstEtcd = "its log cannot be read: only how long it ran speaks for it"
-)
+// againstFlag returns the reason to doubt a bad flag that is inferred only from the run time.
+func againstFlag() i18n.Text {
+	return i18n.Textf("its log cannot be read; the only evidence is that it exited at once, which a missing certificate file also causes")
+}
 
-// runs are the services and containers of a host that are of a component.
+// againstEtcd returns the reason to doubt an unreachable etcd that is inferred only from the run time.
+func againstEtcd() i18n.Text {
+	return i18n.Textf("its log cannot be read; the only evidence is how long it ran")
+}
+
+// runs returns a host's systemd units and containers for the given components, or for all.
 func runs(h cluster.HostFacts, components ...string) []cluster.Run {
 	var out []cluster.Run
 	for _, r := range slices.Concat(h.Node.Units.Value, h.Node.Containers.Value) {
@@ -33,42 +36,41 @@ func runs(h cluster.HostFacts, components ...string) []cluster.Run {
 	return out
 }
 
-// ended are those of a host's runs that ended not too long ago.
-func (v view) ended(host string, components ...string) []cluster.Run {
+// recentExits returns a host's units and containers whose last run ended recently.
+func (v view) recentExits(host string, components ...string) []cluster.Run {
 	h, _ := v.facts.Host(host)
 	now := v.clockOf(h)
 	return slices.DeleteFunc(runs(h, components...), func(r cluster.Run) bool {
-		return !r.Last.OK || now.Sub(r.Last.Value.Ended) > signAge
+		return !r.Last.OK || now.Sub(r.Last.Value.Ended) > logMaxAge
 	})
 }
 
-// runLine is how the last run of something ended, as it is told.
-func runLine(r cluster.Run) string {
+// describeExit describes how the last run of a unit or container ended.
+func describeExit(r cluster.Run) i18n.Text {
 	e := r.Last.Value
-	how := fmt.Sprintf("exit code %d", e.Exit)
+	how := i18n.Textf("exit code %d", e.Exit)
 	switch {
 	case e.OutOfMemory():
-		how += ", killed for want of memory"
+		how = i18n.Textf("exit code %d, out of memory", e.Exit)
 	case e.Killed():
-		how += ", SIGKILL by whoever sent it"
+		how = i18n.Textf("exit code %d, SIGKILL from an unknown sender", e.Exit)
 	case e.Exit == 2 && r.Component == "etcd":
-		how += ", a flag that it does not know, or a panic or a fault of memory"
+		how = i18n.Textf("exit code %d, an unknown flag, a panic or a memory fault", e.Exit)
 	case e.Exit == 1 && r.Component == "etcd":
-		how += ", it gave up by itself"
+		how = i18n.Textf("exit code %d, a fatal error", e.Exit)
 	}
-	return fmt.Sprintf("%s: the last run of %s ended at %s after %.1f s with %s (%s); started again %d times, now %s", r.Source, r.Component, stamp(e.Ended), e.Seconds, how,
+	return i18n.Textf("%s: the last run of %s ended at %s after %.1f s with %s (%s); restarted %d times, now %s", r.Source, r.Component, formatTime(e.Ended), e.Seconds, how,
 		e.Reason, r.Restarts, r.State)
 }
 
-// lastRun tells how the last run of a component ended, on the machine that a finding
-// is about.
-func lastRun(component string) func(view, sighting) []string {
-	return func(v view, s sighting) []string {
-		var out []string
+// lastRun returns a function that describes how a component last exited on an occurrence's host.
+func lastRun(component string) func(view, occurrence) []i18n.Text {
+	return func(v view, s occurrence) []i18n.Text {
+		var out []i18n.Text
 		host := v.hostOf(s.subject)
-		for _, r := range v.ended(host, component) {
+		for _, r := range v.recentExits(host, component) {
 			mine := r.Member == "" || r.Member == s.subject || host == s.subject
-			if line := runLine(r); mine && !slices.Contains(s.evidence, line) {
+			if line := describeExit(r); mine && !containsText(s.evidence, line) {
 				out = append(out, line)
 			}
 		}
@@ -76,46 +78,46 @@ func lastRun(component string) func(view, sighting) []string {
 	}
 }
 
-// runsNow tells that what ended was started again, and runs.
+// runsNow reports whether a unit or container is currently running.
 func runsNow(r cluster.Run) bool {
 	return strings.HasPrefix(r.State, "running") || strings.HasPrefix(r.State, "active")
 }
 
-// fresh tells that a run ended only a moment ago.
-func (v view) fresh(h cluster.HostFacts, r cluster.Run) bool {
-	return v.clockOf(h).Sub(r.Last.Value.Ended) <= signFresh
+// justExited reports whether a run ended within logFreshAge.
+func (v view) justExited(h cluster.HostFacts, r cluster.Run) bool {
+	return v.clockOf(h).Sub(r.Last.Value.Ended) <= logFreshAge
 }
 
-// briefAPI finds the API servers that are not ready, whose log is gone and whose
-// last run gave up by itself after a time between from and to, in seconds.
-func (v view) briefAPI(from, to float64) []sighting {
-	var out []sighting
+// shortLivedAPIServers finds the API servers that are not ready, have no readable log, and last
+// exited with code 1 after running for between from and to seconds.
+func (v view) shortLivedAPIServers(from, to float64) []occurrence {
+	var out []occurrence
 	for _, k := range v.kubes() {
 		if v.apiReady(k.host) || v.hasLog(k.host, "kube-apiserver") {
 			continue
 		}
-		for _, r := range v.ended(k.host, "kube-apiserver") {
+		for _, r := range v.recentExits(k.host, "kube-apiserver") {
 			e := r.Last.Value
-			if e.Exit == 1 && e.Seconds >= from && e.Seconds < to && k.now.Sub(e.Ended) < signFresh && !runsNow(r) {
-				out = append(out, sighting{k.host, []any{r.Component, fmt.Sprintf("exit code 1 after %.1f s", e.Seconds)}, []string{runLine(r)}})
+			if e.Exit == 1 && e.Seconds >= from && e.Seconds < to && k.now.Sub(e.Ended) < logFreshAge && !runsNow(r) {
+				out = append(out, occurrence{k.host, []any{r.Component, i18n.Textf("exit code 1 after %.1f s", e.Seconds)}, []i18n.Text{describeExit(r)}})
 			}
 		}
 	}
 	return out
 }
 
-// hasLog tells whether a component's log on a host could be read.
+// hasLog reports whether a component's log on a host could be read.
 func (v view) hasLog(host, component string) bool {
 	h, _ := v.facts.Host(host)
 	return slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool { return l.Component == component && l.Signs.OK && !l.Newest.IsZero() })
 }
 
-// rateBrief says of what only the length of a run tells that it is possible, and
-// leaves the rest to another.
-func rateBrief(otherwise func(view, sighting) (Confidence, []string), against string) func(view, sighting) (Confidence, []string) {
-	return func(v view, s sighting) (Confidence, []string) {
-		if slices.ContainsFunc(v.briefAPI(0, etcdWithin), func(b sighting) bool { return slices.Equal(b.evidence, s.evidence) }) {
-			return Possible, []string{against}
+// rateByRunTime rates an occurrence as possible if its only evidence is how long the API server ran.
+// It leaves all other occurrences to otherwise.
+func rateByRunTime(otherwise func(view, occurrence) (Confidence, []i18n.Text), against i18n.Text) func(view, occurrence) (Confidence, []i18n.Text) {
+	return func(v view, s occurrence) (Confidence, []i18n.Text) {
+		if slices.ContainsFunc(v.shortLivedAPIServers(0, etcdTimeoutMax), func(b occurrence) bool { return slices.Equal(english(b.evidence), english(s.evidence)) }) {
+			return Possible, []i18n.Text{against}
 		}
 		return otherwise(v, s)
 	}

@@ -6,137 +6,137 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// scenario names the incident as a whole. The order is the rule: a cause that
-// a restore would not cure comes before everything that a restore could.
+// scenario classifies the incident. The order of the cases matters: causes that a restore would not
+// fix come before those that it could.
 func (v view) scenario(fs []Finding) Scenario {
 	switch {
-	case twoWays(fs), v.replacementMayCount(), v.quorumReliesOnOtherData():
+	case hasRivalHistory(fs), v.replacementMayBeWanted(), v.quorumReliesOnOtherData():
 		return Rewound
-	case v.alive:
-		return v.aliveScenario(fs)
-	case v.perhapsAlive():
-		return Degraded // it may serve: nothing here may stop it
-	case (has(fs, CertExpired) || has(fs, CertNotYetValid)) && v.certsBlock():
+	case v.quorumServing:
+		return v.scenarioWithQuorum(fs)
+	case v.quorumMayBeServing():
+		return Degraded // the cluster may be serving, so no plan may stop it
+	case (has(fs, CertExpired) || has(fs, CertNotYetValid)) && v.certsBlockQuorum():
 		return CertsExpired
 	case len(v.behindAPI) > 0 && len(v.replaced()) == 0:
-		return Unreachable // a quorum serves that nobody could ask
-	case v.unmountedDecide(), v.held(fs):
+		return Unreachable // a quorum serves the API servers, but could not be queried
+	case v.unmountedCouldFormQuorum(), v.quorumBlocked(fs):
 		return Blocked
-	case len(v.sound()) >= v.quorum:
-		if len(v.with(StateNoQuorum)) >= v.quorum {
-			return Blocked // they run and do not reach each other
+	case len(v.intactVoters()) >= v.quorum:
+		if len(v.inState(StateNoQuorum)) >= v.quorum {
+			return Blocked // the members run but cannot reach each other
 		}
 		return Stopped
-	case len(v.sound())+v.unseen() >= v.quorum:
-		return Unreachable // the unseen members could form a quorum: permanence is not proved
-	case len(v.usable()) > 0 && v.absent() >= len(v.with(StateDamaged)) && v.absent() > 0:
+	case len(v.intactVoters())+v.unobservedVoters() >= v.quorum:
+		return Unreachable // the unobserved members could form a quorum, so the loss may not be permanent
+	case len(v.usableSurvivors()) > 0 && v.absent() >= len(v.inState(StateDamaged)) && v.absent() > 0:
 		return MajorityLost
-	case len(v.usable()) > 0:
+	case len(v.usableSurvivors()) > 0:
 		return DataDamaged
 	case v.anyOvertaken():
 		return AllLost
-	case v.unseen() > 0, v.unread():
+	case v.unobservedVoters() > 0, v.hasUnreadMemberData():
 		return Unreachable
 	}
 	return AllLost
 }
 
-// absent counts the voters without data: lost, or never there.
-func (v view) absent() int { return len(v.with(StateLost)) + len(v.ghosts) }
+// absent returns the number of voters without data, because they lost it or never started.
+func (v view) absent() int { return len(v.inState(StateLost)) + len(v.unstarted) }
 
-func (v view) aliveScenario(fs []Finding) Scenario {
+func (v view) scenarioWithQuorum(fs []Finding) Scenario {
 	switch {
 	case has(fs, SameIDOtherHistory):
-		return Degraded // no plan may start that member, or give up what only it has
+		return Degraded // no plan may start that member or discard the writes that only it has
 	case has(fs, NoSpaceAlarm):
 		return NoSpace
-	case len(v.with(StateOtherCluster)) > 0:
+	case len(v.inState(StateOtherCluster)) > 0:
 		return OtherCluster
-	case len(v.with(StateLost, StateDamaged, StateRemoved, StateReverted)) > 0:
+	case len(v.inState(StateLost, StateDamaged, StateRemoved, StateReverted)) > 0:
 		return MemberLost
-	case v.certsBar():
+	case v.certsBlockMember():
 		return CertsExpired
 	case has(fs, DataDirUnmounted):
-		return Degraded // mount it; nothing here replaces it
-	case len(v.with(StateStopped, StateStuck)) > 0:
-		for _, m := range v.with(StateStopped, StateStuck) {
+		return Degraded // the volume must be mounted; the member must not be replaced
+	case len(v.inState(StateStopped, StateStuck)) > 0:
+		for _, m := range v.inState(StateStopped, StateStuck) {
 			if v.startable(m, fs) {
 				return Stopped
 			}
 		}
 		return Degraded // starting them would not help
-	case len(v.with(StateServing)) == len(v.members) && !ailing(fs):
-		if len(v.hidden()) > 0 {
-			return Unreachable // something vital could not be read
+	case len(v.inState(StateServing)) == len(v.members) && !hasCritical(fs):
+		if len(v.partlyObserved()) > 0 {
+			return Unreachable // an essential fact could not be read
 		}
 		return Healthy
 	}
 	return Degraded
 }
 
-// hidden are the hosts and members of which something vital was asked for and
-// could not be read: it may hide a fault. Logs and the like are not vital: they
-// explain, and decide nothing.
-func (v view) hidden() []string {
+// partlyObserved returns the hosts and members for which an essential fact could not be read, so a
+// fault may have been missed. Logs are not essential: they explain faults but decide nothing.
+func (v view) partlyObserved() []string {
 	var out []string
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && len(h.Reset()) > 0 { // nothing is hidden where nothing is left
-			told[h.Name] = true
+		if h.Reached.OK && len(h.Reset()) > 0 { // a host that was reset has nothing left to read
+			reported[h.Name] = true
 			for _, m := range h.Members {
-				told[m.Name] = true
+				reported[m.Name] = true
 			}
 		}
 	}
 	for _, n := range []Need{NeedKubernetes, NeedManifests, NeedKubeCerts, NeedIdentity, NeedKubelet, NeedRuntime, NeedEncryption,
 		NeedFileSystems, NeedAddresses, NeedHash, NeedLinearizable, NeedMembers, NeedAlarms, NeedCertificates, NeedSpace, NeedMount} {
 		for _, m := range v.missing(n) {
-			if !told[m.subject] {
-				told[m.subject] = true
+			if !reported[m.subject] {
+				reported[m.subject] = true
 				out = append(out, m.subject)
 			}
 		}
 	}
 	for _, h := range v.facts.Hosts {
-		blind := slices.Contains(v.unreadAside(), h.Name)
+		incomplete := slices.Contains(v.hostsWithUnreadCopies(), h.Name)
 		for _, a := range h.Node.APIServers {
-			blind = blind || a.Layer == ""
+			incomplete = incomplete || a.Layer == ""
 		}
 		for _, s := range h.Snapshots {
-			blind = blind || unreadSnapshot(s) && !deadLink(s) && !s.Stray && !v.olderThanRead(s) // it could tell of a newer history
+			incomplete = incomplete || unreadSnapshot(s) && !deadLink(s) && !s.Stray && !v.olderThanRead(s) // it could reveal a newer history
 		}
-		if blind && !told[h.Name] {
-			told[h.Name] = true
+		if incomplete && !reported[h.Name] {
+			reported[h.Name] = true
 			out = append(out, h.Name)
 		}
 	}
-	return append(out, v.hiddenObjects(told)...)
+	return append(out, v.unobservedAPIs(reported)...)
 }
 
-// hiddenObjects are the hosts that could not tell what the API says, where no
-// other could either, and the addresses that the coordinator could not try.
-func (v view) hiddenObjects(told map[string]bool) []string {
+// unobservedAPIs returns the hosts that could not read objects from the API, if no other host could
+// either, and the URLs that the coordinator could not probe. It skips the names in reported.
+func (v view) unobservedAPIs(reported map[string]bool) []string {
 	var out []string
 	answered := len(v.objects()) > 0
 	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && !answered && h.Node.Objects.Why != "" && !told[h.Name] {
+		if h.Reached.OK && !answered && h.Node.Objects.Why != "" && !reported[h.Name] {
 			out = append(out, h.Name)
 		}
 	}
 	for _, a := range v.facts.Outside {
-		if a.Layer == "" && !told[a.URL] {
-			told[a.URL] = true
+		if a.Layer == "" && !reported[a.URL] {
+			reported[a.URL] = true
 			out = append(out, a.URL)
 		}
 	}
 	return out
 }
 
-// unread tells that a member of the lineage lives, or may, whose files could
-// not be read: its data is there, whatever the others have lost.
-func (v view) unread() bool {
+// hasUnreadMemberData reports whether a member that runs or belongs to the lineage has files that
+// could not be read. Its data may exist, whatever the other members have lost.
+func (v view) hasUnreadMemberData() bool {
 	for _, m := range v.members {
-		if m.reached && !m.facts.Disk.OK && (m.facts.Live.OK && v.sameLineage(m) || m.facts.Process.OK && m.facts.Process.Value.Running) {
+		knownToRun := m.facts.Live.OK && v.sameLineage(m) || m.facts.Process.OK && m.facts.Process.Value.Running
+		if m.reached && !m.facts.Disk.OK && knownToRun {
 			return true
 		}
 		if m.reached && unreadDB(m) && v.sameLineage(m) {
@@ -146,15 +146,15 @@ func (v view) unread() bool {
 	return false
 }
 
-// unreadDB tells a data dir whose db is there and could not be read, for want
-// of time or of rights: that is no damage.
+// unreadDB reports whether a member's db exists but could not be read, because of a timeout or
+// missing permissions. That does not count as damage.
 func unreadDB(m memberView) bool {
 	d := m.facts.Disk
-	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && usableDamage(d.Value.Damage)
+	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && dbUndamaged(d.Value.Damage)
 }
 
-// ailing tells that something critical is wrong although every member serves.
-func ailing(fs []Finding) bool {
+// hasCritical reports whether there is a critical finding that is more than merely possible.
+func hasCritical(fs []Finding) bool {
 	for _, f := range fs {
 		if f.Severity == Critical && f.Confidence != Possible {
 			return true
@@ -163,39 +163,39 @@ func ailing(fs []Finding) bool {
 	return false
 }
 
-// unmountedDecide tells that the data dirs behind mounts that are missing could
-// make a quorum: then they decide, and nothing is lost yet.
-func (v view) unmountedDecide() bool {
+// unmountedCouldFormQuorum reports whether the data dirs on unmounted volumes could complete a
+// quorum. If so, nothing is lost yet.
+func (v view) unmountedCouldFormQuorum() bool {
 	n := 0
 	for _, m := range v.members {
-		if unmounted(m) && v.votes(m) {
+		if unmounted(m) && v.isVoter(m) {
 			n++
 		}
 	}
-	return n > 0 && len(v.sound())+n >= v.quorum
+	return n > 0 && len(v.intactVoters())+n >= v.quorum
 }
 
-// held tells that causes which no restore cures keep so many members from
-// starting that no quorum comes back by itself.
-func (v view) held(fs []Finding) bool {
-	sound, free := v.sound(), 0
-	for _, m := range sound {
+// quorumBlocked reports whether so many members cannot start, for reasons that a restore would not
+// fix, that no quorum can form.
+func (v view) quorumBlocked(fs []Finding) bool {
+	intact, startable := v.intactVoters(), 0
+	for _, m := range intact {
 		if v.startable(m, fs) {
-			free++
+			startable++
 		}
 	}
-	if len(sound) >= v.quorum {
-		return free < v.quorum
+	if len(intact) >= v.quorum {
+		return startable < v.quorum
 	}
-	return has(fs, DiskFull, DiskReadOnly) && len(sound)+v.blockedDamaged() >= v.quorum
+	return has(fs, DiskFull, DiskReadOnly) && len(intact)+v.blockedDamaged() >= v.quorum
 }
 
-// blockedDamaged counts the members whose files are damaged on a disk that is
-// full or read-only: with room they might repair themselves.
+// blockedDamaged returns the number of members with damaged files on a full or read-only disk. They
+// may repair themselves once they can write.
 func (v view) blockedDamaged() int {
 	n := 0
-	for _, m := range v.with(StateDamaged) {
-		if blocked(m) {
+	for _, m := range v.inState(StateDamaged) {
+		if diskBlocksStart(m) {
 			n++
 		}
 	}
@@ -210,14 +210,14 @@ func (v view) cannotStart(m memberView, fs []Finding) bool {
 	return m.state == StateStopped && !v.startable(m, fs)
 }
 
-// startable tells whether a member with sound files could be started: its disk
-// has room, and what runs it is there.
+// startable reports whether a member with intact files could be started: its disk is writable, and
+// no finding on its host prevents the start.
 func (v view) startable(m memberView, fs []Finding) bool {
-	if blocked(m) {
+	if diskBlocksStart(m) {
 		return false
 	}
 	for _, f := range fs {
-		ofNeighbor := f.Subject != m.cfg.Name && f.Subject != m.cfg.Host && v.named(f.Subject).cfg.Name != ""
+		ofNeighbor := f.Subject != m.cfg.Name && f.Subject != m.cfg.Host && v.member(f.Subject).cfg.Name != ""
 		if v.hostOf(f.Subject) != m.cfg.Host || ofNeighbor || f.Confidence == Possible {
 			continue
 		}
@@ -225,7 +225,7 @@ func (v view) startable(m memberView, fs []Finding) bool {
 		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting:
 			return false
 		case KubeletDown:
-			if m.cfg.Run.StaticPod != "" && !v.idle(m.cfg.Host) {
+			if m.cfg.Run.StaticPod != "" && !v.kubeletIdle(m.cfg.Host) {
 				return false
 			}
 		case RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, NodeDiskFull:
@@ -233,7 +233,7 @@ func (v view) startable(m memberView, fs []Finding) bool {
 				return false
 			}
 		case ImageMissing:
-			if m.cfg.Run.StaticPod != "" && v.imageless(m) {
+			if m.cfg.Run.StaticPod != "" && v.mayLackImage(m) {
 				return false
 			}
 		}
@@ -241,9 +241,9 @@ func (v view) startable(m memberView, fs []Finding) bool {
 	return true
 }
 
-// idle tells that a machine's kubelet was stopped and can be started: it is
-// neither failing nor masked. A plan that starts a static pod starts it, too.
-func (v view) idle(host string) bool {
+// kubeletIdle reports whether a host's kubelet is stopped but can be started, because it has neither
+// failed nor been masked. A plan that starts a static pod also starts the kubelet.
+func (v view) kubeletIdle(host string) bool {
 	for _, k := range v.kubes() {
 		if s := k.facts.Kubelet; k.host == host && s.OK {
 			return s.Value.Active == "inactive" && (s.Value.Load == "" || s.Value.Load == "loaded")
@@ -252,31 +252,31 @@ func (v view) idle(host string) bool {
 	return false
 }
 
-// unseen counts the voters of which nothing is known. One that has never started
-// holds no data and makes no quorum, as long as all others are in sight: those who
-// are not may know it better.
-func (v view) unseen() int {
-	n := len(v.strangers)
-	for _, m := range v.with(StateUnknown) {
-		if v.votes(m) {
+// unobservedVoters returns the number of voters about which nothing is known. A voter that never
+// started has no data, so it counts only if another voter is unobserved: that one may have seen it
+// start.
+func (v view) unobservedVoters() int {
+	n := len(v.unconfigured)
+	for _, m := range v.inState(StateUnknown) {
+		if v.isVoter(m) {
 			n++
 		}
 	}
 	if n > 0 {
-		n += len(v.ghosts)
+		n += len(v.unstarted)
 	}
 	return n
 }
 
-// perhapsAlive tells that a member knows a leader, but that it could not be
-// asked whether a quorum stands behind it (authentication, an alarm).
-func (v view) perhapsAlive() bool {
-	if v.alive {
+// quorumMayBeServing reports whether a member may be part of a quorum, although authentication or an
+// alarm prevented the linearizable read that would prove it.
+func (v view) quorumMayBeServing() bool {
+	if v.quorumServing {
 		return false
 	}
 	for _, m := range v.members {
 		if lockedOut(m) && v.sameLineage(m) {
-			return true // it answers, and only wants to know who asks
+			return true // it responds, but requires authentication
 		}
 		if l := m.facts.Live; l.OK && v.sameLineage(m) && l.Value.Leader != 0 && !l.Value.Linearizable.OK {
 			return true
@@ -285,13 +285,13 @@ func (v view) perhapsAlive() bool {
 	return false
 }
 
-// lockedOut tells that a member answers nothing but that it wants a user.
+// lockedOut reports whether a running member rejects Salvor because it requires authentication.
 func lockedOut(m memberView) bool {
 	return !m.facts.Live.OK && m.facts.Process.OK && m.facts.Process.Value.Running && m.facts.Live.Reason == cluster.ReasonLogin
 }
 
-// usable are the members whose files a salvage could start from.
-func (v view) usable() []Candidate {
+// usableSurvivors returns the survivors that a salvage could start from.
+func (v view) usableSurvivors() []Candidate {
 	var out []Candidate
 	for _, c := range v.survivors() {
 		if c.Integrity != Unusable && !v.overtaken(c) {

@@ -19,7 +19,7 @@ func shareOneLog(members []memberView) bool {
 // That member is not damaged, and may have more writes than the majority.
 func (v view) leftOutOfRestore(m memberView) bool {
 	restored := 0
-	for _, o := range v.with(StateServing) {
+	for _, o := range v.inState(StateServing) {
 		if restoredWithout(o, m) {
 			restored++
 		}
@@ -31,17 +31,17 @@ func (v view) leftOutOfRestore(m memberView) bool {
 // Both members must be running.
 func restoredWithout(m, other memberView) bool {
 	restoredAt, otherLog := m.facts.Disk.Value.Log.Value.Restored, other.facts.Disk.Value.Log.Value
-	restoredTogether := restoredAt == otherLog.Restored && akin(m, other)
+	restoredTogether := restoredAt == otherLog.Restored && shareRequest(m, other)
 	if restoredAt == 0 || restoredTogether {
 		return false
 	}
-	return farBelow(m, other.facts.Live.Value.Index) || contradiction(other, m) != ""
+	return farBelow(m, other.facts.Live.Value.Index) || contradicts(other, m)
 }
 
 // farBelow reports whether a member is current and yet far below a raft index, as it is after a
 // restore, which counts entries from the start. A lagging member fails the linearizable read.
 func farBelow(m memberView, index uint64) bool {
-	return linearizable(m) && index > 2*m.facts.Live.Value.Index+slack
+	return linearizable(m) && index > 2*m.facts.Live.Value.Index+revisionSlack
 }
 
 // partlyRestored reports whether one running member was restored while another kept its old log.
@@ -52,7 +52,7 @@ func (v view) partlyRestored(members []memberView) bool {
 			continue
 		}
 		for _, other := range members {
-			aheadEarlier := v.facts.AskedLast && !akin(m, other) && farBelow(m, settledUpTo(other))
+			aheadEarlier := v.facts.AskedLast && !shareRequest(m, other) && farBelow(m, committedUpTo(other))
 			if other.facts.Disk.Value.Log.Value.FromBirth || aheadEarlier {
 				return true
 			}
@@ -92,7 +92,7 @@ func revisionIndex(m cluster.LiveMember) (earliest, latest uint64, known bool) {
 }
 
 // termsConflict reports whether two members have committed one entry in different terms. That
-// happens when a majority of disks goes back in time and elects a leader of its own.
+// happens when a majority of disks is reverted and elects a leader of its own.
 func termsConflict(a, b memberView) bool {
 	both := min(committedInLog(a), committedInLog(b))
 	s, t := a.facts.Disk.Value.Log.Value.TermAt(both), b.facts.Disk.Value.Log.Value.TermAt(both)
@@ -105,7 +105,7 @@ func termsConflict(a, b memberView) bool {
 func committedInLog(m memberView) uint64 {
 	live, log := m.facts.Live.Value, m.facts.Disk.Value.Log.Value
 	if log.LastTerm == live.Term {
-		return max(settledUpTo(m), min(live.Index, log.LastIndex))
+		return max(committedUpTo(m), min(live.Index, log.LastIndex))
 	}
-	return settledUpTo(m)
+	return committedUpTo(m)
 }

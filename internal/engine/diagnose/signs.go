@@ -7,46 +7,47 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// signAge is how old a log line may be and still speak of the present;
-// signFresh is how old it may be and still make a cause likely.
+// A log line is ignored once it is older than logMaxAge. It makes a cause likely only while it is
+// newer than logFreshAge.
 const (
-	signAge   = 2 * time.Hour
-	signFresh = 15 * time.Minute
+	logMaxAge   = 2 * time.Hour
+	logFreshAge = 15 * time.Minute
 )
 
-// said is one sign with where it was said.
-type said struct {
+// logMatch is a recognized log message, with the host and component that logged it.
+type logMatch struct {
 	host, subject, component, source string
-	// previous is true when an earlier run of the component said it.
+	// previous is true if an earlier run of the component logged it.
 	previous bool
 	sign     cluster.Sign
 	now      time.Time
 }
 
-// said collects the signs of some causes that are not too old, by host.
-func (v view) said(causes ...cluster.Cause) []said {
-	var out []said
+// logMatches returns the recent log messages that indicate any of the given causes.
+func (v view) logMatches(causes ...cluster.Cause) []logMatch {
+	var out []logMatch
 	for _, h := range v.facts.Hosts {
 		now := v.clockOf(h)
 		for _, l := range h.Node.Logs {
 			for _, s := range l.Signs.Value {
-				if !l.Signs.OK || !slices.Contains(causes, s.Cause) || (!s.Last.IsZero() && now.Sub(s.Last) > signAge) {
+				if !l.Signs.OK || !slices.Contains(causes, s.Cause) || (!s.Last.IsZero() && now.Sub(s.Last) > logMaxAge) {
 					continue
 				}
 				subject := h.Name
 				if l.Member != "" {
 					subject = l.Member
 				}
-				out = append(out, said{h.Name, subject, l.Component, l.Source, l.Previous, s, now})
+				out = append(out, logMatch{h.Name, subject, l.Component, l.Source, l.Previous, s, now})
 			}
 		}
 	}
 	return out
 }
 
-// clockOf is a host's own clock, the coordinator's where it is not known.
+// clockOf returns the time on a host, or on the coordinator if that is unknown.
 func (v view) clockOf(h cluster.HostFacts) time.Time {
 	if h.Reached.OK && !h.Reached.Value.Clock.IsZero() {
 		return h.Reached.Value.Clock
@@ -54,62 +55,62 @@ func (v view) clockOf(h cluster.HostFacts) time.Time {
 	return v.facts.At
 }
 
-// evidence is a sign as it is told: source, count, time, and the line itself.
-func (s said) evidence() string {
-	at := ""
-	if !s.sign.Last.IsZero() {
-		at = ", last at " + stamp(s.sign.Last)
+// evidence formats the message with its source, count and last time. The English form must start
+// with the source and end with the sample, because mentions matches on both.
+func (s logMatch) evidence() i18n.Text {
+	if s.sign.Last.IsZero() {
+		return prefixed(s.source, i18n.Verbatim(fmt.Sprintf("%d×: %s", s.sign.Count, s.sign.Sample)))
 	}
-	return fmt.Sprintf("%s: %d×%s: %s", s.source, s.sign.Count, at, s.sign.Sample)
+	return i18n.Textf("%s: %d×, last at %s: %s", s.source, s.sign.Count, formatTime(s.sign.Last), s.sign.Sample)
 }
 
-// gather makes one sighting of all signs of a subject.
-func gatherSigns(all []said) []sighting {
-	var out []sighting
+// groupBySubject returns one occurrence for each subject that has log matches.
+func groupBySubject(all []logMatch) []occurrence {
+	var out []occurrence
 	at := map[string]int{}
 	for _, s := range all {
 		i, ok := at[s.subject]
 		if !ok {
 			i = len(out)
 			at[s.subject] = i
-			out = append(out, sighting{s.subject, []any{s.component, s.words()}, nil})
+			out = append(out, occurrence{s.subject, []any{s.component, s.message()}, nil})
 		}
 		out[i].evidence = append(out[i].evidence, s.evidence())
 	}
 	return out
 }
 
-// findSigns finds the hosts or members whose logs name one of the causes.
-func findSigns(causes ...cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting { return gatherSigns(v.said(causes...)) }
+// findInLogs returns a detector for hosts or members whose logs indicate one of the causes.
+func findInLogs(causes ...cluster.Cause) func(view) []occurrence {
+	return func(v view) []occurrence { return groupBySubject(v.logMatches(causes...)) }
 }
 
-// findKernel finds the hosts whose kernel names one of the causes.
-func findKernel(causes ...cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting {
-		var out []said
+// findInKernelLog returns a detector for hosts whose kernel log indicates one of the causes.
+func findInKernelLog(causes ...cluster.Cause) func(view) []occurrence {
+	return func(v view) []occurrence {
+		var out []logMatch
 		for _, h := range v.facts.Hosts {
 			now := v.clockOf(h)
 			for _, s := range h.Node.Kernel.Value {
-				if h.Node.Kernel.OK && slices.Contains(causes, s.Cause) && (s.Last.IsZero() || now.Sub(s.Last) <= signAge) {
-					out = append(out, said{h.Name, h.Name, "kernel", "kernel", false, s, now})
+				if h.Node.Kernel.OK && slices.Contains(causes, s.Cause) && (s.Last.IsZero() || now.Sub(s.Last) <= logMaxAge) {
+					out = append(out, logMatch{h.Name, h.Name, "kernel", "kernel", false, s, now})
 				}
 			}
 		}
-		return gatherSigns(out)
+		return groupBySubject(out)
 	}
 }
 
-// rateSign says how sure a cause is that only log lines name: likely while
-// they are fresh, possible when they are old or nobody knows how old.
-func rateSign(v view, s sighting) (Confidence, []string) {
+// rateByLogAge rates a cause that only log lines show. It is likely if they are fresh, and possible
+// if they are old or have no timestamp.
+func rateByLogAge(v view, s occurrence) (Confidence, []i18n.Text) {
 	newest := time.Time{}
 	now := v.facts.At
 	for _, h := range v.facts.Hosts {
 		all := append([]cluster.LogFacts{{Component: "kernel", Source: "kernel", Signs: h.Node.Kernel}}, h.Node.Logs...)
 		for _, l := range all {
 			for _, sign := range l.Signs.Value {
-				if mentions(s.evidence, l.Source, sign.Sample) && sign.Last.After(newest) {
+				if mentions(english(s.evidence), l.Source, sign.Sample) && sign.Last.After(newest) {
 					newest, now = sign.Last, v.clockOf(h)
 				}
 			}
@@ -117,9 +118,9 @@ func rateSign(v view, s sighting) (Confidence, []string) {
 	}
 	switch {
 	case newest.IsZero():
-		return Possible, []string{"the lines carry no time: they may be old"}
-	case now.Sub(newest) > signFresh:
-		return Possible, []string{fmt.Sprintf("the last such line is %s old", now.Sub(newest).Round(time.Minute))}
+		return Possible, []i18n.Text{i18n.Textf("the log lines have no timestamp and may be old")}
+	case now.Sub(newest) > logFreshAge:
+		return Possible, []i18n.Text{i18n.Textf("the last matching log line is %s old", now.Sub(newest).Round(time.Minute))}
 	}
 	return Likely, nil
 }
@@ -133,9 +134,9 @@ func mentions(evidence []string, source, sample string) bool {
 	return false
 }
 
-// components keeps the signs of some components.
-func components(all []said, names ...string) []said {
-	var out []said
+// fromComponents returns the log matches of the named components.
+func fromComponents(all []logMatch, names ...string) []logMatch {
+	var out []logMatch
 	for _, s := range all {
 		for _, n := range names {
 			if s.component == n {
@@ -146,65 +147,71 @@ func components(all []said, names ...string) []said {
 	return out
 }
 
-// again is how often at least something is said that lasts: caches read again,
-// and who wants to lead asks again, every few seconds.
-const again = 2 * time.Minute
+// repeatInterval is the longest time between two log lines about an ongoing problem. Informers and
+// leader elections retry every few seconds.
+const repeatInterval = 2 * time.Minute
 
-// old tells that a line would have been said again if it still held.
-func (s said) old() bool { return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > again }
+// stale reports whether the message would have been logged again if the problem still existed.
+func (s logMatch) stale() bool {
+	return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > repeatInterval
+}
 
-// lately is how often it was said in the two minutes up to its last line.
-func (s said) lately() int { return s.sign.Count - s.sign.Earlier }
+// recentCount returns how often the message was logged in the two minutes up to its last line.
+func (s logMatch) recentCount() int { return s.sign.Count - s.sign.Earlier }
 
-// past tells that a line is of an earlier run, or old.
-func (s said) past() bool { return s.previous || s.old() }
+// past reports whether the message is stale or comes from an earlier run.
+func (s logMatch) past() bool { return s.previous || s.stale() }
 
-// warmUp is how long an API server may take after its start to know its roles and
-// to fill its caches. It refuses its clients until then.
+// warmUp is how long an API server may take after its start to load RBAC roles and fill its caches.
+// It rejects clients until then.
 const warmUp = time.Minute
 
-// ofAStart tells that a line was last said before an API server was warm: that of
-// the same machine, or one that is ready now. Ages are compared, since the clocks of
-// two machines may differ.
-func (v view) ofAStart(s said) bool {
+// loggedDuringWarmUp reports whether a message was last logged before an API server had warmed up:
+// either the one on the same host, or one that is now ready. It compares ages instead of times,
+// because the hosts' clocks may differ.
+func (v view) loggedDuringWarmUp(s logMatch) bool {
 	return !s.sign.Last.IsZero() && slices.ContainsFunc(v.kubes(), func(k kubeView) bool {
 		since := k.facts.Running.Value["kube-apiserver"].Since
 		return !since.IsZero() && (k.host == s.host || v.apiReady(k.host)) && k.now.Sub(since)-s.now.Sub(s.sign.Last) < warmUp
 	})
 }
 
-// startedSince tells that who said a line runs, and was started after it.
-func (v view) startedSince(s said) bool {
+// startedSince reports whether the component is running and was started after it logged s.
+func (v view) startedSince(s logMatch) bool {
 	k, _ := v.kube(s.host)
 	return !s.sign.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.sign.Last)
 }
 
-// lived is longer than a program runs that cannot start.
-const lived = time.Minute
+// startupTime is longer than a process runs if it fails during startup.
+const startupTime = time.Minute
 
-// outlived tells that a later run of the same program got past its start: what ended
-// an earlier one is not why it is down now.
-func (v view) outlived(s said) bool {
+// laterRunSucceeded reports whether a later run of the same component got past its startup. The
+// error s is then not the reason why the component is down now.
+func (v view) laterRunSucceeded(s logMatch) bool {
 	h, _ := v.facts.Host(s.host)
 	return !s.sign.Last.IsZero() && slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
-		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.sign.Last) && l.Newest.Sub(l.Oldest) > lived
+		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.sign.Last) && l.Newest.Sub(l.Oldest) > startupTime
 	})
 }
 
-// findRepeated finds the hosts whose logs name a cause that is said again as long as it lasts.
-func findRepeated(cause cluster.Cause) func(view) []sighting {
-	return func(v view) []sighting { return gatherSigns(slices.DeleteFunc(v.said(cause), said.old)) }
+// findRepeated returns a detector for a cause that is logged repeatedly for as long as it lasts.
+func findRepeated(cause cluster.Cause) func(view) []occurrence {
+	return func(v view) []occurrence {
+		return groupBySubject(slices.DeleteFunc(v.logMatches(cause), logMatch.stale))
+	}
 }
 
-// goingOn gives the complaints of an API server's clients that were made so often and
-// are not over. A client that is still refused says so again, and is heard then.
-func (v view) goingOn(cause cluster.Cause, least int) []said {
-	return slices.DeleteFunc(v.said(cause), func(s said) bool { return s.lately() < least || s.old() || v.ofAStart(s) || v.startedSince(s) })
+// ongoing returns the errors that API clients have logged at least least times and that have not
+// stopped. A client that is still rejected logs the error again, so a later observation finds it.
+func (v view) ongoing(cause cluster.Cause, least int) []logMatch {
+	return slices.DeleteFunc(v.logMatches(cause), func(s logMatch) bool {
+		return s.recentCount() < least || s.stale() || v.loggedDuringWarmUp(s) || v.startedSince(s)
+	})
 }
 
-// merged makes one sighting of all that have the same subject.
-func merged(all []sighting) []sighting {
-	var out []sighting
+// merged combines occurrences that have the same subject.
+func merged(all []occurrence) []occurrence {
+	var out []occurrence
 	at := map[string]int{}
 	for _, s := range all {
 		if i, ok := at[s.subject]; ok {
@@ -217,18 +224,16 @@ func merged(all []sighting) []sighting {
 	return out
 }
 
-// How often something has to be said that is ordinary when it is said once:
-// conflicts that make a quarrel, a cache that is behind, a client that is refused, a
-// heartbeat that is late, tokens that are more than one person's old one.
+// How often a message must be logged to count. Each of them is normal in small numbers.
 const (
-	fights      = 50
-	regressions = 5
-	refusals    = 3
-	lateBeats   = 5
-	manyTokens  = 10
+	minConflicts      = 50 // update conflicts between controllers
+	minRegressions    = 5  // a cache that is behind
+	minRejections     = 3  // a rejected client
+	minLateHeartbeats = 5  // a late heartbeat
+	minRejectedTokens = 10 // rejected tokens; fewer may be a single user's old token
 )
 
-// often keeps the signs that were counted so often.
-func often(all []said, least int) []said {
-	return slices.DeleteFunc(all, func(s said) bool { return s.sign.Count < least })
+// often returns the log matches with a count of least or more.
+func often(all []logMatch, least int) []logMatch {
+	return slices.DeleteFunc(all, func(s logMatch) bool { return s.sign.Count < least })
 }

@@ -21,7 +21,7 @@ func (v view) summary(d Diagnosis) i18n.Text {
 	if c, _ := v.newerPages(d); c.ID != "" {
 		return i18n.New("scenario.pages-newer", c.Member)
 	}
-	if c, _ := d.Chosen(); s == AllLost && d.fromDB() {
+	if c, _ := d.Chosen(); s == AllLost && d.choseDBWithoutWAL() {
 		return i18n.New("scenario.logs-gone", c.Member)
 	}
 	if s == AllLost && slices.ContainsFunc(v.survivors(), v.behindShipped) {
@@ -30,7 +30,7 @@ func (v view) summary(d Diagnosis) i18n.Text {
 	if s == AllLost && v.anyOvertaken() {
 		return i18n.New("scenario.backup-ahead")
 	}
-	if back := v.with(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
+	if back := v.inState(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
 		return i18n.New("scenario.reverted", names(back))
 	}
 	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == OtherLife }); i >= 0 && !has(d.Findings, HistoryRewound) {
@@ -42,32 +42,32 @@ func (v view) summary(d Diagnosis) i18n.Text {
 	case Stopped:
 		return v.summaryOfStopped()
 	case MajorityLost, MemberLost:
-		if s == MajorityLost && len(v.ghosts) > 0 {
-			return i18n.New("scenario.never-started", strings.Join(called(v.ghosts...), ", "), names(v.with(StateLost, StateDamaged, StateRemoved, StateReverted)))
+		if s == MajorityLost && len(v.unstarted) > 0 {
+			return i18n.New("scenario.never-started", strings.Join(entryNames(v.unstarted...), ", "), names(v.inState(StateLost, StateDamaged, StateRemoved, StateReverted)))
 		}
-		return i18n.New("scenario."+string(s), names(v.with(StateLost, StateDamaged, StateRemoved, StateReverted)))
+		return i18n.New("scenario."+string(s), names(v.inState(StateLost, StateDamaged, StateRemoved, StateReverted)))
 	case DataDamaged:
-		if broken := v.broken(); len(broken) > 0 {
+		if broken := v.damagedMembers(); len(broken) > 0 {
 			return i18n.New("scenario.data-damaged", names(broken))
 		}
-		return i18n.New("scenario.no-quorum-left", names(slices.DeleteFunc(slices.Clone(v.members), v.isSound)))
+		return i18n.New("scenario.no-quorum-left", names(slices.DeleteFunc(slices.Clone(v.members), v.isIntactVoter)))
 	case Readdressed:
 		return i18n.New("scenario.readdressed", strings.Join(v.movedNames(d.Findings), ", "))
 	case OtherCluster:
-		return i18n.New("scenario.impostor", names(v.with(StateOtherCluster)))
+		return i18n.New("scenario.impostor", names(v.inState(StateOtherCluster)))
 	case Unreachable:
-		if v.alive && len(v.hidden()) > 0 {
-			return i18n.New("scenario.hidden", strings.Join(v.hidden(), ", "))
+		if v.quorumServing && len(v.partlyObserved()) > 0 {
+			return i18n.New("scenario.hidden", strings.Join(v.partlyObserved(), ", "))
 		}
-		if away := v.awayNames(); len(away) > 0 && v.unseen() < v.quorum && len(v.opaqueNames()) == 0 && !v.alive {
+		if away := v.unreachableMembers(); len(away) > 0 && v.unobservedVoters() < v.quorum && len(v.unreadableMembers()) == 0 && !v.quorumServing {
 			return i18n.New("scenario.quorum-needs", strings.Join(away, ", "))
 		}
-		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(v.awayNames(), called(v.strangers...), v.opaqueNames()), ", "))
+		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(v.unreachableMembers(), entryNames(v.unconfigured...), v.unreadableMembers()), ", "))
 	}
-	if f, ok := root(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == Critical || explains(d.Findings, f) || v.onlyLearners()) {
+	if f, ok := rootCause(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == Critical || explainsCritical(d.Findings, f) || v.onlyLearners()) {
 		return f.Text
 	}
-	if unseen := slices.Concat(v.awayNames(), v.opaqueNames()); s == Degraded && v.alive && len(unseen) > 0 {
+	if unseen := slices.Concat(v.unreachableMembers(), v.unreadableMembers()); s == Degraded && v.quorumServing && len(unseen) > 0 {
 		return i18n.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return i18n.New("scenario." + string(s))
@@ -78,13 +78,13 @@ func (v view) summaryOfUnreadBackups(d Diagnosis) i18n.Text {
 	if id, ok := d.waitsFor(); ok {
 		return i18n.New("scenario.newest-unread", len(v.members), id)
 	}
-	if b, ok := v.packed(); ok && b.inPieces() {
+	if b, ok := v.newestPacked(); ok && b.inPieces() {
 		return i18n.New("scenario.in-pieces", len(v.members), b.host, b.Path)
 	} else if ok {
 		return i18n.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
 	}
-	if places := v.unreadPlaces(); len(places) > 0 && !v.vaultHides() {
-		return i18n.New("scenario.places-unread", len(v.members), some(places))
+	if places := v.unreadLocations(); len(places) > 0 && !v.vaultHides() {
+		return i18n.New("scenario.places-unread", len(v.members), firstFew(places))
 	}
 	return i18n.New("scenario.vault-silent", len(v.members))
 }
@@ -103,22 +103,22 @@ func (v view) summaryWithoutData(d Diagnosis) i18n.Text {
 	return i18n.New("scenario.nothing-left", len(v.members))
 }
 
-// broken are the members whose files keep a quorum from coming back; those that run
-// on such files without an answer are among them.
-func (v view) broken() []memberView {
+// damagedMembers returns the members whose files prevent a quorum from forming, including members
+// that hang on such files.
+func (v view) damagedMembers() []memberView {
 	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool {
-		return m.state != StateDamaged && m.state != StateRemoved && !crippled(m)
+		return m.state != StateDamaged && m.state != StateRemoved && !hasFatalDamage(m)
 	})
 }
 
-// onlyLearners tells that all members serve but some that wait for their vote.
+// onlyLearners reports whether all members are serving, except for one or more learners.
 func (v view) onlyLearners() bool {
-	learners := len(v.with(StateLearner))
-	return learners > 0 && learners+len(v.with(StateServing)) == len(v.members)
+	learners := len(v.inState(StateLearner))
+	return learners > 0 && learners+len(v.inState(StateServing)) == len(v.members)
 }
 
-// explains tells that a finding is behind a critical one.
-func explains(fs []Finding, f Finding) bool {
+// explainsCritical reports whether f is the cause of a critical finding.
+func explainsCritical(fs []Finding, f Finding) bool {
 	return slices.ContainsFunc(fs, func(o Finding) bool { return o.Severity == Critical && slices.Contains(o.CausedBy, f.Code) })
 }
 
@@ -127,5 +127,5 @@ func (v view) summaryOfStopped() i18n.Text {
 		c := m.facts.HashComparison
 		return i18n.New("scenario.damaged-peer", m.cfg.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
 	}
-	return i18n.New("scenario.stopped", len(v.with(StateServing, StateNoQuorum)), v.voters)
+	return i18n.New("scenario.stopped", len(v.inState(StateServing, StateNoQuorum)), v.voters)
 }

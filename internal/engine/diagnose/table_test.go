@@ -71,8 +71,8 @@ func TestTexts(t *testing.T) {
 				t.Errorf("%s: the %s is told without a finding, and names %v", r.code, part, en)
 			}
 			for _, a := range en {
-				if a != "subject" && !slices.Contains(r.gives, a) {
-					t.Errorf("%s: the %s names %s, which the finder does not give: %v", r.code, part, a, r.gives)
+				if a != "subject" && !slices.Contains(r.params, a) {
+					t.Errorf("%s: the %s names %s, which the finder does not give: %v", r.code, part, a, r.params)
 				}
 			}
 			if half := regexp.MustCompile(`\p{Han}[,:;!?]|[,:;!?]\p{Han}`).FindString(x.zh); half != "" {

@@ -12,13 +12,13 @@ import (
 func TiedMembers(f cluster.Facts) []string { return newView(f).tiedMembers() }
 
 func (v view) tiedMembers() (tied []string) {
-	_, camps := v.camps()
-	serving := v.with(StateServing)
-	for _, camp := range camps {
-		if len(camp) >= v.quorum {
+	_, groups := v.hashGroups()
+	serving := v.inState(StateServing)
+	for _, group := range groups {
+		if len(group) >= v.quorum {
 			return nil
 		}
-		if i := slices.IndexFunc(serving, func(m memberView) bool { return slices.Contains(camp, m.cfg.Name) }); i >= 0 {
+		if i := slices.IndexFunc(serving, func(m memberView) bool { return slices.Contains(group, m.cfg.Name) }); i >= 0 {
 			tied = append(tied, serving[i].cfg.Name)
 		}
 	}
@@ -34,9 +34,9 @@ func (v view) operatorMustChoose(d Diagnosis) bool {
 	if _, _, resolved := v.resolution(d); resolved || len(v.tiedMembers()) == 0 {
 		return false
 	}
-	return v.joinIsUnsafe() || slices.ContainsFunc(v.with(StateStopped, StateStuck), func(m memberView) bool {
+	return v.joinIsUnsafe() || slices.ContainsFunc(v.inState(StateStopped, StateStuck), func(m memberView) bool {
 		c := m.facts.HashComparison
-		return c != nil && len(c.Different) >= len(v.with(StateServing))
+		return c != nil && len(c.Different) >= len(v.inState(StateServing))
 	})
 }
 
@@ -58,7 +58,7 @@ func TieBreaker(f cluster.Facts) (string, bool) {
 // tieBreaker returns a stopped member that forms a majority with the serving members that match
 // its db. It cannot start while a member with different data serves.
 func (v view) tieBreaker() (memberView, bool) {
-	for _, m := range v.with(StateStopped, StateStuck) {
+	for _, m := range v.inState(StateStopped, StateStuck) {
 		if c := m.facts.HashComparison; c != nil && len(c.Different) > 0 && len(c.Same)+1 >= v.quorum && v.stillAgree(c.Same) {
 			return m, true
 		}
@@ -68,9 +68,9 @@ func (v view) tieBreaker() (memberView, bool) {
 
 // stillAgree reports whether serving members also have one hash at a recent revision.
 func (v view) stillAgree(members []string) bool {
-	_, camps := v.camps()
-	for _, camp := range camps {
-		if !slices.ContainsFunc(members, func(name string) bool { return !slices.Contains(camp, name) }) {
+	_, groups := v.hashGroups()
+	for _, group := range groups {
+		if !slices.ContainsFunc(members, func(name string) bool { return !slices.Contains(group, name) }) {
 			return len(members) > 0
 		}
 	}

@@ -1,27 +1,26 @@
 package diagnose
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// What was committed is the same in every log of one life. Where two members differ in
-// it, both went on from a common past: disks were put back and started without the
-// others, or a snapshot was restored with the token of the cluster that it came from.
+// Within one history, all members have the same committed entries. If two members differ, they have
+// diverged from a common past. Either disks were reverted and started without the other members, or
+// a snapshot was restored with the cluster token of the cluster that it came from.
 
 // fork is two members whose committed entries contradict each other.
 type fork struct {
 	a, b memberView
-	why  string
+	why  i18n.Text
 }
 
-// twoHistories finds two lives among the members that stand still. Started together they
-// would hold different data for ever: then their disks are no candidate.
+// twoHistories returns two members with different histories, if no quorum is serving. If they were
+// started together they would hold different data permanently, so their disks are not a candidate.
 func (v view) twoHistories() (fork, bool) {
-	if v.alive || v.perhapsAlive() {
+	if v.quorumServing || v.quorumMayBeServing() {
 		return fork{}, false // see findOtherHistory
 	}
 	for i, a := range v.members {
@@ -29,7 +28,7 @@ func (v view) twoHistories() (fork, bool) {
 			if !v.sameLineage(a) || !v.sameLineage(b) {
 				continue
 			}
-			if why := contradiction(a, b); why != "" {
+			if why := contradiction(a, b); !why.IsZero() {
 				return fork{a, b, why}, true
 			}
 		}
@@ -38,21 +37,20 @@ func (v view) twoHistories() (fork, bool) {
 	return v.restoredApart(lacking)
 }
 
-// restoredApart finds among members that lack what another has committed one that lacks
-// it because it was restored, with the token of the cluster that the snapshot came from,
-// and that has gone on since: its disk was not put back in time.
+// restoredApart looks for a fork among the members that lack a committed entry. Such a member was
+// not reverted if it was restored with the original cluster token and has continued since.
 func (v view) restoredApart(lacking []memberView) (fork, bool) {
 	for _, m := range lacking {
-		began, last := m.facts.Disk.Value.Log.Value.Restored, settledUpTo(m)
+		began, last := m.facts.Disk.Value.Log.Value.Restored, committedUpTo(m)
 		for _, o := range v.members {
 			if !v.sameLineage(o) || slices.ContainsFunc(lacking, func(l memberView) bool { return l.cfg.Name == o.cfg.Name }) {
 				continue
 			}
-			if why := cmp.Or(outgrown(m, o), outgrown(o, m)); why != "" {
+			if why := firstText(impossibleRevision(m, o), impossibleRevision(o, m)); !why.IsZero() {
 				return fork{m, o, why}, true
 			}
-			if began > 0 && last > began && wholeLog(o) && !akin(m, o) {
-				return fork{m, o, fmt.Sprintf("the log of %s began with a restore and went on to entry %d; nothing in that of %s shows that it is of the same life", m.cfg.Name, last, o.cfg.Name)}, true
+			if began > 0 && last > began && walIntact(o) && !shareRequest(m, o) {
+				return fork{m, o, i18n.Textf("the WAL of %s starts with a restore and continues to entry %d; nothing in the WAL of %s shows the same history", m.cfg.Name, last, o.cfg.Name)}, true
 			}
 		}
 	}
@@ -60,11 +58,11 @@ func (v view) restoredApart(lacking []memberView) (fork, bool) {
 }
 
 // dbsDisagree reports whether members that lost their WALs have different revisions at one raft
-// index. They had diverged before, and no log is left to show it.
+// index. They had diverged before, and no WAL is left to show it.
 func (v view) dbsDisagree() bool {
 	revisions := map[uint64]int64{}
 	for _, m := range v.members {
-		if !lostItsLog(m) {
+		if !walBehindDB(m) {
 			continue
 		}
 		db := m.facts.Disk.Value.DB.Value
@@ -76,8 +74,8 @@ func (v view) dbsDisagree() bool {
 	return false
 }
 
-// akin tells that the logs of two members have a request in common.
-func akin(a, b memberView) bool {
+// shareRequest reports whether the WALs of two members have a request in common.
+func shareRequest(a, b memberView) bool {
 	for _, s := range a.facts.Disk.Value.Log.Value.Terms {
 		for _, t := range b.facts.Disk.Value.Log.Value.Terms {
 			if s.Sum > 0 && s.Sum == t.Sum && s.Term == t.Term {
@@ -88,132 +86,135 @@ func akin(a, b memberView) bool {
 	return false
 }
 
-// loseOtherLives tells of what the members hold that another life's writes are not in
-// it: nobody can count them.
-func (v view) loseOtherLives(cs []Candidate, fs []Finding) {
-	why := ""
+// markForkLossUnknown marks the loss of the members' data as unknown if there are two histories.
+// The writes that exist only in the other history cannot be counted.
+func (v view) markForkLossUnknown(cs []Candidate, fs []Finding) {
+	var why i18n.Text
 	if two, ok := v.twoHistories(); ok {
-		why = fmt.Sprintf("%s and %s have each committed writes that the other lacks", two.a.cfg.Name, two.b.cfg.Name)
+		why = i18n.Textf("%s and %s have each committed writes that the other lacks", two.a.cfg.Name, two.b.cfg.Name)
 	}
 	for _, f := range fs {
 		if f.Code == SameIDOtherHistory {
-			why = f.Subject + " has committed writes that the others lack"
+			why = i18n.Textf("%s has committed writes that the others lack", f.Subject)
 		}
 	}
 	for i := range cs {
-		if l := &cs[i].Loss; why != "" && !cs[i].stored() {
+		if l := &cs[i].Loss; !why.IsZero() && !cs[i].stored() {
 			l.Revisions, l.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
 		}
 	}
 }
 
-// contradiction says why what two members know as committed cannot be of one life;
-// nothing where it can.
-func contradiction(a, b memberView) string {
-	if why := disorder(a, b); why != "" {
+// contradicts reports whether the committed entries of two members cannot be from one history.
+func contradicts(a, b memberView) bool { return !contradiction(a, b).IsZero() }
+
+// contradiction explains why the committed entries of two members cannot be from one history. It
+// returns the zero Text if they can.
+func contradiction(a, b memberView) i18n.Text {
+	if why := termsOutOfOrder(a, b); !why.IsZero() {
 		return why
 	}
-	if why := disorder(b, a); why != "" {
+	if why := termsOutOfOrder(b, a); !why.IsZero() {
 		return why
 	}
-	if why := cmp.Or(outgrown(a, b), outgrown(b, a), thrownOut(a, b), thrownOut(b, a)); why != "" {
+	if why := firstText(impossibleRevision(a, b), impossibleRevision(b, a), removedByForce(a, b), removedByForce(b, a)); !why.IsZero() {
 		return why
 	}
-	both := min(settledUpTo(a), settledUpTo(b))
+	both := min(committedUpTo(a), committedUpTo(b))
 	x, y := a.facts.Disk.Value.Log.Value, b.facts.Disk.Value.Log.Value
 	if x.FirstIndex == 1 && y.FirstIndex == 1 && x.Restored != y.Restored && both > max(x.Restored, y.Restored) {
-		return fmt.Sprintf("only one of the logs of %s and %s began with a restore, or they began with different ones", a.cfg.Name, b.cfg.Name)
+		return i18n.Textf("the WALs of %s and %s do not start with the same restore", a.cfg.Name, b.cfg.Name)
 	}
 	if s, t := x.TermAt(both), y.TermAt(both); s > 0 && t > 0 && s != t {
-		return fmt.Sprintf("%s has committed entry %d in term %d, %s in term %d", a.cfg.Name, both, s, b.cfg.Name, t)
+		return i18n.Textf("%s committed entry %d in term %d, but %s committed it in term %d", a.cfg.Name, both, s, b.cfg.Name, t)
 	}
 	for i, s := range x.Terms {
 		for j, t := range y.Terms {
 			if i == 0 || j == 0 || s.Term != t.Term || max(s.From, t.From) > both {
-				continue // the oldest that a log tells may have begun before
+				continue // the oldest term in a WAL may have begun before the WAL does
 			}
 			if s.From != t.From {
-				return fmt.Sprintf("term %d begins with entry %d in the log of %s and with entry %d in that of %s", s.Term, s.From, a.cfg.Name, t.From, b.cfg.Name)
+				return i18n.Textf("term %d starts at entry %d in the WAL of %s, but at entry %d in the WAL of %s", s.Term, s.From, a.cfg.Name, t.From, b.cfg.Name)
 			}
 			if s.Sum != t.Sum && s.Sum > 0 && t.Sum > 0 {
-				return fmt.Sprintf("the first request of term %d is another one in the log of %s than in that of %s", s.Term, a.cfg.Name, b.cfg.Name)
+				return i18n.Textf("the first request of term %d differs between the WALs of %s and %s", s.Term, a.cfg.Name, b.cfg.Name)
 			}
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// disorder finds that the later of two committed entries has the lower term.
-func disorder(a, b memberView) string {
+// termsOutOfOrder describes a committed entry of a that has a higher index but a lower term than a
+// committed entry of b. Terms never decrease within one history.
+func termsOutOfOrder(a, b memberView) i18n.Text {
 	for _, p := range committed(a) {
 		for _, q := range committed(b) {
 			if p.index > q.index && p.term > 0 && p.term < q.term {
-				return fmt.Sprintf("%s has committed entry %d in term %d, %s entry %d in term %d: both cannot be of one life", a.cfg.Name, p.index, p.term, b.cfg.Name, q.index, q.term)
+				return i18n.Textf("%s committed entry %d in term %d, but %s committed entry %d in term %d, so their histories differ", a.cfg.Name, p.index, p.term, b.cfg.Name, q.index, q.term)
 			}
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// thrownOut finds that a member has another entry where one that was started with
-// --force-new-cluster threw it out. Whether that was acknowledged nobody can tell.
-func thrownOut(by, m memberView) string {
+// removedByForce describes the case that m has a different entry at the index where by, started with
+// --force-new-cluster, removed the other members. It is unknown whether that entry was acknowledged.
+func removedByForce(by, m memberView) i18n.Text {
 	log := m.facts.Disk.Value.Log.Value
 	for _, i := range by.facts.Disk.Value.Log.Value.Forced {
 		if log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i) {
-			return fmt.Sprintf("%s was started with --force-new-cluster and goes its own way from entry %d on; %s has entries up to %d", by.cfg.Name, i, m.cfg.Name, log.LastIndex)
+			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", by.cfg.Name, i, m.cfg.Name, log.LastIndex)
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// slack is how many revisions two readings may differ by that were not made at the same
-// moment.
-const slack = 1000
+// revisionSlack is how many revisions two readings may differ by if they were not simultaneous.
+const revisionSlack = 1000
 
-// outgrown finds that a member has more revisions than an earlier one and the entries
-// since can account for, or fewer: an entry makes one at most, and takes none back.
-func outgrown(early, late memberView) string {
-	i, r := applications(early)
-	j, s := applications(late)
-	if most := revisionOf(late); justRestored(early) && i > 0 && j >= i && most.OK && most.Value < r {
-		return fmt.Sprintf("%s was restored at revision %d, %s has no more than %d: both cannot be of one life", early.cfg.Name, r, late.cfg.Name, most.Value)
+// impossibleRevision describes a revision of late that cannot follow from the state of early and the
+// entries in between. An entry adds at most one revision, and never removes one.
+func impossibleRevision(early, late memberView) i18n.Text {
+	earlyIndex, earlyRevision := appliedState(early)
+	lateIndex, lateRevision := appliedState(late)
+	if most := revisionOf(late); justRestored(early) && earlyIndex > 0 && lateIndex >= earlyIndex && most.OK && most.Value < earlyRevision {
+		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.cfg.Name, earlyRevision, late.cfg.Name, most.Value)
 	}
-	fewer, more := int64(slack), int64(slack)
-	// Those that were restored from different snapshots have the same logs: only this tells them
-	// apart. A db has its entry and its revision of one transaction.
+	slackBelow, slackAbove := int64(revisionSlack), int64(revisionSlack)
+	// Members that were restored from different snapshots have identical WALs, so only their exact
+	// revisions distinguish them. A db needs no slack: it stores both values in one transaction.
 	if !early.facts.Live.OK && early.facts.Disk.Value.Log.Value.Restored > 0 && late.facts.Disk.Value.Log.Value.Restored > 0 {
-		if fewer = 0; !late.facts.Live.OK {
-			more = 0
+		if slackBelow = 0; !late.facts.Live.OK {
+			slackAbove = 0
 		}
 	}
-	if i == 0 || j < i || s >= r-fewer && s-r <= int64(j-i)+more {
-		return ""
+	revisionPlausible := lateRevision >= earlyRevision-slackBelow && lateRevision-earlyRevision <= int64(lateIndex-earlyIndex)+slackAbove
+	if earlyIndex == 0 || lateIndex < earlyIndex || revisionPlausible {
+		return i18n.Text{}
 	}
-	return fmt.Sprintf("%s had revision %d at entry %d, %s has revision %d at entry %d: both cannot be of one life", early.cfg.Name, r, i, late.cfg.Name, s, j)
+	return i18n.Textf("%s had revision %d at entry %d, but %s has revision %d at entry %d, so their histories differ", early.cfg.Name, earlyRevision, earlyIndex, late.cfg.Name, lateRevision, lateIndex)
 }
 
-// applications are the last entry that a member has applied and the revision to which
-// that led; 0 where nothing tells.
-func applications(m memberView) (index uint64, revision int64) {
+// appliedState returns a member's applied index and the revision at that index, or 0 if unknown.
+func appliedState(m memberView) (index uint64, revision int64) {
 	d := m.facts.Disk.Value.DB
 	switch {
 	case m.facts.Live.OK:
 		return m.facts.Live.Value.AppliedIndex, m.facts.Live.Value.Revision
-	case m.facts.Disk.OK && d.OK && !moving(m) && usableDB(m) && !twoLives(m):
+	case m.facts.Disk.OK && d.OK && !isRunning(m) && usableDB(m) && !hasMismatchedWAL(m):
 		return d.Value.ConsistentIndex, d.Value.Revision
 	}
 	return 0, 0
 }
 
-// settledUpTo is the last entry that a member's log has and knows as committed.
-func settledUpTo(m memberView) uint64 {
+// committedUpTo returns the last index in a member's WAL that the member knows to be committed.
+func committedUpTo(m memberView) uint64 {
 	d := m.facts.Disk.Value
 	if !m.facts.Disk.OK || !d.Log.OK {
 		return 0
 	}
 	index := max(d.Log.Value.Commit, d.Log.Value.SnapshotIndex)
-	if !moving(m) && d.DB.OK && usableDB(m) && !twoLives(m) {
+	if !isRunning(m) && d.DB.OK && usableDB(m) && !hasMismatchedWAL(m) {
 		index = max(index, d.DB.Value.ConsistentIndex)
 	}
 	return min(index, d.Log.Value.LastIndex)

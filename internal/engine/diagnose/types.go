@@ -18,82 +18,82 @@ type Availability string
 
 // The availability levels.
 const (
-	// T0 serves.
+	// T0 means that the control plane is healthy.
 	T0 Availability = "T0"
-	// T1 is degraded, but a quorum holds: it may heal itself.
+	// T1 means that the control plane is degraded, but etcd has a quorum.
 	T1 Availability = "T1"
-	// T2 has lost its quorum: a person approves the plan.
+	// T2 means that etcd runs but has lost quorum. An operator must approve the plan.
 	T2 Availability = "T2"
-	// T3 has no control plane left: disaster recovery.
+	// T3 means that the control plane is down.
 	T3 Availability = "T3"
-	// TUnknown is said when too little could be observed.
+	// TUnknown means that too little could be observed.
 	TUnknown Availability = "T?"
 )
 
-// Data is what is left of the data.
+// Data describes where the cluster's data can still be found.
 type Data string
 
 // The data levels.
 const (
-	// D0 is intact: nothing acknowledged is lost.
+	// D0 means that the data is intact and no acknowledged write is lost.
 	D0 Data = "D0"
-	// D1 is recoverable from surviving disks.
+	// D1 means that the data can be recovered from surviving disks.
 	D1 Data = "D1"
-	// D2 is held by backups only.
+	// D2 means that the data exists only in backups.
 	D2 Data = "D2"
-	// D3 is held by nothing that is known.
+	// D3 means that no usable copy of the data is known.
 	D3 Data = "D3"
-	// DUnknown is said when too little could be observed.
+	// DUnknown means that too little could be observed.
 	DUnknown Data = "D?"
 )
 
-// Level is both axes together, "T2 D1".
+// Level grades an incident by availability and by the state of the data, for example "T2 D1".
 type Level struct {
 	Availability Availability `json:"availability"`
 	Data         Data         `json:"data"`
 }
 
-// String gives the form "T2 D1".
+// String formats the level as "T2 D1".
 func (l Level) String() string { return string(l.Availability) + " " + string(l.Data) }
 
-// Scenario is the kind of incident as a whole; it decides the plan.
+// Scenario classifies the incident as a whole. It determines the kind of plan.
 type Scenario string
 
 // The scenarios.
 const (
-	// Healthy needs nothing.
+	// Healthy means that nothing needs repair.
 	Healthy Scenario = "healthy"
-	// Stopped has every disk intact and too few processes running.
+	// Stopped means that members with intact files are not running or not responding.
 	Stopped Scenario = "stopped"
-	// MemberLost has a quorum alive and a member that has to be replaced.
+	// MemberLost means that a quorum is serving, but a member must be replaced.
 	MemberLost Scenario = "member-lost"
-	// MajorityLost has lost the disks of a majority.
+	// MajorityLost means that a majority of members have lost their data dirs.
 	MajorityLost Scenario = "majority-lost"
-	// DataDamaged has lost its quorum to damaged files.
+	// DataDamaged means that quorum was lost because of damaged files.
 	DataDamaged Scenario = "data-damaged"
-	// AllLost has no data dir left.
+	// AllLost means that no member has a usable data dir.
 	AllLost Scenario = "all-lost"
-	// NoSpace refuses writes for a quota alarm.
+	// NoSpace means that etcd rejects writes because of a NOSPACE alarm.
 	NoSpace Scenario = "no-space"
-	// CertsExpired cannot speak for expired certificates.
+	// CertsExpired means that members cannot communicate because their certificates are not valid.
 	CertsExpired Scenario = "certs-expired"
-	// OtherCluster has a member that serves an identity of its own.
+	// OtherCluster means that a member belongs to a different cluster than the others.
 	OtherCluster Scenario = "impostor"
-	// Readdressed has intact data, and members or hosts whose addresses have changed.
+	// Readdressed means that the data is intact, but members or hosts have new addresses.
 	Readdressed Scenario = "readdressed"
-	// Unreachable has too little in sight to tell more.
+	// Unreachable means that too little could be observed to classify the incident.
 	Unreachable Scenario = "unreachable"
-	// Blocked cannot start for a cause that a restore would not cure: a full
-	// or read-only disk.
+	// Blocked means that no quorum can form for a reason that a restore would not fix, such as a
+	// full or read-only disk.
 	Blocked Scenario = "blocked"
-	// Rewound serves, or would serve, less than somebody has seen: two
-	// histories exist, and a person has to say which one counts.
+	// Rewound means that the cluster lacks writes that are known to have existed. There are two
+	// histories, and the operator must choose one.
 	Rewound Scenario = "rewound"
-	// Degraded serves, but something is wrong that no plan here repairs.
+	// Degraded means that the cluster is serving, but has a problem that no recovery plan repairs.
 	Degraded Scenario = "degraded"
 )
 
-// Code names a class of failure; it is stable for ever.
+// Code identifies a kind of failure. Codes never change.
 type Code string
 
 // Severity orders findings.
@@ -106,58 +106,78 @@ const (
 	Info     Severity = "info"
 )
 
-// Finding is one thing that is wrong, with what proves it.
+// Finding is one detected problem, with its evidence.
 type Finding struct {
-	// Code is its class, stable for ever.
+	// Code identifies the kind of failure. Codes never change.
 	Code     Code     `json:"code"`
 	Severity Severity `json:"severity"`
-	// Subject is the member, host or file that it is about.
+	// Subject is the affected member, host or file.
 	Subject string `json:"subject"`
-	// Text says it in a sentence.
+	// Text describes the problem.
 	Text i18n.Text `json:"text"`
-	// Evidence is what proves it, in English.
+	// Evidence lists the observations that support the finding, in English.
 	Evidence []string `json:"evidence"`
-	// CausedBy are findings that explain this one; it is then silent in
-	// short output.
+	// EvidenceText is Evidence as translatable messages. It is absent if an older version made the
+	// diagnosis.
+	EvidenceText []i18n.Text `json:"evidenceText,omitempty"`
+	// CausedBy lists the codes of findings that explain this one. The short output omits a finding
+	// that has a cause.
 	CausedBy []Code `json:"causedBy,omitempty"`
-	// Confidence says how sure it is, Against what speaks against it.
+	// Confidence is how certain the finding is.
 	Confidence Confidence `json:"confidence,omitempty"`
-	Against    []string   `json:"against,omitempty"`
+	// Against lists the reasons to doubt the finding, in English.
+	Against []string `json:"against,omitempty"`
+	// AgainstText is Against as translatable messages.
+	AgainstText []i18n.Text `json:"againstText,omitempty"`
 }
 
-// Confidence is how sure a finding is.
+// ExplainEvidence returns the finding's evidence, for printing.
+func (f Finding) ExplainEvidence() []i18n.Text { return preferTexts(f.Evidence, f.EvidenceText) }
+
+// ExplainAgainst returns the reasons to doubt the finding, for printing.
+func (f Finding) ExplainAgainst() []i18n.Text { return preferTexts(f.Against, f.AgainstText) }
+
+// Confidence is how certain a finding is.
 type Confidence string
 
-// The grades of confidence.
+// The confidence levels.
 const (
-	// Certain rests on facts alone.
+	// Certain findings are based on directly observed facts.
 	Certain Confidence = "certain"
-	// Likely rests on fresh log lines that nothing contradicts.
+	// Likely findings are based on recent log lines that nothing contradicts.
 	Likely Confidence = "likely"
-	// Possible rests on old log lines, or something speaks against it.
+	// Possible findings are based on old log lines, or are contradicted by other evidence.
 	Possible Confidence = "possible"
 )
 
-// Unjudged is a fact that could not be read, and the classes that could not be
-// judged for it: unknown, which is not the same as well.
+// Unjudged is a fact that could not be read, with the checks that could not run without it. Those
+// failures are neither detected nor ruled out.
 type Unjudged struct {
 	Fact    Need   `json:"fact"`
 	Subject string `json:"subject"`
-	// Why is what stood in the way.
+	// Why is the reason that the fact could not be read, in English.
 	Why string `json:"why"`
-	// Codes are those classes.
+	// WhyText is Why as a translatable message. It is absent if Why is the output of another
+	// program, or was recorded by an older version.
+	WhyText i18n.Text `json:"whyText,omitzero"`
+	// Codes lists the findings that could not be checked.
 	Codes []Code `json:"codes"`
-	// Skipped is true when it was not asked for by choice: nothing failed.
+	// Skipped is true if the fact was left out on purpose, and nothing failed.
 	Skipped bool `json:"skipped,omitempty"`
 }
 
-// Judged tells whether a class of failure would have been found if it were there.
+// Explain returns why the fact could not be read, for printing.
+func (u Unjudged) Explain() i18n.Text {
+	return cluster.Known[bool]{Why: u.Why, WhyText: u.WhyText}.Explain()
+}
+
+// Judged reports whether the failure c would have been detected if it were present.
 func (d Diagnosis) Judged(c Code) bool {
 	return len(d.Unknown) == 0 && !slices.ContainsFunc(d.Unjudged, func(u Unjudged) bool { return !u.Skipped && slices.Contains(u.Codes, c) })
 }
 
-// Alarms are the findings to wake somebody for: more than information, and explained by
-// nothing as grave.
+// Alarms returns the findings that deserve an alert: warnings and critical findings that are not
+// caused by another finding of at least the same severity.
 func (d Diagnosis) Alarms() []Finding {
 	return slices.DeleteFunc(slices.Clone(d.Findings), func(f Finding) bool {
 		return f.Severity == Info || slices.ContainsFunc(d.Findings, func(cause Finding) bool {
@@ -166,7 +186,7 @@ func (d Diagnosis) Alarms() []Finding {
 	})
 }
 
-// Unread counts the facts that were asked for and could not be read.
+// Unread returns the number of facts that were requested but could not be read.
 func (d Diagnosis) Unread() int {
 	n := 0
 	for _, u := range d.Unjudged {
@@ -180,26 +200,26 @@ func (d Diagnosis) Unread() int {
 // Advice is an action that is allowed or forbidden, and why.
 type Advice struct {
 	Action string `json:"action"`
-	// Text says what, or why not.
+	// Text describes an allowed action, or explains why a forbidden one is harmful.
 	Text i18n.Text `json:"text"`
 }
 
-// Loss is what a way back would lose. It is nothing where Revisions is known to be 0, and
-// that is certain only where it is Proven.
+// Loss is the data that a recovery from a candidate would lose. No loss is known if Revisions is
+// known and 0. That is certain only if Proven is also true.
 type Loss struct {
 	// Revisions is the number of acknowledged revisions that would be lost.
 	Revisions cluster.Known[int64] `json:"revisions"`
 	// Objects is the number of distinct objects that differ.
 	Objects cluster.Known[int64] `json:"objects"`
-	// Sample names the first of them, up to cluster.MaxChangedObjects.
+	// Sample lists the first of those objects, up to cluster.MaxChangedObjects.
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
-	// Running are the pods that run on the machines and are not in the data: they tell
-	// of what was rolled out since, even where no disk does.
+	// Running lists the pods that run on the hosts but are missing from the data. They show what
+	// was deployed later, even if no disk has a record of it.
 	Running []Witness `json:"running,omitempty"`
-	// Separate is the number of writes that members have accepted as clusters of their own.
-	// They are set aside with those members' data, and are not counted in Revisions.
+	// Separate is the number of writes that members have accepted as single-member clusters.
+	// They are moved aside with those members' data, and are not counted in Revisions.
 	Separate int64 `json:"separate,omitempty"`
-	// Since is the moment from which writes are lost, if any are.
+	// Since is the time after which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
 	// SinceIsFileTime is true when Since is only the modification time of a file. If that file
 	// is a copy, its data is older.
@@ -209,52 +229,51 @@ type Loss struct {
 	Forked bool `json:"forked,omitempty"`
 	// Proven is true when no acknowledged write outside this count can exist.
 	Proven bool `json:"proven"`
-	// Doubt says what stands between the count and a proof.
+	// Doubt explains why the loss is not proven.
 	Doubt *i18n.Text `json:"doubt,omitempty"`
 }
 
-// None tells whether the loss is proven to be nothing.
+// None reports whether it is proven that nothing is lost.
 func (l Loss) None() bool { return l.NoneKnown() && l.Proven }
 
-// NoneKnown tells whether no loss is known; it need not be proven.
+// NoneKnown reports whether the counted loss is zero, even if that is not proven.
 func (l Loss) NoneKnown() bool { return l.Revisions.OK && l.Revisions.Value == 0 }
 
-// CandidateKind is what data could be recovered from.
+// CandidateKind is the kind of source that data can be recovered from.
 type CandidateKind string
 
 // The kinds of candidates, best first.
 const (
-	// FromQuorum is the living quorum.
+	// FromQuorum is the quorum that is currently serving.
 	FromQuorum CandidateKind = "quorum"
-	// FromDisks is the disks of a quorum, as they are.
+	// FromDisks is the unmodified data dirs of a quorum of members.
 	FromDisks CandidateKind = "disks"
-	// FromSurvivor is what the log of one member leads to, on its own db or on another's.
+	// FromSurvivor is one member's WAL, replayed on its own db or on another base.
 	FromSurvivor CandidateKind = "survivor"
 	// FromSnapshot is a snapshot file.
 	FromSnapshot CandidateKind = "snapshot"
-	// FromVault has to be fetched before anything can be built from it.
+	// FromVault is a backup in the vault. It must be fetched before it can be restored.
 	FromVault CandidateKind = "vault"
-	// FromCopy is a data dir that somebody has copied or moved out of the way.
+	// FromCopy is a data dir that an operator has copied or moved aside.
 	FromCopy CandidateKind = "copy"
-	// FromPages is a db without its log, or the pages of a broken one. It is
-	// chosen only where it is intact and goes further than a backup or a survivor;
-	// else whoever wants it names it.
+	// FromPages is a db without its WAL, or the readable pages of a damaged db. It is chosen only
+	// if it is intact and ahead of the best backup or survivor. Otherwise the operator must name it.
 	FromPages CandidateKind = "remains"
 )
 
 // Integrity is how much of a candidate can be trusted.
 type Integrity string
 
-// The grades of integrity.
+// The integrity levels.
 const (
 	Sound    Integrity = "sound"
 	Partial  Integrity = "partial"
 	Unusable Integrity = "unusable"
 )
 
-// Candidate is something the data could be recovered from.
+// Candidate is a source that the data could be recovered from.
 type Candidate struct {
-	// ID is stable, and the value of --source: "quorum", "disks", "survivor:cp-1",
+	// ID is the stable name to pass to --source: "quorum", "disks", "survivor:cp-1",
 	// "snapshot:cp-1:/path", "copy:cp-1:/path", "vault:BACKUP", "remains:cp-1".
 	ID       string               `json:"id"`
 	Kind     CandidateKind        `json:"kind"`
@@ -263,37 +282,36 @@ type Candidate struct {
 	Path     string               `json:"path,omitempty"`
 	SHA256   string               `json:"sha256,omitempty"`
 	Revision cluster.Known[int64] `json:"revision"`
-	// LastTerm and LastIndex are its place in raft's log.
+	// LastTerm and LastIndex are the candidate's position in the raft log.
 	LastTerm  uint64 `json:"lastTerm,omitempty"`
 	LastIndex uint64 `json:"lastIndex,omitempty"`
 	// At is when the candidate was last written.
 	At        time.Time `json:"at,omitzero"`
 	Integrity Integrity `json:"integrity"`
-	// Loss is what recovering from it would lose.
+	// Loss is what a recovery from this candidate would lose.
 	Loss Loss `json:"loss"`
-	// Chosen is true for one at most.
+	// Chosen is true for the recommended candidate. At most one is chosen.
 	Chosen bool `json:"chosen"`
-	// Why says why it was or was not chosen.
+	// Why explains why the candidate was or was not chosen.
 	Why i18n.Text `json:"why"`
-	// Hazards are what would hurt of its objects after it was put back.
+	// Hazards describes objects in the data that could cause problems after a restore.
 	Hazards []i18n.Text `json:"hazards,omitempty"`
-	// HazardsUnknown says why its objects could not be read; absent when they were, and
-	// when nothing of it would be put back.
+	// HazardsUnknown explains why the objects could not be inspected. It is absent if they were
+	// inspected, or if nothing would be restored from the candidate.
 	HazardsUnknown *i18n.Text `json:"hazardsUnknown,omitempty"`
-	// Log and DB name the members whose files a survivor candidate combines.
+	// Log and DB name the members whose WAL and db a survivor candidate combines.
 	Log string `json:"log,omitempty"`
 	DB  string `json:"db,omitempty"`
-	// Base is the snapshot on which the log is replayed where no member has a db.
+	// Base is the snapshot that the WAL is replayed on if no member has a suitable db.
 	Base *cluster.SnapshotPlace `json:"base,omitempty"`
-	// Scattered says that the db is broken: its records have to be collected
-	// page by page.
+	// Scattered is true if the db is damaged and its records must be recovered page by page.
 	Scattered bool `json:"scattered,omitempty"`
 	// OnlyByName marks an intact snapshot that may be another cluster's. It is
 	// never recommended, and is restored only if the operator names it.
 	OnlyByName bool `json:"onlyByName,omitempty"`
 }
 
-// Diagnosis is the answer to the facts.
+// Diagnosis describes what is wrong with a cluster and how it can be recovered.
 type Diagnosis struct {
 	// At is when the observation began.
 	At       time.Time `json:"at"`
@@ -301,33 +319,32 @@ type Diagnosis struct {
 	Scenario Scenario  `json:"scenario"`
 	// Summary is the root cause in one sentence.
 	Summary i18n.Text `json:"summary"`
-	// Findings are what is wrong, causes first.
+	// Findings lists the detected problems. Causes come before their effects.
 	Findings []Finding `json:"findings"`
-	// Unknown is what could not be observed and matters.
+	// Unknown lists the failed observations that affect the diagnosis.
 	Unknown []i18n.Text `json:"unknown,omitempty"`
-	// Cause is the finding that explains most; absent when nothing is wrong.
+	// Cause is the most likely root cause. It is absent if nothing is wrong.
 	Cause *Cause `json:"cause,omitempty"`
-	// Unjudged are the facts that could not be read, with the classes that could not be
-	// judged for that.
+	// Unjudged lists the facts that could not be read, and the checks that need them.
 	Unjudged []Unjudged `json:"unjudged,omitempty"`
-	// Candidates are what the data could come from, best first.
+	// Candidates lists the sources that the data could be recovered from, best first.
 	Candidates []Candidate `json:"candidates,omitempty"`
-	// Allowed and Forbidden are what may be done and what must not, and why.
+	// Allowed and Forbidden list the actions to take and to avoid, with the reasons.
 	Allowed   []Advice `json:"allowed,omitempty"`
 	Forbidden []Advice `json:"forbidden,omitempty"`
-	// ClusterID is the identity that the members share.
+	// ClusterID is the etcd cluster ID that the diagnosis accepts as the cluster's own.
 	ClusterID cluster.Known[cluster.ID] `json:"clusterID"`
-	// HighestRevision is the highest that anybody is known to have seen.
+	// HighestRevision is the highest revision that is known to have existed.
 	HighestRevision cluster.Known[int64] `json:"highestRevision"`
-	// Members is the verdict on each configured member.
+	// Members is the state of each configured member.
 	Members []MemberState `json:"members"`
-	// Next is the command to type now.
+	// Next is the command to run next. It is empty if there is nothing to do.
 	Next string `json:"next"`
 	// Moves are the likely address changes, for --readdress, if a host has lost an address.
 	Moves cluster.Moves `json:"moves,omitempty"`
 }
 
-// Cause is the root of what is wrong.
+// Cause identifies the finding that is the root cause.
 type Cause struct {
 	Code       Code       `json:"code"`
 	Subject    string     `json:"subject"`
@@ -335,7 +352,7 @@ type Cause struct {
 	Against    []string   `json:"against,omitempty"`
 }
 
-// MemberState is one member in one word.
+// MemberState is the diagnosed state of one member.
 type MemberState struct {
 	Name  string `json:"name"`
 	Host  string `json:"host"`
@@ -352,36 +369,35 @@ type State string
 
 // The states of a member.
 const (
-	// StateServing answers with a quorum behind it.
+	// StateServing means that the member responds and is part of a quorum.
 	StateServing State = "serving"
-	// StateNoQuorum runs but reaches no quorum.
+	// StateNoQuorum means that the member runs but cannot reach a quorum.
 	StateNoQuorum State = "no-quorum"
-	// StateStopped has good files and no process.
+	// StateStopped means that the member has intact files but is not running.
 	StateStopped State = "stopped"
-	// StateHeld has intact files, but cannot start or finish starting until
-	// a cause is removed.
+	// StateHeld means that the member has intact files, but cannot start or finish starting until
+	// another problem is fixed.
 	StateHeld State = "held"
-	// StateStuck has a process that does not answer.
+	// StateStuck means that the member's process runs but does not respond.
 	StateStuck State = "stuck"
-	// StateDamaged has damaged files.
+	// StateDamaged means that the member's files are damaged.
 	StateDamaged State = "damaged"
-	// StateReverted has sound files of an earlier moment: what it had acknowledged
-	// since is not in them.
+	// StateReverted means that the member's files are intact but from an earlier point in time.
+	// They lack the writes that the member acknowledged since.
 	StateReverted State = "reverted"
-	// StateLost has no data left.
+	// StateLost means that the member has no data.
 	StateLost State = "lost"
-	// StateOtherCluster serves another cluster.
+	// StateOtherCluster means that the member belongs to another cluster.
 	StateOtherCluster State = "impostor"
-	// StateLearner waits for promotion.
+	// StateLearner means that the member is a learner and waits for promotion.
 	StateLearner State = "learner"
-	// StateRemoved has the data of a membership that has ended: it must join
-	// anew.
+	// StateRemoved means that the member was removed from the cluster and must join again.
 	StateRemoved State = "removed"
-	// StateUnknown could not be observed.
+	// StateUnknown means that the member could not be observed.
 	StateUnknown State = "unknown"
 )
 
-// Chosen gives the candidate that the diagnosis recommends.
+// Chosen returns the recommended candidate.
 func (d Diagnosis) Chosen() (Candidate, bool) {
 	for _, c := range d.Candidates {
 		if c.Chosen {
@@ -391,8 +407,8 @@ func (d Diagnosis) Chosen() (Candidate, bool) {
 	return Candidate{}, false
 }
 
-// Fingerprint is the diagnosis without what moves from minute to minute: a
-// plan holds as long as it stays the same.
+// Fingerprint returns a digest of the parts of the diagnosis that a plan depends on. It leaves out
+// what changes from minute to minute. A plan stays valid while the fingerprint is unchanged.
 func (d Diagnosis) Fingerprint() string {
 	parts := []string{string(d.Scenario), d.Level.String(), "cluster:" + d.ClusterID.Value.String()}
 	for _, m := range d.Members {
@@ -412,24 +428,24 @@ func (d Diagnosis) Fingerprint() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Decisive are the findings that a plan rests on. Left out is what comes and goes, and
-// consequences: an API server without etcd is not ready, then hangs, then is down, then is
-// not ready again.
+// Decisive returns the findings that a plan depends on. It leaves out transient findings and the
+// effects of other findings, because those keep changing: an API server without etcd cycles through
+// not ready, hanging and down.
 func (d Diagnosis) Decisive() (out []Finding) {
-	passing := passingCodes()
+	transient := transientCodes()
 	for _, f := range d.Findings {
-		if !passing[f.Code] && len(f.CausedBy) == 0 {
+		if !transient[f.Code] && len(f.CausedBy) == 0 {
 			out = append(out, f)
 		}
 	}
 	return out
 }
 
-// passingCodes are the classes that a plan does not rest on.
-func passingCodes() map[Code]bool {
+// transientCodes returns the codes of the findings that a plan does not depend on.
+func transientCodes() map[Code]bool {
 	out := map[Code]bool{}
 	for _, r := range rules() {
-		out[r.code] = r.passing
+		out[r.code] = r.transient
 	}
 	return out
 }

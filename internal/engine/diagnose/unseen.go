@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// awayNames are the members on machines that were not reached and not given up:
-// somebody has to bring them into sight.
-func (v view) awayNames() []string {
+// unreachableMembers returns the members on hosts that are unreachable and not declared gone.
+func (v view) unreachableMembers() []string {
 	var out []string
-	for _, m := range v.with(StateUnknown) {
+	for _, m := range v.inState(StateUnknown) {
 		if !m.reached && !m.gone {
 			out = append(out, m.cfg.Name)
 		}
@@ -19,19 +19,19 @@ func (v view) awayNames() []string {
 	return out
 }
 
-// awayHosts returns the hosts of those members.
-func (v view) awayHosts() (hosts []string) {
-	for _, name := range v.awayNames() {
-		if host := v.named(name).cfg.Host; !slices.Contains(hosts, host) {
+// unreachableHosts returns the hosts of the unreachable members.
+func (v view) unreachableHosts() (hosts []string) {
+	for _, name := range v.unreachableMembers() {
+		if host := v.member(name).cfg.Host; !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
 	}
 	return hosts
 }
 
-// called is what members are named by: one that was added and never started has no
-// name yet, but an address.
-func called(list ...cluster.MemberEntry) []string {
+// entryNames returns the names of member list entries. A member that was added but never started has
+// no name yet, so its peer URL is used.
+func entryNames(list ...cluster.MemberEntry) []string {
 	var out []string
 	for _, e := range list {
 		if e.Name == "" && len(e.PeerURLs) > 0 {
@@ -43,35 +43,34 @@ func called(list ...cluster.MemberEntry) []string {
 	return out
 }
 
-// opaqueNames are the members on machines that were reached, of which what
-// decides could not be read: for want of rights, of time, or of a certificate
-// that is accepted.
-func (v view) opaqueNames() []string {
+// unreadableMembers returns the members on reachable hosts whose essential facts could not be read,
+// because of missing permissions, a timeout or a rejected certificate.
+func (v view) unreadableMembers() []string {
 	var out []string
 	for _, m := range v.members {
-		shut := !m.facts.Disk.OK && m.state != StateServing && m.state != StateLearner || unreadDB(m)
-		if m.reached && !unmounted(m) && (m.state == StateUnknown || shut && !v.alive) {
+		filesUnread := !m.facts.Disk.OK && m.state != StateServing && m.state != StateLearner || unreadDB(m)
+		if m.reached && !unmounted(m) && (m.state == StateUnknown || filesUnread && !v.quorumServing) {
 			out = append(out, m.cfg.Name)
 		}
 	}
 	return out
 }
 
-// strangeTo are the members that serve and do not tell Salvor everything, since their
-// etcd wants a user who may, with what they say.
-func (v view) strangeTo() map[string]string {
-	out := map[string]string{}
+// authErrors returns the errors, by member name, of serving members that withhold information from
+// Salvor because it is not an authorized etcd user.
+func (v view) authErrors() map[string]i18n.Text {
+	out := map[string]i18n.Text{}
 	for _, m := range v.members {
 		if l := m.facts.Live.Value.Linearizable; l.Value && l.Reason == cluster.ReasonLogin {
-			out[m.cfg.Name] = l.Why
+			out[m.cfg.Name] = l.Explain()
 		}
 	}
 	return out
 }
 
-// rightsMissing tells that something which decides could not be read on the
-// machine that salvor was started on, and that root could read it.
-func (v view) rightsMissing() bool {
+// needsRoot reports whether an essential fact on the local host could not be read, but root could
+// read it.
+func (v view) needsRoot() bool {
 	for _, m := range v.members {
 		h, _ := v.facts.Config.Host(m.cfg.Host)
 		if !m.reached || h.Via == cluster.ViaSSH {
@@ -85,9 +84,8 @@ func (v view) rightsMissing() bool {
 	return false
 }
 
-// forWantOf gives the ending of the key that says what would tell: other rights,
-// or more time.
-func forWantOf(why cluster.Reason) string {
+// remedySuffix returns the suffix of the message ID that suggests more time or more permissions.
+func remedySuffix(why cluster.Reason) string {
 	switch why {
 	case cluster.ReasonCutOff, cluster.ReasonSilent:
 		return "-time"

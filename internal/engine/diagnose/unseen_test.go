@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// unseen takes what decides of members that run.
-func unseen(w *stories.World, live, disk cluster.Reason, ns ...string) {
+// unobservedMember takes what decides of members that run.
+func unobservedMember(w *stories.World, live, disk cluster.Reason, ns ...string) {
 	for _, n := range ns {
 		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("it was not asked").For(live)
 		w.M(n).Disk = cluster.Unknown[cluster.DataDir]("it was not read").For(disk)
@@ -36,21 +36,21 @@ func TestUnseen(t *testing.T) {
 		with              func(w *stories.World)
 		next, tells, acts string
 	}{
-		"no time": {func(w *stories.World) { unseen(w, cluster.ReasonCutOff, cluster.ReasonCutOff, all...) },
+		"no time": {func(w *stories.World) { unobservedMember(w, cluster.ReasonCutOff, cluster.ReasonCutOff, all...) },
 			"salvor diagnose --verbose", "unknown.disk-time", diagnose.ActReadRest},
-		"hung, and no time for the files": {func(w *stories.World) { unseen(w, cluster.ReasonSilent, cluster.ReasonSilent, all...) },
+		"hung, and no time for the files": {func(w *stories.World) { unobservedMember(w, cluster.ReasonSilent, cluster.ReasonSilent, all...) },
 			"salvor diagnose --verbose", "unknown.disk-time", diagnose.ActReadRest},
 		"no rights": {func(w *stories.World) {
-			unseen(w, cluster.ReasonRefused, cluster.ReasonDenied, all...)
+			unobservedMember(w, cluster.ReasonRefused, cluster.ReasonDenied, all...)
 			for i := range w.Facts.Config.Hosts {
 				w.Facts.Config.Hosts[i].Via = cluster.ViaLocal
 			}
 		}, "sudo salvor diagnose", "unknown.disk-rights", diagnose.ActReadRest},
-		"no rights, elsewhere": {func(w *stories.World) { unseen(w, cluster.ReasonRefused, cluster.ReasonDenied, all...) },
+		"no rights, elsewhere": {func(w *stories.World) { unobservedMember(w, cluster.ReasonRefused, cluster.ReasonDenied, all...) },
 			"salvor diagnose --verbose", "unknown.disk-rights", diagnose.ActReadRest},
 		"not reached": {func(w *stories.World) { w.Unreached(all...) }, "salvor diagnose --verbose", "unknown.host", diagnose.ActReachHosts},
 		"both": {func(w *stories.World) {
-			unseen(w, cluster.ReasonCutOff, cluster.ReasonCutOff, "m2", "m3")
+			unobservedMember(w, cluster.ReasonCutOff, cluster.ReasonCutOff, "m2", "m3")
 			w.Unreached("m1")
 		}, "salvor diagnose --verbose", "unknown.host", diagnose.ActReachHosts + " " + diagnose.ActReadRest},
 	} {
@@ -179,7 +179,7 @@ func TestLevelSurvivors(t *testing.T) {
 
 func TestSummaryNamesTheHostThatAQuorumNeeds(t *testing.T) {
 	opaque := stories.Serving().Gone("m2").Unreached("m3")
-	unseen(opaque, cluster.ReasonLogin, cluster.ReasonLogin, "m1")
+	unobservedMember(opaque, cluster.ReasonLogin, cluster.ReasonLogin, "m1")
 	for want, w := range map[string]*stories.World{
 		"scenario.quorum-needs": stories.Serving().Dead("m1").Gone("m2").Unreached("m3"),
 		"scenario.unreachable":  opaque,

@@ -7,57 +7,53 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// view is the facts seen from one angle: the members side by side, the
-// identity they share, and whether a quorum of it is alive. It is computed
-// once; every rule reads it.
+// view holds the facts and what is derived from them: the state of each member, the cluster that
+// they belong to, and whether a quorum is serving. It is computed once and read by every rule.
 type view struct {
 	facts   cluster.Facts
 	members []memberView
-	// lineage is the cluster that the members belong to.
+	// lineage is the etcd cluster ID that is accepted as the cluster's own.
 	lineage cluster.Known[cluster.ID]
-	// list is the newest member list of the lineage; empty when none could be
-	// read.
+	// list is the lineage's most recent member list. It is empty if none could be read.
 	list []cluster.MemberEntry
-	// removed are the members that the lineage has taken out for ever.
+	// removed holds the IDs of members that were removed from the lineage.
 	removed map[cluster.ID]bool
-	// voters and quorum are counted from the list, or from the configuration
-	// where no list could be read.
+	// voters and quorum are counted from list, or from the configuration if list is empty.
 	voters, quorum int
-	// strangers are voters of the list that salvor.yaml does not name: nothing
-	// is known of them. ghosts are those of them that were added and have never
-	// started: a member gives its name when it starts.
-	strangers, ghosts []cluster.MemberEntry
-	// table are the rules, kubeViews the Kubernetes of each host, restore the
-	// data that a recovery would put back: made once, since many rules ask.
+	// unconfigured are the voters in list that are missing from salvor.yaml, so nothing is known
+	// about them. unstarted are such voters that were added but never started. They have no name,
+	// because a member publishes its name when it starts.
+	unconfigured, unstarted []cluster.MemberEntry
+	// table is the rule table, kubeViews is the Kubernetes installation on each host, and restore
+	// is the data that a recovery would restore. They are cached because many rules use them.
 	table     []rule
 	kubeViews []kubeView
-	restore   []hazardous
-	// files are the snapshots by the ID of their candidate.
+	restore   []restoreData
+	// files holds the snapshot files by candidate ID.
 	files map[string]cluster.SnapshotFacts
-	// passers are the stored candidates that come before every survivor, by their IDs.
-	passers map[string]bool
-	// newest is the newest sound snapshot of this cluster; its DB is unknown where
-	// there is none.
+	// newerThanSurvivor holds the IDs of the stored candidates that rank above every survivor.
+	newerThanSurvivor map[string]bool
+	// newest is the newest intact snapshot of this cluster. Its DB is unknown if there is none.
 	newest cluster.SnapshotFacts
-	// alive is true when a linearizable read succeeded: a quorum serves.
-	alive bool
-	// behindAPI are the members that did not answer Salvor and serve an API server.
+	// quorumServing is true if a linearizable read succeeded.
+	quorumServing bool
+	// behindAPI holds the members that did not respond to Salvor but serve a ready API server.
 	behindAPI map[string]bool
 }
 
-// memberView is one configured member with its facts and the verdict on it.
+// memberView is one configured member with its facts and diagnosed state.
 type memberView struct {
 	cfg   cluster.Member
 	facts cluster.MemberFacts
-	// now is the clock of the member's host, the coordinator's when unknown.
+	// now is the time on the member's host, or on the coordinator if that is unknown.
 	now     time.Time
 	reached bool
-	// gone tells that the operator gave the member's host up for ever.
+	// gone is true if the operator has declared the member's host permanently lost.
 	gone bool
-	// blind tells that Salvor's own certificate, key or authority is wrong on
-	// the member's host: silence then says nothing about the member.
-	blind bool
-	// replaced tells that its data is another Kubernetes cluster's, whatever its cluster ID.
+	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
+	// unusable. A missing response then says nothing about the member.
+	badClientTLS bool
+	// replaced is true if the data belongs to another Kubernetes cluster, whatever its cluster ID.
 	replaced bool
 	state    State
 	unfit    unfit
@@ -74,7 +70,7 @@ func newView(f cluster.Facts) view {
 	v.readMembership()
 	for _, m := range v.members {
 		if v.sameLineage(m) && linearizable(m) {
-			v.alive = true
+			v.quorumServing = true
 		}
 	}
 	v.behindAPI = v.servingBehindAPI()
@@ -83,26 +79,26 @@ func newView(f cluster.Facts) view {
 	}
 	v.markReverted()
 	v.markUnfit()
-	v.newest, v.files = v.newestKept(), map[string]cluster.SnapshotFacts{}
+	v.newest, v.files = v.newestSnapshot(), map[string]cluster.SnapshotFacts{}
 	for _, h := range f.Hosts {
 		for _, s := range h.Snapshots {
 			v.files[snapshotID(h.Name, s.Path)] = s
 		}
 	}
-	v.passers = v.findPassers()
+	v.newerThanSurvivor = v.backupsNewerThanSurvivor()
 	v.table, v.kubeViews = rules(), v.findKubes()
 	v.restore = v.findRestore()
 	return v
 }
 
 func viewMember(f cluster.Facts, m cluster.Member) memberView {
-	mv := memberView{cfg: m, now: f.At, facts: unseen(m.Name)}
+	mv := memberView{cfg: m, now: f.At, facts: unobservedMember(m.Name)}
 	h, ok := f.Host(m.Host)
 	if !ok || !h.Reached.OK {
 		mv.gone = f.GivenUp(m.Host)
 		return mv
 	}
-	mv.reached, mv.blind = true, h.ClientProblem != ""
+	mv.reached, mv.badClientTLS = true, h.ClientProblem != ""
 	if !h.Reached.Value.Clock.IsZero() {
 		mv.now = h.Reached.Value.Clock
 	}
@@ -114,8 +110,8 @@ func viewMember(f cluster.Facts, m cluster.Member) memberView {
 	return mv
 }
 
-// unseen is the facts of a member about which nothing is known.
-func unseen(name string) cluster.MemberFacts {
+// unobservedMember returns the facts of a member about which nothing is known.
+func unobservedMember(name string) cluster.MemberFacts {
 	return cluster.MemberFacts{
 		Name:    name,
 		Process: cluster.Unknown[cluster.ProcessFacts]("not observed"),
@@ -130,8 +126,8 @@ func linearizable(m memberView) bool {
 	return l.OK && l.Value.Linearizable.OK && l.Value.Linearizable.Value
 }
 
-// identity gives the cluster ID that a member shows: alive or on disk.
-func identity(m memberView) (cluster.ID, bool) {
+// clusterIDOf returns the cluster ID that a member reports, or else the one on its disk.
+func clusterIDOf(m memberView) (cluster.ID, bool) {
 	if m.facts.Live.OK {
 		return m.facts.Live.Value.ClusterID, true
 	}
@@ -142,19 +138,19 @@ func identity(m memberView) (cluster.ID, bool) {
 }
 
 func (v view) sameLineage(m memberView) bool {
-	id, ok := identity(m)
+	id, ok := clusterIDOf(m)
 	return ok && !m.replaced && v.lineage.OK && id == v.lineage.Value
 }
 
-// foreign tells whether a member shows another identity than the lineage.
+// foreign reports whether a member belongs to a different cluster than the lineage.
 func (v view) foreign(m memberView) bool {
-	id, ok := identity(m)
+	id, ok := clusterIDOf(m)
 	differs := ok && v.lineage.OK && id != v.lineage.Value
 	return m.replaced || differs
 }
 
-// readMembership takes the list of the member that has applied most: an older
-// one may still hold whom the cluster has removed since.
+// readMembership takes the member list from the member with the highest applied index, because an
+// older list may include members that have since been removed.
 func (v *view) readMembership() {
 	v.removed = map[cluster.ID]bool{}
 	var newest uint64
@@ -167,8 +163,8 @@ func (v *view) readMembership() {
 				v.removed[id] = true
 			}
 		}
-		if list := memberList(m); len(list) > 0 && (v.list == nil || applied(m) > newest) {
-			v.list, newest = list, applied(m)
+		if list := memberList(m); len(list) > 0 && (v.list == nil || appliedIndex(m) > newest) {
+			v.list, newest = list, appliedIndex(m)
 		}
 	}
 	for _, e := range v.list {
@@ -179,9 +175,9 @@ func (v *view) readMembership() {
 		switch {
 		case v.configured(e):
 		case e.Name == "":
-			v.ghosts = append(v.ghosts, e)
+			v.unstarted = append(v.unstarted, e)
 		default:
-			v.strangers = append(v.strangers, e)
+			v.unconfigured = append(v.unconfigured, e)
 		}
 	}
 	if v.voters == 0 {
@@ -190,8 +186,8 @@ func (v *view) readMembership() {
 	v.quorum = v.voters/2 + 1
 }
 
-// applied is how far the state goes from which memberList was read.
-func applied(m memberView) uint64 {
+// appliedIndex returns the applied index of the state that memberList reads.
+func appliedIndex(m memberView) uint64 {
 	if m.facts.Live.OK {
 		return m.facts.Live.Value.AppliedIndex
 	}
@@ -207,7 +203,7 @@ func (v view) configured(e cluster.MemberEntry) bool {
 	return false
 }
 
-// memberID is the ID that a member carries, alive or on disk.
+// memberID returns the ID that a member reports, or else the one on its disk.
 func memberID(m memberView) cluster.Known[cluster.ID] {
 	if m.facts.Live.OK {
 		return cluster.Is(m.facts.Live.Value.MemberID)
@@ -218,9 +214,9 @@ func memberID(m memberView) cluster.Known[cluster.ID] {
 	return cluster.Unknown[cluster.ID]("not observed")
 }
 
-// votes tells whether a member has a vote as far as can be known: a learner
-// has none, nor has one that was removed.
-func (v view) votes(m memberView) bool {
+// isVoter reports whether a member can vote. Learners and removed members cannot. A member is
+// assumed to be a voter if its ID or the member list is unknown.
+func (v view) isVoter(m memberView) bool {
 	id := memberID(m)
 	if !id.OK || len(v.list) == 0 {
 		return true
@@ -233,8 +229,8 @@ func (v view) votes(m memberView) bool {
 	return false
 }
 
-// expelled tells that a member's files belong to a membership that has ended.
-func (v view) expelled(m memberView) bool {
+// wasRemoved reports whether a member's files belong to a member that was removed from the cluster.
+func (v view) wasRemoved(m memberView) bool {
 	id := memberID(m)
 	if !id.OK || !v.sameLineage(m) || m.facts.Live.OK {
 		return false
@@ -247,10 +243,10 @@ func (v view) expelled(m memberView) bool {
 			return false
 		}
 	}
-	return len(v.list) > 0 && v.alive
+	return len(v.list) > 0 && v.quorumServing
 }
 
-// memberList is the membership as one member sees it, alive or on disk.
+// memberList returns the member list that a member reports, or else the one in its db.
 func memberList(m memberView) []cluster.MemberEntry {
 	if m.facts.Live.OK && m.facts.Live.Value.Members.OK {
 		return m.facts.Live.Value.Members.Value
@@ -261,8 +257,8 @@ func memberList(m memberView) []cluster.MemberEntry {
 	return nil
 }
 
-// with gives the members in any of these states.
-func (v view) with(states ...State) []memberView {
+// inState returns the members that are in any of the given states.
+func (v view) inState(states ...State) []memberView {
 	var out []memberView
 	for _, m := range v.members {
 		for _, s := range states {
@@ -274,7 +270,7 @@ func (v view) with(states ...State) []memberView {
 	return out
 }
 
-// dirGone tells a data dir that is certainly not there, or holds nothing.
+// dirGone reports whether a member's data dir is known to be missing or empty.
 func dirGone(m memberView) bool {
 	d := m.facts.Disk
 	return d.OK && (d.Value.State != cluster.DirData || hasOnlyBlankDB(m))
@@ -286,7 +282,7 @@ func dirGone(m memberView) bool {
 func hasOnlyBlankDB(m memberView) bool {
 	d := m.facts.Disk.Value
 	// etcd listens before it fails to start, so a crash loop also resets connections.
-	mayHaveJoined := mayServeUnobserved(m) && (m.blind || m.facts.Live.Reason != cluster.ReasonRejected)
+	mayHaveJoined := mayServeUnobserved(m) && (m.badClientTLS || m.facts.Live.Reason != cluster.ReasonRejected)
 	if !m.facts.Disk.OK || m.facts.Live.OK || mayHaveJoined || d.ClusterID.OK || !d.DB.OK ||
 		d.DB.Value.ConsistentIndex != 0 || d.DB.Value.Revision > 1 || len(d.DB.Value.Members) > 0 {
 		return false
@@ -299,70 +295,71 @@ func hasOnlyBlankDB(m memberView) bool {
 	return false
 }
 
-// crippled tells a data dir with which etcd cannot start.
-func crippled(m memberView) bool {
+// hasFatalDamage reports whether a data dir is so damaged that etcd cannot start from it.
+func hasFatalDamage(m memberView) bool {
 	if !m.facts.Disk.OK || m.facts.Disk.Value.State != cluster.DirData {
 		return false
 	}
 	for _, d := range m.facts.Disk.Value.Damage {
-		if d.Kind == cluster.DamageOldMembers && readsOldMembers(m) {
+		if d.Kind == cluster.DamageOldMembers && readsV2Members(m) {
 			continue
 		}
 		if d.Kind != cluster.DamageTornTail {
 			return true
 		}
 	}
-	return olderThanLog(m)
+	return dbOlderThanWAL(m)
 }
 
-// lostItsLog reports whether a db has applied entries that the log beside it lacks. etcd
+// walBehindDB reports whether a db has applied entries that its WAL lacks. etcd
 // starts on such a data dir and hangs, so a restart does not help.
-func lostItsLog(m memberView) bool {
+func walBehindDB(m memberView) bool {
 	d := m.facts.Disk.Value
 	return d.DB.Value.ConsistentIndex > 0 && slices.ContainsFunc(d.Damage, func(x cluster.Damage) bool {
 		return x.Kind == cluster.DamageBehind || x.Kind == cluster.DamageWALMissing
 	})
 }
 
-// readsOldMembers tells an etcd that takes its members from beside the db: up to 3.5
+// readsV2Members reports whether the member's etcd reads its member list from the v2 store instead
+// of the db, as versions up to 3.5 do
 // (server/etcdserver/api/membership/cluster.go, Recover).
-func readsOldMembers(m memberView) bool {
+func readsV2Members(m memberView) bool {
 	n, ok := parseVersion(m.facts.Process.Value.Version)
 	return ok && n[0] == 3 && n[1] <= 5
 }
 
-// olderThanLog tells a db that ends before the snapshot record from which its log
-// goes on: etcd refuses it.
-func olderThanLog(m memberView) bool {
+// dbOlderThanWAL reports whether a db ends before the snapshot record at which its WAL starts.
+// etcd refuses to start from such a data dir.
+func dbOlderThanWAL(m memberView) bool {
 	d := m.facts.Disk.Value
 	return d.Log.OK && d.DB.OK && !m.facts.Live.OK && d.DB.Value.ConsistentIndex < d.Log.Value.SnapshotIndex
 }
 
 func (v view) stateOf(m memberView) State {
 	switch {
-	case m.gone && !v.alive:
-		return StateLost // a living quorum has no need to give anything up
+	case m.gone && !v.quorumServing:
+		return StateLost // while a quorum serves, no host needs to be given up
 	case !m.reached:
 		return StateUnknown
 	case v.foreign(m):
 		return StateOtherCluster
 	case m.facts.Live.OK:
 		return v.liveState(m)
-	case unmounted(m), perhapsUnmounted(m):
-		return StateUnknown // what is seen is not, or may not be, the data dir
+	case unmounted(m), mayBeUnmounted(m):
+		return StateUnknown // the visible directory may only be the empty mount point
 	case dirGone(m):
 		return StateLost
-	case v.expelled(m):
+	case v.wasRemoved(m):
 		return StateRemoved
 	case v.behindAPI[m.cfg.Name]:
-		return StateUnknown // it serves an API server, whatever kept it from answering us
+		return StateUnknown // it serves an API server, although it did not respond to Salvor
 	case mayServeUnobserved(m):
 		return StateUnknown
-	case m.facts.Process.OK && m.facts.Process.Value.Running && !lostItsLog(m):
+	case m.facts.Process.OK && m.facts.Process.Value.Running && !walBehindDB(m):
 		return StateStuck
 	case !m.facts.Disk.OK || !m.facts.Process.OK:
 		return StateUnknown
-	case crippled(m):
+	case hasFatalDamage(m):
 		return StateDamaged
 	}
 	return StateStopped
@@ -371,12 +368,12 @@ func (v view) stateOf(m memberView) State {
 func (v view) liveState(m memberView) State {
 	switch {
 	case dirGone(m):
-		return StateLost // it lives on deleted files: the next restart ends it
+		return StateLost // it runs on deleted files and will not survive a restart
 	case m.facts.Live.Value.Learner:
 		return StateLearner
 	case linearizable(m):
 		return StateServing
-	case v.alive && m.facts.Live.Value.Leader != 0:
+	case v.quorumServing && m.facts.Live.Value.Leader != 0:
 		return StateServing
 	}
 	return StateNoQuorum
@@ -385,24 +382,23 @@ func (v view) liveState(m memberView) State {
 // mayServeUnobserved reports whether a member that gave no status may be serving anyway: it is
 // running, and Salvor could not query it or was rejected.
 func mayServeUnobserved(m memberView) bool {
-	return m.facts.Process.OK && m.facts.Process.Value.Running && !barred(m) && (m.blind || !hangs(m.facts))
+	return m.facts.Process.OK && m.facts.Process.Value.Running && !hasInvalidCert(m) && (m.badClientTLS || !unresponsive(m.facts))
 }
 
-// hangs tells the silence of a member that hangs or has no open port from all else
-// that keeps Salvor from asking it: what has another reason, or one that nobody
-// knows, may be serving.
-func hangs(m cluster.MemberFacts) bool {
+// unresponsive reports whether a member refused the connection or timed out. If the query failed
+// for any other reason, or for an unknown one, the member may still be serving.
+func unresponsive(m cluster.MemberFacts) bool {
 	return m.Live.Reason == cluster.ReasonRefused || m.Live.Reason == cluster.ReasonSilent
 }
 
-// Unasked tells that a member's etcd runs and may be serving although it could not
-// be asked: it does not want to talk to Salvor, or nobody knows what stood between.
+// MayServeUnqueried reports whether a member's etcd is running and may be serving, although it could not be
+// queried: it rejected Salvor, or the query failed for an unknown reason.
 func Unasked(m cluster.MemberFacts) bool {
-	return m.Process.OK && m.Process.Value.Running && !m.Live.OK && !hangs(m) && m.Live.Reason != cluster.ReasonCutOff
+	return m.Process.OK && m.Process.Value.Running && !m.Live.OK && !unresponsive(m) && m.Live.Reason != cluster.ReasonCutOff
 }
 
-// named gives a member by its name; nothing is known of one that there is not.
-func (v view) named(name string) memberView {
+// member returns the member with the given name, or the zero memberView if there is none.
+func (v view) member(name string) memberView {
 	for _, m := range v.members {
 		if m.cfg.Name == name {
 			return m

@@ -2,16 +2,16 @@ package diagnose
 
 import "github.com/salvor-project/salvor/internal/base/cluster"
 
-// Witness is a pod that runs on a machine and that a candidate's data does not have.
+// UnknownPod is a pod that runs on a host but is missing from a candidate's data.
 type Witness struct {
-	// Host is the machine whose container runtime runs it.
+	// Host is the host whose container runtime runs the pod.
 	Host string `json:"host"`
 	cluster.RunningPod
 }
 
-// witnesses are the pods that run on the machines and are missing in some data; none
-// where its objects were not read, or its pods may be among the encrypted ones.
-func (v view) witnesses(data cluster.Hazards) []Witness {
+// podsMissingFrom returns the running pods that are missing from data. It returns nil if the data's
+// objects were not read, or if its pods may be encrypted.
+func (v view) podsMissingFrom(data cluster.Hazards) []Witness {
 	if data.Objects == 0 || len(data.Pods) == 0 && len(data.Encrypted) > 0 {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (v view) witnesses(data cluster.Hazards) []Witness {
 	var out []Witness
 	for _, host := range v.facts.Hosts {
 		if _, node := v.facts.Config.Node(host.Name); !node || !host.Reached.OK {
-			continue // then the data's pods of it were not kept
+			continue // the data's pods were collected only for configured nodes
 		}
 		for _, p := range host.Node.Pods.Value {
 			if !known[p.UID[:min(len(p.UID), 8)]] {

@@ -6,20 +6,19 @@ import (
 	"strings"
 )
 
-// linePrefix is what stands before the words of a log line: the time and stream
-// that a container runtime writes, and the header of klog
-// (k8s.io/klog/v2, "Lmmdd hh:mm:ss.uuuuuu threadid file:line]").
+// linePrefix matches what precedes the message in a log line: the container runtime's time and
+// stream, and the klog header (k8s.io/klog/v2, "Lmmdd hh:mm:ss.uuuuuu threadid file:line]").
 var linePrefix = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\S+ (stdout|stderr) [FP] )?([IWEF]\d{4} [\d:.]+ +\d+ [^\]\s]+:\d+\] )?`)
 
-// zapField finds a text field of a line of zap's JSON, also of one that was cut.
+// zapField matches a message field in a zap JSON line, even a truncated one.
 var zapField = regexp.MustCompile(`"(msg|error|err)":("(?:[^"\\]|\\.)*")`)
 
-// zapNumber finds a field that is a number.
+// zapNumber matches a numeric field.
 var zapNumber = regexp.MustCompile(`"([\w-]+)":(\d+)[,}]`)
 
-// words gives what a log line says, for a sentence: without times, places in the
-// code and JSON. The whole line stays in the evidence.
-func (s said) words() string {
+// message returns the log line without timestamps, source locations and JSON syntax, for use in a
+// sentence. The evidence keeps the whole line.
+func (s logMatch) message() string {
 	line := linePrefix.ReplaceAllString(s.sign.Sample, "")
 	if !strings.HasPrefix(line, "{") {
 		return line
@@ -34,7 +33,7 @@ func (s said) words() string {
 	if len(out) == 0 {
 		return line
 	}
-	if len(out) == 1 && strings.Contains(line, `"level":"fatal"`) { // without an error, its numbers say what is wrong
+	if len(out) == 1 && strings.Contains(line, `"level":"fatal"`) { // with no error field, the numbers show what is wrong
 		var numbers []string
 		for _, m := range zapNumber.FindAllStringSubmatch(line, 3) {
 			numbers = append(numbers, m[1]+" "+m[2])

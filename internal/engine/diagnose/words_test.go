@@ -17,7 +17,7 @@ func TestWords(t *testing.T) {
 		`{"level":"warn"}`: `{"level":"warn"}`,
 		``:                 ``,
 	} {
-		if got := (said{sign: cluster.Sign{Sample: line}}).words(); got != want {
+		if got := (logMatch{sign: cluster.Sign{Sample: line}}).message(); got != want {
 			t.Errorf("%s\n is quoted as %q, not %q", line, got, want)
 		}
 	}

@@ -7,9 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Control is three members in perfect health with a Kubernetes on each host in
-// which every fact is known and nothing is wrong; the newest backup lies in a
-// vault, proven, and beside it as a snapshot file.
+// HealthyControlPlane returns three healthy members with Kubernetes on each host. Every fact is known.
+// The newest backup is in a vault, where it was test-restored, and also exists as a snapshot file.
 func Control() *World {
 	w := Serving()
 	for i := range w.Facts.Hosts {
@@ -17,7 +16,7 @@ func Control() *World {
 		n := h.Members[0].Name
 		w.Facts.Config.Members[i].Run.StaticPod = "/etc/kubernetes/manifests/etcd.yaml"
 		h.Asked, h.Answered = at(), at().Add(time.Second)
-		h.Node = machineOf(n)
+		h.Node = healthyHost(n)
 		m := &h.Members[0]
 		m.Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(goodCert("/pki/"+n+"/server.crt", "server", n)), cluster.Is(goodCert("/pki/"+n+"/peer.crt", "peer", n))}
 		m.Mount = cluster.Is(cluster.FileSystem{Role: "etcd-data", For: "/d/" + n, MountPoint: "/", Type: "ext4", Device: 1})
@@ -34,10 +33,10 @@ func Control() *World {
 	}
 	for _, a := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
 		w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://" + a + ":6443", Direct: true, Named: "salvor.yaml", Layer: cluster.LayerHTTP,
-			Live: wellAPI(), Ready: wellAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", a))})
+			Live: healthyAPI(), Ready: healthyAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", a))})
 	}
 	w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://10.0.0.100:6443", Named: "salvor.yaml", Layer: cluster.LayerHTTP,
-		Live: wellAPI(), Ready: wellAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", "m1"))})
+		Live: healthyAPI(), Ready: healthyAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", "m1"))})
 	w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "hm1", Path: "/b"}}
 	w.Facts.Hosts[0].Node.Places = []cluster.BackupPlace{{Path: "/b", Files: cluster.Is(1),
 		Parts: cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption})}}
@@ -49,7 +48,7 @@ func Control() *World {
 	return w
 }
 
-func wellAPI() cluster.Known[cluster.APIHealth] {
+func healthyAPI() cluster.Known[cluster.APIHealth] {
 	return cluster.Is(cluster.APIHealth{OK: true, Status: 200, Passed: 40})
 }
 
@@ -67,10 +66,10 @@ func goodObjects(n string) cluster.APIObjects {
 		Leases: cluster.Is([]cluster.LeaseState{{Name: "kube-controller-manager", Holder: "hm1_a", Renewed: at().Add(-time.Second)}, {Name: "kube-scheduler", Holder: "hm2_b", Renewed: at().Add(-2 * time.Second)}})}
 }
 
-// Objects gives what the API says as a member's machine heard it.
+// Objects returns the API objects that were read on a member's host.
 func (w *World) Objects(n string) *cluster.APIObjects { return &w.Node(n).Objects.Value }
 
-// EachObjects changes what the API says on all machines.
+// EachObjects applies change to the API objects on all hosts.
 func (w *World) EachObjects(change func(*cluster.APIObjects)) *World {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		change(w.Objects(n))
@@ -78,7 +77,7 @@ func (w *World) EachObjects(change func(*cluster.APIObjects)) *World {
 	return w
 }
 
-// Outer gives the way over the load balancer from the coordinator.
+// CoordinatorBalancer returns the coordinator's probe through the load balancer.
 func (w *World) Outer() *cluster.APIServer { return &w.Facts.Outside[len(w.Facts.Outside)-1] }
 
 func goodCert(path, use, name string) cluster.Certificate {
@@ -92,14 +91,14 @@ func goodHazards() cluster.Hazards {
 		Namespaces: cluster.Is([]string{"default", "kube-system", "shop"}), Definitions: cluster.Is([]string{"orders.example.com"})}
 }
 
-func machineOf(n string) cluster.NodeFacts {
+func healthyHost(n string) cluster.NodeFacts {
 	ip := "10.0.0." + n[1:]
 	node := cluster.NodeFacts{
 		Pressure: cluster.Is(cluster.PressureFacts{CPU: cluster.Is(cluster.Pressure{Some: 12}), IO: cluster.Is(cluster.Pressure{Some: 3, Full: 1}),
 			Memory: cluster.Is(cluster.Pressure{}), Steal: cluster.Is(0.0), Throttled: cluster.Is(0.0)}),
 		Clock:     cluster.Is(cluster.ClockFacts{Synchronized: cluster.Is(true), System: at(), RTC: cluster.Is(at())}),
 		Addresses: cluster.Is([]string{ip}),
-		Hardware:  cluster.Is([]string{hardwareOf(n)}),
+		Hardware:  cluster.Is([]string{macOf(n)}),
 		Units: cluster.Is([]cluster.Run{{Component: "kubelet", Source: "systemd:kubelet.service", State: "active/running", Boot: "enabled"},
 			{Component: "containerd", Source: "systemd:containerd.service", State: "active/running", Restarts: 1}}),
 		Containers: cluster.Is([]cluster.Run{{Component: "etcd", Source: "cri:etcd-h" + n, State: "running"},
@@ -148,7 +147,7 @@ func machineOf(n string) cluster.NodeFacts {
 	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/admin.conf", Server: cluster.Is("https://10.0.0.100:6443"), CA: cluster.Is("digest-ca-of-the-cluster")}}
 	k.Configs[0].CA = cluster.Is("digest-ca")
 	node.Kubernetes = cluster.Is(k)
-	healthy := wellAPI()
+	healthy := healthyAPI()
 	node.Pods = cluster.Is([]cluster.RunningPod{{Namespace: "default", Name: "web", UID: "11111111-" + n, Created: at().Add(-time.Hour)}})
 	node.Objects = cluster.Is(goodObjects(n))
 	served := goodCert("/etc/kubernetes/pki/apiserver.crt", "apiserver", n)
@@ -158,22 +157,22 @@ func machineOf(n string) cluster.NodeFacts {
 	return node
 }
 
-// hardwareOf is the hardware address of a member's machine.
-func hardwareOf(n string) string { return "02:00:00:00:00:0" + n[1:] }
+// macOf returns the MAC address of a member's host.
+func macOf(n string) string { return "02:00:00:00:00:0" + n[1:] }
 
-// goodNeighbours are those of a machine that has just spoken with all others; the
-// virtual address is on a machine of its own.
+// goodNeighbours returns the neighbor table of a host that has just contacted all others. The virtual
+// IP is on a separate host.
 func goodNeighbours(n string) []cluster.Neighbour {
 	var out []cluster.Neighbour
 	for _, o := range []string{"m1", "m2", "m3"} {
 		if o != n {
-			out = append(out, cluster.Neighbour{Address: "10.0.0." + o[1:], Hardware: hardwareOf(o), Device: "eth0", Confirmed: true, Seconds: 0.2})
+			out = append(out, cluster.Neighbour{Address: "10.0.0." + o[1:], Hardware: macOf(o), Device: "eth0", Confirmed: true, Seconds: 0.2})
 		}
 	}
 	return append(out, cluster.Neighbour{Address: "10.0.0.100", Hardware: "02:00:00:00:00:99", Device: "eth0", Confirmed: true, Seconds: 0.1})
 }
 
-// Neighbour gives what a member's machine sees at an address.
+// Neighbour returns the neighbor table entry for an address on a member's host.
 func (w *World) Neighbour(n, address string) *cluster.Neighbour {
 	for i, x := range w.Node(n).Neighbours.Value {
 		if x.Address == address {
@@ -183,7 +182,7 @@ func (w *World) Neighbour(n, address string) *cluster.Neighbour {
 	panic(address)
 }
 
-// Image gives one of the images that a member's machine needs.
+// Image returns the image that a pod on a member's host needs.
 func (w *World) Image(n, pod string) *cluster.Image {
 	for i, x := range w.Kube(n).Images.Value {
 		if x.For[0] == pod {
@@ -193,8 +192,7 @@ func (w *World) Image(n, pod string) *cluster.Image {
 	panic(pod)
 }
 
-// Ended lets the container of a component on a member's machine end a minute ago
-// and not be started since.
+// Exited makes a component's container on a member's host exit a minute ago, without a restart.
 func (w *World) Ended(n, component, reason string, exit int, seconds float64) *World {
 	delete(w.Kube(n).Running.Value, component)
 	e := cluster.RunEnd{Exit: exit, Reason: reason, Seconds: seconds, Ended: at().Add(-time.Minute)}
@@ -210,21 +208,20 @@ func (w *World) Ended(n, component, reason string, exit int, seconds float64) *W
 	return w
 }
 
-// NoLog takes the logs of a component on a member's machine away: they were
-// rotated, or the disk was lost.
+// NoLog removes a component's logs on a member's host, as after a log rotation or a disk loss.
 func (w *World) NoLog(n, component string) *World {
 	node := w.Node(n)
 	node.Logs = slices.DeleteFunc(node.Logs, func(l cluster.LogFacts) bool { return l.Component == component })
 	return w
 }
 
-// Unvaulted takes the vault with its proven backup away: snapshot files are all.
+// WithoutVault removes the vault, which leaves only the snapshot files.
 func (w *World) Unvaulted() *World {
 	w.Facts.Backups = cluster.Known[[]cluster.BackupFacts]{}
 	return w
 }
 
-// Node gives the facts of a member's machine, to be changed.
+// Node returns the facts of a member's host, for modification.
 func (w *World) Node(n string) *cluster.NodeFacts {
 	for i := range w.Facts.Hosts {
 		if w.Facts.Hosts[i].Name == "h"+n {
@@ -234,16 +231,15 @@ func (w *World) Node(n string) *cluster.NodeFacts {
 	panic(n)
 }
 
-// Kube gives the facts of the Kubernetes on a member's machine.
+// Kube returns the Kubernetes facts of a member's host.
 func (w *World) Kube(n string) *cluster.KubernetesFacts { return &w.Node(n).Kubernetes.Value }
 
-// Said puts a line into the log of a component on a member's machine, of a
-// minute ago.
+// Logged adds a line from a minute ago to a component's log on a member's host.
 func (w *World) Said(n, component string, cause cluster.Cause, count int) *World {
 	return w.SaidAt(n, component, cause, count, at().Add(-time.Minute))
 }
 
-// SaidAt puts a line of some time into a log.
+// LoggedAt is like Logged for a line with the given time.
 func (w *World) SaidAt(n, component string, cause cluster.Cause, count int, when time.Time) *World {
 	sign := cluster.Sign{Cause: cause, Count: count, Sample: "said: " + string(cause), Last: when}
 	sign.Names = cluster.Named(cause, sign.Sample)
@@ -260,7 +256,7 @@ func (w *World) SaidAt(n, component string, cause cluster.Cause, count int, when
 	return w
 }
 
-// Cert gives a certificate of the Kubernetes on a machine.
+// Cert returns a Kubernetes certificate on a member's host.
 func (w *World) Cert(n, role string) *cluster.KubeCertificate {
 	for i, c := range w.Kube(n).Certs {
 		if c.Role == role {
@@ -270,7 +266,7 @@ func (w *World) Cert(n, role string) *cluster.KubeCertificate {
 	panic(role)
 }
 
-// Outdated lets a certificate end three hours ago.
+// ExpireCert makes a certificate expire three hours ago on the hosts of the named members.
 func (w *World) Outdated(role string, ns ...string) *World {
 	for _, n := range ns {
 		w.Cert(n, role).Certificate.Value.NotAfter = at().Add(-3 * time.Hour)
@@ -278,7 +274,7 @@ func (w *World) Outdated(role string, ns ...string) *World {
 	return w
 }
 
-// Finger gives a fingerprint.
+// Fingerprint returns the fingerprint of a CA, key or configuration file on a member's host.
 func (w *World) Finger(n, name string) *cluster.Fingerprint {
 	for i, f := range w.Kube(n).Identity {
 		if f.Name == name {
@@ -288,19 +284,19 @@ func (w *World) Finger(n, name string) *cluster.Fingerprint {
 	panic(name)
 }
 
-// API gives a machine's own API server.
+// API returns a host's probe of its own API server.
 func (w *World) API(n string) *cluster.APIServer { return &w.Node(n).APIServers[0] }
 
-// Balancer gives the way over the load balancer from a machine.
+// Balancer returns a host's probe through the load balancer.
 func (w *World) Balancer(n string) *cluster.APIServer { return &w.Node(n).APIServers[1] }
 
-// Restore leaves nothing but the snapshot, so that its hazards count.
+// Restore removes all data except the snapshot, and returns the snapshot's hazards for modification.
 func (w *World) Restore() *cluster.Hazards {
 	w.Gone("m1", "m2", "m3").Unvaulted()
 	return &w.Facts.Hosts[0].Snapshots[0].Hazards.Value
 }
 
-// Started lets a component's process be of some age.
+// Started sets how long ago a component's process was started.
 func (w *World) Started(n, component string, ago time.Duration) {
 	p := w.Kube(n).Running.Value[component]
 	p.Since = w.Facts.At.Add(-ago)

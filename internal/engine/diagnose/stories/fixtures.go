@@ -4,21 +4,21 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Fixture shows one class of failure: Break does it to a healthy world.
+// Fixture reproduces one finding: Break applies the failure to a healthy world.
 type Fixture struct {
 	Code  diagnose.Code
 	Break func(w *World)
-	// Uncaptured says, where no fixture was captured from a real fault of this class,
-	// what that would take.
+	// Uncaptured says what it would take to capture this failure from a real system, if that has
+	// not been done.
 	Uncaptured string
 }
 
-// What it would take to capture some classes from a real fault.
+// Common reasons why a failure has not been captured from a real system.
 const (
-	needsLab      = "needs a machine of its own: the lab's"
-	needsClock    = "needs a machine whose clock can be set wrong: containers have none of their own"
-	needsBalancer = "needs a load balancer before several API servers: the lab's"
-	needsRuntime  = "needs a kubelet and a container runtime: the lab's"
+	needsLab      = "needs a dedicated host in the lab"
+	needsClock    = "needs a host whose clock can be changed; containers share the host's clock"
+	needsBalancer = "needs a load balancer in front of several API servers in the lab"
+	needsRuntime  = "needs a kubelet and a container runtime in the lab"
 )
 
 func (f Fixture) uncaptured(why string) Fixture {
@@ -28,10 +28,10 @@ func (f Fixture) uncaptured(why string) Fixture {
 
 const gone = "10.9.9.9"
 
-// Fixtures give one world for each class, or more.
+// Fixtures returns at least one fixture for each finding code.
 func Fixtures() []Fixture {
 	var all []Fixture
-	for _, part := range [][]Fixture{machineFixtures(), certificateFixtures(), identityFixtures(), nodeFixtures(), dataFixtures(), memberFixtures(), serviceFixtures(),
+	for _, part := range [][]Fixture{hostFixtures(), certificateFixtures(), identityFixtures(), nodeFixtures(), dataFixtures(), memberFixtures(), serviceFixtures(),
 		apiFixtures(), objectFixtures(), balancerFixtures(), backupFixtures(), hazardFixtures()} {
 		all = append(all, part...)
 	}

@@ -48,7 +48,7 @@ func apiFixtures() []Fixture {
 		}},
 		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.SaidNoEncryptionKey),
 		says(diagnose.TokenRejected, "kube-apiserver", cluster.SaidTokenSignature),
-		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; their lines are those of refused tokens", Break: func(w *World) {
+		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; the log lines are the same as for rejected tokens", Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Started(n, "kube-apiserver", 48*time.Hour)
 			}
@@ -59,8 +59,8 @@ func apiFixtures() []Fixture {
 			w.Said("m2", "kube-apiserver", cluster.SaidAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
 		}},
 		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.SaidFrontProxy),
-		says(diagnose.RVRegressed, "kubelet", cluster.SaidRVTooLarge).uncaptured("needs a kubelet or a controller of an older Kubernetes: those of 1.36 begin anew without a word"),
-		says(diagnose.ControllersFight, "kube-controller-manager", cluster.SaidObjectModified).uncaptured("needs a controller with a cache that stays behind for long"),
+		says(diagnose.RVRegressed, "kubelet", cluster.SaidRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
+		says(diagnose.ControllersFight, "kube-controller-manager", cluster.SaidObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
 		says(diagnose.RBACMissing, "kube-controller-manager", cluster.SaidForbiddenRBAC),
 		says(diagnose.CannotReadClient, "kube-controller-manager", cluster.SaidUnauthorized),
 		{Code: diagnose.BalancerDown, Break: func(w *World) {
@@ -76,7 +76,7 @@ func apiFixtures() []Fixture {
 	}
 }
 
-// balancerFixtures are classes that only the coordinator's own look shows.
+// balancerFixtures returns the failures that only the coordinator's own probes show.
 func balancerFixtures() []Fixture {
 	cut := func(a *cluster.APIServer) {
 		a.Layer, a.Why = cluster.LayerNone, "i/o timeout"
@@ -85,7 +85,7 @@ func balancerFixtures() []Fixture {
 	}
 	return []Fixture{
 		{Code: diagnose.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.Outer()) }},
-		{Code: diagnose.BalancerDown, Break: func(w *World) { // no machine knows the address; the coordinator asks it
+		{Code: diagnose.BalancerDown, Break: func(w *World) { // only the coordinator knows the address
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Node(n).APIServers = w.Node(n).APIServers[:1]
 			}

@@ -38,7 +38,7 @@ func certificateFixtures() []Fixture {
 		kube(diagnose.KubeconfigExpired, "kubeconfig"),
 		kube(diagnose.FrontProxyExpired, "front-proxy-client"),
 		{Code: diagnose.KubeCertNotYetValid, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotBefore = at().Add(time.Hour) }},
-		{Code: diagnose.ComponentCertExpired, Uncaptured: "needs a kubelet, a controller manager or a scheduler with a certificate of its own: the lab's", Break: func(w *World) { w.Kube("m2").Served[0].Certificate.Value.NotAfter = at().Add(-time.Hour) }},
+		{Code: diagnose.ComponentCertExpired, Uncaptured: "needs a kubelet, a controller manager or a scheduler with its own certificate in the lab", Break: func(w *World) { w.Kube("m2").Served[0].Certificate.Value.NotAfter = at().Add(-time.Hour) }},
 		{Code: diagnose.KubeCertExpiring, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotAfter = at().Add(48 * time.Hour) }},
 		{Code: diagnose.APIServesOldCert, Break: func(w *World) { w.API("m2").Certificate.Value.SHA256 = "sha-old" }},
 		{Code: diagnose.RenewalPartial, Break: func(w *World) { w.Outdated("apiserver", "m2", "m3") }},

@@ -41,7 +41,7 @@ func serviceFixtures() []Fixture {
 		silent(diagnose.EtcdTooManyLearners, cluster.SaidTooManyLearners),
 		{Code: diagnose.NoSpaceAlarm, Break: alarm("NOSPACE")},
 		{Code: diagnose.CorruptAlarm, Break: alarm("CORRUPT")},
-		{Code: diagnose.CorruptAlarm, Break: func(w *World) { // no member talks to us, and all tell it to everybody
+		{Code: diagnose.CorruptAlarm, Break: func(w *World) { // all members reject Salvor, but their health endpoints show the alarm
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.M(n).Live = cluster.Unknown[cluster.LiveMember]("remote error: tls: bad certificate").For(cluster.ReasonRejected)
 				w.M(n).Health[0].Health = cluster.Is(cluster.HealthAnswer{Status: 503, Reason: "ALARM CORRUPT"})

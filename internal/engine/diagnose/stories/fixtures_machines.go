@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-func machineFixtures() []Fixture {
+func hostFixtures() []Fixture {
 	return []Fixture{
 		{Code: diagnose.HostUnreachable, Break: func(w *World) { w.Unreached("m2") }},
 		{Code: diagnose.HostGivenUp, Break: func(w *World) { w.Unreached("m2").GivenUp("m2") }},
@@ -15,12 +15,12 @@ func machineFixtures() []Fixture {
 		{Code: diagnose.HardwareClock, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.RTC = cluster.Is(at().AddDate(-6, 0, 0)) }},
 		{Code: diagnose.ClockUnsynced, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.Synchronized = cluster.Is(false) }},
 		{Code: diagnose.DiskIOError, Uncaptured: "needs a disk that fails", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidIOError, 3) }},
-		{Code: diagnose.OutOfMemory, Uncaptured: "needs the kernel's own messages of a machine that runs out of memory", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }},
+		{Code: diagnose.OutOfMemory, Uncaptured: "needs the kernel log of a host that runs out of memory", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }},
 		{Code: diagnose.OutOfMemory, Break: func(w *World) { w.Ended("m2", "kube-scheduler", cluster.ReasonOOM, 137, 900) }},
 		{Code: diagnose.OutOfMemory, Break: func(w *World) {
 			w.Node("m2").Units.Value[0].Last = cluster.Is(cluster.RunEnd{Exit: 137, Signal: 9, Reason: cluster.ResultOOM, Ended: at().Add(-time.Minute), Seconds: 40})
 		}},
-		{Code: diagnose.CPUStarved, Uncaptured: "needs a machine of its own without time: the lab's", Break: func(w *World) {
+		{Code: diagnose.CPUStarved, Uncaptured: "needs a CPU-starved host in the lab", Break: func(w *World) {
 			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
 			w.Node("m2").Pressure.Value.CPU.Value.Some = 91
 		}},
@@ -32,8 +32,8 @@ func machineFixtures() []Fixture {
 			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
 			w.Node("m2").Pressure.Value.Steal.Value = 45
 		}},
-		{Code: diagnose.NotEnabled, Uncaptured: "needs a systemd: the lab's", Break: func(w *World) { w.Node("m2").Units.Value[0].Boot = "disabled" }},
-		{Code: diagnose.MemoryStarved, Uncaptured: "needs a machine of its own without memory: the lab's", Break: func(w *World) { w.Node("m2").Pressure.Value.Memory.Value = cluster.Pressure{Some: 60, Full: 34} }},
+		{Code: diagnose.NotEnabled, Uncaptured: "needs systemd in the lab", Break: func(w *World) { w.Node("m2").Units.Value[0].Boot = "disabled" }},
+		{Code: diagnose.MemoryStarved, Uncaptured: "needs a memory-starved host in the lab", Break: func(w *World) { w.Node("m2").Pressure.Value.Memory.Value = cluster.Pressure{Some: 60, Full: 34} }},
 		{Code: diagnose.TooManyOpenFiles, Break: func(w *World) { w.Said("m2", "etcd", cluster.SaidTooManyFiles, 9) }},
 		{Code: diagnose.DiskReadOnly, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.ReadOnly = true }},
 		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.FreeBytes = 1000 }},
@@ -61,7 +61,7 @@ func machineFixtures() []Fixture {
 				w.Node(n).Addresses.Value = append(w.Node(n).Addresses.Value, "10.0.0.100")
 			}
 		}},
-		{Code: diagnose.AddressOnTwoHosts, Break: func(w *World) { // the others reach it at the hardware of a machine that nobody knows
+		{Code: diagnose.AddressOnTwoHosts, Break: func(w *World) { // the other hosts resolve it to an unknown MAC address
 			w.Node("m2").Addresses.Value = append(w.Node("m2").Addresses.Value, "10.0.0.100")
 		}},
 		Fixture{Code: diagnose.AddressOutdated, Break: func(w *World) {

@@ -5,10 +5,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Alone makes a member a cluster of its own, which calls itself healthy.
-func Alone(w *World, n string) { alone(w, n, other) }
+// OwnCluster makes a member a single-member cluster that reports itself as healthy.
+func Alone(w *World, n string) { ownCluster(w, n, other) }
 
-func alone(w *World, n string, id cluster.ID) {
+func ownCluster(w *World, n string, id cluster.ID) {
 	list := []cluster.MemberEntry{{ID: 0x8e9e05c52164694d, Name: n, PeerURLs: []string{"http://localhost:2380"}}}
 	w.M(n).Live.Value.ClusterID, w.M(n).Live.Value.Members = id, cluster.Is(list)
 	w.M(n).Disk.Value.ClusterID = cluster.Is(id)
@@ -27,7 +27,7 @@ func memberFixtures() []Fixture {
 	return []Fixture{
 		{Code: diagnose.SingleMemberBoot, Break: func(w *World) { Alone(w, "m3") }},
 		{Code: diagnose.ClusterIDMismatch, Break: func(w *World) { Alone(w, "m3") }},
-		{Code: diagnose.RestoredAlone, Break: func(w *World) { alone(w, "m1", 1); alone(w, "m2", 2); alone(w, "m3", 3) }},
+		{Code: diagnose.RestoredAlone, Break: func(w *World) { ownCluster(w, "m1", 1); ownCluster(w, "m2", 2); ownCluster(w, "m3", 3) }},
 		{Code: diagnose.OtherLife, Break: func(w *World) {
 			w.M("m1").Disk.Value.Log.Value.FromBirth = true
 			w.Dead("m3").M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))

@@ -18,7 +18,7 @@ func nodeFixtures() []Fixture {
 			w.Said("m2", "kubelet", cluster.SaidSwap, 4)
 		}},
 		{Code: diagnose.RuntimeDown, Break: func(w *World) { down(&w.Kube("m2").Runtime.Value) }},
-		{Code: diagnose.RuntimeDown, Break: func(w *World) { // the process is there, its socket is not
+		{Code: diagnose.RuntimeDown, Break: func(w *World) { // the process runs, but its socket is missing
 			w.Kube("m2").Runtime.Value.Answers = cluster.Known[bool]{OK: true, Why: "no such file"}
 		}},
 		{Code: diagnose.RuntimeDBDamaged, Break: func(w *World) {
@@ -55,13 +55,13 @@ func nodeFixtures() []Fixture {
 			kept.Path = "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml"
 			k.Manifests.Value, k.DisabledManifests, k.ManifestsDisabledBy = k.Manifests.Value[:3], cluster.Is([]cluster.Manifest{kept}), "20261121-031502-prod-k3f9"
 		}},
-		{Code: diagnose.ForceLeft, Uncaptured: "shown with real files and a real etcd by operate's tests and the demo's scene", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}}) }},
+		{Code: diagnose.ForceLeft, Uncaptured: "covered with real files and a real etcd by the workflow tests and the demo", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}}) }},
 		{Code: diagnose.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
 			w.M("m2").Start = cluster.Is(cluster.NextStart{DataDir: "/var/lib/other", Unmounted: true})
 		}},
-		{Code: diagnose.StartDeletes, Uncaptured: "shown with real files by startup's tests", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}}) }},
-		{Code: diagnose.NodeReset, Uncaptured: "shown with real files by startup's tests; the whole machine is the lab's", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
-		{Code: diagnose.StartsElsewhere, Uncaptured: "shown with real files by startup's tests", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
+		{Code: diagnose.StartDeletes, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}}) }},
+		{Code: diagnose.NodeReset, Uncaptured: "covered with real files by the tests of package startup; a whole host needs the lab", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
+		{Code: diagnose.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
 		{Code: diagnose.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
 		{Code: diagnose.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
 	}

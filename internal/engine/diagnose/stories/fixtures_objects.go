@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// objectFixtures are classes that the API itself tells while it serves.
+// objectFixtures returns the failures that show in the objects of a serving API.
 func objectFixtures() []Fixture {
 	each := func(c diagnose.Code, change func(*cluster.APIObjects)) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.EachObjects(change) }}
@@ -36,7 +36,7 @@ func objectFixtures() []Fixture {
 		each(diagnose.HookBackendDown, func(o *cluster.APIObjects) { o.Closed.Value[0].Backend = false }),
 		each(diagnose.EndpointsStale, func(o *cluster.APIObjects) { o.Endpoints.Value = append(o.Endpoints.Value, "10.9.9.9") }),
 		each(diagnose.EndpointsStale, func(o *cluster.APIObjects) { o.Endpoints.Value = o.Endpoints.Value[:2] }),
-		{Code: diagnose.LeadersDisagree, Uncaptured: "needs API servers over etcds that are not one: the lab's", Break: func(w *World) { w.Objects("m3").Leases.Value[0].Holder = "hm3_c" }},
+		{Code: diagnose.LeadersDisagree, Uncaptured: "needs API servers on separate etcd clusters in the lab", Break: func(w *World) { w.Objects("m3").Leases.Value[0].Holder = "hm3_c" }},
 		{Code: diagnose.LeadersDisagree, Break: func(w *World) { w.Objects("m3").Leases.Value[1].Renewed = at().Add(-time.Hour) }},
 		each(diagnose.LeaseUnrenewed, func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = at().Add(-5 * time.Minute) }),
 		{Code: diagnose.PhantomPods, Uncaptured: needsRuntime, Break: func(w *World) {

@@ -2,7 +2,7 @@ package stories
 
 import "slices"
 
-// GivenUp has the operator say that the hosts of members will never come back.
+// GivenUp marks the hosts of the named members as permanently lost.
 func (w *World) GivenUp(members ...string) *World {
 	for i, h := range w.Facts.Config.Hosts {
 		for _, m := range w.Facts.Config.Members {
@@ -14,8 +14,8 @@ func (w *World) GivenUp(members ...string) *World {
 	return w
 }
 
-// heard has every host that was given up accept connections.
-func heard(w *World) *World {
+// goneHostsRespond makes every host that is marked as gone accept connections.
+func goneHostsRespond(w *World) *World {
 	for i, h := range w.Facts.Config.Hosts {
 		if h.Gone {
 			w.Facts.Hosts[i].Heard = []string{"10.0.0.2:2379"}

@@ -1,5 +1,5 @@
-// Package stories holds the failures that tests of diagnose, plan and report
-// share: facts built by hand, each with the answer that it must get.
+// Package stories provides the failures that the tests of diagnose, plan and report share. Each is a
+// set of hand-built facts with the expected diagnosis.
 package stories
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// at is the time of every story.
+// at returns the observation time of every story.
 func at() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) }
 
 const (
@@ -18,7 +18,7 @@ const (
 	other = cluster.ID(0xc2)
 )
 
-// World builds facts of three members, then changes them.
+// World holds the facts of a cluster. Its methods modify them to simulate failures.
 type World struct{ Facts cluster.Facts }
 
 func entries(names ...string) []cluster.MemberEntry {
@@ -29,7 +29,7 @@ func entries(names ...string) []cluster.MemberEntry {
 	return out
 }
 
-// Serving is three members in perfect health.
+// Serving returns a healthy cluster of three members.
 func Serving() *World { return ServingMembers("m1", "m2", "m3") }
 
 // ServingMembers returns a healthy cluster of the named members, which are called m1 to m9.
@@ -64,7 +64,7 @@ func goodLive(n string) cluster.LiveMember {
 		Linearizable: cluster.Is(true), Members: cluster.Is(entries("m1", "m2", "m3")), Alarms: cluster.Is([]cluster.Alarm(nil))}
 }
 
-// M gives the facts of a member, to be changed.
+// Member returns the facts of a member, for modification.
 func (w *World) M(n string) *cluster.MemberFacts {
 	for i := range w.Facts.Hosts {
 		for j := range w.Facts.Hosts[i].Members {
@@ -82,11 +82,11 @@ func (w *World) Dead(ns ...string) *World {
 		w.M(n).Process = cluster.Is(cluster.ProcessFacts{})
 		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("connection refused").For(cluster.ReasonRefused)
 	}
-	return w.lost()
+	return w.failAPIsIfAllDown()
 }
 
-// lost lets the API servers say that they do not reach etcd, once no member answers.
-func (w *World) lost() *World {
+// failAPIsIfAllDown makes the API servers fail their etcd checks if no member responds.
+func (w *World) failAPIsIfAllDown() *World {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		if w.M(n).Live.OK {
 			return w
@@ -95,7 +95,7 @@ func (w *World) lost() *World {
 	return w.NoEtcd()
 }
 
-// NoEtcd lets every API server say that it does not reach etcd.
+// NoEtcd makes every API server fail its etcd checks.
 func (w *World) NoEtcd() *World {
 	for i := range w.Facts.Hosts {
 		for j, a := range w.Facts.Hosts[i].Node.APIServers {
@@ -107,7 +107,7 @@ func (w *World) NoEtcd() *World {
 	return w
 }
 
-// Gone removes data dirs of dead members.
+// Gone stops members and removes their data dirs.
 func (w *World) Gone(ns ...string) *World {
 	w.Dead(ns...)
 	for _, n := range ns {
@@ -116,8 +116,8 @@ func (w *World) Gone(ns ...string) *World {
 	return w
 }
 
-// Reset leaves of members that are gone neither what starts them nor their
-// certificates, and of Salvor's own files there none.
+// Reset removes the members' manifests and certificates, and Salvor's client certificates on their
+// hosts, as `kubeadm reset` does.
 func (w *World) Reset(ns ...string) *World {
 	for _, n := range ns {
 		w.M(n).Start = cluster.Is(cluster.NextStart{Reset: true, Gone: []string{"/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd/server.crt"}})
@@ -130,7 +130,7 @@ func (w *World) Reset(ns ...string) *World {
 	return w
 }
 
-// Alone leaves members running without a quorum.
+// NoQuorum leaves members running without a quorum.
 func (w *World) Alone(ns ...string) *World {
 	for _, n := range ns {
 		w.M(n).Live.Value.Linearizable = cluster.Is(false)
@@ -139,7 +139,7 @@ func (w *World) Alone(ns ...string) *World {
 	return w
 }
 
-// Reverted puts the disks of members back to an earlier moment of the same life.
+// Reverted reverts the disks of members to an earlier point in the same history.
 func (w *World) Reverted(ns ...string) *World {
 	for _, n := range ns {
 		d := &w.M(n).Disk.Value
@@ -149,7 +149,7 @@ func (w *World) Reverted(ns ...string) *World {
 	return w
 }
 
-// Damaged puts one defect into a member's files.
+// Damaged adds one kind of damage to a member's files.
 func (w *World) Damaged(n string, k cluster.DamageKind) *World {
 	d := &w.M(n).Disk.Value
 	d.Damage = append(d.Damage, cluster.Damage{Kind: k, File: "/d/" + n + "/f", Offset: 4096, What: "bad"})
@@ -162,7 +162,7 @@ func (w *World) Damaged(n string, k cluster.DamageKind) *World {
 	return w
 }
 
-// Unreached takes the hosts of members out of sight.
+// Unreached makes the hosts of members unreachable.
 func (w *World) Unreached(ns ...string) *World {
 	for _, n := range ns {
 		for i := range w.Facts.Hosts {
@@ -175,7 +175,7 @@ func (w *World) Unreached(ns ...string) *World {
 	return w
 }
 
-// Snapshot adds a sound snapshot of an hour ago.
+// Snapshot adds an intact snapshot that is one hour old.
 func (w *World) Snapshot(rev int64) *World {
 	w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, cluster.SnapshotFacts{Path: "/b/s.db", Modified: at().Add(-time.Hour),
 		Trailer: cluster.TrailerGood, DB: cluster.Is(cluster.DB{Revision: rev, Members: entries("m1", "m2", "m3")})})
@@ -188,7 +188,7 @@ func (w *World) Witness(rev int64) *World {
 	return w
 }
 
-// Certs gives every member a server certificate.
+// Certs sets a server certificate with the given validity on every member.
 func (w *World) Certs(notBefore, notAfter time.Time) *World {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.M(n).Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Source: "/pki/" + n, Use: "server", NotBefore: notBefore, NotAfter: notAfter})}
@@ -196,7 +196,7 @@ func (w *World) Certs(notBefore, notAfter time.Time) *World {
 	return w
 }
 
-// Story is one failure with its answer.
+// Story is one failure with its expected diagnosis.
 type Story struct {
 	World    *World
 	Scenario diagnose.Scenario
@@ -205,7 +205,7 @@ type Story struct {
 	Code     diagnose.Code
 }
 
-// All gives every story, built anew.
+// All builds a fresh copy of every story.
 func All() map[string]Story {
 	all := map[string]Story{}
 	for name, build := range builders() {
@@ -249,7 +249,7 @@ func builders() map[string]func() Story {
 			return Story{expiredCerts(), diagnose.CertsExpired, "T3 D0", "disks", diagnose.CertExpired}
 		},
 		"one-barred": func() Story {
-			return Story{oneBarred(), diagnose.CertsExpired, "T1 D0", "quorum", diagnose.CertExpired}
+			return Story{oneExpiredCert(), diagnose.CertsExpired, "T1 D0", "quorum", diagnose.CertExpired}
 		},
 		"not-configured": func() Story {
 			return Story{notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.VoterNotConfigured}
@@ -293,7 +293,7 @@ func builders() map[string]func() Story {
 			return Story{Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", diagnose.HostGivenUp}
 		},
 		"given-up-heard": func() Story {
-			return Story{heard(Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+			return Story{goneHostsRespond(Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
 		},
 		"given-up-alive": func() Story { return Story{Serving().GivenUp("m3"), diagnose.Healthy, "T0 D0", "quorum", ""} },
 		"partition": func() Story {
@@ -350,8 +350,9 @@ func diverged() *World {
 	return w
 }
 
-// oneBarred has one member that cannot speak for its expired certificate.
-func oneBarred() *World {
+// oneExpiredCert returns a cluster in which one member cannot communicate, because its peer
+// certificate has expired.
+func oneExpiredCert() *World {
 	w := Serving().Dead("m2")
 	w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 	w.M("m2").Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{
@@ -359,14 +360,14 @@ func oneBarred() *World {
 	return w
 }
 
-// notConfigured is one stopped member of three; salvor.yaml knows no other.
+// notConfigured returns one stopped member of three. The other two are not in salvor.yaml.
 func notConfigured() *World {
 	w := Serving().Dead("m1")
 	w.Facts.Config.Members, w.Facts.Config.Hosts, w.Facts.Hosts = w.Facts.Config.Members[:1], w.Facts.Config.Hosts[:1], w.Facts.Hosts[:1]
 	return w
 }
 
-// Promised gives a vote to a member that has never started.
+// AddUnstartedVoter adds a voting member that has never started.
 func (w *World) Promised() *World {
 	for _, h := range w.Facts.Hosts {
 		for _, m := range h.Members {
@@ -383,8 +384,8 @@ func (w *World) Promised() *World {
 	return w
 }
 
-// grownAlone is a cluster of one that was given a second member, which has never
-// started: neither can decide anything now.
+// grownAlone returns a single-member cluster that lost its quorum when a second member was added and
+// never started.
 func grownAlone() *World {
 	w := Serving().Alone("m1")
 	w.Facts.Config.Members, w.Facts.Config.Hosts, w.Facts.Hosts = w.Facts.Config.Members[:1], w.Facts.Config.Hosts[:1], w.Facts.Hosts[:1]
@@ -392,14 +393,14 @@ func grownAlone() *World {
 	return w.Promised()
 }
 
-// twin has m2's client URL answered by m1.
+// twin returns a cluster in which m2's client URL leads to m1.
 func twin() *World {
 	w := Serving()
 	w.M("m2").Live = w.M("m1").Live
 	return w
 }
 
-// removed has a stopped member whose membership has ended.
+// removed returns a cluster with a stopped member that was removed from the member list.
 func removed() *World {
 	w := Serving().Dead("m3")
 	for _, n := range []string{"m1", "m2"} {
@@ -408,8 +409,8 @@ func removed() *World {
 	return w
 }
 
-// noVote has two voters and a learner, and one voter's disk is lost: the
-// learner's good disk does not make a quorum.
+// noVote returns two voters and a learner, with one voter's disk lost. The learner's intact disk does
+// not count toward a quorum.
 func noVote() *World {
 	w := Serving().Gone("m1").Dead("m2", "m3")
 	list := entries("m1", "m2", "m3")
@@ -420,7 +421,7 @@ func noVote() *World {
 	return w
 }
 
-// auth lets nobody ask whether a quorum stands behind the leader.
+// auth returns a cluster in which authentication prevents a linearizable read.
 func auth() *World {
 	w := Serving()
 	for _, n := range []string{"m1", "m2", "m3"} {

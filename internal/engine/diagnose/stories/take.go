@@ -5,10 +5,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-func taken[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("taken") }
+func setUnknown[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("taken") }
 
-// Take makes one kind of fact unknown on one host; false when the host has
-// none of it.
+// MakeUnknown makes one kind of fact unknown on one host. It reports false if the host has no such fact.
 func (w *World) Take(n diagnose.Need, host int) bool {
 	if n == diagnose.NeedOutside && host != 0 {
 		return false
@@ -17,10 +16,10 @@ func (w *World) Take(n diagnose.Need, host int) bool {
 		if host != 0 || !w.Facts.Backups.OK {
 			return false
 		}
-		taken(&w.Facts.Backups)
+		setUnknown(&w.Facts.Backups)
 		return true
 	}
-	if n == diagnose.NeedOutside { // not a host's
+	if n == diagnose.NeedOutside { // these facts belong to the coordinator, not to a host
 		for i, a := range w.Facts.Outside {
 			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "taken"}
 		}
@@ -36,60 +35,60 @@ func (w *World) Take(n diagnose.Need, host int) bool {
 	}
 	did := false
 	for i := range h.Members {
-		did = takeMember(&h.Members[i], n) || did
+		did = unknownMemberFact(&h.Members[i], n) || did
 	}
-	return takeHost(h, n) || did
+	return unknownHostFact(h, n) || did
 }
 
-func takeMember(m *cluster.MemberFacts, n diagnose.Need) bool {
+func unknownMemberFact(m *cluster.MemberFacts, n diagnose.Need) bool {
 	live, disk := m.Live.OK, m.Disk.OK
 	switch n {
 	case diagnose.NeedProcess:
-		taken(&m.Process)
+		setUnknown(&m.Process)
 	case diagnose.NeedDisk:
-		taken(&m.Disk)
+		setUnknown(&m.Disk)
 	case diagnose.NeedLive:
-		taken(&m.Live)
+		setUnknown(&m.Live)
 	case diagnose.NeedSpace:
-		taken(&m.Space)
-		taken(&m.WALSpace)
+		setUnknown(&m.Space)
+		setUnknown(&m.WALSpace)
 	case diagnose.NeedMount:
-		taken(&m.Mount)
+		setUnknown(&m.Mount)
 	case diagnose.NeedStart:
-		taken(&m.Start)
+		setUnknown(&m.Start)
 	case diagnose.NeedMetrics:
-		taken(&m.Metrics)
+		setUnknown(&m.Metrics)
 	case diagnose.NeedHazards:
-		taken(&m.Hazards)
+		setUnknown(&m.Hazards)
 	case diagnose.NeedHealth:
 		for i := range m.Health {
-			taken(&m.Health[i].Health)
-			taken(&m.Health[i].Live)
-			taken(&m.Health[i].Ready)
+			setUnknown(&m.Health[i].Health)
+			setUnknown(&m.Health[i].Live)
+			setUnknown(&m.Health[i].Ready)
 		}
 		return len(m.Health) > 0
 	case diagnose.NeedCertificates:
 		for i := range m.Certificates {
-			taken(&m.Certificates[i])
+			setUnknown(&m.Certificates[i])
 		}
 	case diagnose.NeedLog:
-		taken(&m.Disk.Value.Log)
+		setUnknown(&m.Disk.Value.Log)
 		return disk
 	case diagnose.NeedDB:
-		taken(&m.Disk.Value.DB)
+		setUnknown(&m.Disk.Value.DB)
 		return disk
 	case diagnose.NeedLinearizable:
-		taken(&m.Live.Value.Linearizable)
+		setUnknown(&m.Live.Value.Linearizable)
 		return live
 	case diagnose.NeedMembers:
-		taken(&m.Live.Value.Members)
+		setUnknown(&m.Live.Value.Members)
 		return live
 	case diagnose.NeedAlarms:
-		taken(&m.Live.Value.Alarms)
+		setUnknown(&m.Live.Value.Alarms)
 		return live
 	case diagnose.NeedHash:
-		taken(&m.Live.Value.HashKV)
-		taken(&m.Live.Value.CommonHash)
+		setUnknown(&m.Live.Value.HashKV)
+		setUnknown(&m.Live.Value.CommonHash)
 		return live
 	default:
 		return false
@@ -97,80 +96,80 @@ func takeMember(m *cluster.MemberFacts, n diagnose.Need) bool {
 	return true
 }
 
-func takeHost(h *cluster.HostFacts, n diagnose.Need) bool {
+func unknownHostFact(h *cluster.HostFacts, n diagnose.Need) bool {
 	node := &h.Node
 	switch n {
 	case diagnose.NeedClock:
-		taken(&node.Clock)
+		setUnknown(&node.Clock)
 	case diagnose.NeedAddresses:
-		taken(&node.Addresses)
+		setUnknown(&node.Addresses)
 	case diagnose.NeedKernel:
-		taken(&node.Kernel)
+		setUnknown(&node.Kernel)
 	case diagnose.NeedKubernetes:
-		taken(&node.Kubernetes)
+		setUnknown(&node.Kubernetes)
 	case diagnose.NeedFileSystems:
 		for i := range node.FileSystems {
-			taken(&node.FileSystems[i])
+			setUnknown(&node.FileSystems[i])
 		}
 	case diagnose.NeedLogs:
 		for i := range node.Logs {
-			taken(&node.Logs[i].Signs)
+			setUnknown(&node.Logs[i].Signs)
 		}
 	case diagnose.NeedSnapshots:
 		for i := range h.Snapshots {
-			taken(&h.Snapshots[i].DB)
+			setUnknown(&h.Snapshots[i].DB)
 			h.Snapshots[i].Trailer, h.Snapshots[i].Damage = "", nil
 		}
 		return len(h.Snapshots) > 0
 	case diagnose.NeedPlaces:
 		for i := range node.Places {
-			taken(&node.Places[i].Files)
-			taken(&node.Places[i].Parts)
+			setUnknown(&node.Places[i].Files)
+			setUnknown(&node.Places[i].Parts)
 		}
 		return len(node.Places) > 0
 	case diagnose.NeedPods:
-		taken(&node.Pods)
+		setUnknown(&node.Pods)
 	case diagnose.NeedPressure:
-		taken(&node.Pressure)
+		setUnknown(&node.Pressure)
 	case diagnose.NeedRuns:
 		had := node.Units.OK || node.Containers.OK
-		taken(&node.Units)
-		taken(&node.Containers)
+		setUnknown(&node.Units)
+		setUnknown(&node.Containers)
 		return had
 	case diagnose.NeedNeighbours:
 		had := node.Neighbours.OK || node.Hardware.OK
-		taken(&node.Neighbours)
-		taken(&node.Hardware)
+		setUnknown(&node.Neighbours)
+		setUnknown(&node.Hardware)
 		return had
 	case diagnose.NeedObjects:
-		taken(&node.Objects)
+		setUnknown(&node.Objects)
 	case diagnose.NeedHazards:
 		for i := range h.Snapshots {
-			taken(&h.Snapshots[i].Hazards)
+			setUnknown(&h.Snapshots[i].Hazards)
 		}
 		return len(h.Snapshots) > 0
 	default:
-		return takeKube(node, n)
+		return unknownKubeFact(node, n)
 	}
 	return true
 }
 
-func takeKube(node *cluster.NodeFacts, n diagnose.Need) bool {
+func unknownKubeFact(node *cluster.NodeFacts, n diagnose.Need) bool {
 	k := &node.Kubernetes.Value
 	switch n {
 	case diagnose.NeedManifests:
-		taken(&k.Manifests)
-		taken(&k.DisabledManifests)
-		taken(&node.DisabledUnits)
+		setUnknown(&k.Manifests)
+		setUnknown(&k.DisabledManifests)
+		setUnknown(&node.DisabledUnits)
 	case diagnose.NeedKubelet:
-		taken(&k.Kubelet)
+		setUnknown(&k.Kubelet)
 	case diagnose.NeedRuntime:
-		taken(&k.Runtime)
+		setUnknown(&k.Runtime)
 	case diagnose.NeedEncryption:
-		taken(&k.Encrypt)
+		setUnknown(&k.Encrypt)
 	case diagnose.NeedImages:
 		had := k.Images.OK
-		taken(&k.Images)
+		setUnknown(&k.Images)
 		return had
 	case diagnose.NeedKubeCerts:
 		for i := range k.Certs {
@@ -180,7 +179,7 @@ func takeKube(node *cluster.NodeFacts, n diagnose.Need) bool {
 		k.Served = nil
 	case diagnose.NeedIdentity:
 		for i := range k.Identity {
-			taken(&k.Identity[i].Digest)
+			setUnknown(&k.Identity[i].Digest)
 		}
 	case diagnose.NeedAPIServers:
 		for i := range node.APIServers {
@@ -193,7 +192,7 @@ func takeKube(node *cluster.NodeFacts, n diagnose.Need) bool {
 	return true
 }
 
-// Needs are all kinds of facts.
+// Needs returns the kinds of facts that MakeUnknown is tested with.
 func Needs() []diagnose.Need {
 	return []diagnose.Need{diagnose.NeedHost, diagnose.NeedClock, diagnose.NeedProcess, diagnose.NeedDisk, diagnose.NeedLog, diagnose.NeedDB, diagnose.NeedLive,
 		diagnose.NeedLinearizable, diagnose.NeedMembers, diagnose.NeedAlarms, diagnose.NeedHash, diagnose.NeedSpace, diagnose.NeedMount, diagnose.NeedFileSystems,
