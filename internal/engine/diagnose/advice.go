@@ -201,10 +201,10 @@ func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
 	}
 	places, links := v.unreadByKind()
 	if len(places) > 0 {
-		allow(ActReadRest, firstFew(places))
+		allow(ActReadRest, firstFewTexts(places))
 	}
 	if len(links) > 0 {
-		allow(ActFollowLinks, firstFew(links))
+		allow(ActFollowLinks, firstFewTexts(links))
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// TestAnswersChangeOnlyOnPurpose holds the whole answer to every known incident against a
-// golden file. Other tests ask whether a class is found; this one notices who else is
-// accused, with which figures, and what is advised.
+// TestAnswersChangeOnlyOnPurpose compares the whole diagnosis of every known incident with a golden
+// file. Other tests check that a finding is present. This one also notices extra findings, changed
+// values and changed advice.
 func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 	const golden = "testdata/answers.golden"
 	var got []string
@@ -33,11 +33,11 @@ func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), strings.Join(got, "\n")); diff != "" {
-		t.Errorf("if this is meant: go test ./internal/engine/diagnose -run TestAnswers -update\n%s", diff)
+		t.Errorf("if this change is intended, run: go test ./internal/engine/diagnose -run TestAnswers -update\n%s", diff)
 	}
 }
 
-// answer gives a diagnosis without the catalogue's wording, and with the evidence for one class.
+// answer formats a diagnosis without its message texts, and with the evidence for one finding.
 func answer(d diagnose.Diagnosis, shown diagnose.Code) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s, %s, highest %d, %d unknown, %d unjudged, next %q\n ", d.Level, d.Scenario, d.Summary.Key, d.HighestRevision.Value, len(d.Unknown), len(d.Unjudged), d.Next)

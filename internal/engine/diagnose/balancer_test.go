@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestOneBalancerIsToldOnce: whichever machines meet an unready API server behind
-// a load balancer, it is one fault, and all of them are its evidence.
+// Several hosts that reach an unready API server through a load balancer produce one finding, with
+// evidence from each.
 func TestOneBalancerIsToldOnce(t *testing.T) {
 	w := stories.Control()
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -20,12 +20,12 @@ func TestOneBalancerIsToldOnce(t *testing.T) {
 	for _, f := range diagnose.Diagnose(w.Facts).Findings {
 		if f.Code == diagnose.BalancerUnready {
 			if told++; len(f.Evidence) != 3 {
-				t.Errorf("evidence %q", f.Evidence)
+				t.Errorf("got evidence %q, want 3 lines", f.Evidence)
 			}
 		}
 	}
 	if told != 1 {
-		t.Errorf("told %d times", told)
+		t.Errorf("got %d findings, want 1", told)
 	}
 }
 

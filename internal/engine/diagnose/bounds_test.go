@@ -12,7 +12,7 @@ func TestLineagesAreTrustedInOrder(t *testing.T) {
 	for i := range order {
 		for j := range order {
 			if got := order[i].before(&order[j]); got != (i < j) {
-				t.Errorf("%+v before %+v: %v", order[i], order[j], got)
+				t.Errorf("%+v before %+v = %v, want %v", order[i], order[j], got, i < j)
 			}
 		}
 	}
@@ -21,7 +21,7 @@ func TestLineagesAreTrustedInOrder(t *testing.T) {
 func TestAPlanRestsOnLastingRootCausesOnly(t *testing.T) {
 	for i, f := range []Finding{{Code: DataDirLost}, {Code: DataDirLost, CausedBy: []Code{NodeReset}}, {Code: NamespaceStuck}} {
 		if changed := (Diagnosis{Findings: []Finding{f}}).Fingerprint() != (Diagnosis{}).Fingerprint(); changed != (i == 0) {
-			t.Errorf("%+v makes a plan stale: %v", f, changed)
+			t.Errorf("%+v makes a plan stale: got %v, want %v", f, changed, i == 0)
 		}
 	}
 }
@@ -38,13 +38,13 @@ func TestRestoredDisksAreComparedExactly(t *testing.T) {
 	}
 	for revision, two := range map[int64]bool{49: true, 50: false, 60: false, 61: true} {
 		if got := impossibleRevision(whole(100, 50), whole(110, revision)); got.IsZero() == two {
-			t.Errorf("revision %d: %q", revision, got)
+			t.Errorf("revision %d: got %q, want a contradiction = %t", revision, got, two)
 		}
 	}
 	busy := whole(0, 0)
 	busy.facts.Live = cluster.Is(cluster.LiveMember{AppliedIndex: 110, Revision: 70})
 	if got := impossibleRevision(whole(100, 50), busy); !got.IsZero() {
-		t.Errorf("a member that wrote between two questions: %s", got)
+		t.Errorf("a member that wrote between two queries: got %q, want no contradiction", got)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
 		two      bool
 	}{{110, 5010 + revisionSlack, false}, {110, 5011 + revisionSlack, true}, {110, 5000 - revisionSlack, false}, {100, 4999 - revisionSlack, true}, {99, 1, false}} {
 		if got := impossibleRevision(early, onDisk(cluster.DB{ConsistentIndex: x.index, Revision: x.revision})); got.IsZero() == x.two {
-			t.Errorf("%+v: %q", x, got)
+			t.Errorf("%+v: got contradiction %q", x, got)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
 		onDisk(cluster.DB{Members: []cluster.MemberEntry{{}}}, noLog),
 	} {
 		if got := hasOnlyBlankDB(m); got != (i == 0) {
-			t.Errorf("%+v: %v", m.facts.Disk.Value, got)
+			t.Errorf("hasOnlyBlankDB(%+v) = %v, want %v", m.facts.Disk.Value, got, i == 0)
 		}
 	}
 }
@@ -108,18 +108,18 @@ func TestForceIsSeenInTheCommandThatRuns(t *testing.T) {
 	for arg, want := range map[string]bool{"--force-new-cluster": true, "-force-new-cluster=true": true, "--force-new-cluster=false": false, "force-new-cluster": false, "--name=m1": false} {
 		m := memberView{facts: cluster.MemberFacts{Process: cluster.Is(cluster.ProcessFacts{Command: []string{"etcd", arg}})}}
 		if m.wasForced() != want {
-			t.Errorf("%s: want %v", arg, want)
+			t.Errorf("wasForced with %s = %v, want %v", arg, !want, want)
 		}
 	}
 }
 
 func TestOnlyEtcdsExitCodesAreExplained(t *testing.T) {
 	for _, component := range []string{"etcd", "kubelet"} {
-		for exit, words := range map[int]string{1: "gave up", 2: "a flag"} {
+		for exit, words := range map[int]string{1: "a fatal error", 2: "an unknown flag"} {
 			r := cluster.Run{Component: component}
 			r.Last.Value.Exit = exit
 			if got := describeExit(r).String(); strings.Contains(got, words) != (component == "etcd") {
-				t.Errorf("got %s", got)
+				t.Errorf("%s: got %q, want %q only for etcd", component, got, words)
 			}
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// withoutLogs takes the logs of all members away, and with them the identity.
+// withoutLogs removes the WALs of all members, and with them the cluster ID.
 func withoutLogs(w *stories.World) *stories.World {
 	for _, m := range []string{"m1", "m2", "m3"} {
 		w.Damaged(m, cluster.DamageWALMissing)
@@ -20,16 +20,16 @@ func withoutLogs(w *stories.World) *stories.World {
 	return w
 }
 
-// TestUnreadSnapshotsAreNotLost: as long as snapshots may lie where nobody could
-// look, nothing is given up and no remains are pressed for.
+// While snapshots may exist in an unreadable location, the data is not declared lost and page
+// recovery is not recommended.
 func TestUnreadSnapshotsAreNotLost(t *testing.T) {
 	place := func(w *stories.World) {
 		w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "hm1", Path: "/mnt/nfs"}}
 		w.Node("m1").Places = []cluster.BackupPlace{{Path: "/mnt/nfs", Files: cluster.Unknown[int]("no such file or directory")}}
 	}
 	for name, unread := range map[string]func(*stories.World){
-		"a place that is not mounted": place,
-		"a host out of reach":         func(w *stories.World) { w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "nas", Path: "/b"}} },
+		"a location that is not mounted": place,
+		"an unreachable host":            func(w *stories.World) { w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "nas", Path: "/b"}} },
 		"a file that took too long": func(w *stories.World) {
 			w.Facts.Hosts[0].Snapshots = []cluster.SnapshotFacts{{Path: "/b/x.db", DB: cluster.Unknown[cluster.DB]("not finished in time")}}
 		},
@@ -43,23 +43,22 @@ func TestUnreadSnapshotsAreNotLost(t *testing.T) {
 		w.Snapshot(900)
 		d = diagnose.Diagnose(w.Facts)
 		if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "may be newer") {
-			t.Errorf("%s, beside an older one: %s, %+v", name, d.Level, c)
+			t.Errorf("%s, beside an older snapshot: got %s and %+v, want D2 with a doubt", name, d.Level, c)
 		}
 	}
 	gone := withoutLogs(stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageDB))
 	gone.Facts.Config.Hosts = append(gone.Facts.Config.Hosts, cluster.Host{Name: "nas", Gone: true})
 	gone.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "nas", Path: "/b"}}
 	if d := diagnose.Diagnose(gone.Facts); d.Level.Data != diagnose.D3 {
-		t.Errorf("a place on a machine that was given up: %s", d.Level)
+		t.Errorf("a location on a host that is gone: got %s, want D3", d.Level)
 	}
 	d := diagnose.Diagnose(withoutLogs(stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageDB)).Facts)
 	if d.Level.Data != diagnose.D3 || !forbids(d, diagnose.ActWipe) {
-		t.Errorf("remains alone: %s, forbidden %v", d.Level, d.Forbidden)
+		t.Errorf("only damaged dbs: got %s with forbidden %v, want D3 and no wipe", d.Level, d.Forbidden)
 	}
 }
 
-// TestRemainsAreNeverChosen: a broken db, or one without its log, is offered
-// where nothing else is usable; it is chosen only by whoever names it.
+// A damaged db, or one without its WAL, is offered if nothing else is usable. The operator must name it.
 func TestRemainsAreNeverChosen(t *testing.T) {
 	broken := func(w *stories.World) *stories.World {
 		return w.Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageDB)
@@ -71,11 +70,11 @@ func TestRemainsAreNeverChosen(t *testing.T) {
 		scattered bool
 		chosen    diagnose.CandidateKind
 	}{
-		{"dbs broken, logs gone", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))), 3, true, ""},
-		{"dbs whole, logs gone", withoutLogs(stories.Serving().Dead("m1", "m2", "m3")), 3, false, ""},
-		{"dbs broken, logs whole", broken(stories.Serving().Dead("m1", "m2", "m3")), 3, true, ""},
+		{"dbs damaged, WALs gone", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))), 3, true, ""},
+		{"dbs intact, WALs gone", withoutLogs(stories.Serving().Dead("m1", "m2", "m3")), 3, false, ""},
+		{"dbs damaged, WALs intact", broken(stories.Serving().Dead("m1", "m2", "m3")), 3, true, ""},
 		{"a snapshot besides", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))).Snapshot(900), 3, true, diagnose.FromSnapshot},
-		{"one db holds", stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB), 0, false, diagnose.FromSurvivor},
+		{"one db is intact", stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB), 0, false, diagnose.FromSurvivor},
 		{"nothing is wrong", stories.Serving(), 0, false, diagnose.FromQuorum},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -87,7 +86,7 @@ func TestRemainsAreNeverChosen(t *testing.T) {
 				}
 				offered++
 				if x.Chosen || x.Scattered != c.scattered || x.Loss.Proven || x.Loss.Revisions.OK || x.Loss.Doubt == nil || x.DB == "" {
-					t.Errorf("%+v", x)
+					t.Errorf("got %+v, want an unchosen candidate with an unknown loss", x)
 				}
 			}
 			chosen, ok := d.Chosen()
@@ -95,24 +94,24 @@ func TestRemainsAreNeverChosen(t *testing.T) {
 				t.Fatalf("%d offered, chosen %q: %+v", offered, chosen.Kind, d.Candidates)
 			}
 			if c.chosen == "" && (!strings.HasPrefix(d.Next, "salvor recover --source remains:m") || !strings.Contains(d.Summary.String(), "--source remains:m")) {
-				t.Errorf("next %q: %s", d.Next, d.Summary)
+				t.Errorf("got next %q and summary %q, want both to name remains", d.Next, d.Summary)
 			}
 		})
 	}
 }
 
-// TestADBThatWasSentStaysWithItsLog: a log is replayed on another member's db only
-// where that one is the file that is copied.
+// A WAL is replayed on another member's db only if that db is the regular file, and not a snapshot
+// that was received from the leader.
 func TestADBThatWasSentStaysWithItsLog(t *testing.T) {
 	for _, received := range []string{"", "/var/lib/etcd/member/snap/0000000000000064.snap.db"} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m3", cluster.DamageDB)
 		w.M("m2").Disk.Value.Received = received
 		for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 			if c.ID == "survivor:m1" && (c.Integrity == diagnose.Unusable) != (received != "") {
-				t.Errorf("sent %q: m1's log on %q, %s", received, c.DB, c.Integrity)
+				t.Errorf("received %q: got m1's WAL on db %q as %s, want it usable only without a received db", received, c.DB, c.Integrity)
 			}
 			if c.ID == "survivor:m2" && c.Integrity == diagnose.Unusable {
-				t.Errorf("sent %q: m2's own is not used", received)
+				t.Errorf("received %q: m2 is unusable, want it to use its own db", received)
 			}
 		}
 	}

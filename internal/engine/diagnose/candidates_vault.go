@@ -138,7 +138,7 @@ func (v view) storedCandidates(highest cluster.Known[int64]) []Candidate {
 	out := slices.Concat(v.snapshotCandidates(highest), v.vaultCandidates(highest), v.copyCandidates(highest))
 	doubt, doubted := v.vaultOutage()
 	if places := v.unreadLocations(); !doubted && len(places) > 0 {
-		doubt, doubted = i18n.New("candidate.places-unread", firstFew(places)), true
+		doubt, doubted = i18n.New("candidate.places-unread", firstFewTexts(places)), true
 	}
 	for i := range out {
 		if doubted {

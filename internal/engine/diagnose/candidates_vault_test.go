@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// lost is a cluster without any disk left, whose vault holds backups.
-func lost(backups ...cluster.BackupFacts) *stories.World {
+// onlyVault returns a cluster that has lost all disks and has the given backups in its vault.
+func onlyVault(backups ...cluster.BackupFacts) *stories.World {
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	for i := range backups {
 		backups[i].Here = append(backups[i].Here, "disk")
@@ -22,8 +22,8 @@ func lost(backups ...cluster.BackupFacts) *stories.World {
 
 func ago(w *stories.World, d time.Duration) time.Time { return w.Facts.At.Add(-d) }
 
-// TestTheOldLifeIsNotTaken has a cluster that was built anew under its old
-// name: the old life's backup has the higher revision, and is not its data.
+// The cluster was recreated under its old name. The old cluster's backup has the higher revision,
+// but is not this cluster's data.
 func TestTheOldLifeIsNotTaken(t *testing.T) {
 	at := stories.Serving().Facts.At
 	old := cluster.BackupFacts{ID: "old", Created: at.Add(-48 * time.Hour), Revision: 9000, ClusterID: "a", KubeSystemUID: "u1", Proven: at.Add(-47 * time.Hour)}
@@ -32,17 +32,17 @@ func TestTheOldLifeIsNotTaken(t *testing.T) {
 	half := cluster.BackupFacts{ID: "half", Created: at.Add(-2 * time.Hour), Revision: 60, ClusterID: "b"} // its UID was not read
 	for name, c := range map[string]struct {
 		backups []cluster.BackupFacts
-		lineage cluster.ID // that the members' remains show
+		lineage cluster.ID // the cluster ID on the members' disks
 		want    string
 	}{
-		"the newest by time":            {[]cluster.BackupFacts{now, old}, 0, "vault:new"},
-		"whatever the order":            {[]cluster.BackupFacts{old, now}, 0, "vault:new"},
-		"one life, the highest":         {[]cluster.BackupFacts{now, half, old}, 0, "vault:half"},
-		"not by a clock in the future":  {[]cluster.BackupFacts{future, now, old}, 0, "vault:new"},
-		"the remains tell":              {[]cluster.BackupFacts{now, old}, 0xa, "vault:old"},
-		"the remains tell of the other": {[]cluster.BackupFacts{now, old}, 0xb, "vault:new"},
+		"the newest by time":           {[]cluster.BackupFacts{now, old}, 0, "vault:new"},
+		"whatever the order":           {[]cluster.BackupFacts{old, now}, 0, "vault:new"},
+		"the highest of one cluster":   {[]cluster.BackupFacts{now, half, old}, 0, "vault:half"},
+		"not by a clock in the future": {[]cluster.BackupFacts{future, now, old}, 0, "vault:new"},
+		"the disks have the old ID":    {[]cluster.BackupFacts{now, old}, 0xa, "vault:old"},
+		"the disks have the new ID":    {[]cluster.BackupFacts{now, old}, 0xb, "vault:new"},
 	} {
-		w := lost(c.backups...)
+		w := onlyVault(c.backups...)
 		if c.lineage != 0 {
 			d := &w.M("m1").Disk.Value
 			d.State, d.ClusterID = cluster.DirData, cluster.Is(c.lineage)
@@ -55,19 +55,19 @@ func TestTheOldLifeIsNotTaken(t *testing.T) {
 		}
 		for _, o := range d.Candidates {
 			if foreign := o.Kind == diagnose.FromVault && o.ID != c.want && o.ID != "vault:half" && o.ID != "vault:new"; foreign && (o.Integrity != diagnose.Unusable || !strings.Contains(o.Why.String(), "another cluster")) {
-				t.Errorf("%s: %s is %s: %s", name, o.ID, o.Integrity, o.Why)
+				t.Errorf("%s: %s is %s (%s), want it unusable as another cluster's", name, o.ID, o.Integrity, o.Why)
 			}
 		}
 	}
 }
 
-// TestAReplacementsBackupIsNotTaken leaves only the etcd cluster ID on the members' disks.
+// Only the etcd cluster ID is left on the members' disks.
 func TestAReplacementsBackupIsNotTaken(t *testing.T) {
 	at := stories.Serving().Facts.At
 	kept := cluster.BackupFacts{ID: "real", Created: at.Add(-2 * time.Hour), Revision: 9000, ClusterID: "a", KubeSystemUID: "u1"}
 	empty := cluster.BackupFacts{ID: "empty", Created: at.Add(-time.Hour), Revision: 50, ClusterID: "a", KubeSystemUID: "u2"}
 	for name, lineage := range map[string]cluster.ID{"of the replacement": 0xa, "of a later restore": 0xb} {
-		w := lost(empty, kept)
+		w := onlyVault(empty, kept)
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "u1", Backup: "real"})
 		m := w.M("m1")
 		m.Hazards = cluster.Known[cluster.Hazards]{}
@@ -79,61 +79,59 @@ func TestAReplacementsBackupIsNotTaken(t *testing.T) {
 	}
 }
 
-// TestRemainsOfAnotherIDAreADoubt has backups, none of which is of the etcd
-// cluster ID that the remains show: a restore gives a new one.
+// No backup has the etcd cluster ID that is on the members' disks, as happens after a restore.
 func TestRemainsOfAnotherIDAreADoubt(t *testing.T) {
-	w := lost(cluster.BackupFacts{ID: "b", Created: stories.Serving().Facts.At.Add(-time.Hour), Revision: 5, ClusterID: "a", Proven: stories.Serving().Facts.At}).Witness(99)
+	w := onlyVault(cluster.BackupFacts{ID: "b", Created: stories.Serving().Facts.At.Add(-time.Hour), Revision: 5, ClusterID: "a", Proven: stories.Serving().Facts.At}).Witness(99)
 	d := &w.M("m1").Disk.Value
 	d.State, d.ClusterID = cluster.DirData, cluster.Is(cluster.ID(0xc))
 	d.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
 	c, ok := diagnose.Diagnose(w.Facts).Chosen()
 	if !ok || c.Integrity != diagnose.Partial || c.Loss.Revisions.OK || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "before a restore") {
-		t.Errorf("got %+v", c)
+		t.Errorf("got %+v, want a partial candidate with a doubt", c)
 	}
 }
 
-// TestAVaultThatDoesNotAnswerIsNotEmpty tells "nothing is left" from "nobody
-// could be asked".
+// A vault that does not respond must not be treated as an empty one.
 func TestAVaultThatDoesNotAnswerIsNotEmpty(t *testing.T) {
 	silent := cluster.Unknown[[]cluster.BackupFacts]("no route to host")
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	w.Facts.Backups = silent
 	d := diagnose.Diagnose(w.Facts)
 	if d.Level.Data != diagnose.DUnknown || d.Scenario != diagnose.AllLost || d.Next == "salvor plan" || !strings.Contains(d.Summary.String(), "does not answer") {
-		t.Errorf("level %s, next %q: %s", d.Level, d.Next, d.Summary)
+		t.Errorf("got level %s, next %q and summary %q, want an unknown data level", d.Level, d.Next, d.Summary)
 	}
 	said := false
 	for _, u := range d.Unknown {
 		said = said || strings.Contains(u.String(), "no route to host")
 	}
 	if !said {
-		t.Errorf("it does not say why: %v", d.Unknown)
+		t.Errorf("got %v, want the vault's error", d.Unknown)
 	}
-	// A snapshot on a disk can be taken, with the doubt that it is not the newest.
+	// A snapshot file can still be chosen, with the doubt that the vault may have a newer one.
 	w = stories.Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99)
 	w.Facts.Backups = silent
 	d = diagnose.Diagnose(w.Facts)
 	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "may have a newer one") {
-		t.Errorf("level %s, %+v", d.Level, c)
+		t.Errorf("got level %s and %+v, want D2 with a doubt", d.Level, c)
 	}
 	// One target of several.
-	w = lost(cluster.BackupFacts{ID: "b", Created: ago(w, time.Hour), Revision: 5})
+	w = onlyVault(cluster.BackupFacts{ID: "b", Created: ago(w, time.Hour), Revision: 5})
 	w.Facts.BackupsDown = []string{"bucket"}
 	d = diagnose.Diagnose(w.Facts)
 	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "Target bucket") {
-		t.Errorf("level %s, %+v", d.Level, c)
+		t.Errorf("got level %s and %+v, want D2 with a doubt", d.Level, c)
 	}
 	for name, f := range map[string]struct {
 		w    *stories.World
 		want diagnose.Data
 	}{
-		"one of several, and none of this": {func() *stories.World { w := lost(); w.Facts.BackupsDown = []string{"bucket"}; return w }(), diagnose.DUnknown},
-		"in a safe": {func() *stories.World {
-			w := lost()
+		"one target is down, the others are empty": {func() *stories.World { w := onlyVault(); w.Facts.BackupsDown = []string{"bucket"}; return w }(), diagnose.DUnknown},
+		"on offline media": {func() *stories.World {
+			w := onlyVault()
 			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Away: []string{"tape"}}})
 			return w
 		}(), diagnose.DUnknown},
-		"empty": {lost(), diagnose.D3},
+		"empty": {onlyVault(), diagnose.D3},
 	} {
 		if d := diagnose.Diagnose(f.w.Facts); d.Level.Data != f.want {
 			t.Errorf("%s: %s, want %s", name, d.Level, f.want)
@@ -141,12 +139,12 @@ func TestAVaultThatDoesNotAnswerIsNotEmpty(t *testing.T) {
 	}
 }
 
-// TestABackupWithoutATrustedKeyIsADoubt has proofs too, which the same stranger
-// may have signed; so is the file that was fetched of it.
+// An untrusted backup stays in doubt even if it was test-restored, because the same untrusted key may
+// have signed that result. So does a file that was fetched from it.
 func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
 	at := stories.Serving().Facts.At
 	b := cluster.BackupFacts{ID: "b", Created: at.Add(-time.Hour), Revision: 70, Proven: at, SHA256: "abc", Untrusted: true}
-	w := lost(b).Snapshot(70)
+	w := onlyVault(b).Snapshot(70)
 	for i := range w.Facts.Hosts {
 		for j := range w.Facts.Hosts[i].Snapshots {
 			w.Facts.Hosts[i].Snapshots[j].SHA256 = "abc"
@@ -159,11 +157,11 @@ func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
 		}
 		n++
 		if c.Integrity != diagnose.Partial || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "vault.trusted") {
-			t.Errorf("%s is %s: %v", c.ID, c.Integrity, c.Loss.Doubt)
+			t.Errorf("%s is %s with doubt %v, want it partial and untrusted", c.ID, c.Integrity, c.Loss.Doubt)
 		}
 	}
 	if n != 2 {
-		t.Errorf("%d candidates", n)
+		t.Errorf("got %d candidates, want 2", n)
 	}
 	again := b
 	again.ID, again.Created = "again", at.Add(-30*time.Minute)
@@ -176,7 +174,7 @@ func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
 	w.Facts.Backups.Value = []cluster.BackupFacts{b}
 	w.Facts.Backups.Value[0].Untrusted = false
 	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Integrity != diagnose.Sound {
-		t.Errorf("with a trusted key: %+v", c)
+		t.Errorf("with a trusted key: got %+v, want an intact candidate", c)
 	}
 }
 
@@ -184,7 +182,7 @@ func TestARehearsalsBackupIsNeverChosen(t *testing.T) {
 	at := stories.Serving().Facts.At
 	own := cluster.BackupFacts{ID: "own", Created: at.Add(-2 * time.Hour), Revision: 70, KubeSystemUID: "uid"}
 	for age, doubted := range map[time.Duration]bool{time.Hour: true, 3 * time.Hour: false} {
-		w := lost(own, cluster.BackupFacts{ID: "rehearsal", Created: at.Add(-age), Revision: 900, KubeSystemUID: "uid", Foreign: true, Machines: "test-1"})
+		w := onlyVault(own, cluster.BackupFacts{ID: "rehearsal", Created: at.Add(-age), Revision: 900, KubeSystemUID: "uid", Foreign: true, Machines: "test-1"})
 		_, c := chosen(w)
 		if got := c.Loss.Doubt != nil && c.Loss.Doubt.Key == "candidate.vault-newer-elsewhere"; c.ID != "vault:own" || got != doubted {
 			t.Errorf("a rehearsal %s ago: chose %q with the doubt %v", age, c.ID, c.Loss.Doubt)
@@ -199,11 +197,11 @@ func TestTheOperatorChoosesBetweenContestedBackups(t *testing.T) {
 	contested := func(id string, age time.Duration) cluster.BackupFacts {
 		return cluster.BackupFacts{ID: id, Created: ago(stories.Serving(), age), Revision: 70, KubeSystemUID: id, SHA256: id, Contested: true}
 	}
-	w := lost(contested("old", 3*time.Hour), contested("new", time.Hour), contested("between", 2*time.Hour))
+	w := onlyVault(contested("old", 3*time.Hour), contested("new", time.Hour), contested("between", 2*time.Hour))
 	if d, c := chosen(w); c.ID != "" || d.Next != "salvor restore vault:new" || d.Summary.Key != "scenario.contested" {
 		t.Errorf("chose %q, next command %q: %s", c.ID, d.Next, d.Summary)
 	}
-	with(w, "fetched", 70, func(s *cluster.SnapshotFacts) { s.SHA256 = "new" }).Witness(99)
+	withSnapshot(w, "fetched", 70, func(s *cluster.SnapshotFacts) { s.SHA256 = "new" }).Witness(99)
 	if c := candidate(w, "snapshot:hm1:fetched"); c.Integrity != diagnose.Partial || c.Loss.Revisions.OK {
 		t.Errorf("the file of a contested backup is %s and loses %+v", c.Integrity, c.Loss.Revisions)
 	}
@@ -212,7 +210,7 @@ func TestTheOperatorChoosesBetweenContestedBackups(t *testing.T) {
 func TestTheRecordedIdentitySelectsBackups(t *testing.T) {
 	at := stories.Serving().Facts.At
 	for recorded, want := range map[string]string{"u1": "vault:old", "u2": "vault:new", "never backed up": "vault:new"} {
-		w := lost(cluster.BackupFacts{ID: "old", Created: at.Add(-2 * time.Hour), Revision: 900, KubeSystemUID: "u1"},
+		w := onlyVault(cluster.BackupFacts{ID: "old", Created: at.Add(-2 * time.Hour), Revision: 900, KubeSystemUID: "u1"},
 			cluster.BackupFacts{ID: "new", Created: at.Add(-time.Hour), Revision: 50, KubeSystemUID: "u2"})
 		w.Facts.Config.Identity.KubeSystemUID = recorded
 		if _, c := chosen(w); c.ID != want {

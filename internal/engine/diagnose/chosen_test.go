@@ -9,8 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestTheNewestThatCannotServe: what is newer and of another cluster, damaged or not
-// proven to be restorable is passed over, and that is said.
+// A newer backup is skipped, with a reason, if it is from another cluster, damaged or not restorable.
 func TestTheNewestThatCannotServe(t *testing.T) {
 	for name, spoil := range map[string]func(*cluster.SnapshotFacts){
 		"another cluster's": func(s *cluster.SnapshotFacts) {
@@ -27,11 +26,11 @@ func TestTheNewestThatCannotServe(t *testing.T) {
 		w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, newer)
 		d, c := chosen(w)
 		if c.ID != "snapshot:hm1:/b/s.db" {
-			t.Errorf("%s: %s is chosen", name, c.ID)
+			t.Errorf("%s: chose %s, want the older snapshot", name, c.ID)
 		}
 		for _, o := range d.Candidates {
 			if o.ID == "snapshot:hm1:/b/newer.db" && (o.Integrity != diagnose.Unusable || o.Why.Key == "") {
-				t.Errorf("%s: %+v", name, o)
+				t.Errorf("%s: got %+v, want it unusable with a reason", name, o)
 			}
 		}
 	}
@@ -41,6 +40,6 @@ func TestTheNewestThatCannotServe(t *testing.T) {
 	failed.ID, failed.Created, failed.Revision, failed.Failed = "b-failed", w.Facts.At.Add(-time.Hour), 70, true
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{failed, backup})
 	if _, c := chosen(w); c.ID != "vault:b-older" {
-		t.Errorf("%s is chosen, though the proof of the newest failed", c.ID)
+		t.Errorf("chose %s, want vault:b-older because the newest failed its test restore", c.ID)
 	}
 }

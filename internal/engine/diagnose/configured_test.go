@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// twoMachines are h1 and h2, reached by SSH, each with a member and a Kubernetes.
-func twoMachines() cluster.Facts {
+// twoHosts returns the SSH hosts h1 and h2, each with a member and Kubernetes.
+func twoHosts() cluster.Facts {
 	var f cluster.Facts
 	for _, n := range []string{"1", "2"} {
 		f.Config.Hosts = append(f.Config.Hosts, cluster.Host{Name: "h" + n, Via: cluster.ViaSSH, Address: "ssh" + n})
@@ -37,16 +37,16 @@ func TestWhichMembersAnAPIServerMayUse(t *testing.T) {
 		"https://localhost:2379":                    "m1",
 		"https://10.0.1.2:2379,https://[::1]:2379":  "m2, m1",
 		"https://10.0.1.2:2379,://no URL, /no/host": "m2",
-		// What leads to no member that is known may lead to any.
+		// A URL that leads to no known member may lead to any.
 		"https://127.0.0.1:12379": "m1, m2",
 		"https://proxy:2379":      "m1, m2",
 		"":                        "m1, m2",
 	} {
-		f := twoMachines()
+		f := twoHosts()
 		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "other", Command: []string{"other", "--etcd-servers=https://10.0.1.1:2379"}},
 			cluster.StaticPod{Name: "kube-apiserver", Command: []string{"kube-apiserver", "--etcd-servers=" + servers}})
 		if got := names(newView(f).membersUsedBy("h1")); got != want {
-			t.Errorf("that of h1 with %q: %s, want %s", servers, got, want)
+			t.Errorf("API server on h1 with %q: got %s, want %s", servers, got, want)
 		}
 	}
 }
@@ -58,17 +58,17 @@ func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
 	}
 	for what, x := range map[string]struct {
 		change func(*cluster.Config)
-		want   string // what sed is told; empty: there is no command
+		want   string // the sed script, or "" for no command
 	}{
-		"by the members' addresses":  {func(*cluster.Config) {}, address + name},
-		"by the API server's first":  {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", API: "https://api2:6443"}} }, `s/\b10\.0\.0\.1\b/api2/g` + name},
-		"a name that sed would read": {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", Name: "a&b"}} }, address},
-		"from no address":            {peer(0), ""},
-		"to no address":              {peer(1), ""},
-		"to the loopback":            {peer(1, "https://127.0.0.1:2380"), ""},
-		"from localhost":             {peer(0, "https://localhost:2380"), ""},
+		"by the members' addresses":      {func(*cluster.Config) {}, address + name},
+		"by the API server's first":      {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", API: "https://api2:6443"}} }, `s/\b10\.0\.0\.1\b/api2/g` + name},
+		"a name with sed metacharacters": {func(c *cluster.Config) { c.Kubernetes.Nodes = []cluster.Node{{Host: "h2", Name: "a&b"}} }, address},
+		"from no address":                {peer(0), ""},
+		"to no address":                  {peer(1), ""},
+		"to the loopback":                {peer(1, "https://127.0.0.1:2380"), ""},
+		"from localhost":                 {peer(0, "https://localhost:2380"), ""},
 	} {
-		f := twoMachines()
+		f := twoHosts()
 		f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd"})
 		x.change(&f.Config)
 		command := newView(f).adaptManifestCommand("h2", "etcd")
@@ -76,13 +76,13 @@ func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
 			t.Errorf("%s: %q, want %s in it", what, command, x.want)
 		}
 		if own := newView(f).adaptManifestCommand("h1", "etcd"); own != "" {
-			t.Errorf("%s: a machine is sent to itself: %s", what, own)
+			t.Errorf("%s: got a command that copies from the host itself: %s", what, own)
 		}
 	}
 }
 
 func TestAHostIsKnownByItsOwnAddresses(t *testing.T) {
-	f := twoMachines()
+	f := twoHosts()
 	f.Config.Members[0].ClientURLs = append(f.Config.Members[0].ClientURLs, "https://127.0.0.1:2379")
 	if got, want := newView(f).addressesFor("h1"), []string{"ssh1", "10.0.0.1", "10.0.1.1"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
@@ -99,31 +99,31 @@ func TestTheQuotaIsReadFromTheCommandWhereNobodyTellsIt(t *testing.T) {
 			t.Errorf("%s: %d, want %d", flag, got, want)
 		}
 	}
-	f := twoMachines()
+	f := twoHosts()
 	f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd", Command: []string{"etcd", "--quota-backend-bytes=4096"}})
 	if got, _, _ := newView(f).quota(); got != 4096 {
-		t.Errorf("by the manifest of a member that is down: %d", got)
+		t.Errorf("from the manifest of a stopped member: got %d, want 4096", got)
 	}
 }
 
 func TestOnlyAKubeletThatWasStoppedIsIdle(t *testing.T) {
 	for state, want := range map[string]bool{"inactive loaded": true, "inactive ": true, "inactive masked": false, "failed loaded": false} {
-		f := twoMachines()
+		f := twoHosts()
 		active, load, _ := strings.Cut(state, " ")
 		f.Hosts[0].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: "active"})
 		f.Hosts[1].Node.Kubernetes.Value.Kubelet = cluster.Is(cluster.ServiceFacts{Active: active, Load: load})
 		if got := newView(f).kubeletIdle("h2"); got != want {
-			t.Errorf("%s: idle is %v", state, got)
+			t.Errorf("%s: kubeletIdle = %v, want %v", state, got, want)
 		}
 	}
 }
 
 func TestAnAPIServerLacksEtcdIfNothingElseFails(t *testing.T) {
 	for failed, want := range map[string]bool{"etcd etcd-readiness": true, "etcd informer-sync": false, "": false} {
-		f := twoMachines()
+		f := twoHosts()
 		f.Hosts[0].Node.APIServers = []cluster.APIServer{{Direct: true, Layer: cluster.LayerHTTP, Ready: cluster.Is(cluster.APIHealth{Failed: strings.Fields(failed)})}}
 		if v := newView(f); v.apiFailsOnlyEtcd("h1") != want || v.apiFailsOnlyEtcd("h2") {
-			t.Errorf("on h1 fail %q: it lacks etcd %v, that of h2 does %v", failed, v.apiFailsOnlyEtcd("h1"), v.apiFailsOnlyEtcd("h2"))
+			t.Errorf("h1 fails %q: got %v for h1 and %v for h2, want %v and false", failed, v.apiFailsOnlyEtcd("h1"), v.apiFailsOnlyEtcd("h2"), want)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func TestAPastedTextMeansAMessageByEightLetters(t *testing.T) {
 		{"member … is gone", "member 8e9e is gone", true}, {"member … is gone", "is gone: member", false},
 	} {
 		if matchesMessage(x.message, x.pasted) != x.want {
-			t.Errorf("%+v", x)
+			t.Errorf("matchesMessage(%q, %q) = %v, want %v", x.message, x.pasted, !x.want, x.want)
 		}
 	}
 }

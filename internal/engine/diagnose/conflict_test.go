@@ -28,18 +28,18 @@ func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 		world *stories.World
 		next  string // empty if the members agree
 	}{
-		"equal":                         {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
-		"one is behind":                 {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
-		"read while applying":           {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
-		"one is read while applying":    {oneBusy, ""},
-		"nothing is known of the range": {positions(false, [3]int64{5000, 90, 90}, [3]uint64{101, 101, 101}), ""},
-		"one range is known":            {farAhead, ""},
-		"entries without a revision":    {positions(true, [3]int64{90, 90, 90}, [3]uint64{99, 101, 101}), ""},
-		"same index, other revision":    {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
-		"later index, lower revision":   {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
-		"raised, with fewer writes":     {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
-		"raised, with more writes":      {positions(true, [3]int64{90, 90, 1_000_000_095}, [3]uint64{101, 101, 101}), "salvor restore survivor:m3"},
-		"more revisions than entries":   {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
+		"equal":                       {positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is behind":               {positions(true, [3]int64{88, 90, 90}, [3]uint64{99, 101, 101}), ""},
+		"read while applying":         {positions(false, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one is read while applying":  {oneBusy, ""},
+		"no range is known":           {positions(false, [3]int64{5000, 90, 90}, [3]uint64{101, 101, 101}), ""},
+		"one range is known":          {farAhead, ""},
+		"entries without a revision":  {positions(true, [3]int64{90, 90, 90}, [3]uint64{99, 101, 101}), ""},
+		"same index, other revision":  {positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"later index, lower revision": {positions(true, [3]int64{88, 89, 90}, [3]uint64{103, 102, 101}), "salvor restore survivor:m3"},
+		"bumped, with fewer writes":   {positions(true, [3]int64{1_000_000_070, 90, 90}, [3]uint64{101, 101, 101}), "salvor restore survivor:m2"},
+		"bumped, with more writes":    {positions(true, [3]int64{90, 90, 1_000_000_095}, [3]uint64{101, 101, 101}), "salvor restore survivor:m3"},
+		"more revisions than entries": {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
 		if has(d.Findings, diagnose.Diverged) != (c.next != "") || d.Next != c.next {
@@ -159,7 +159,7 @@ func TestUnreachedMajorityNamesGone(t *testing.T) {
 func TestNextNamesTheSnapshotThatHasMore(t *testing.T) {
 	for revision, want := range map[int64]string{50: "salvor recover", 500: "salvor recover --source snapshot:hm1:/b/s.db"} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(revision)
-		w.Facts.Hosts[0].Snapshots[0].DB.Value.Term = 1 // it may be of a history that was given up
+		w.Facts.Hosts[0].Snapshots[0].DB.Value.Term = 1 // it may be from an abandoned history
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("beside a snapshot at revision %d next is %q, want %q", revision, d.Next, want)
 		}
@@ -177,24 +177,24 @@ func TestDamagedMemberHasMoreThanTheQuorum(t *testing.T) {
 	}
 }
 
-// m1's log has term 3 from entry 10 on, and has committed entries up to 50.
+// m1's WAL has term 3 from entry 10 on, and has committed entries up to 50.
 func TestSnapshotOfARevertedPast(t *testing.T) {
 	for name, c := range map[string]struct {
 		index, term uint64
 		forkedFrom  []string
 		proven      bool
 	}{
-		"the same entry":                    {50, 3, nil, true},
-		"the same term with other writes":   {50, 3, []string{"m1"}, false},
-		"other writes than another member":  {50, 3, []string{"m9"}, true},
-		"an older term":                     {50, 2, nil, false},
-		"an older term, beyond the commit":  {51, 2, nil, false},
-		"an older term, beyond the log":     {5000, 2, nil, false},
-		"a later term":                      {50, 4, nil, false},
-		"a later term, beyond the commit":   {51, 4, nil, true},
-		"no term, as etcd 3.4 writes it":    {50, 0, nil, true},
-		"an entry that the log has no more": {5, 2, nil, true},
-		"an older term, before a restore":   {5000, 2, nil, true},
+		"the same entry":                        {50, 3, nil, true},
+		"the same term with other writes":       {50, 3, []string{"m1"}, false},
+		"other writes than another member":      {50, 3, []string{"m9"}, true},
+		"an older term":                         {50, 2, nil, false},
+		"an older term, beyond the commit":      {51, 2, nil, false},
+		"an older term, beyond the log":         {5000, 2, nil, false},
+		"a later term":                          {50, 4, nil, false},
+		"a later term, beyond the commit":       {51, 4, nil, true},
+		"no term, as etcd 3.4 writes it":        {50, 0, nil, true},
+		"an entry that was purged from the WAL": {5, 2, nil, true},
+		"an older term, before a restore":       {5000, 2, nil, true},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(40)
 		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.M("m1").Disk.Value
@@ -227,7 +227,7 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 	}
 }
 
-// Two disks went back in time and elected a leader, while m2 kept running.
+// Two disks were reverted and elected a leader, while m2 kept running.
 func TestMembersThatCommittedAnEntryInDifferentTerms(t *testing.T) {
 	for liveTerm, want := range map[uint64]string{9: "salvor restore survivor:m2", 10: ""} {
 		w := positions(false, [3]int64{60, 90, 60}, [3]uint64{101, 101, 101})

@@ -11,16 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// bereft is the healthy world without the namespace that its backup has.
-func bereft() *stories.World {
+// withoutNamespace returns a healthy world that lacks a namespace which its backup has.
+func withoutNamespace() *stories.World {
 	return stories.Control().EachObjects(func(o *cluster.APIObjects) { o.Namespaces = cluster.Is([]string{"default", "kube-system"}) })
 }
 
-// TestDeletedIsToldOnlyOfThisCluster: what is held against the API is the newest
-// backup of the very cluster that the API speaks for, and all of it or nothing.
+// The API is compared only with the newest backup of the same cluster, and only if that was fully read.
 func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 	snap := func(w *stories.World) *cluster.SnapshotFacts { return &w.Facts.Hosts[0].Snapshots[0] }
-	// another is a snapshot beside the first, with the namespaces of today.
+	// another adds a second snapshot that has the current namespaces.
 	another := func(w *stories.World, revision int64) *cluster.SnapshotFacts {
 		w.Snapshot(revision)
 		s := &w.Facts.Hosts[0].Snapshots[1]
@@ -32,7 +31,7 @@ func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 		change func(*stories.World)
 		told   bool
 	}{
-		"as it is": {func(*stories.World) {}, true},
+		"unchanged": {func(*stories.World) {}, true},
 		"a backup of another cluster with the same names": {func(w *stories.World) { snap(w).Hazards.Value.System = "another" }, false},
 		"the other cluster's backup is the newer one": {func(w *stories.World) {
 			another(w, 75).Hazards.Value.System = "another"
@@ -42,22 +41,22 @@ func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 		"the newest backup's objects are unread": {func(w *stories.World) { another(w, 75).Hazards = cluster.Unknown[cluster.Hazards]("no time") }, false},
 		"the backup cannot be restored":          {func(w *stories.World) { snap(w).Trailer = cluster.TrailerWrong }, false},
 		"more names than are kept":               {func(w *stories.World) { snap(w).Hazards.Value.Namespaces = cluster.Unknown[[]string]("too many") }, false},
-		"read by a Salvor that kept no names":    {func(w *stories.World) { snap(w).Hazards.Value.Namespaces = cluster.Known[[]string]{} }, false},
-		"the API says nothing": {func(w *stories.World) {
+		"recorded by a version without names":    {func(w *stories.World) { snap(w).Hazards.Value.Namespaces = cluster.Known[[]string]{} }, false},
+		"the API lists no namespaces": {func(w *stories.World) {
 			w.EachObjects(func(o *cluster.APIObjects) { o.Namespaces = cluster.Unknown[[]string]("no") })
 		}, false},
-		"the API does not say which cluster's": {func(w *stories.World) {
+		"the API reports no cluster UID": {func(w *stories.World) {
 			w.EachObjects(func(o *cluster.APIObjects) { o.System = cluster.Unknown[string]("no") })
 		}, false},
-		"API servers speak for different ones":    {func(w *stories.World) { w.Objects("m2").System = cluster.Is("another") }, false},
+		"API servers serve different clusters":    {func(w *stories.World) { w.Objects("m2").System = cluster.Is("another") }, false},
 		"one API server of three has it":          {func(w *stories.World) { w.Objects("m2").Namespaces = cluster.Is([]string{"default", "shop"}) }, false},
 		"one API server of three does not answer": {func(w *stories.World) { w.Objects("m2").Namespaces = cluster.Unknown[[]string]("no") }, true},
-		"a machine with backups is not reached": {func(w *stories.World) {
+		"a host with backups is not reached": {func(w *stories.World) {
 			w.Facts.Config.Snapshots = append(w.Facts.Config.Snapshots, cluster.SnapshotPlace{Host: "hm3", Path: "/b"})
 			w.Unreached("m3")
 		}, false},
-		"a machine without backups is not reached": {func(w *stories.World) { w.Unreached("m3") }, true},
-		"a folder of backups cannot be read":       {func(w *stories.World) { w.Node("m1").Places[0].Files = cluster.Unknown[int]("permission denied") }, false},
+		"a host without backups is not reached": {func(w *stories.World) { w.Unreached("m3") }, true},
+		"a directory of backups cannot be read": {func(w *stories.World) { w.Node("m1").Places[0].Files = cluster.Unknown[int]("permission denied") }, false},
 		"another file cannot be read": {func(w *stories.World) {
 			s := another(w, 75)
 			s.DB, s.Trailer = cluster.Unknown[cluster.DB]("no time"), ""
@@ -69,19 +68,19 @@ func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 60, KubeSystemUID: "uid"}})
 		}, true},
 	} {
-		w := bereft()
+		w := withoutNamespace()
 		c.change(w)
 		d := diagnose.Diagnose(w.Facts)
 		f, told := find(d, diagnose.NamespaceDeleted)
 		if told != c.told {
-			t.Errorf("%s: told %v, want %v", name, told, c.told)
+			t.Errorf("%s: reported %v, want %v", name, told, c.told)
 		}
 		if told && (f.Confidence != diagnose.Possible || len(f.Against) == 0 || len(f.Evidence) != 1 || !strings.Contains(f.Evidence[0], "shop")) {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s: got %+v, want a possible finding about shop", name, f)
 		}
 		advised := slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract })
 		if advised != told {
-			t.Errorf("%s: told %v, and advised %v", name, told, advised)
+			t.Errorf("%s: reported %v but advised %v, want them equal", name, told, advised)
 		}
 		if told && !forbids(d, diagnose.ActRestore) {
 			t.Errorf("%s: a restore is not forbidden", name)
@@ -89,39 +88,37 @@ func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 	}
 }
 
-// TestDeletedSaysWhatSpeaksAgainstIt: an old backup, and a vault that may hold a
-// newer one.
+// An old backup and an unread vault are listed as reasons for doubt.
 func TestDeletedSaysWhatSpeaksAgainstIt(t *testing.T) {
-	w := bereft()
+	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-30 * 24 * time.Hour)
 	w.Unvaulted().Facts.Config.Vault = &cluster.Vault{}
 	f, _ := find(diagnose.Diagnose(w.Facts), diagnose.NamespaceDeleted)
-	if all := strings.Join(f.Against, "; "); !strings.Contains(all, "on purpose") || !strings.Contains(all, "720h") || !strings.Contains(all, "vault was not asked") {
-		t.Error(all)
+	if all := strings.Join(f.Against, "; "); !strings.Contains(all, "on purpose") || !strings.Contains(all, "720h") || !strings.Contains(all, "vault was not read") {
+		t.Errorf("got doubts %q, want the intent, the backup's age and the vault", all)
 	}
 }
 
-// TestDeletedIsUnknownOfSealedBackups: what only the vault has cannot be held
-// against the API, and that is said without being a fault.
+// Encrypted backups cannot be compared with the API. That is reported as skipped, not as a failure.
 func TestDeletedIsUnknownOfSealedBackups(t *testing.T) {
-	w := bereft()
+	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots = nil
 	w.Facts.Config.Vault = &cluster.Vault{}
 	d := diagnose.Diagnose(w.Facts)
 	i := slices.IndexFunc(d.Unjudged, func(u diagnose.Unjudged) bool { return slices.Contains(u.Codes, diagnose.NamespaceDeleted) })
 	if _, told := find(d, diagnose.NamespaceDeleted); told || i < 0 || !d.Unjudged[i].Skipped || d.Unread() != 0 {
-		t.Errorf("told %v: %+v", told, d.Unjudged)
+		t.Errorf("got finding = %v and unjudged %+v, want only a skipped check", told, d.Unjudged)
 	}
 }
 
-// TestDeletedByAnOlderHistory: where the cluster serves an older history, that
-// explains what is missing, and single objects are not the way.
+// If the cluster serves an older history, that explains the missing objects, and restoring single
+// objects is not advised.
 func TestDeletedByAnOlderHistory(t *testing.T) {
-	w := bereft()
+	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000
 	d := diagnose.Diagnose(w.Facts)
 	f, _ := find(d, diagnose.NamespaceDeleted)
 	if !slices.Contains(f.CausedBy, diagnose.HistoryRewound) || slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
-		t.Errorf("%+v, allowed %+v", f, d.Allowed)
+		t.Errorf("got %+v with allowed %+v, want it caused by the rewind and no extraction", f, d.Allowed)
 	}
 }

@@ -42,7 +42,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestDeterministic holds diagnose.Diagnose to its word: the same facts, the same bytes.
+// The same facts always produce the same bytes.
 func TestDeterministic(t *testing.T) {
 	for name, s := range stories.All() {
 		a, _ := json.Marshal(diagnose.Diagnose(s.World.Facts))
@@ -54,9 +54,8 @@ func TestDeterministic(t *testing.T) {
 	}
 }
 
-// TestUnknownIsNeverHealthy takes one fact after the other away: what was sick
-// must not become healthy, and a restore that was forbidden must not become
-// the choice.
+// Making a fact unknown must not turn a broken cluster healthy, or make a snapshot the choice when
+// the data is intact.
 func TestUnknownIsNeverHealthy(t *testing.T) {
 	take := map[string]func(*cluster.MemberFacts){
 		"process": func(m *cluster.MemberFacts) { m.Process = cluster.Unknown[cluster.ProcessFacts]("taken") },
@@ -73,7 +72,7 @@ func TestUnknownIsNeverHealthy(t *testing.T) {
 			for _, m := range story.World.Facts.Config.Members {
 				n := m.Name
 				if len(story.World.Facts.Hosts[n[1]-'1'].Members) == 0 {
-					continue // nothing is known of this member anyway
+					continue // nothing is known about this member anyway
 				}
 				t.Run(fmt.Sprintf("%s/%s/%s", name, what, n), func(t *testing.T) {
 					s := stories.Named(name)
@@ -84,7 +83,7 @@ func TestUnknownIsNeverHealthy(t *testing.T) {
 						t.Errorf("%s became healthy", before.Scenario)
 					}
 					if c, ok := after.Chosen(); ok && c.Kind == diagnose.FromSnapshot && before.Level.Data == diagnose.D0 {
-						t.Errorf("a snapshot became the choice though the data was diagnose.D0: %s %s", after.Scenario, after.Level)
+						t.Errorf("a snapshot became the choice though the data was intact: %s %s", after.Scenario, after.Level)
 					}
 				})
 			}
@@ -126,7 +125,7 @@ func TestForbiddenActionsSayWhy(t *testing.T) {
 			found = found || f.Action == diagnose.ActRestore && strings.HasPrefix(f.Text.Key, "forbid.")
 		}
 		if !found {
-			t.Errorf("%s: data is diagnose.D0, but a restore is not forbidden", name)
+			t.Errorf("%s: data is intact, but a restore is not forbidden", name)
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestManifestsGoneFromAllMasters: no other machine shows that a manifest is
-// missing, but the configuration does.
+// If all hosts have lost a manifest, only the configuration shows that it is missing.
 func TestManifestsGoneFromAllMasters(t *testing.T) {
 	w := stories.Control()
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -20,7 +19,7 @@ func TestManifestsGoneFromAllMasters(t *testing.T) {
 		w.Facts.Config.Kubernetes.Nodes = append(w.Facts.Config.Kubernetes.Nodes, cluster.Node{Host: "h" + n})
 	}
 	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.ManifestMissing) {
-		t.Error("missed although nothing says that it ought to be there")
+		t.Error("got static-pod-manifest-missing, want none for a pod that is not configured")
 	}
 	for i := range w.Facts.Config.Kubernetes.Nodes {
 		w.Facts.Config.Kubernetes.Nodes[i].Scheduler.StaticPod = "/etc/kubernetes/manifests/kube-scheduler.yaml"
@@ -33,12 +32,11 @@ func TestManifestsGoneFromAllMasters(t *testing.T) {
 		}
 	}
 	if n != 3 || d.Scenario == diagnose.Healthy {
-		t.Errorf("%d found missing, want 3: %s", n, d.Scenario)
+		t.Errorf("got %d missing manifests in scenario %s, want 3", n, d.Scenario)
 	}
 }
 
-// TestAnOpenCaseIsEndedFirst: whatever else is found, the case that holds pods
-// back comes first.
+// An open case that has disabled pods takes precedence over all other findings.
 func TestAnOpenCaseIsEndedFirst(t *testing.T) {
 	w := stories.Control().Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -48,23 +46,23 @@ func TestAnOpenCaseIsEndedFirst(t *testing.T) {
 		k.Manifests.Value, k.DisabledManifests = k.Manifests.Value[1:], cluster.Is([]cluster.Manifest{kept})
 		delete(k.Running.Value, "etcd")
 	}
-	opened(t, w.Facts)
+	openCaseFinding(t, w.Facts)
 
 	// The same with units.
 	w = stories.Serving().Dead("m1", "m2", "m3")
 	for i := range w.Facts.Hosts {
 		w.Facts.Hosts[i].Node.DisabledUnits = cluster.Is([]string{"/etc/systemd/system/etcd.service.d/90-salvor-fence.conf"})
 	}
-	if f := opened(t, w.Facts); f.Subject != "hm1" || !strings.Contains(f.Text.String(), "keeps etcd.service on hm1") {
-		t.Errorf("%+v", f)
+	if f := openCaseFinding(t, w.Facts); f.Subject != "hm1" || !strings.Contains(f.Text.String(), "keeps etcd.service on hm1") {
+		t.Errorf("got %+v, want a finding about etcd.service on hm1", f)
 	}
 }
 
-func opened(t *testing.T, f cluster.Facts) diagnose.Finding {
+func openCaseFinding(t *testing.T, f cluster.Facts) diagnose.Finding {
 	t.Helper()
 	d := diagnose.Diagnose(f)
 	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != diagnose.LeftDisabled || has(d.Findings, diagnose.ManifestMissing) {
-		t.Fatalf("next %q, cause %+v, %s", d.Next, d.Cause, d.Scenario)
+		t.Fatalf("got next %q, cause %+v and scenario %s, want to resume the case", d.Next, d.Cause, d.Scenario)
 	}
 	return d.Findings[slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.LeftDisabled })]
 }

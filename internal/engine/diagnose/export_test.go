@@ -1,6 +1,6 @@
 package diagnose
 
-// Gives counts the values that a class's finder gives with each sighting.
+// ParamCount returns the number of values that a rule's occurrences have.
 func Gives(c Code) int {
 	for _, r := range rules() {
 		if r.code == c {
@@ -10,5 +10,5 @@ func Gives(c Code) int {
 	return -1
 }
 
-// Update tells whether golden files are to be written anew.
+// Update reports whether golden files should be rewritten.
 func Update() bool { return *update }

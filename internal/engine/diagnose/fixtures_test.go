@@ -25,18 +25,16 @@ func find(d diagnose.Diagnosis, c diagnose.Code) (diagnose.Finding, bool) {
 	return diagnose.Finding{}, false
 }
 
-// TestControlIsHealthy: a world in which every fact is known and well has no
-// finding, nothing unknown, and nothing to do.
+// A fully observed, healthy cluster has no findings, no unknowns and no next command.
 func TestControlIsHealthy(t *testing.T) {
 	d := diagnose.Diagnose(stories.Control().Facts)
 	if d.Scenario != diagnose.Healthy || len(d.Findings) > 0 || len(d.Unknown) > 0 || len(d.Unjudged) > 0 || d.Next != "" || d.Cause != nil {
-		t.Errorf("%s, %v, %v, %v, %q", d.Scenario, d.Findings, d.Unknown, d.Unjudged, d.Next)
+		t.Errorf("got %s, findings %v, unknown %v, unjudged %v, next %q; want healthy and nothing else", d.Scenario, d.Findings, d.Unknown, d.Unjudged, d.Next)
 	}
 }
 
-// TestFixtures: each class shows in its fixture, with evidence, and not in the
-// healthy world; without the facts that it needs it is not found, and that is
-// said.
+// Each fixture produces its finding, with evidence. Without the facts that the finding needs, it is
+// reported as unjudged instead.
 func TestFixtures(t *testing.T) {
 	covered := map[diagnose.Code]bool{}
 	for i, x := range stories.Fixtures() {
@@ -47,16 +45,16 @@ func TestFixtures(t *testing.T) {
 			d := diagnose.Diagnose(w.Facts)
 			f, ok := find(d, x.Code)
 			if !ok {
-				t.Fatalf("not found: %s %v", d.Scenario, d.Findings)
+				t.Fatalf("finding is missing; got %s %v", d.Scenario, d.Findings)
 			}
 			if len(f.Evidence) == 0 || f.Confidence == "" {
 				t.Errorf("no evidence or confidence: %+v", f)
 			}
 			if given := len(f.Text.Args) - 1; given != diagnose.Gives(x.Code) {
-				t.Errorf("the finder gives %d values, the class names %d", given, diagnose.Gives(x.Code))
+				t.Errorf("the finding has %d values, but its rule names %d", given, diagnose.Gives(x.Code))
 			}
 			if d.Scenario == diagnose.Healthy && f.Severity == diagnose.Critical && f.Confidence != diagnose.Possible {
-				t.Errorf("critical, and the cluster counts as healthy")
+				t.Errorf("the finding is critical, but the scenario is healthy")
 			}
 			w = stories.Control()
 			x.Break(w)
@@ -69,8 +67,8 @@ func TestFixtures(t *testing.T) {
 			if _, still := find(d, x.Code); still && x.Code != diagnose.HostUnreachable && x.Code != diagnose.HostGivenUp {
 				t.Errorf("still found without the facts it needs")
 			}
-			if !unknown(d, x.Code) {
-				t.Errorf("nothing says that it could not be judged: %v, %v", d.Unjudged, d.Unknown)
+			if !isUnjudged(d, x.Code) {
+				t.Errorf("got unjudged %v and unknown %v, want the finding listed as unjudged", d.Unjudged, d.Unknown)
 			}
 		})
 	}
@@ -81,8 +79,8 @@ func TestFixtures(t *testing.T) {
 	}
 }
 
-// unknown tells whether a diagnosis says that a class could not be judged.
-func unknown(d diagnose.Diagnosis, c diagnose.Code) bool {
+// isUnjudged reports whether a diagnosis says that a finding could not be checked.
+func isUnjudged(d diagnose.Diagnosis, c diagnose.Code) bool {
 	if len(d.Unknown) > 0 {
 		return true
 	}
@@ -96,8 +94,8 @@ func unknown(d diagnose.Diagnosis, c diagnose.Code) bool {
 	return false
 }
 
-// well tells a diagnosis that gives exit code 0.
-func well(d diagnose.Diagnosis) bool {
+// isHealthy reports whether a diagnosis results in exit code 0.
+func isHealthy(d diagnose.Diagnosis) bool {
 	for _, f := range d.Findings {
 		if f.Severity != diagnose.Info {
 			return false
@@ -114,8 +112,8 @@ func forbids(d diagnose.Diagnosis, action string) bool {
 	return slices.ContainsFunc(d.Forbidden, func(a diagnose.Advice) bool { return a.Action == action })
 }
 
-// takeFrom takes one kind of fact from one host or, with -1, from all.
-func takeFrom(w *stories.World, n diagnose.Need, host int) bool {
+// makeUnknown makes one kind of fact unknown on one host, or on all hosts if host is -1.
+func makeUnknown(w *stories.World, n diagnose.Need, host int) bool {
 	if host >= 0 {
 		return w.Take(n, host)
 	}
@@ -126,16 +124,14 @@ func takeFrom(w *stories.World, n diagnose.Need, host int) bool {
 	return did
 }
 
-// world is one incident: of a fixture, a story or a seed. code is what it shows
-// of the first.
+// world is one incident from a fixture, a story or a seed. code is the finding that a fixture shows.
 type world struct {
 	name  string
 	code  diagnose.Code
 	build func() *stories.World
 }
 
-// worlds are all incidents that are known, built by hand and captured, with the
-// healthy world.
+// worlds returns all known incidents, hand-built and captured, and the healthy world.
 func worlds(t *testing.T) []world {
 	t.Helper()
 	out := []world{{"healthy", "", stories.Control}}
@@ -158,10 +154,9 @@ func worlds(t *testing.T) []world {
 	return out
 }
 
-// TestTakenFacts takes any one fact away from any one host, and from all of
-// them (-1), in every incident:
-// nothing sick becomes healthy, nothing forbidden allowed, no data that was
-// there is given up, and no finding stands without evidence.
+// For every incident, each kind of fact is made unknown on one host, and on all hosts. A broken
+// cluster must not become healthy, a forbidden action must not become allowed, intact data must not be
+// given up, and every finding must have evidence.
 func TestTakenFacts(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	all := make(chan world)
@@ -169,7 +164,7 @@ func TestTakenFacts(t *testing.T) {
 	for range runtime.GOMAXPROCS(0) {
 		done.Go(func() {
 			for x := range all {
-				takeEach(t, x)
+				checkWithoutEachFact(t, x)
 			}
 		})
 	}
@@ -185,7 +180,7 @@ func TestTakenFacts(t *testing.T) {
 	done.Wait()
 }
 
-func takeEach(t *testing.T, x world) {
+func checkWithoutEachFact(t *testing.T, x world) {
 	before := diagnose.Diagnose(x.build().Facts)
 	for _, f := range before.Findings {
 		if len(f.Evidence) == 0 {
@@ -197,23 +192,23 @@ func takeEach(t *testing.T, x world) {
 	for _, n := range stories.Needs() {
 		for h := -1; h < hosts; h++ {
 			if h == 2 && n != diagnose.NeedHash && n != diagnose.NeedHost && n != diagnose.NeedDisk && n != diagnose.NeedLive {
-				continue // as host 1, for a quicker test
+				continue // host 2 behaves like host 1, so skip it to save time
 			}
-			if takeFrom(w, n, h) {
-				compareTaken(t, fmt.Sprintf("%s without %s of host %d", x.name, n, h), x, n, h, before, diagnose.Diagnose(w.Facts))
-				w = x.build() // what was not there did not change it
+			if makeUnknown(w, n, h) {
+				checkWithoutFact(t, fmt.Sprintf("%s without %s of host %d", x.name, n, h), x, n, h, before, diagnose.Diagnose(w.Facts))
+				w = x.build() // rebuild only if the facts were changed
 			}
 		}
 	}
 }
 
-func compareTaken(t *testing.T, at string, x world, n diagnose.Need, h int, before, after diagnose.Diagnosis) {
-	// What only logs tell may go unseen without them, as may what is a
-	// mere warning without a fact that many machines lack; but that is said.
+func checkWithoutFact(t *testing.T, at string, x world, n diagnose.Need, h int, before, after diagnose.Diagnosis) {
+	// A finding that only logs show may be missed without them. So may a warning that needs a fact
+	// which many hosts lack. Both must then be reported as unjudged.
 	f, named := find(before, x.code)
 	minor := named && (f.Confidence != diagnose.Certain || f.Severity == diagnose.Warning &&
 		(n == diagnose.NeedClock || n == diagnose.NeedMetrics || n == diagnose.NeedPlaces || n == diagnose.NeedPods || n == diagnose.NeedPressure || n == diagnose.NeedRuns))
-	if !well(before) && f.Severity != diagnose.Info && well(after) && !(minor && unknown(after, x.code)) {
+	if !isHealthy(before) && f.Severity != diagnose.Info && isHealthy(after) && !(minor && isUnjudged(after, x.code)) {
 		t.Errorf("%s: %s became healthy", at, before.Scenario)
 	}
 	for _, a := range after.Allowed {
@@ -232,8 +227,7 @@ func compareTaken(t *testing.T, at string, x world, n diagnose.Need, h int, befo
 	}
 }
 
-// TestSameBytes: the same facts give the same bytes, also after they were
-// written and read.
+// Facts produce the same diagnosis after a JSON round trip.
 func TestSameBytes(t *testing.T) {
 	for _, x := range worlds(t) {
 		w := x.build()
@@ -247,14 +241,14 @@ func TestSameBytes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b, _ := json.Marshal(diagnose.Diagnose(again)); string(a) != string(b) {
-			t.Errorf("%s: the stored facts give another diagnosis:\n%s\n%s", x.name, a, b)
+			t.Errorf("%s: the stored facts produce a different diagnosis:\n%s\n%s", x.name, a, b)
 		}
 	}
 }
 
-// TestTwoFaults: two faults at the same time yield both causes.
+// Two simultaneous faults are both reported as causes.
 func TestTwoFaults(t *testing.T) {
-	// Faults that do not rest on each other, each on a machine of its own.
+	// These faults are independent of each other.
 	roots := map[diagnose.Code]bool{diagnose.ClockSkew: true, diagnose.DiskFull: true, diagnose.KubeletCertExpired: true, diagnose.SAKeyDiffers: true,
 		diagnose.EncryptionDiffers: true, diagnose.ManifestDuplicate: true, diagnose.BalancerDown: true, diagnose.BackupStale: true, diagnose.NoSpaceAlarm: true,
 		diagnose.Diverged: true, diagnose.AddressOnTwoHosts: true, diagnose.WebhookDeadlock: true, diagnose.VersionHazard: true, diagnose.OutOfMemory: true,
@@ -278,16 +272,16 @@ func TestTwoFaults(t *testing.T) {
 			for _, c := range []diagnose.Code{x.Code, y.Code} {
 				if f, ok := find(d, c); !ok {
 					t.Errorf("%s and %s: %s is not found", x.Code, y.Code, c)
-				} else if len(f.CausedBy) > 0 && !explainsCritical(f.CausedBy, x.Code, y.Code) {
-					t.Errorf("%s and %s: %s is laid on %v", x.Code, y.Code, c, f.CausedBy)
+				} else if len(f.CausedBy) > 0 && !includesEither(f.CausedBy, x.Code, y.Code) {
+					t.Errorf("%s and %s: %s is attributed to %v", x.Code, y.Code, c, f.CausedBy)
 				}
 			}
 		}
 	}
 }
 
-// explainsCritical tells whether one of two faults is a known cause of the other.
-func explainsCritical(causes []diagnose.Code, a, b diagnose.Code) bool {
+// includesEither reports whether a or b is among the causes.
+func includesEither(causes []diagnose.Code, a, b diagnose.Code) bool {
 	for _, c := range causes {
 		if c == a || c == b {
 			return true

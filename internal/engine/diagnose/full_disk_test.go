@@ -8,8 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestAlarmOnADiskWithoutRoom: where the disk is full, too, the way out of the alarm
-// is no defragmentation, which writes a second db.
+// If the disk is full too, the advice is not to defragment, because that writes a second db.
 func TestAlarmOnADiskWithoutRoom(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		w := stories.Control()
@@ -21,12 +20,12 @@ func TestAlarmOnADiskWithoutRoom(t *testing.T) {
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if allows(d, diagnose.ActFreeSpace) != full || allows(d, diagnose.ActCompact) == full {
-			t.Errorf("full %t: %s, %v", full, d.Scenario, d.Allowed)
+			t.Errorf("full %t: got %s with %v, want to free space if full and to compact if not", full, d.Scenario, d.Allowed)
 		}
 	}
 }
 
-// TestNoQuotaIsNeverNear: an etcd whose quota is switched off has none.
+// A db is never near a quota that is disabled.
 func TestNoQuotaIsNeverNear(t *testing.T) {
 	for _, quota := range []int64{-1, 2 << 30} {
 		w := stories.Control()
@@ -35,13 +34,13 @@ func TestNoQuotaIsNeverNear(t *testing.T) {
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if has(d.Findings, diagnose.NearQuota) != (quota > 0) {
-			t.Errorf("quota %d: %v", quota, codesOf(d))
+			t.Errorf("quota %d: got %v, want etcd-db-near-quota only with a quota", quota, codesOf(d))
 		}
 	}
 }
 
-// TestFullUnderAMemberThatServes: etcd goes on for a while on a disk without
-// room, since it has allocated its log before. That is said while it lasts.
+// etcd keeps serving for a while on a full disk, because its WAL is preallocated. The full disk is
+// reported during that time.
 func TestFullUnderAMemberThatServes(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -62,11 +61,11 @@ func TestFullUnderAMemberThatServes(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		for _, code := range []diagnose.Code{diagnose.DiskFull, diagnose.DiskFilling} {
 			if _, told := find(d, code); told != (code == c.want) {
-				t.Errorf("%s: %s told: %v", c.name, code, told)
+				t.Errorf("%s: %s reported = %v, want only %s", c.name, code, told, c.want)
 			}
 		}
 		if allows(d, diagnose.ActFreeSpace) != (c.want == diagnose.DiskFull) || allows(d, diagnose.ActRestore) {
-			t.Errorf("%s: %s, %v", c.name, d.Scenario, d.Allowed)
+			t.Errorf("%s: got %s with wrong advice %v", c.name, d.Scenario, d.Allowed)
 		}
 	}
 }

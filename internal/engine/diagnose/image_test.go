@@ -9,8 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestAnotherPodsImageKeepsNoMember: a member can be started as long as the runtime
-// has the images of its own pod.
+// A member can be started as long as the runtime has the images of its own pod.
 func TestAnotherPodsImageKeepsNoMember(t *testing.T) {
 	for _, c := range []struct {
 		pod  string
@@ -29,13 +28,12 @@ func TestAnotherPodsImageKeepsNoMember(t *testing.T) {
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if !has(d.Findings, diagnose.ImageMissing) || d.Scenario != c.want {
-			t.Errorf("without the image of %s: %s, %v", c.pod, d.Scenario, codesOf(d))
+			t.Errorf("without the image of %s: got %s with %v, want %s", c.pod, d.Scenario, codesOf(d), c.want)
 		}
 	}
 }
 
-// TestAPodThatRunsHasItsImage: the line of another pod, or an old one, does not
-// keep a member from being started.
+// An old log line, or one about another pod, does not prevent a member from being started.
 func TestAPodThatRunsHasItsImage(t *testing.T) {
 	w := stories.Control().Dead("m2")
 	w.Said("m2", "kubelet", cluster.SaidImage, 2)
@@ -48,10 +46,10 @@ func TestAPodThatRunsHasItsImage(t *testing.T) {
 	delete(w.Kube("m2").Running.Value, "etcd")
 	d := diagnose.Diagnose(w.Facts)
 	if has(d.Findings, diagnose.ImageMissing) || d.Scenario != diagnose.Stopped {
-		t.Errorf("the image of a pod that runs counts as missing: %s", d.Scenario)
+		t.Errorf("running pod: got %s, want stopped without image-missing", d.Scenario)
 	}
 	delete(w.Kube("m2").Running.Value, "kube-apiserver")
 	if d := diagnose.Diagnose(w.Facts); !has(d.Findings, diagnose.ImageMissing) {
-		t.Error("the image of a pod that does not run is not missed")
+		t.Error("stopped pod: got no finding, want image-missing")
 	}
 }

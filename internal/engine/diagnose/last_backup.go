@@ -58,19 +58,19 @@ func (v view) mayHaveUnreadSnapshots() bool {
 
 // unreadLocations returns the snapshots and snapshot locations that could not be read, as HOST:PATH,
 // or as HOST if the host was unreachable.
-func (v view) unreadLocations() []string { return slices.Concat(v.unreadByKind()) }
+func (v view) unreadLocations() []i18n.Text { return slices.Concat(v.unreadByKind()) }
 
 // unreadByKind is like unreadLocations, but returns dangling symlinks separately, because more time
 // or more permissions would not make them readable.
-func (v view) unreadByKind() (others, links []string) {
+func (v view) unreadByKind() (others, links []i18n.Text) {
 	seen := map[string]bool{}
 	note := func(place string, u readFailure) {
 		switch {
 		case seen[place]:
 		case u.reason == cluster.ReasonDangling:
-			links = append(links, linkName(place, u.why.String()))
+			links = append(links, linkName(place, u.why))
 		default:
-			others = append(others, place)
+			others = append(others, i18n.Verbatim(place))
 		}
 		seen[place] = true
 	}
@@ -100,21 +100,21 @@ func (v view) unreadByKind() (others, links []string) {
 }
 
 // linkName formats a dangling symlink with its target, which shows the operator what to mount.
-func linkName(place, why string) string { return place + ": " + why }
+func linkName(place string, why i18n.Text) i18n.Text { return prefixed(place, why) }
 
 // doubtOldLinks mentions dangling symlinks on every candidate that has no other doubt. They do not
 // block the choice, but even an old link may point to a directory of new snapshots.
 func (v view) doubtOldLinks(cs []Candidate) {
-	var links []string
+	var links []i18n.Text
 	for _, b := range v.backups() {
 		if deadLink(b.SnapshotFacts) {
-			links = append(links, linkName(b.host+":"+b.Path, b.DB.Why))
+			links = append(links, linkName(b.host+":"+b.Path, b.DB.Explain()))
 		}
 	}
 	if len(links) == 0 {
 		return
 	}
-	doubt := i18n.New("candidate.places-unread", firstFew(links))
+	doubt := i18n.New("candidate.places-unread", firstFewTexts(links))
 	for i := range cs {
 		if cs[i].Loss.Doubt == nil {
 			cs[i].Loss.Doubt = &doubt

@@ -10,9 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestLeaseLostIsOver: a line of a run that has ended says nothing once its
-// component runs again and somebody renews the lease; each of the two alone does
-// not take it back.
+// A lost lease is ignored once the component has restarted and the lease is being renewed. Neither
+// condition is enough on its own.
 func TestLeaseLostIsOver(t *testing.T) {
 	at := stories.Control().Facts.At
 	lost := at.Add(-time.Hour)
@@ -20,18 +19,18 @@ func TestLeaseLostIsOver(t *testing.T) {
 		then func(*stories.World)
 		want bool
 	}{
-		"started anew, and the lease is renewed": {nothing, false},
+		"restarted, and the lease is renewed": {nothing, false},
 		"not started since": {func(w *stories.World) {
 			w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.Seen{PID: 1, Since: lost.Add(-time.Hour)}
 		}, true},
 		"it has not run for longer than a kubelet waits": {func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-controller-manager") }, false},
-		"nobody renews": {func(w *stories.World) {
+		"the lease is not renewed": {func(w *stories.World) {
 			w.EachObjects(func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = lost.Add(-time.Second) })
 		}, true},
-		"who leads is not known": {func(w *stories.World) {
+		"the leader is unknown": {func(w *stories.World) {
 			w.EachObjects(func(o *cluster.APIObjects) { o.Leases = cluster.Unknown[[]cluster.LeaseState]("forbidden") })
 		}, true},
-		"when it began is not known": {func(w *stories.World) {
+		"the start time is unknown": {func(w *stories.World) {
 			w.Kube("m2").Running = cluster.Unknown[map[string]cluster.Seen]("no /proc")
 		}, true},
 	} {
@@ -40,14 +39,13 @@ func TestLeaseLostIsOver(t *testing.T) {
 		w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.Seen{PID: 9, Since: lost.Add(time.Minute)}
 		c.then(w)
 		if _, ok := find(diagnose.Diagnose(w.Facts), diagnose.LeaseLost); ok != c.want {
-			t.Errorf("%s: found %v", name, ok)
+			t.Errorf("%s: found = %v, want %v", name, ok, c.want)
 		}
 	}
 }
 
-// TestLeaseLostAMomentAgo: a controller that ended because it lost its lease lies
-// until the kubelet starts it again: that is no fault of its own. What does not
-// run for another reason is.
+// A controller that lost its lease stays down until the kubelet restarts it, so the lost lease is the
+// cause. If it stays down for longer, something else is.
 func TestLeaseLostAMomentAgo(t *testing.T) {
 	for name, c := range map[string]struct {
 		ago  time.Duration
@@ -62,26 +60,26 @@ func TestLeaseLostAMomentAgo(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		down, ok := find(d, diagnose.ControllersDown)
 		if !ok || !slices.Equal(down.CausedBy, c.want) {
-			t.Errorf("%s: %v, %+v, of %v", name, ok, down, codesOf(d))
+			t.Errorf("%s: got %+v (found = %v) among %v, want it caused by %v", name, down, ok, codesOf(d), c.want)
 		}
 		want := diagnose.ControllersDown
 		if c.want != nil {
 			want = c.want[0]
 		}
 		if d.Cause == nil || d.Cause.Code != want {
-			t.Errorf("%s: the cause is %+v", name, d.Cause)
+			t.Errorf("%s: got cause %+v, want %s", name, d.Cause, want)
 		}
 	}
 }
 
-// TestLeasesThatMoveOn: a lease that somebody else has taken over is no quarrel,
-// and one in restored data, or where nobody elects, is none either.
+// A lease that another instance has taken over is not a conflict, and an old lease does not matter if
+// leader election is disabled.
 func TestLeasesThatMoveOn(t *testing.T) {
 	w := stories.Control()
 	at := w.Facts.At
 	w.Objects("m1").Leases.Value[0] = cluster.LeaseState{Name: "kube-controller-manager", Holder: "hm9_gone", Renewed: at.Add(-25 * time.Second)}
 	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.LeadersDisagree) || has(d.Findings, diagnose.LeaseUnrenewed) {
-		t.Errorf("a lease that was taken over: %v", codesOf(d))
+		t.Errorf("a lease that was taken over: got %v, want no lease finding", codesOf(d))
 	}
 	w = stories.Control()
 	w.EachObjects(func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = at.Add(-24 * time.Hour) })
@@ -91,6 +89,6 @@ func TestLeasesThatMoveOn(t *testing.T) {
 		}
 	}
 	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.LeaseUnrenewed) {
-		t.Error("a lease that nobody wants is missed")
+		t.Error("leader election is disabled: got leader-lease-not-renewed, want none")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestNodesAreDownTogether from three of them on, if that is half of all.
+// Nodes fail together if at least three, and at least half of all, are not ready.
 func TestNodesAreDownTogether(t *testing.T) {
 	for _, c := range []struct {
 		down, all int
@@ -24,28 +24,27 @@ func TestNodesAreDownTogether(t *testing.T) {
 			}
 		})
 		if _, got := find(diagnose.Diagnose(w.Facts), diagnose.NodesDown); got != c.together {
-			t.Errorf("%d of %d nodes are not ready: together is %t", c.down, c.all, got)
+			t.Errorf("%d of %d nodes are not ready: together = %t, want %t", c.down, c.all, got, c.together)
 		}
 	}
 }
 
-// TestFilesAreNotWiped while they may hold what is missing; where nothing is left, and
-// where nothing is wrong, nobody is warned.
+// Wiping is forbidden while the files may hold missing data, but not if nothing is left or wrong.
 func TestFilesAreNotWiped(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	for name, c := range map[string]struct {
 		world  *stories.World
 		warned bool
 	}{
-		"healthy":            {stories.Serving(), false},
-		"a quorum is gone":   {stories.Serving().Gone("m2", "m3").Dead("m1"), true},
-		"only a snapshot":    {stories.Serving().Gone(all...).Snapshot(80), false},
-		"nothing at all":     {stories.Serving().Gone(all...), false},
-		"all have only died": {stories.Serving().Dead(all...), true},
+		"healthy":              {stories.Serving(), false},
+		"a quorum is gone":     {stories.Serving().Gone("m2", "m3").Dead("m1"), true},
+		"only a snapshot":      {stories.Serving().Gone(all...).Snapshot(80), false},
+		"nothing at all":       {stories.Serving().Gone(all...), false},
+		"all are only stopped": {stories.Serving().Dead(all...), true},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
 		if forbids(d, diagnose.ActWipe) != c.warned || forbids(d, diagnose.ActForceNew) != c.warned {
-			t.Errorf("%s: %s %s: %+v", name, d.Scenario, d.Level.Data, d.Forbidden)
+			t.Errorf("%s: got %s %s with forbidden %+v, want a warning = %t", name, d.Scenario, d.Level.Data, d.Forbidden, c.warned)
 		}
 	}
 }

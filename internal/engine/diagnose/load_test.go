@@ -9,9 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestALateAPIServerIsNotCutOff: on a machine on which nothing is done in time, a health
-// check that fails says nothing of the way to an etcd that serves. With time enough, or
-// with an etcd that does not serve, it does.
+// On a severely overloaded host, a failed health check does not show that a serving etcd is
+// unreachable. It does if the host has CPU time, or if etcd is not serving.
 func TestALateAPIServerIsNotCutOff(t *testing.T) {
 	checks := func(a *cluster.APIServer) {
 		a.Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
@@ -26,11 +25,11 @@ func TestALateAPIServerIsNotCutOff(t *testing.T) {
 		wrong   func(*stories.World)
 		accused diagnose.Code
 	}{
-		"no time":               {checks, 97, nil, ""},
-		"no time, it hangs":     {hangs, 97, nil, ""},
-		"time enough":           {checks, 40, nil, diagnose.APIEtcdUnreachable},
-		"time enough, it hangs": {hangs, 40, nil, diagnose.APIHangs},
-		"its log says why":      {checks, 97, func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3) }, diagnose.APIEtcdUnreachable},
+		"overloaded":               {checks, 97, nil, ""},
+		"overloaded, it hangs":     {hangs, 97, nil, ""},
+		"not overloaded":           {checks, 40, nil, diagnose.APIEtcdUnreachable},
+		"not overloaded, it hangs": {hangs, 40, nil, diagnose.APIHangs},
+		"its log says why":         {checks, 97, func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3) }, diagnose.APIEtcdUnreachable},
 		"something else is wrong": {func(a *cluster.APIServer) {
 			checks(a)
 			a.Ready.Value.Failed = append(a.Ready.Value.Failed, "informer-sync")
@@ -46,17 +45,17 @@ func TestALateAPIServerIsNotCutOff(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		if c.accused != "" {
 			if !has(d.Findings, c.accused) {
-				t.Errorf("%s: %s is not found: %+v", name, c.accused, d.Findings)
+				t.Errorf("%s: want finding %s, got %+v", name, c.accused, d.Findings)
 			}
 			continue
 		}
 		if d.Scenario != diagnose.Healthy || !has(d.Findings, diagnose.CPUStarved) {
-			t.Errorf("%s: %s, %+v", name, d.Scenario, d.Findings)
+			t.Errorf("%s: got %s with %+v, want healthy with cpu-starved", name, d.Scenario, d.Findings)
 		}
 	}
 }
 
-// TestDefragmentationIsNoFault: nothing is started, replaced or restored for it.
+// Nothing is started, replaced or restored because of a defragmentation.
 func TestDefragmentationIsNoFault(t *testing.T) {
 	w := stories.Control()
 	w.Dead("m2")
@@ -64,34 +63,33 @@ func TestDefragmentationIsNoFault(t *testing.T) {
 	w.M("m2").Metrics.Value.Defragmenting = true
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Cause == nil || d.Cause.Code != diagnose.Defragmenting || d.Next == "salvor recover" {
-		t.Errorf("%s, cause %+v, next %q", d.Scenario, d.Cause, d.Next)
+		t.Errorf("got %s, cause %+v and next %q, want degraded by the defragmentation", d.Scenario, d.Cause, d.Next)
 	}
-	// The log alone, while not even the metrics answer; once it is over, it is.
+	// If the metrics do not respond either, the log decides.
 	w.M("m2").Metrics = cluster.Unknown[cluster.EtcdMetrics]("timeout")
 	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
-		t.Error("without a word of it")
+		t.Error("no metrics and no log line: got etcd-defragmenting, want none")
 	}
 	w.SaidAt("m2", "etcd", cluster.SaidDefragBegun, 1, w.Facts.At.Add(-20*time.Second))
 	if d = diagnose.Diagnose(w.Facts); !has(d.Findings, diagnose.Defragmenting) {
-		t.Errorf("its log says so: %v", codesOf(d))
+		t.Errorf("the log shows a start: got %v, want etcd-defragmenting", codesOf(d))
 	}
 	w.SaidAt("m2", "etcd", cluster.SaidDefragEnded, 1, w.Facts.At.Add(-10*time.Second))
 	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
-		t.Error("its log says that it is over")
+		t.Error("the log shows the end: got etcd-defragmenting, want none")
 	}
 }
 
-// TestCPUExplainsElections: a machine that is busy is no fault by itself; it is
-// the cause when leaders change for it.
+// A busy host is not a fault by itself, but is the cause if it leads to leader changes.
 func TestCPUExplainsElections(t *testing.T) {
 	w := stories.Control()
 	w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
 	w.Node("m2").Pressure.Value.CPU.Value.Some = 91
 	if d := diagnose.Diagnose(w.Facts); d.Cause != nil || d.Scenario != diagnose.Healthy || !has(d.Findings, diagnose.CPUStarved) {
-		t.Errorf("%s, cause %+v", d.Scenario, d.Cause)
+		t.Errorf("got %s with cause %+v, want healthy without a cause", d.Scenario, d.Cause)
 	}
 	w.M("m2").Metrics.Value.LeaderChanges = 900
 	if d := diagnose.Diagnose(w.Facts); d.Cause == nil || d.Cause.Code != diagnose.CPUStarved || !has(d.Findings, diagnose.LeaderUnstable) {
-		t.Errorf("cause %+v", d.Cause)
+		t.Errorf("got cause %+v, want cpu-starved", d.Cause)
 	}
 }

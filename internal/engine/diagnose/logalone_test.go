@@ -8,16 +8,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestLogAlone: where every db is broken, a log that goes back to the birth of the
-// cluster is a survivor; one that does not, or that ends before what its db had
-// applied, is none.
+// If all dbs are damaged, a WAL that goes back to the bootstrap is a usable survivor. One that starts
+// later, or ends before what its db had applied, is not.
 func TestLogAlone(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(d *cluster.DataDir)
 		usable bool
 	}{
-		"from birth": {func(d *cluster.DataDir) { d.Log.Value.FromBirth = true }, true},
-		"from later": {func(*cluster.DataDir) {}, false},
+		"from the bootstrap": {func(d *cluster.DataDir) { d.Log.Value.FromBirth = true }, true},
+		"from a later entry": {func(*cluster.DataDir) {}, false},
 		"cut by damage": {func(d *cluster.DataDir) {
 			d.Log.Value.FromBirth = true
 			d.DB = cluster.Is(cluster.DB{ConsistentIndex: d.Log.Value.LastIndex + 1})
@@ -52,7 +51,7 @@ func TestALongerLogOutweighsADBOfAnotherHistory(t *testing.T) {
 		m.Disk.Value.Log.Value.FromBirth, m.Disk.Value.Log.Value.Writes = true, writes
 		c := candidate(w, "survivor:m1")
 		if c.LogAlone() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {
-			t.Errorf("%d writes in the log: %+v", writes, c)
+			t.Errorf("%d writes in the WAL: got %+v, want LogAlone = %t", writes, c, want)
 		}
 	}
 }

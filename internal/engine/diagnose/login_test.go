@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestWhoIsNotLetInIsToldWhatToMend: the password, where salvor.yaml has a user; else to name one.
+// The advice is to check the password if salvor.yaml has a user, and otherwise to configure one.
 func TestWhoIsNotLetInIsToldWhatToMend(t *testing.T) {
 	for _, x := range []struct {
 		user   string

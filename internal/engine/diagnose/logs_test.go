@@ -21,7 +21,7 @@ func TestLogsAreAkinByARequestOfOneTerm(t *testing.T) {
 		{{Term: 2}, {Term: 2}}:                 false,
 	} {
 		if shareRequest(withLog(cluster.Log{Terms: pair[:1]}), withLog(cluster.Log{Terms: pair[1:]})) != want {
-			t.Errorf("%+v: want %v", pair, want)
+			t.Errorf("shareRequest(%+v) = %v, want %v", pair, !want, want)
 		}
 	}
 }
@@ -35,17 +35,17 @@ func TestAMemberIsThrownOutIfItHasAnotherEntryThere(t *testing.T) {
 		{cluster.Log{FirstIndex: 50, LastIndex: 50}, true},
 		{cluster.Log{FirstIndex: 51, LastIndex: 60}, false},
 		{cluster.Log{FirstIndex: 1, LastIndex: 49}, false},
-		{cluster.Log{LastIndex: 60}, false}, // no entries, a snapshot's record
+		{cluster.Log{LastIndex: 60}, false}, // only a snapshot record, no entries
 		{cluster.Log{FirstIndex: 1, LastIndex: 60, Forced: []uint64{50}}, false},
 	} {
 		if got := removedByForce(by, withLog(x.log)); got.IsZero() == x.want {
-			t.Errorf("%+v: %q", x.log, got)
+			t.Errorf("%+v: got %q, want a contradiction = %t", x.log, got, x.want)
 		}
 	}
 }
 
-// TestADBSettlesEntriesOnlyOfItsOwnStillLog: one that is written to was read at another
-// moment than the log.
+// A db shows which entries are committed only if its member is stopped. Otherwise the db and the WAL
+// were read at different times.
 func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
 	damage := func(k cluster.DamageKind) func(*cluster.MemberFacts) {
 		return func(m *cluster.MemberFacts) { m.Disk.Value.Damage = []cluster.Damage{{Kind: k}} }
@@ -57,7 +57,7 @@ func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
 		"stopped":         {func(*cluster.MemberFacts) {}, 90},
 		"running":         {func(m *cluster.MemberFacts) { m.Process = cluster.Is(cluster.ProcessFacts{Running: true}) }, 80},
 		"damaged":         {damage(cluster.DamageDB), 80},
-		"of another life": {damage(cluster.DamageOtherLog), 80},
+		"another history": {damage(cluster.DamageOtherLog), 80},
 	} {
 		m := withLog(cluster.Log{Commit: 80, LastIndex: 100})
 		m.facts.Disk.Value.DB.Value.ConsistentIndex = 90
@@ -81,7 +81,7 @@ func TestOfTwoLineagesThatNobodyServesTheBetterAttestedCounts(t *testing.T) {
 		"more of them hold it":         {member("a", 1, "a"), member("b", 2, "b"), member("c", 2, "c")},
 	} {
 		if got := lineageOf(members); got.Value != 2 {
-			t.Errorf("%s, and %s is taken", name, got.Value)
+			t.Errorf("%s: got lineage %s, want 2", name, got.Value)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 		"passed a billion by writing": {revision: bump + 90, copies: bump - 1000, index: 101, restored: 3},
 		"too low for a bump":          {revision: bump, index: 101, restored: 3},
 	} {
-		w := aside(stories.Serving(), 0, 0, 0)
+		w := withCopy(stories.Serving(), 0, 0, 0)
 		h := &w.Facts.Hosts[0]
 		h.Copies[0].Disk.Value.DB.Value.Revision = c.copies + 130
 		older := h.Copies[0]
@@ -39,7 +39,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 			h.Built = []cluster.ID{w.M("m1").Live.Value.ClusterID}
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if evidence := fmt.Sprint("the cluster is at ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
+		if evidence := fmt.Sprint("the cluster is at revision ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
 			t.Errorf("%s: no finding says %q: %v", name, evidence, d.Findings)
 		}
 		if has(d.Findings, diagnose.OtherLife) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
@@ -62,7 +62,7 @@ func TestLossIsForkedOnlyWithTwoHistories(t *testing.T) {
 }
 
 func TestOldDataDirStaysForkedAfterTheClusterPassesIt(t *testing.T) {
-	w := restoredAt(aside(stories.Serving(), 0, 0, 0), 5000, 101, 3)
+	w := restoredAt(withCopy(stories.Serving(), 0, 0, 0), 5000, 101, 3)
 	sources := diagnose.Diagnose(w.Facts).Candidates
 	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromCopy && c.Loss.Forked }) {
 		t.Errorf("want a forked copy, got %+v", sources)
@@ -96,7 +96,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	}{
 		"a newer snapshot":          {func(w *stories.World) { w.Snapshot(130) }, 101, "salvor restore snapshot:hm1:/b/s.db"},
 		"a member with more still":  {leftOut, 101, "salvor restore survivor:m3"},
-		"the bump is older":         {func(w *stories.World) { aside(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
+		"the bump is older":         {func(w *stories.World) { withCopy(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
 		"a member with as much":     {func(w *stories.World) { leftOut(w); w.M("m3").Disk.Value.DB.Value.Revision = 130 }, 101, "salvor restore survivor:m3"},
 		"a cluster that is stopped": {func(w *stories.World) { inVault(holding(w, "", 1_000_000_090).Dead("m1", "m2", "m3")) }, 101, ""},
 		"the restored snapshot":     {func(w *stories.World) { w.Snapshot(90) }, 101, ""},
@@ -111,7 +111,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	}
 }
 
-// restoredAt puts all members at a revision and raft index. Their logs begin with a restore at
+// restoredAt puts all members at a revision and raft index. Their WALs begin with a restore at
 // the entry restored, unless that is 0.
 func restoredAt(w *stories.World, revision int64, index, restored uint64) *stories.World {
 	for _, n := range []string{"m1", "m2", "m3"} {

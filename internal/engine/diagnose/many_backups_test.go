@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// spent is how long this thread has had a processor: a busy machine does not count.
-func spent(t *testing.T) time.Duration {
+// threadCPUTime returns this thread's CPU time, which other load on the host does not affect.
+func threadCPUTime(t *testing.T) time.Duration {
 	t.Helper()
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_THREAD, &u); err != nil {
@@ -22,13 +22,12 @@ func spent(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestThousandsOfBackups: the time of a diagnosis grows no faster than the number of
-// snapshots and backups.
+// The time of a diagnosis grows at most linearly with the number of snapshots and backups.
 func TestThousandsOfBackups(t *testing.T) {
 	world := func(n int) cluster.Facts {
-		w := lost()
+		w := onlyVault()
 		for i := range n {
-			with(w, fmt.Sprintf("/b/%05d.db", i), int64(100+i), func(s *cluster.SnapshotFacts) {
+			withSnapshot(w, fmt.Sprintf("/b/%05d.db", i), int64(100+i), func(s *cluster.SnapshotFacts) {
 				s.Modified, s.SHA256 = s.Modified.Add(time.Duration(i)*time.Second), fmt.Sprintf("a%d", i)
 				if i < n-8 {
 					s.Trailer, s.SHA256 = cluster.TrailerUnread, ""
@@ -41,18 +40,18 @@ func TestThousandsOfBackups(t *testing.T) {
 	}
 	took := func(n int) time.Duration {
 		f := world(n)
-		began := spent(t)
+		began := threadCPUTime(t)
 		d := diagnose.Diagnose(f)
 		if c, ok := d.Chosen(); !ok || c.Path != fmt.Sprintf("/b/%05d.db", n-1) || len(d.Candidates) != 2*n {
-			t.Fatalf("%d: chosen %+v of %d", n, c, len(d.Candidates))
+			t.Fatalf("%d backups: chose %+v among %d candidates, want the newest snapshot", n, c, len(d.Candidates))
 		}
-		return spent(t) - began
+		return threadCPUTime(t) - began
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	few, many := took(500), took(5000)
 	t.Logf("500: %s, 5000: %s", few, many)
 	if many > 40*few+100*time.Millisecond {
-		t.Errorf("500 backups take %s, 5000 take %s", few, many)
+		t.Errorf("500 backups take %s, 5000 take %s; want linear growth", few, many)
 	}
 }

@@ -35,7 +35,7 @@ func TestAnAlarmIsTakenFromHealthOnlyWhereNoListTells(t *testing.T) {
 		w.M("m1").Live.Value.Alarms.OK = listed
 		w.M("m1").Health = []cluster.EtcdHealth{{Health: cluster.Is(cluster.HealthAnswer{Reason: "ALARM NOSPACE"})}}
 		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.NoSpaceAlarm); found == listed {
-			t.Errorf("the empty list was read: %v, an alarm is found: %v", listed, found)
+			t.Errorf("alarm list was read = %v: found = %v, want the opposite", listed, found)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestAHardwareClockInLocalTimeIsNoFault(t *testing.T) {
 		c := &w.Node("m1").Clock.Value
 		c.RTC = cluster.Is(c.System.Add(off))
 		if got := diagnose.Diagnose(w.Facts).Findings; len(got) != want {
-			t.Errorf("%s ahead: %v", off, got)
+			t.Errorf("%s ahead: got %v, want %d findings", off, got, want)
 		}
 	}
 }
@@ -57,12 +57,12 @@ func TestADeletionIsDoubtedWhileTheVaultWasNotAsked(t *testing.T) {
 		w.EachObjects(func(o *cluster.APIObjects) { o.Definitions = cluster.Is([]string{}) })
 		w.Facts.Config.Vault, w.Facts.Backups = vault, cluster.Known[[]cluster.BackupFacts]{}
 		if f, _ := find(diagnose.Diagnose(w.Facts), diagnose.DefinitionDeleted); strings.Contains(fmt.Sprint(f.Against), "vault") != (vault != nil) {
-			t.Errorf("with a vault: %v; against it speaks %v", vault != nil, f.Against)
+			t.Errorf("vault configured = %v: got doubts %v, want the vault mentioned only if configured", vault != nil, f.Against)
 		}
 	}
 }
 
-// TestAQuorumMadeByForceProvesNothing while those that it threw out have data.
+// A forced quorum proves nothing while the members that it removed still have data.
 func TestAQuorumMadeByForceProvesNothing(t *testing.T) {
 	for proven, w := range map[bool]*stories.World{false: stories.Serving().Dead("m2").Gone("m3"), true: stories.Serving().Gone("m2", "m3")} {
 		m := w.M("m1")

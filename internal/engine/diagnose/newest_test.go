@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// with adds a sound snapshot, and what makes it another one.
-func with(w *stories.World, path string, revision int64, change func(s *cluster.SnapshotFacts)) *stories.World {
+// withSnapshot adds an intact snapshot, and applies change to it.
+func withSnapshot(w *stories.World, path string, revision int64, change func(s *cluster.SnapshotFacts)) *stories.World {
 	w.Snapshot(revision)
 	s := &w.Facts.Hosts[0].Snapshots[len(w.Facts.Hosts[0].Snapshots)-1]
 	s.Path = path
@@ -21,8 +21,7 @@ func with(w *stories.World, path string, revision int64, change func(s *cluster.
 	return w
 }
 
-// TestNothingOlderBeforeTheNewestIsRead: where a newer snapshot was not read to its
-// end, none is recommended; what is known to be older holds up nothing.
+// Nothing is recommended while a newer snapshot is not fully read. An older one delays nothing.
 func TestNothingOlderBeforeTheNewestIsRead(t *testing.T) {
 	begun := func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }
 	unread := func(age time.Duration) func(s *cluster.SnapshotFacts) {
@@ -36,7 +35,7 @@ func TestNothingOlderBeforeTheNewestIsRead(t *testing.T) {
 		waits    bool
 	}{
 		"only its beginning was read":    {90, begun, true},
-		"an older one of which only":     {50, begun, false},
+		"an older one, partly read":      {50, begun, false},
 		"nothing of it was read":         {0, unread(-time.Minute), true},
 		"an older one, nothing was read": {0, unread(time.Minute), false},
 		"another cluster's": {90, func(s *cluster.SnapshotFacts) {
@@ -44,25 +43,24 @@ func TestNothingOlderBeforeTheNewestIsRead(t *testing.T) {
 			s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger", PeerURLs: []string{"http://elsewhere:2380"}}}
 		}, false},
 	} {
-		d := diagnose.Diagnose(with(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), "/b/x.db", c.revision, c.change).Facts)
+		d := diagnose.Diagnose(withSnapshot(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), "/b/x.db", c.revision, c.change).Facts)
 		chosen, ok := d.Chosen()
 		if c.waits {
 			if ok || d.Level.Data != diagnose.DUnknown || !strings.Contains(d.Summary.String(), "/b/x.db") || !strings.Contains(d.Next, "--budget") {
-				t.Errorf("%s: chosen %q, %s, next %q: %s", name, chosen.ID, d.Level, d.Next, d.Summary)
+				t.Errorf("%s: chose %q with %s, next %q and summary %q; want to wait for /b/x.db", name, chosen.ID, d.Level, d.Next, d.Summary)
 			}
 			for _, o := range d.Candidates {
 				if o.Integrity != diagnose.Unusable && !strings.Contains(o.Why.String(), "--source "+o.ID) {
-					t.Errorf("%s: %s does not say how it is taken: %s", name, o.ID, o.Why)
+					t.Errorf("%s: the reason of %s does not say how to select it: %s", name, o.ID, o.Why)
 				}
 			}
 		} else if !ok || chosen.Path != "/b/s.db" || d.Level.Data != diagnose.D2 || chosen.Loss.Doubt != nil {
-			t.Errorf("%s: chosen %q, %s, doubt %v", name, chosen.ID, d.Level, chosen.Loss.Doubt)
+			t.Errorf("%s: chose %q with %s and doubt %v, want /b/s.db with D2 and no doubt", name, chosen.ID, d.Level, chosen.Loss.Doubt)
 		}
 	}
 }
 
-// TestWhatCannotBeRestoredIsNotChosen: a snapshot or backup with the highest revision
-// stands back when it is not this cluster's data, or not whole.
+// The snapshot or backup with the highest revision is skipped if it is another cluster's or not intact.
 func TestWhatCannotBeRestoredIsNotChosen(t *testing.T) {
 	for name, change := range map[string]func(s *cluster.SnapshotFacts){
 		"another cluster's": func(s *cluster.SnapshotFacts) {
@@ -72,48 +70,48 @@ func TestWhatCannotBeRestoredIsNotChosen(t *testing.T) {
 		"no digest":      func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing },
 		"damaged":        func(s *cluster.SnapshotFacts) { s.Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "bad"}} },
 	} {
-		d := diagnose.Diagnose(with(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), "/b/x.db", 90, change).Facts)
+		d := diagnose.Diagnose(withSnapshot(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), "/b/x.db", 90, change).Facts)
 		if c, ok := d.Chosen(); !ok || c.Path != "/b/s.db" {
-			t.Errorf("%s: chosen %q (%s)", name, c.ID, d.Level)
+			t.Errorf("%s: chose %q (%s), want /b/s.db", name, c.ID, d.Level)
 		}
 	}
 	at := stories.Serving().Facts.At
 	good := cluster.BackupFacts{ID: "good", Created: at.Add(-2 * time.Hour), Revision: 60, ClusterID: "a"}
 	for name, b := range map[string]cluster.BackupFacts{
-		"its proof failed": {Failed: true, Proven: at.Add(-3 * time.Hour)},
-		"it is in a safe":  {Away: []string{"tape"}},
+		"its test restore failed": {Failed: true, Proven: at.Add(-3 * time.Hour)},
+		"it is on offline media":  {Away: []string{"tape"}},
 	} {
 		b.ID, b.Created, b.Revision, b.ClusterID = "bad", at.Add(-time.Hour), 80, "a"
-		w := lost(good, b)
+		w := onlyVault(good, b)
 		if len(b.Away) > 0 {
 			w.Facts.Backups.Value[1].Here = nil
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if c, ok := d.Chosen(); !ok || c.ID != "vault:good" {
-			t.Errorf("%s: chosen %q (%s)", name, c.ID, d.Level)
+			t.Errorf("%s: chose %q (%s), want vault:good", name, c.ID, d.Level)
 		}
 		w.Facts.Backups.Value = w.Facts.Backups.Value[1:]
 		if c, ok := diagnose.Diagnose(w.Facts).Chosen(); ok {
-			t.Errorf("%s, and it is the only one: chosen %q", name, c.ID)
+			t.Errorf("%s, and it is the only one: chose %q, want none", name, c.ID)
 		}
 	}
 }
 
-// TestDeadLinks: a link into nothing is named with its target whatever its age, holds up
-// no recovery, hides no healthy cluster, and silences no warning.
+// A dangling symlink is reported with its target, whatever its age. It does not delay a recovery,
+// make a healthy cluster unknown, or suppress the warning about missing backups.
 func TestDeadLinks(t *testing.T) {
-	const why = "a link leads to /mnt/nas, which is not there: mount its volume, or remove the link"
+	why := i18n.Textf("%s refers to %s, which does not exist", "the link", "/mnt/nas")
 	for _, age := range []time.Duration{-time.Minute, 9000 * time.Hour} {
 		link := func(w *stories.World) diagnose.Diagnosis {
-			return diagnose.Diagnose(with(w, "/b/latest", 0, func(s *cluster.SnapshotFacts) {
-				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB](why).For(cluster.ReasonDangling)
+			return diagnose.Diagnose(withSnapshot(w, "/b/latest", 0, func(s *cluster.SnapshotFacts) {
+				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB]("%s", why).For(cluster.ReasonDangling)
 			}).Facts)
 		}
 		c, ok := link(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)).Chosen()
-		if !ok || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "/b/latest: "+why) {
+		if !ok || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "/b/latest: "+why.String()) {
 			t.Fatalf("%s old: want the snapshot with a doubt that names the link, got %q, %v", age, c.ID, c.Loss.Doubt)
 		}
-		if zh := c.Loss.Doubt.In(i18n.Chinese); strings.Contains(zh, "mount") {
+		if zh := c.Loss.Doubt.In(i18n.Chinese); strings.Contains(zh, "does not exist") {
 			t.Errorf("not in Chinese: %s", zh)
 		}
 		if d := link(stories.Serving().Gone("m1", "m2", "m3")); d.Level.Data != diagnose.DUnknown || !strings.Contains(d.Summary.String(), "/mnt/nas") {
@@ -143,11 +141,11 @@ func TestCopiedSnapshotIsStillStale(t *testing.T) {
 func TestAFileTimeIsMarkedAsSuch(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(40)
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); !c.Loss.SinceIsFileTime {
-		t.Errorf("a snapshot without leases: %+v", c.Loss)
+		t.Errorf("a snapshot without leases: got %+v, want SinceIsFileTime", c.Loss)
 	}
 	snapshot := &w.Facts.Hosts[0].Snapshots[0]
 	snapshot.Hazards = cluster.Is(cluster.Hazards{Renewed: snapshot.Modified.Add(-time.Second)})
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Loss.SinceIsFileTime || !c.Loss.Since.Equal(snapshot.Modified) {
-		t.Errorf("a snapshot whose leases confirm its time: %+v", c.Loss)
+		t.Errorf("a snapshot whose leases confirm its time: got %+v, want the file's time without SinceIsFileTime", c.Loss)
 	}
 }

@@ -22,6 +22,6 @@ func TestNextCommandAfterAQuotaAlarm(t *testing.T) {
 func TestNextCommandNamesASnapshotAheadOfDamagedMembers(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3").Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageDB).Snapshot(500)
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.DataDamaged || d.Next != "salvor recover --source snapshot:hm1:/b/s.db" {
-		t.Errorf("scenario %s, next command %q", d.Scenario, d.Next)
+		t.Errorf("got scenario %s and next command %q, want data-damaged and the snapshot", d.Scenario, d.Next)
 	}
 }

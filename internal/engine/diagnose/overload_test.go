@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// TestOverloadIsOfTheAPIServers: who is turned away now, by an API server that
-// answers and that has no room; other 429s are of other classes.
+// Overload is reported only for current rejections by a responding API server's concurrency limit.
+// Other 429 responses belong to other findings.
 func TestOverloadIsOfTheAPIServers(t *testing.T) {
 	answered := func(status int, reason, why string) func(*stories.World) {
 		return func(w *stories.World) {
@@ -21,10 +21,10 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*stories.World)
-		want   diagnose.Confidence // none: not told
+		want   diagnose.Confidence // empty for no finding
 	}{
-		"lines of now": {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 5) }, diagnose.Likely},
-		"said once":    {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 1) }, ""},
+		"current log lines": {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 5) }, diagnose.Likely},
+		"logged once":       {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 1) }, ""},
 		"lines of ten minutes ago": {func(w *stories.World) {
 			w.SaidAt("m2", "kubelet", cluster.SaidTooManyRequests, 50, w.Facts.At.Add(-10*time.Minute))
 		}, ""},
@@ -43,13 +43,13 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 		"its health": {func(w *stories.World) {
 			w.API("m2").Ready, w.API("m2").Refused = cluster.Unknown[cluster.APIHealth]("429"), 429
 		}, diagnose.Likely},
-		"not ready for another": {func(w *stories.World) { w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500}) }, ""},
-		"its health is for friends": {func(w *stories.World) {
+		"not ready for another reason": {func(w *stories.World) { w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500}) }, ""},
+		"its health check needs authentication": {func(w *stories.World) {
 			w.API("m2").Ready, w.API("m2").Refused = cluster.Unknown[cluster.APIHealth]("401"), 401
 		}, ""},
-		"storage that is not there": {answered(429, "TooManyRequests", "storage is (re)initializing"), ""},
+		"storage is initializing":   {answered(429, "TooManyRequests", "storage is (re)initializing"), ""},
 		"no key for what is stored": {answered(429, "TooManyRequests", "storage is (re)initializing: failed to list *core.Secret: unable to transform key"), ""},
-		"an etcd with too much":     {answered(429, "TooManyRequests", "etcdserver: too many requests"), ""},
+		"an overloaded etcd":        {answered(429, "TooManyRequests", "etcdserver: too many requests"), ""},
 		"an aggregated API":         {answered(503, "ServiceUnavailable", "the server is currently unable to handle the request"), ""},
 	} {
 		w := stories.Control()
@@ -60,10 +60,10 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 			t.Errorf("%s: %q, want %q: %v", name, f.Confidence, c.want, codesOf(d))
 		}
 		if told && (!forbids(d, diagnose.ActRestore) || c.want != diagnose.Possible && !forbids(d, diagnose.ActWrong)) {
-			t.Errorf("%s: forbidden %+v", name, d.Forbidden)
+			t.Errorf("%s: got forbidden %+v, want a restore and the wrong repair forbidden", name, d.Forbidden)
 		}
 		if n, not := find(d, diagnose.APINotReady); told && not && !slices.Contains(n.CausedBy, diagnose.APIOverloaded) {
-			t.Errorf("%s: not ready for no reason", name)
+			t.Errorf("%s: apiserver-not-ready is not attributed to the overload", name)
 		}
 	}
 }

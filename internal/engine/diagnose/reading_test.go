@@ -30,7 +30,7 @@ func TestNobodyIsWokenTwiceForOneFault(t *testing.T) {
 			got = append(got, string(f.Code))
 		}
 		if strings.Join(got, " ") != x.want {
-			t.Errorf("%+v: alarms for %v", x, got)
+			t.Errorf("%+v: got alarms for %v", x, got)
 		}
 	}
 }
@@ -38,19 +38,19 @@ func TestNobodyIsWokenTwiceForOneFault(t *testing.T) {
 func TestAClassIsJudgedUnlessItsFactsCouldNotBeRead(t *testing.T) {
 	d := diagnose.Diagnosis{Unjudged: []diagnose.Unjudged{{Codes: []diagnose.Code{"unread"}}, {Codes: []diagnose.Code{"skipped"}, Skipped: true}}}
 	if d.Judged("unread") || !d.Judged("skipped") || !d.Judged("other") || d.Unread() != 1 {
-		t.Errorf("unread %v, skipped %v, other %v; %d are unread", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
+		t.Errorf("Judged: unread %v, skipped %v, other %v, with %d unread; want false, true, true and 1", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
 	}
 	if d.Unknown = []i18n.Text{i18n.New("unknown.host", "hm1", "down")}; d.Judged("other") {
-		t.Error("a class is judged although a machine was not seen")
+		t.Error("Judged = true with an unreachable host, want false")
 	}
 }
 
 func TestAClassHasItsOwnPageAndNeeds(t *testing.T) {
 	if page, ok := diagnose.Explain(diagnose.DiskFull, i18n.English); !ok || !strings.Contains(page, string(diagnose.DiskFull)) || !slices.Contains(diagnose.NeedsOf(diagnose.DiskFull), diagnose.NeedSpace) {
-		t.Errorf("it needs %v; its page:\n%s", diagnose.NeedsOf(diagnose.DiskFull), page)
+		t.Errorf("disk-full needs %v, want space; its page:\n%s", diagnose.NeedsOf(diagnose.DiskFull), page)
 	}
 	if page, ok := diagnose.Explain("no-such-class", i18n.English); ok || diagnose.NeedsOf("no-such-class") != nil {
-		t.Errorf("no class has the page:\n%s", page)
+		t.Errorf("an unknown code has needs or a page:\n%s", page)
 	}
 }
 
@@ -58,13 +58,13 @@ func TestAMemberThatWasNotAskedMayBeServing(t *testing.T) {
 	for reason, want := range map[cluster.Reason]bool{"": true, cluster.ReasonLogin: true, cluster.ReasonRefused: false, cluster.ReasonSilent: false, cluster.ReasonCutOff: false} {
 		m := stories.Serving().M("m1")
 		if diagnose.Unasked(*m) {
-			t.Fatal("one that has answered was not asked")
+			t.Fatal("a member that responded counts as not queried")
 		}
 		if m.Live = cluster.Unknown[cluster.LiveMember]("no answer").For(reason); diagnose.Unasked(*m) != want {
-			t.Errorf("it runs, and the reason is %q: want %v", reason, want)
+			t.Errorf("running with reason %q: got %v, want %v", reason, !want, want)
 		}
 		if m.Process.Value.Running = false; diagnose.Unasked(*m) {
-			t.Errorf("it does not run, and the reason is %q: it may be serving", reason)
+			t.Errorf("stopped with reason %q: got true, want false", reason)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestWhichReleasesOfEtcdHaveWhichDefect(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		for _, c := range []diagnose.Code{hazard, race, zombies} {
 			if has(d.Findings, c) != slices.Contains(want, c) {
-				t.Errorf("%s has %s: %v", version, c, has(d.Findings, c))
+				t.Errorf("%s has %s = %v, want findings %v", version, c, has(d.Findings, c), want)
 			}
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestReverted: a quorum of sound disks proves nothing where a member knows of more, or
-// of a term that too few remember.
+// A quorum of intact disks proves nothing if another member shows later entries, or a term that too
+// few members know.
 func TestReverted(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	dead := func() *stories.World { return stories.Serving().Dead(all...) }
@@ -25,18 +25,18 @@ func TestReverted(t *testing.T) {
 		"nobody":       {dead(), diagnose.Stopped, "disks", true},
 		"one of three": {dead().Reverted("m1"), diagnose.Stopped, "disks", true},
 		"two of three": {dead().Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
-		"all, to the same moment, which nothing tells": {dead().Reverted(all...), diagnose.Stopped, "disks", true},
-		"all, and a snapshot knows more":               {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "disks", false},
-		"all, and a witness knows more":                {dead().Reverted(all...).Witness(70), diagnose.Rewound, "disks", false},
+		"all, to the same point, which is undetectable": {dead().Reverted(all...), diagnose.Stopped, "disks", true},
+		"all, and a snapshot knows more":                {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "disks", false},
+		"all, and a witness knows more":                 {dead().Reverted(all...).Witness(70), diagnose.Rewound, "disks", false},
 		"all, and a backup knows more": {change(func(w *stories.World) {
 			backedUp(w.Reverted(all...), 70, w.M("m1").Disk.Value.ClusterID.Value)
 		}), diagnose.Rewound, "disks", false},
 		"all, and a backup of another cluster": {change(func(w *stories.World) { backedUp(w.Reverted(all...), 70, 99) }), diagnose.Stopped, "disks", true},
-		"two, as only a db tells": {change(func(w *stories.World) {
+		"two, as only a db shows": {change(func(w *stories.World) {
 			w.Reverted("m1", "m3")
 			log(w, "m2").Commit = 30
 		}), diagnose.DataDamaged, "survivor:m2", false},
-		"two, as only the third log's commit tells": {change(func(w *stories.World) {
+		"two, as only the third WAL's commit index shows": {change(func(w *stories.World) {
 			w.Reverted("m1", "m3")
 			w.M("m2").Disk.Value.DB.Value.ConsistentIndex, w.M("m2").Disk.Value.DB.Value.Term = 30, 2
 		}), diagnose.DataDamaged, "survivor:m2", false},
@@ -52,33 +52,32 @@ func TestReverted(t *testing.T) {
 			}
 			log(w, "m2").Commit = 100
 		}), diagnose.DataDamaged, "survivor:m2", false},
-		"one that lags by an entry": {change(func(w *stories.World) { log(w, "m3").LastIndex = 99 }), diagnose.Stopped, "disks", true},
-		"one is back, one is lost":  {dead().Reverted("m1").Gone("m3"), diagnose.Stopped, "disks", false},
-		"one is back, one unseen":   {dead().Reverted("m1").Unreached("m3"), diagnose.Stopped, "disks", false},
-		"one is back, one log unread": {change(func(w *stories.World) {
+		"one that lags by an entry":        {change(func(w *stories.World) { log(w, "m3").LastIndex = 99 }), diagnose.Stopped, "disks", true},
+		"one is reverted, one is lost":     {dead().Reverted("m1").Gone("m3"), diagnose.Stopped, "disks", false},
+		"one is reverted, one unreachable": {dead().Reverted("m1").Unreached("m3"), diagnose.Stopped, "disks", false},
+		"one is reverted, one WAL unread": {change(func(w *stories.World) {
 			w.Reverted("m1")
 			w.M("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
 		}), diagnose.Stopped, "disks", false},
-		"two are back, and somebody has started one": {stories.Serving().Dead("m1", "m2").Alone("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
+		"two are reverted, and one of them was started": {stories.Serving().Dead("m1", "m2").Alone("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
 	} {
 		d, c := chosen(x.w)
 		if d.Scenario != x.scenario || c.ID != x.source || c.Loss.None() != x.proven {
-			t.Errorf("%s: %s %s from %s, loss %+v", name, d.Scenario, d.Level, c.ID, c.Loss)
+			t.Errorf("%s: got %s %s from %s with loss %+v, want %s from %s with proven = %t", name, d.Scenario, d.Level, c.ID, c.Loss, x.scenario, x.source, x.proven)
 		}
 		if _, told := find(d, diagnose.DiskReverted); told != (x.scenario == diagnose.DataDamaged) {
-			t.Errorf("%s: told %v", name, told)
+			t.Errorf("%s: etcd-disk-reverted reported = %v, want %v", name, told, !told)
 		}
 	}
 }
 
-// five are five stopped members.
+// five returns five stopped members.
 func five() *stories.World {
 	names := []string{"m1", "m2", "m3", "m4", "m5"}
 	return stories.ServingMembers(names...).Dead(names...)
 }
 
-// TestRevertedOfFive: two disks of five hide nothing that the others do not have; a
-// third tips it, and a lost one takes the proof.
+// Two reverted disks out of five lose nothing. A third one does, and a lost one cancels the proof.
 func TestRevertedOfFive(t *testing.T) {
 	for name, x := range map[string]struct {
 		w        *stories.World
@@ -91,7 +90,7 @@ func TestRevertedOfFive(t *testing.T) {
 		"three":             {five().Reverted("m1", "m2", "m3"), diagnose.DataDamaged, false},
 	} {
 		if d, c := chosen(x.w); d.Scenario != x.scenario || c.Loss.None() != x.proven {
-			t.Errorf("%s: %s %s from %s, loss %+v", name, d.Scenario, d.Level, c.ID, c.Loss)
+			t.Errorf("%s: got %s %s from %s with loss %+v, want %s with proven = %t", name, d.Scenario, d.Level, c.ID, c.Loss, x.scenario, x.proven)
 		}
 	}
 }
@@ -101,7 +100,7 @@ func backedUp(w *stories.World, revision int64, of cluster.ID) {
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-time.Hour), Revision: revision, ClusterID: of.String(), Here: []string{"disk"}}})
 }
 
-// Two reverted members can elect each other. Their logs then end in a later term without new writes.
+// Two reverted members can elect each other. Their WALs then end in a later term without new writes.
 func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
 	for _, c := range []struct {
 		revision  int64

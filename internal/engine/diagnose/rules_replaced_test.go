@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// holding gives all members the data of a cluster with a kube-system UID.
+// holding sets the data of all members to that of a cluster with a kube-system UID.
 func holding(w *stories.World, uid string, revision int64) *stories.World {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		m := w.M(n)
@@ -72,7 +72,7 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 			w.M(n).Live.Value.KubeSystemCreated = ago(w, tc.namespaceAge)
 			w.Node(n).Pods = cluster.Is([]cluster.RunningPod{{UID: "11111111-" + n, Created: ago(w, tc.podAge)}})
 		}
-		with(w, "of-new", 60, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
+		withSnapshot(w, "of-new", 60, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 		if got := diagnose.Diagnose(w.Facts).Replaced(); got != tc.want {
 			t.Errorf("%s: replaced is %t, want %t", name, got, tc.want)
 		}
@@ -83,7 +83,7 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 }
 
 func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
-	w := with(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
+	w := withSnapshot(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != diagnose.Unusable || !c.OnlyByName {
 		t.Errorf("the replacement's snapshot is %s, only by name: %t", c.Integrity, c.OnlyByName)
 	}
@@ -166,7 +166,7 @@ func TestIdentityIsUnknownWithoutTheVault(t *testing.T) {
 	} {
 		w := stories.Control()
 		w.Facts.Identity = tc.identity
-		if got := unknown(diagnose.Diagnose(w.Facts), diagnose.ClusterReplaced); got != tc.want {
+		if got := isUnjudged(diagnose.Diagnose(w.Facts), diagnose.ClusterReplaced); got != tc.want {
 			t.Errorf("%s: unknown is %t, want %t", name, got, tc.want)
 		}
 	}

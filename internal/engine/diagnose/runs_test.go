@@ -16,26 +16,25 @@ func unready(w *stories.World, n string) *stories.World {
 	return w
 }
 
-// TestOutOfMemory: who started a process knows that its control group ran out of
-// memory; a SIGKILL alone says so only where the kernel cannot be heard and nothing
-// else explains it.
+// The container runtime reports an OOM kill reliably. A plain SIGKILL counts only if the kernel log is
+// unreadable and nothing else explains it.
 func TestOutOfMemory(t *testing.T) {
-	deaf := func(w *stories.World) { w.Node("m2").Kernel = cluster.Unknown[[]cluster.Sign]("no journal") }
+	noKernelLog := func(w *stories.World) { w.Node("m2").Kernel = cluster.Unknown[[]cluster.Sign]("no journal") }
 	for name, x := range map[string]struct {
 		change func(*stories.World)
 		want   diagnose.Confidence
 	}{
-		"OOMKilled":       {func(w *stories.World) { w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
-		"OOMKilled, deaf": {func(w *stories.World) { deaf(w); w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
+		"OOMKilled":                {func(w *stories.World) { w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
+		"OOMKilled, no kernel log": {func(w *stories.World) { noKernelLog(w); w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
 		"137, and the kernel says nothing of memory": {func(w *stories.World) { w.Ended("m2", "kube-apiserver", "Error", 137, 300) }, ""},
-		"137, and the kernel cannot be heard":        {func(w *stories.World) { deaf(w); w.Ended("m2", "kube-apiserver", "Error", 137, 300) }, diagnose.Possible},
+		"137, and the kernel log is unreadable":      {func(w *stories.World) { noKernelLog(w); w.Ended("m2", "kube-apiserver", "Error", 137, 300) }, diagnose.Possible},
 		"137, and it runs again": {func(w *stories.World) {
-			deaf(w)
+			noKernelLog(w)
 			w.Ended("m2", "kube-apiserver", "Error", 137, 300)
 			w.Node("m2").Containers.Value[1].State = "running"
 		}, ""},
 		"137 without a quorum: probes": {func(w *stories.World) {
-			deaf(w)
+			noKernelLog(w)
 			w.Ended("m2", "kube-apiserver", "Error", 137, 300).Dead("m1", "m3")
 			w.M("m2").Live.Value.Linearizable = cluster.Is(false)
 		}, ""},
@@ -58,13 +57,12 @@ func TestOutOfMemory(t *testing.T) {
 		x.change(w)
 		f, found := find(diagnose.Diagnose(w.Facts), diagnose.OutOfMemory)
 		if found != (x.want != "") || f.Confidence != x.want || x.want == diagnose.Possible && len(f.Against) == 0 {
-			t.Errorf("%s: found %t, %s, %v, against %v", name, found, f.Confidence, f.Evidence, f.Against)
+			t.Errorf("%s: found = %t with confidence %q, evidence %v and doubts %v; want %q", name, found, f.Confidence, f.Evidence, f.Against, x.want)
 		}
 	}
 }
 
-// TestWhatWasKilledExplainsLittle: a SIGKILL that may have been the kernel's is not
-// told as why an API server is down; a kill for want of memory of a moment ago is.
+// A recent OOM kill explains why an API server is down, but a SIGKILL of unknown origin does not.
 func TestWhatWasKilledExplainsLittle(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -81,14 +79,13 @@ func TestWhatWasKilledExplainsLittle(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		f, found := find(d, diagnose.APIDown)
 		if _, killed := find(d, diagnose.OutOfMemory); !found || !killed || slices.Contains(f.CausedBy, diagnose.OutOfMemory) != c.want {
-			t.Errorf("%s: found %t, beside a kill %t, caused by %v", c.reason, found, killed, f.CausedBy)
+			t.Errorf("%s: found = %t, kill found = %t, caused by %v; want caused by the kill = %t", c.reason, found, killed, f.CausedBy, c.want)
 		}
 	}
 }
 
-// TestHowLongAnAPIServerRan: without its log, an API server that gave up after
-// twenty seconds did not reach etcd, and one that was gone at once did not know a
-// flag; neither is more than possible. Its log decides where it can be read.
+// Without a log, an API server that exits after 20 seconds possibly cannot reach etcd, and one that
+// exits at once possibly has a bad flag. A readable log takes precedence.
 func TestHowLongAnAPIServerRan(t *testing.T) {
 	for name, x := range map[string]struct {
 		exit    int
@@ -96,18 +93,18 @@ func TestHowLongAnAPIServerRan(t *testing.T) {
 		want    diagnose.Code
 	}{
 		"at once": {1, 0.6, diagnose.APIBadFlag}, "twenty seconds": {1, 20.9, diagnose.APIEtcdUnreachable},
-		"in between": {1, 9, ""}, "a minute": {1, 66, ""}, "killed": {137, 20.9, ""}, "ended in order": {0, 0.6, ""},
+		"in between": {1, 9, ""}, "a minute": {1, 66, ""}, "killed": {137, 20.9, ""}, "clean exit": {0, 0.6, ""},
 	} {
 		w := unready(stories.Control(), "m2").NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", x.exit, x.seconds)
 		d := diagnose.Diagnose(w.Facts)
 		for _, c := range []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable} {
 			f, found := find(d, c)
 			if found != (c == x.want) || found && (f.Confidence != diagnose.Possible || len(f.Against) == 0) {
-				t.Errorf("%s: %s found %t: %+v", name, c, found, f)
+				t.Errorf("%s: %s found = %t (%+v), want only %q as possible", name, c, found, f, x.want)
 			}
 		}
 		if f, found := find(d, diagnose.APIDown); !found || !strings.Contains(strings.Join(f.Evidence, "\n"), "the last run of kube-apiserver ended") {
-			t.Errorf("%s: that it is down is told without how it ended: %v", name, f.Evidence)
+			t.Errorf("%s: got evidence %v, want it to describe the last exit", name, f.Evidence)
 		}
 	}
 	w := unready(stories.Control(), "m2").Ended("m2", "kube-apiserver", "Error", 1, 0.6)
@@ -117,24 +114,22 @@ func TestHowLongAnAPIServerRan(t *testing.T) {
 		}
 	}
 	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.APIBadFlag) || has(d.Findings, diagnose.APIEtcdUnreachable) {
-		t.Errorf("a log that was read and names no cause is overruled: %v", d.Findings)
+		t.Errorf("with a readable log that shows no cause: got %v, want no guess from the run time", d.Findings)
 	}
 }
 
-// TestHowEtcdEnded: exit code 2 is a panic and 1 a refusal, also of a member whose
-// files look sound.
+// etcd's exit code is explained in the evidence, even if the member's files are intact.
 func TestHowEtcdEnded(t *testing.T) {
-	for exit, want := range map[int]string{1: "it gave up by itself", 2: "a panic or a fault of memory"} {
+	for exit, want := range map[int]string{1: "a fatal error", 2: "a panic or a memory fault"} {
 		w := stories.Control().Dead("m2").Ended("m2", "etcd", "Error", exit, 1.2)
 		f, found := find(diagnose.Diagnose(w.Facts), diagnose.MemberStopped)
 		if !found || !strings.Contains(strings.Join(f.Evidence, "\n"), want) {
-			t.Errorf("exit code %d: %t %v", exit, found, f.Evidence)
+			t.Errorf("exit code %d: found = %t with evidence %v, want %q", exit, found, f.Evidence, want)
 		}
 	}
 }
 
-// TestImagesOfTheRuntime: how sure it is that an image is missing, by what the
-// kubelet says and by what the runtime has.
+// The confidence of a missing image depends on the kubelet's log and on the runtime's image list.
 func TestImagesOfTheRuntime(t *testing.T) {
 	idle := func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }
 	absent := func(w *stories.World) { w.Image("m2", "kube-scheduler").Present = false }
@@ -143,14 +138,14 @@ func TestImagesOfTheRuntime(t *testing.T) {
 		changes []func(*stories.World)
 		want    diagnose.Confidence
 	}{
-		"said, and absent":            {[]func(*stories.World){idle, absent, said}, diagnose.Certain},
-		"absent":                      {[]func(*stories.World){idle, absent}, diagnose.Likely},
-		"absent, and its pod runs":    {[]func(*stories.World){absent}, ""},
-		"absent for another pod":      {[]func(*stories.World){idle, func(w *stories.World) { w.Image("m2", "etcd").Present = false }}, ""},
-		"the sandbox's":               {[]func(*stories.World){idle, said, func(w *stories.World) { w.Image("m2", "sandbox").Present = false }}, diagnose.Certain},
-		"the sandbox's, and all run":  {[]func(*stories.World){func(w *stories.World) { w.Image("m2", "sandbox").Present = false }}, ""},
-		"said, and all are there now": {[]func(*stories.World){idle, said}, diagnose.Possible},
-		"said, and nobody knows": {[]func(*stories.World){idle, said, func(w *stories.World) { w.Kube("m2").Images = cluster.Unknown[[]cluster.Image]("no socket") }},
+		"logged, and absent":            {[]func(*stories.World){idle, absent, said}, diagnose.Certain},
+		"absent":                        {[]func(*stories.World){idle, absent}, diagnose.Likely},
+		"absent, and its pod runs":      {[]func(*stories.World){absent}, ""},
+		"absent for another pod":        {[]func(*stories.World){idle, func(w *stories.World) { w.Image("m2", "etcd").Present = false }}, ""},
+		"the sandbox's":                 {[]func(*stories.World){idle, said, func(w *stories.World) { w.Image("m2", "sandbox").Present = false }}, diagnose.Certain},
+		"the sandbox's, and all run":    {[]func(*stories.World){func(w *stories.World) { w.Image("m2", "sandbox").Present = false }}, ""},
+		"logged, and all are there now": {[]func(*stories.World){idle, said}, diagnose.Possible},
+		"logged, and the image list is unknown": {[]func(*stories.World){idle, said, func(w *stories.World) { w.Kube("m2").Images = cluster.Unknown[[]cluster.Image]("no socket") }},
 			diagnose.Likely},
 		"absent, and no kubelet pulls": {[]func(*stories.World){idle, absent, func(w *stories.World) {
 			w.Kube("m2").Kubelet = cluster.Is(cluster.ServiceFacts{Unit: "kubelet", Active: "inactive", Process: cluster.Is(false), Answers: cluster.Is(false)})
@@ -162,14 +157,12 @@ func TestImagesOfTheRuntime(t *testing.T) {
 		}
 		f, found := find(diagnose.Diagnose(w.Facts), diagnose.ImageMissing)
 		if found != (x.want != "") || f.Confidence != x.want {
-			t.Errorf("%s: found %t, %q, %v, against %v", name, found, f.Confidence, f.Evidence, f.Against)
+			t.Errorf("%s: found = %t with confidence %q, evidence %v and doubts %v; want %q", name, found, f.Confidence, f.Evidence, f.Against, x.want)
 		}
 	}
 }
 
-// TestHealthNeverHeals: an etcd that calls itself healthy while it refuses
-// everybody, or learns, is no more healthy for it; and what it says is wrong is
-// told with what was found.
+// A passing health endpoint never removes a finding, and a failing one is added to the evidence.
 func TestHealthNeverHeals(t *testing.T) {
 	for _, x := range stories.Fixtures() {
 		w := stories.Control()
@@ -181,12 +174,12 @@ func TestHealthNeverHeals(t *testing.T) {
 			}
 		}
 		without := diagnose.Diagnose(w.Facts)
-		if well(with) && !well(without) {
-			t.Errorf("%s: healthy by its own word", x.Code)
+		if isHealthy(with) && !isHealthy(without) {
+			t.Errorf("%s: a passing health endpoint made the cluster healthy", x.Code)
 		}
 		for _, f := range without.Findings {
 			if _, still := find(with, f.Code); !still {
-				t.Errorf("%s: %s is not found when etcd says that it is well", x.Code, f.Code)
+				t.Errorf("%s: %s disappears when the health endpoint passes", x.Code, f.Code)
 			}
 		}
 	}
@@ -195,12 +188,12 @@ func TestHealthNeverHeals(t *testing.T) {
 	w.M("m2").Health[0].Ready = cluster.Is(cluster.APIHealth{Status: 503, Failed: []string{"linearizable_read"}, Passed: 2})
 	f, found := find(diagnose.Diagnose(w.Facts), diagnose.MemberStuck)
 	if !found || !strings.Contains(strings.Join(f.Evidence, "\n"), "/readyz: failed: linearizable_read") {
-		t.Errorf("%t %v", found, f.Evidence)
+		t.Errorf("found = %t with evidence %v, want the failed readyz check", found, f.Evidence)
 	}
 }
 
-// TestNoTimeToAnswer: etcds that say nothing on machines without a free CPU may only
-// be slow: who asks again harms nothing, and who starts them anew may.
+// Unresponsive members on overloaded hosts may only be slow. Observing again is harmless, but a
+// restart may not be.
 func TestNoTimeToAnswer(t *testing.T) {
 	for name, x := range map[string]struct {
 		change func(*stories.World, string)
@@ -213,10 +206,10 @@ func TestNoTimeToAnswer(t *testing.T) {
 			w.Node(n).Pressure.Value.CPU.Value.Some = 91
 			w.M(n).Process.Value.Frozen = true
 		}, diagnose.Certain, "salvor recover"},
-		"its disk is": {func(w *stories.World, n string) {
+		"its disk is busy": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.IO = cluster.Is(cluster.Pressure{Some: 90, Full: 60})
 		}, diagnose.Likely, "salvor diagnose"},
-		"busy, and nobody listens": {func(w *stories.World, n string) {
+		"busy, and the connection is refused": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.CPU.Value.Some = 91
 			w.M(n).Live = cluster.Unknown[cluster.LiveMember]("connect: connection refused").For(cluster.ReasonRefused)
 		}, diagnose.Certain, "salvor recover"},
@@ -230,7 +223,7 @@ func TestNoTimeToAnswer(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		f, found := find(d, diagnose.MemberStuck)
 		if !found || f.Confidence != x.want || d.Next != x.next {
-			t.Errorf("%s: found %t, %s, %s, next %q", name, found, f.Confidence, d.Scenario, d.Next)
+			t.Errorf("%s: found = %t with confidence %s, scenario %s and next %q; want %s and %q", name, found, f.Confidence, d.Scenario, d.Next, x.want, x.next)
 		}
 	}
 }

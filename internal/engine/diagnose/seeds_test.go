@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// The incidents from which Salvor came, as facts: each must get the verdict
-// that would have spared it.
+// Seeds are real incidents in which the wrong repair was made. Each must get the diagnosis that would
+// have prevented that.
 
-// seeds give each incident anew.
+// seeds returns a builder for each incident.
 func seeds() map[string]func() *stories.World {
 	return map[string]func() *stories.World{"quota": seedQuota, "full disks": seedFullDisks, "power cut": seedPowerCut, "two weeks": seedTwoWeeks,
 		"largest db": seedLargestDB, "stopped": func() *stories.World { return stories.Control().Unvaulted().Dead("m1", "m2", "m3") }}
@@ -81,34 +81,33 @@ func mustForbidRestore(t *testing.T, d diagnose.Diagnosis) {
 	t.Errorf("a restore is not forbidden: %s %s %v", d.Scenario, d.Level, d.Forbidden)
 }
 
-// A quota alarm, "repaired" by restoring: kubectl get works, writes fail.
+// A quota alarm: reads work and writes fail. A restore is the wrong repair.
 func TestSeedQuota(t *testing.T) {
 	w := seedQuota()
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.NoSpace || d.Cause.Code != diagnose.NoSpaceAlarm {
-		t.Errorf("%s, cause %+v", d.Scenario, d.Cause)
+		t.Errorf("got %s with cause %+v, want no-space", d.Scenario, d.Cause)
 	}
 	mustForbidRestore(t, d)
 }
 
-// Three full disks and a snapshot of two hours ago, which was restored: two
-// hours thrown away for an rm.
+// Three full disks. Restoring the snapshot would lose two hours, although freeing space is enough.
 func TestSeedFullDisks(t *testing.T) {
 	w := seedFullDisks()
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Blocked || d.Cause.Code != diagnose.DiskFull || d.Level.Data != diagnose.D0 {
-		t.Errorf("%s %s, cause %+v", d.Scenario, d.Level, d.Cause)
+		t.Errorf("got %s %s with cause %+v, want blocked by disk-full with D0", d.Scenario, d.Level, d.Cause)
 	}
 	mustForbidRestore(t, d)
 }
 
-// A power cut: machines wake with a wrong clock, members torn at the log's
-// end, etcd 3.5.4, "damaged certificates", and a file of 04:00.
+// After a power cut, the hosts boot with a wrong clock, the WALs have torn tails, the certificates
+// appear invalid, and there is a snapshot from 04:00.
 func TestSeedPowerCut(t *testing.T) {
 	w := seedPowerCut()
 	d := diagnose.Diagnose(w.Facts)
 	if _, ok := find(d, diagnose.ClockSkew); !ok {
-		t.Errorf("the clock is not named: %v", codesOf(d))
+		t.Errorf("got %v, want clock-skew", codesOf(d))
 	}
 	if c, ok := d.Chosen(); !ok || c.Kind != diagnose.FromDisks {
 		t.Errorf("chose %+v, want the disks as they are", c)
@@ -116,13 +115,13 @@ func TestSeedPowerCut(t *testing.T) {
 	mustForbidRestore(t, d)
 }
 
-// Two members gone, one alive, and a snapshot of two weeks ago in which a
-// webhook waits that will block every pod.
+// Two members are lost and one is running. A snapshot from two weeks ago has a webhook that would
+// block every pod.
 func TestSeedTwoWeeks(t *testing.T) {
 	w := seedTwoWeeks()
 	d := diagnose.Diagnose(w.Facts)
 	if c, ok := d.Chosen(); !ok || c.Kind != diagnose.FromSurvivor || c.Member != "m1" {
-		t.Errorf("chose %+v, want the member that lives", c)
+		t.Errorf("chose %+v, want the running member", c)
 	}
 	mustForbidRestore(t, d)
 	warned := false
@@ -132,34 +131,33 @@ func TestSeedTwoWeeks(t *testing.T) {
 		}
 	}
 	if !warned {
-		t.Error("the webhook in the snapshot is not told with the candidate")
+		t.Error("the webhook in the snapshot is missing from the candidate's hazards")
 	}
-	w.Gone("m1") // and were there nothing else, it is a finding before the restore
+	w.Gone("m1") // if the snapshot is the only source, the hazard becomes a finding
 	if _, ok := find(diagnose.Diagnose(w.Facts), diagnose.HazardWebhook); !ok {
-		t.Error("the webhook is no finding although the snapshot is to be restored")
+		t.Error("got no webhook finding, although the snapshot is to be restored")
 	}
 }
 
-// Processes that only had to be started, and the largest db chosen for its
-// revision although its log is the shortest.
+// The db with the highest revision has the shortest WAL, and must not be chosen. Members that are
+// merely stopped only need to be started.
 func TestSeedLargestDB(t *testing.T) {
 	w := seedLargestDB()
 	d := diagnose.Diagnose(w.Facts)
 	if c, ok := d.Chosen(); !ok || c.Log != "m3" {
-		t.Errorf("chose %+v, want the longest log", c)
+		t.Errorf("chose %+v, want the longest WAL", c)
 	}
 	mustForbidRestore(t, d)
 	w = stories.Control().Unvaulted()
 	w.Dead("m1", "m2", "m3")
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Next != "salvor recover" {
-		t.Errorf("stopped processes give %s, %q", d.Scenario, d.Next)
+		t.Errorf("stopped members: got %s and %q, want stopped and salvor recover", d.Scenario, d.Next)
 	}
 	mustForbidRestore(t, d)
 }
 
-// The same power cut with clocks that are right: certificates had expired long
-// before, and only the restart showed it. The version is one that loses data on a
-// power cut of all members.
+// The same power cut with correct clocks: the certificates expired long ago, and the restart revealed
+// it. This etcd version can lose data if all members lose power.
 func TestSeedPowerCutCertificates(t *testing.T) {
 	w := stories.Control().Unvaulted()
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -172,18 +170,18 @@ func TestSeedPowerCutCertificates(t *testing.T) {
 	}
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != diagnose.CertExpired || d.Level.Data != diagnose.D0 {
-		t.Errorf("%s %s, cause %+v", d.Scenario, d.Level, d.Cause)
+		t.Errorf("got %s %s with cause %+v, want certs-expired with D0", d.Scenario, d.Level, d.Cause)
 	}
 	if _, ok := find(d, diagnose.ClockSkew); ok {
-		t.Error("the clock is blamed, which is right")
+		t.Error("got clock-skew, although the clocks are correct")
 	}
 	if _, ok := find(d, diagnose.VersionHazard); !ok {
-		t.Error("3.5.4 after a power cut of all, and nobody says that the members have to be compared")
+		t.Error("got no version warning for etcd 3.5.4 after a power cut")
 	}
 	mustForbidRestore(t, d)
 }
 
-// Had the disks been lost in truth: the file of 16:00, not that of 04:00.
+// If the disks are really lost, the snapshot from 16:00 is chosen over the one from 04:00.
 func TestSeedTwoFiles(t *testing.T) {
 	w := stories.Control().Unvaulted()
 	w.Gone("m1", "m2", "m3")
@@ -193,16 +191,16 @@ func TestSeedTwoFiles(t *testing.T) {
 	early.Path, early.Modified, early.DB.Value.Revision = "/backup/etcd/etcd-snapshot-20240315.db", w.Facts.At.Add(-17*time.Hour), 60
 	late.Path, late.Modified = "/backup/etcd/etcd-snapshot-20240315-2.db", w.Facts.At.Add(-5*time.Hour)
 	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Path != late.Path {
-		t.Errorf("chose %+v", c)
+		t.Errorf("chose %+v, want the later snapshot", c)
 	}
-	late.Trailer = cluster.TrailerWrong // unless it is broken, which its table does not show
+	late.Trailer = cluster.TrailerWrong // unless it is corrupted, which `snapshot status` does not show
 	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Path != early.Path {
-		t.Errorf("with the newer one flipped: %+v", c)
+		t.Errorf("with the later one corrupted: chose %+v, want the earlier one", c)
 	}
 }
 
-// Two halves of a control plane that each name a leader of their own: the pods
-// of kube-system were deleted by force for it.
+// Two halves of a control plane each report their own leader. Force-deleting the pods of kube-system
+// is the wrong repair.
 func TestSeedSplit(t *testing.T) {
 	w := stories.Control().Unvaulted()
 	stories.Alone(w, "m3")
@@ -210,12 +208,12 @@ func TestSeedSplit(t *testing.T) {
 	d := diagnose.Diagnose(w.Facts)
 	f, ok := find(d, diagnose.LeadersDisagree)
 	if !ok || len(f.CausedBy) == 0 || d.Cause.Code != diagnose.SingleMemberBoot || d.Scenario != diagnose.OtherCluster {
-		t.Errorf("%s, cause %+v, leases %+v", d.Scenario, d.Cause, f)
+		t.Errorf("got %s with cause %+v and leases %+v, want a re-bootstrapped member as the cause", d.Scenario, d.Cause, f)
 	}
 	mustForbidRestore(t, d)
 }
 
-// Most nodes go at the same time while etcd serves: nothing is put back.
+// Most nodes fail at once while etcd is serving, so nothing is restored.
 func TestSeedManyNodes(t *testing.T) {
 	w := stories.Control().Unvaulted()
 	w.EachObjects(func(o *cluster.APIObjects) {
@@ -225,7 +223,7 @@ func TestSeedManyNodes(t *testing.T) {
 	})
 	d := diagnose.Diagnose(w.Facts)
 	if d.Cause == nil || d.Cause.Code != diagnose.NodesDown || d.Level.Data != diagnose.D0 {
-		t.Errorf("%s %s, cause %+v", d.Scenario, d.Level, d.Cause)
+		t.Errorf("got %s %s with cause %+v, want nodes-not-ready-together with D0", d.Scenario, d.Level, d.Cause)
 	}
 	mustForbidRestore(t, d)
 }

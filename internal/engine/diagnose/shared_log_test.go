@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// beginLogWithRestore makes the logs of some members begin with one restore.
+// beginLogWithRestore makes the WALs of some members begin with one restore.
 func beginLogWithRestore(w *stories.World, names ...string) {
 	for _, n := range names {
 		log := &w.M(n).Disk.Value.Log.Value
@@ -54,7 +54,7 @@ func TestPartialRestoreIsFoundWithoutHashes(t *testing.T) {
 func TestHashesDecideBetweenEqualRevisions(t *testing.T) {
 	for name, c := range map[string]struct {
 		restored   string
-		firstIndex uint64 // of the other logs
+		firstIndex uint64 // the first index of the other WALs
 		next       string
 	}{
 		"m1 was restored alone":             {"m1", 1, "salvor recover --hash --source quorum"},

@@ -7,8 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestDifferentHistoriesAreNotIntact: members that hold different data prove
-// nothing of each other, and the reason against a restore is that.
+// If members hold different data, no loss is proven, and that is the reason given against a restore.
 func TestDifferentHistoriesAreNotIntact(t *testing.T) {
 	seen := 0
 	for _, x := range stories.Fixtures() {
@@ -34,7 +33,7 @@ func TestDifferentHistoriesAreNotIntact(t *testing.T) {
 			}
 		}
 		if why != "forbid.restore-snapshot.split" {
-			t.Errorf("%s: a restore is forbidden for %q", x.Code, why)
+			t.Errorf("%s: a restore is forbidden with %q, want the reason split", x.Code, why)
 		}
 	}
 	if seen != 4 {

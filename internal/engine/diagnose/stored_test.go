@@ -22,7 +22,7 @@ func candidate(w *stories.World, id string) diagnose.Candidate {
 
 func allGone() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
 
-// unopened is a file of which nothing was read, later than the others by some time.
+// unopened makes a snapshot unread, and moves its file time by later.
 func unopened(later time.Duration, packed, unpack string) func(*cluster.SnapshotFacts) {
 	return func(s *cluster.SnapshotFacts) {
 		s.Modified, s.Trailer, s.DB, s.Packed, s.Unpack = s.Modified.Add(later), "", cluster.Unknown[cluster.DB]("not read"), packed, unpack
@@ -31,10 +31,10 @@ func unopened(later time.Duration, packed, unpack string) func(*cluster.Snapshot
 
 func TestSnapshotsAreOfferedByUseThenRevisionThenTime(t *testing.T) {
 	w, plain := allGone(), func(*cluster.SnapshotFacts) {}
-	with(w, "damaged", 99, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong })
-	with(w, "lower", 60, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
-	with(with(w, "b", 70, plain), "a", 70, plain)
-	with(w, "later", 70, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
+	withSnapshot(w, "damaged", 99, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong })
+	withSnapshot(w, "lower", 60, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
+	withSnapshot(withSnapshot(w, "b", 70, plain), "a", 70, plain)
+	withSnapshot(w, "later", 70, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
 	var got []string
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 		got = append(got, c.Path)
@@ -51,16 +51,16 @@ func TestOfPackedSnapshotsTheNewestIsToBeUnpacked(t *testing.T) {
 	} {
 		w := allGone()
 		for i, path := range []string{"/b/old", "/b/new", "/b/between"} {
-			with(w, path, 0, unopened([]time.Duration{0, 2, 1}[i]*time.Minute, "tar", unpack))
+			withSnapshot(w, path, 0, unopened([]time.Duration{0, 2, 1}[i]*time.Minute, "tar", unpack))
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if c := candidate(w, "snapshot:hm1:/b/new"); c.Why.Key != want.why || !allows(d, want.advice) || !strings.Contains(d.Summary.String(), "/b/new") || d.Next != "salvor diagnose" {
-			t.Errorf("with the command %q: %s; %s, allowed %v, next %q", unpack, c.Why.Key, d.Summary, d.Allowed, d.Next)
+			t.Errorf("with the command %q: got %s, summary %q, allowed %v and next %q; want advice to unpack /b/new", unpack, c.Why.Key, d.Summary, d.Allowed, d.Next)
 		}
 	}
-	w := with(allGone(), "/b/x", 0, unopened(0, "", ""))
+	w := withSnapshot(allGone(), "/b/x", 0, unopened(0, "", ""))
 	if c := candidate(w, "snapshot:hm1:/b/x"); c.Why.Key != "candidate.unread" || allows(diagnose.Diagnose(w.Facts), diagnose.ActUnpack+"-somehow") {
-		t.Errorf("one that is not packed: %s", c.Why.Key)
+		t.Errorf("a file that is not packed: got %s, want candidate.unread", c.Why.Key)
 	}
 }
 
@@ -70,47 +70,47 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 		stale  bool
 	}{
 		"unread":            {unopened(0, "", ""), false},
-		"begun":             {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }, false},
+		"partly read":       {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }, false},
 		"unread and old":    {unopened(-1000*time.Hour, "", ""), true},
 		"as old as the RPO": {unopened(-47*time.Hour, "", ""), false},
 		"damaged":           {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong }, true},
 	} {
 		w := stories.Control().Unvaulted()
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2000 * time.Hour)
-		if got := has(diagnose.Diagnose(with(w, "/b/x", 80, x.change).Facts).Findings, diagnose.BackupStale); got != x.stale {
-			t.Errorf("beside one that is %s they are stale: %v", name, got)
+		if got := has(diagnose.Diagnose(withSnapshot(w, "/b/x", 80, x.change).Facts).Findings, diagnose.BackupStale); got != x.stale {
+			t.Errorf("beside one that is %s stale = %v, want %v", name, got, x.stale)
 		}
 	}
 }
 
 func replayed() string { return "/b/" + cluster.ReplayedName(allGone().Facts.At) }
 
-// TestALogGoesOnFromASnapshotOfItsLife, where every db is lost: from entry 51 to 101 here.
+// If all dbs are lost, a WAL (entries 51 to 101 here) is replayed on a snapshot of the same history.
 func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
 	type file = cluster.SnapshotFacts
 	for name, x := range map[string]struct {
 		change   func(*file, *cluster.BackupFacts)
-		revision int64 // 0: it does not
+		revision int64 // 0 if the snapshot is not a valid base
 	}{
-		"in its middle":            {func(*file, *cluster.BackupFacts) {}, 91},
-		"at its first entry":       {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 51 }, 120},
-		"long before it":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 40 }, 0},
-		"at its end":               {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 101 }, 0},
-		"of another term":          {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Term = 2 }, 0},
-		"without the member":       {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
-		"damaged":                  {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
-		"any snapshot":             {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
-		"one with its writes":      {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m1"} }, 91},
-		"such a one of etcd 3.4":   {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
-		"such a one of term 2":     {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
-		"with a stranger's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m9"} }, 0},
-		"of a timeline that ended": {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
+		"in its middle":                {func(*file, *cluster.BackupFacts) {}, 91},
+		"at its first entry":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 51 }, 120},
+		"long before it":               {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 40 }, 0},
+		"at its end":                   {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 101 }, 0},
+		"of another term":              {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Term = 2 }, 0},
+		"without the member":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
+		"damaged":                      {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
+		"any snapshot":                 {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
+		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m1"} }, 91},
+		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
+		"such a one of term 2":         {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
+		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m9"} }, 0},
+		"of a superseded timeline":     {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
 	} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)
 		disk := &w.M("m1").Disk.Value
 		disk.Log.Value.FirstIndex, disk.Log.Value.Terms = 51, []cluster.TermStart{{Term: 3, From: 1}}
 		end := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
-		with(w, replayed(), 70, func(s *file) {
+		withSnapshot(w, replayed(), 70, func(s *file) {
 			s.DB.Value.ConsistentIndex, s.DB.Value.Term = 80, 3
 			x.change(s, &end)
 		})
@@ -126,10 +126,10 @@ func TestOnlyAStandbyTakesWhatWasReplayedOfAnotherCluster(t *testing.T) {
 		of, path string
 		taken    bool
 	}{{"prod", replayed(), true}, {"prod", "/b/s.db", false}, {"", replayed(), false}} {
-		w := with(allGone(), x.path, 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger"}} })
+		w := withSnapshot(allGone(), x.path, 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger"}} })
 		w.Facts.Config.Standby.Of = x.of
 		if _, c := chosen(w); (c.Path == x.path) != x.taken {
-			t.Errorf("%+v: %q is chosen", x, c.ID)
+			t.Errorf("%+v: chose %q", x, c.ID)
 		}
 	}
 }
@@ -148,20 +148,20 @@ func TestOfRemainsThatReachAsFarTheHigherRevisionComesFirst(t *testing.T) {
 		}
 	}
 	if !slices.Equal(got, []string{"m2", "m1", "m3"}) {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want m2 first", got)
 	}
 }
 
 // m3's files are newer than the vault's entry, but its leases show that it had stopped before.
 func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
-		w := with(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
+		w := withSnapshot(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
 		created := w.Facts.At.Add(-time.Hour)
 		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
 			ClusterID: w.M("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
 		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
-			t.Errorf("with a log up to entry %d, %s is chosen", lastIndex, c.ID)
+			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestASnapshotIsRecognizedByMemberID(t *testing.T) {
 		diagnose.Sound:    {renamed, {ID: 9, Name: "other"}},
 		diagnose.Unusable: {renamed},
 	} {
-		w := with(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })
+		w := withSnapshot(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })
 		if c := candidate(w, "snapshot:hm1:s.db"); c.Integrity != want {
 			t.Errorf("with %d members the snapshot is %s, want %s", len(list), c.Integrity, want)
 		}

@@ -84,7 +84,7 @@ func (v view) summaryOfUnreadBackups(d Diagnosis) i18n.Text {
 		return i18n.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
 	}
 	if places := v.unreadLocations(); len(places) > 0 && !v.vaultHides() {
-		return i18n.New("scenario.places-unread", len(v.members), firstFew(places))
+		return i18n.New("scenario.places-unread", len(v.members), firstFewTexts(places))
 	}
 	return i18n.New("scenario.vault-silent", len(v.members))
 }

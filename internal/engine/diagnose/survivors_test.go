@@ -15,26 +15,24 @@ func chosen(w *stories.World) (diagnose.Diagnosis, diagnose.Candidate) {
 	return d, c
 }
 
-// TestTheTermCountsBeforeTheIndex: the longer log of an older term is what a new leader
-// has overwritten.
+// The extra entries of a longer WAL from an older term were overwritten by a new leader.
 func TestTheTermCountsBeforeTheIndex(t *testing.T) {
 	w := stories.Serving().Gone("m3").Dead("m1", "m2").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageWAL)
 	w.M("m1").Disk.Value.Log.Value.LastIndex = 200
 	w.M("m2").Disk.Value.Log.Value.LastIndex, w.M("m2").Disk.Value.Log.Value.LastTerm = 150, 5
 	if _, c := chosen(w); c.ID != "survivor:m2" {
-		t.Errorf("%s is chosen, not the log with the later term", c.ID)
+		t.Errorf("chose %s, want the WAL with the later term", c.ID)
 	}
 }
 
-// TestWhatProvesThatNothingIsLost: logs that intersect every quorum do, or somebody who
-// has watched until the end.
+// No loss is proven by WALs that intersect every quorum, or by a witness that recorded until the end.
 func TestWhatProvesThatNothingIsLost(t *testing.T) {
 	two := stories.Serving().Gone("m1").Dead("m2", "m3")
 	for _, n := range []string{"m2", "m3"} {
 		list := two.M(n).Disk.Value.DB.Value.Members
 		list[2].Learner = true
 	}
-	blinded := witnessless()
+	blinded := unreadableWitness()
 	witness := func(rev int64, before time.Duration) *stories.World {
 		w := stories.Serving().Gone("m1", "m2").Dead("m3").Witness(rev)
 		w.Facts.Hosts[0].Witnesses[0].At = w.Facts.At.Add(-before)
@@ -44,8 +42,8 @@ func TestWhatProvesThatNothingIsLost(t *testing.T) {
 		w    *stories.World
 		want bool
 	}{
-		"one log of three":               {stories.Serving().Gone("m2").Dead("m1", "m3").Damaged("m3", cluster.DamageWAL), false},
-		"one log of two voters":          {two, true},
+		"one WAL of three":               {stories.Serving().Gone("m2").Dead("m1", "m3").Damaged("m3", cluster.DamageWAL), false},
+		"one WAL of two voters":          {two, true},
 		"a witness to the end":           {witness(80, 0), true},
 		"a witness who stopped with it":  {stories.Serving().Gone("m2", "m3").Dead("m1").Witness(80), false},
 		"a witness of yesterday":         {witness(80, 24*time.Hour), false},
@@ -54,16 +52,16 @@ func TestWhatProvesThatNothingIsLost(t *testing.T) {
 		"a witness who has seen nothing": {stories.Serving().Gone("m2", "m3").Dead("m1"), false},
 	} {
 		if _, c := chosen(x.w); c.Kind != diagnose.FromSurvivor || c.Loss.None() != x.want || c.Loss.Doubt == nil == !x.want && c.Loss.NoneKnown() {
-			t.Errorf("%s: %s, loss %+v", name, c.ID, c.Loss)
+			t.Errorf("%s: chose %s with loss %+v, want proven = %t", name, c.ID, c.Loss, x.want)
 		}
 	}
 }
 
-// TestALogGoesOnFromADB: entries between them are not made up.
+// A WAL is replayed on a db only if there is no gap between them.
 func TestALogGoesOnFromADB(t *testing.T) {
 	for name, x := range map[string]struct {
 		first, last, own, other uint64
-		want                    string // whose db carries m1's log
+		want                    string // the member whose db m1's WAL is replayed on
 	}{
 		"its own, to the entry":             {91, 101, 90, 50, "m1"},
 		"an entry is missing, not in m2's":  {92, 101, 90, 91, "m2"},
@@ -84,25 +82,23 @@ func TestALogGoesOnFromADB(t *testing.T) {
 			}
 		}
 		if got != x.want {
-			t.Errorf("%s: the db of %q carries it, want %q", name, got, x.want)
+			t.Errorf("%s: got the db of %q, want %q", name, got, x.want)
 		}
 	}
 }
 
-// TestAFreshClusterIsNoLineage: a member that was bootstrapped anew serves and calls
-// itself healthy; the disks of the others are the data.
+// A member that was bootstrapped again reports itself as healthy, but the others have the real data.
 func TestAFreshClusterIsNoLineage(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2")
 	home := w.M("m1").Disk.Value.ClusterID.Value
 	stories.Alone(w, "m3")
 	d, c := chosen(w)
 	if d.ClusterID.Value != home || d.Members[2].State != diagnose.StateOtherCluster || c.ID != "disks" {
-		t.Errorf("cluster %s, members %+v, from %s", d.ClusterID.Value, d.Members, c.ID)
+		t.Errorf("got cluster %s, members %+v and source %s, want the disks of the original cluster", d.ClusterID.Value, d.Members, c.ID)
 	}
 }
 
-// TestUnreadIsNotLost: a disk that nobody could read keeps the data from counting as
-// lost, whatever else is known.
+// The data does not count as lost while a disk could not be read.
 func TestUnreadIsNotLost(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(70)
 	w.Certs(w.Facts.At.Add(-time.Hour), w.Facts.At.Add(-time.Minute))
@@ -111,11 +107,11 @@ func TestUnreadIsNotLost(t *testing.T) {
 	}
 	w.M("m1").Disk = cluster.Unknown[cluster.DataDir]("permission denied")
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.CertsExpired || d.Level.Data != diagnose.DUnknown {
-		t.Errorf("%s %s", d.Scenario, d.Level)
+		t.Errorf("got %s %s, want certs-expired with D?", d.Scenario, d.Level)
 	}
 }
 
-// TestAWitnessBeyondBelief: one number that cannot be does not become a loss.
+// An implausibly high witness revision is not counted as a loss.
 func TestAWitnessBeyondBelief(t *testing.T) {
 	for _, x := range []struct {
 		seen int64
@@ -123,13 +119,13 @@ func TestAWitnessBeyondBelief(t *testing.T) {
 	}{{70 + 10_000_000_000, true}, {71 + 10_000_000_000, false}, {1e15, false}} {
 		d, c := chosen(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(x.seen))
 		if c.Loss.Revisions.OK != x.want || (d.HighestRevision.Value == x.seen) != x.want {
-			t.Errorf("a witness at %d: highest %d, loss %+v", x.seen, d.HighestRevision.Value, c.Loss.Revisions)
+			t.Errorf("a witness at %d: got highest %d and loss %+v, want trusted = %t", x.seen, d.HighestRevision.Value, c.Loss.Revisions, x.want)
 		}
 	}
 }
 
-// witnessless has one survivor, and a witness whose file cannot be read.
-func witnessless() *stories.World {
+// unreadableWitness returns one survivor, and a witness whose file cannot be read.
+func unreadableWitness() *stories.World {
 	w := stories.Serving().Gone("m1", "m2").Dead("m3").Witness(1)
 	w.Facts.Hosts[0].Witnesses[0].Revision = cluster.Unknown[int64]("read witness: it names no revision")
 	return w

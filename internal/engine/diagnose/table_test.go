@@ -14,25 +14,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var update = flag.Bool("update", false, "write docs/FAILURES*.md and the golden file anew")
+var update = flag.Bool("update", false, "rewrite docs/FAILURES*.md and the golden files")
 
-// TestTable wants causes before consequences, every code once and in kebab
-// case, and a need for every rule.
+// Causes come before their effects, codes are unique and in kebab case, and every rule has needs.
 func TestTable(t *testing.T) {
 	seen := map[Code]bool{}
 	form := regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)*$`)
 	for _, r := range rules() {
 		if seen[r.code] || !form.MatchString(string(r.code)) {
-			t.Errorf("%s stands twice, or is not kebab case", r.code)
+			t.Errorf("%s is duplicated, or is not kebab case", r.code)
 		}
 		for _, c := range r.causes {
 			if !seen[c] {
-				t.Errorf("%s falls silent under %s, which does not stand before it", r.code, c)
+				t.Errorf("%s is caused by %s, which does not come before it", r.code, c)
 			}
 		}
 		seen[r.code] = true
 		if len(r.needs) == 0 || (r.find == nil) == (r.hazard == nil) {
-			t.Errorf("%s lacks its needs or its finder", r.code)
+			t.Errorf("%s lacks its needs or exactly one detector", r.code)
 		}
 		for _, n := range r.needs {
 			if !i18n.Has("need." + string(n)) {
@@ -42,9 +41,8 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestTexts: every class says what it is, tells of one, and names the repair and the
-// wrong repair, in both languages with the same arguments; it names none that its finder
-// does not give.
+// Every rule has all four texts in both languages, with the same placeholders, and uses only
+// placeholders that are in its params.
 func TestTexts(t *testing.T) {
 	name := regexp.MustCompile(`\{([^{} ]*)\}`)
 	arguments := func(form string) []string {
@@ -68,15 +66,15 @@ func TestTexts(t *testing.T) {
 				t.Errorf("%s: the %s names %v in English and %v in Chinese", r.code, part, en, zh)
 			}
 			if part != "finding" && len(en) > 0 {
-				t.Errorf("%s: the %s is told without a finding, and names %v", r.code, part, en)
+				t.Errorf("%s: the %s has no arguments, but uses %v", r.code, part, en)
 			}
 			for _, a := range en {
 				if a != "subject" && !slices.Contains(r.params, a) {
-					t.Errorf("%s: the %s names %s, which the finder does not give: %v", r.code, part, a, r.params)
+					t.Errorf("%s: the %s uses %s, which is not in params: %v", r.code, part, a, r.params)
 				}
 			}
 			if half := regexp.MustCompile(`\p{Han}[,:;!?]|[,:;!?]\p{Han}`).FindString(x.zh); half != "" {
-				t.Errorf("%s: the %s has a half-width sign in Chinese: %q", r.code, part, half)
+				t.Errorf("%s: the %s has half-width punctuation in Chinese: %q", r.code, part, half)
 			}
 		}
 	}
@@ -86,7 +84,7 @@ func han(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
-// TestPages holds docs/FAILURES*.md against the table.
+// TestPages checks that docs/FAILURES*.md match the rule table.
 func TestPages(t *testing.T) {
 	for name, lang := range map[string]i18n.Language{"FAILURES.md": i18n.English, "FAILURES.zh.md": i18n.Chinese} {
 		path := filepath.Join("..", "..", "..", "docs", name)
@@ -101,14 +99,13 @@ func TestPages(t *testing.T) {
 			t.Fatal(err)
 		}
 		if string(got) != want {
-			t.Errorf("docs/%s is not what the table says: go test ./internal/engine/diagnose -run TestPages -update", name)
+			t.Errorf("docs/%s is out of date; run go test ./internal/engine/diagnose -run TestPages -update", name)
 		}
 	}
 }
 
-// TestHazardTable holds the list of what hurts after a restore (docs/PITFALLS.md)
-// against the table: no number is missing, every class is one, and every hazard
-// has its line.
+// The list of hazards in docs/PITFALLS.md matches the rule table: no number is skipped, every code in
+// it exists, and every hazard rule is listed.
 func TestHazardTable(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "PITFALLS.md"))
 	if err != nil {
@@ -130,7 +127,7 @@ func TestHazardTable(t *testing.T) {
 		}
 		for _, f := range found {
 			if told[f[1]] = true; !known[f[1]] {
-				t.Errorf("there is no class %s", f[1])
+				t.Errorf("the list has the unknown code %s", f[1])
 			}
 		}
 	}
@@ -140,6 +137,6 @@ func TestHazardTable(t *testing.T) {
 		}
 	}
 	if numbers != 24 {
-		t.Errorf("the list ends at P%d", numbers)
+		t.Errorf("the list ends at P%d, want P24", numbers)
 	}
 }

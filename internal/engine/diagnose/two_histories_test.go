@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestTwoLivesOfOneCluster: members that were put back in time went on without the
-// others, and have more than those by now. Terms and requests tell it, not the length.
+// Reverted members continued without the others and are now ahead of them. Terms and requests reveal
+// the fork, not the length of the WAL.
 func TestTwoLivesOfOneCluster(t *testing.T) {
 	terms := func(at ...cluster.TermStart) []cluster.TermStart {
 		return append([]cluster.TermStart{{Term: 1, From: 1}, {Term: 2, From: 5, Sum: 7}}, at...)
@@ -20,15 +20,15 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 		term     uint64              // the last of m1 and m2
 		two      bool
 	}{
-		"one life":                      {all, terms(all[2], cluster.TermStart{Term: 4, From: 101}), 4, false},
-		"one life, no later term":       {all, all, 3, false},
-		"a later term stands in place":  {all, terms(cluster.TermStart{Term: 4, From: 42}), 4, true},
-		"a term that begins elsewhere":  {all, terms(cluster.TermStart{Term: 3, From: 42}), 3, true},
-		"a term with other requests":    {all, terms(cluster.TermStart{Term: 3, From: 50, Sum: 9}), 3, true},
-		"a request that is not settled": {all, terms(cluster.TermStart{Term: 3, From: 50}), 3, false},
-		"a log whose files were purged": {all, []cluster.TermStart{{Term: 3, From: 60, Sum: 9}}, 3, false},
-		"an entry that m3 lost later":   {terms(all[2], cluster.TermStart{Term: 4, From: 101}), terms(all[2], cluster.TermStart{Term: 5, From: 101}), 5, false},
-		"what is known to neither log":  {nil, nil, 3, false},
+		"one history":                     {all, terms(all[2], cluster.TermStart{Term: 4, From: 101}), 4, false},
+		"one history, no later term":      {all, all, 3, false},
+		"a later term replaces it":        {all, terms(cluster.TermStart{Term: 4, From: 42}), 4, true},
+		"a term that begins elsewhere":    {all, terms(cluster.TermStart{Term: 3, From: 42}), 3, true},
+		"a term with other requests":      {all, terms(cluster.TermStart{Term: 3, From: 50, Sum: 9}), 3, true},
+		"a request that is not committed": {all, terms(cluster.TermStart{Term: 3, From: 50}), 3, false},
+		"a WAL whose files were purged":   {all, []cluster.TermStart{{Term: 3, From: 60, Sum: 9}}, 3, false},
+		"an entry that m3 lost later":     {terms(all[2], cluster.TermStart{Term: 4, From: 101}), terms(all[2], cluster.TermStart{Term: 5, From: 101}), 5, false},
+		"neither WAL shows its terms":     {nil, nil, 3, false},
 	} {
 		build := func() *stories.World {
 			w := stories.Serving()
@@ -44,12 +44,12 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 		d := diagnose.Diagnose(build().Dead("m1", "m2", "m3").Facts)
 		c, _ := d.Chosen()
 		if _, told := find(d, diagnose.HistoryRewound); told != x.two || (d.Scenario == diagnose.Rewound) != x.two || c.Loss.NoneKnown() == x.two || (c.ID == "disks") == x.two {
-			t.Errorf("%s, all stopped: %s from %s, loss %+v, told %v", name, d.Scenario, c.ID, c.Loss, told)
+			t.Errorf("%s, all stopped: got %s from %s with loss %+v and reported = %v, want %v", name, d.Scenario, c.ID, c.Loss, told, x.two)
 		}
 		d = diagnose.Diagnose(build().Dead("m3").Facts)
 		c, _ = d.Chosen()
 		if _, told := find(d, diagnose.SameIDOtherHistory); told != x.two || (d.Scenario == diagnose.Degraded) != x.two || c.Loss.NoneKnown() == x.two {
-			t.Errorf("%s, two serve: %s, loss %+v, told %v", name, d.Scenario, c.Loss, told)
+			t.Errorf("%s, two serve: got %s with loss %+v and reported = %v, want %v", name, d.Scenario, c.Loss, told, x.two)
 		}
 		w := build().Dead("m3")
 		w.M("m3").Process.Value.Running = true
@@ -60,16 +60,15 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 	}
 }
 
-// TestRevisionsThatMayNotBe: entries that may have changed nothing are no loss, and no
-// revision that anybody has seen.
+// Entries that may have changed nothing count neither as a loss nor as a confirmed revision.
 func TestRevisionsThatMayNotBe(t *testing.T) {
 	for name, x := range map[string]struct {
 		db, beyond int64 // of m3, which has applied less
 		exact      bool
 		seen       int64
 	}{
-		"more may come than does": {70, 40, false, 80},
-		"as many come":            {70, 15, true, 85},
+		"an upper bound": {70, 40, false, 80},
+		"an exact count": {70, 15, true, 85},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		for _, n := range []string{"m1", "m2", "m3"} {
@@ -79,13 +78,13 @@ func TestRevisionsThatMayNotBe(t *testing.T) {
 		w.M("m3").Disk.Value.DB.Value.Revision, w.M("m3").Disk.Value.DB.Value.ConsistentIndex = x.db, 60
 		w.M("m3").Disk.Value.Log.Value.RevisionsBeyondDB, w.M("m3").Disk.Value.Log.Value.LastIndex = x.beyond, 100
 		if d, c := chosen(w); d.HighestRevision.Value != x.seen || !c.Loss.None() {
-			t.Errorf("%s: revision %d is said to have been seen, loss %+v", name, d.HighestRevision.Value, c.Loss)
+			t.Errorf("%s: got highest revision %d with loss %+v, want %d and no loss", name, d.HighestRevision.Value, c.Loss, x.seen)
 		}
 		if d, c := chosen(w.Gone("m2")); d.HighestRevision.Value != x.seen || c.Loss.Revisions.Value != 0 {
-			t.Errorf("%s, one lost: %s, loss %+v", name, d.Scenario, c.Loss)
+			t.Errorf("%s, one lost: got %s with loss %+v, want no loss", name, d.Scenario, c.Loss)
 		}
 		if d, c := chosen(w.Gone("m2").Damaged("m3", cluster.DamageWAL)); c.ID != "survivor:m1" || c.Loss.Revisions.Value != 0 {
-			t.Errorf("%s, one lost and one damaged: %s from %s, loss %+v", name, d.Scenario, c.ID, c.Loss)
+			t.Errorf("%s, one lost and one damaged: got %s from %s with loss %+v, want survivor:m1 with no loss", name, d.Scenario, c.ID, c.Loss)
 		}
 	}
 }

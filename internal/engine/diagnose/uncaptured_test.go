@@ -7,8 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestUncaptured wants every class captured from a real fault, or a reason why
-// not; and no reason for one that was.
+// Every finding was captured from a real fault or has a reason why not, but never both.
 func TestUncaptured(t *testing.T) {
 	captured, reasons := map[diagnose.Code]bool{}, map[diagnose.Code]string{}
 	for _, x := range fixtures(t) {

@@ -19,10 +19,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// TestVariationsChangeOnlyOnPurpose holds the edges of the rules. A fixture shows a class
-// where it is plain; a variation changes a fact or two of a known incident, so that a limit is
-// just reached or one condition of several fails, and keeps what that does to the answer.
-// testdata/variations/README.md says how one is written.
+// TestVariationsChangeOnlyOnPurpose covers the boundaries of the rules. A variation changes one or two
+// facts of a known incident, so that a limit is just reached or one condition fails, and records how
+// the diagnosis changes. See testdata/variations/README.md.
 func TestVariationsChangeOnlyOnPurpose(t *testing.T) {
 	files, err := filepath.Glob("testdata/variations/*.txt")
 	if err != nil || len(files) == 0 {
@@ -49,12 +48,12 @@ func TestVariationsChangeOnlyOnPurpose(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else if diff := cmp.Diff(string(want), got); diff != "" {
-			t.Errorf("%s: if this is meant: go test ./internal/engine/diagnose -run TestVariations -update\n%s", file, diff)
+			t.Errorf("%s: if this change is intended, run: go test ./internal/engine/diagnose -run TestVariations -update\n%s", file, diff)
 		}
 	}
 }
 
-// incidents names the worlds so that a new fixture renames none of another class.
+// incidents names the worlds so that adding a fixture does not rename those of other findings.
 func incidents(t *testing.T) map[string]world {
 	out, seen := map[string]world{}, map[string]int{}
 	for _, x := range worlds(t) {
@@ -67,14 +66,14 @@ func incidents(t *testing.T) map[string]world {
 	return out
 }
 
-// vary tells what changes of an incident's facts do to its answer.
+// vary returns how changes to an incident's facts change its diagnosis.
 func vary(known map[string]world, name string, changes []string) ([]string, error) {
 	x, ok := known[name]
 	if !ok {
 		return nil, fmt.Errorf("no incident is called %q", name)
 	}
-	facts := copied(x.build().Facts) // the parts of a story share their lists
-	for _, h := range facts.Hosts {  // which stories make in no order
+	facts := deepCopy(x.build().Facts) // the parts of a story share their slices
+	for _, h := range facts.Hosts {    // stories build the file systems in random order
 		slices.SortStableFunc(h.Node.FileSystems, func(a, b cluster.Known[cluster.FileSystem]) int { return strings.Compare(a.Value.Role, b.Value.Role) })
 	}
 	before := statements(diagnose.Diagnose(facts))
@@ -91,7 +90,7 @@ func pathSteps(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune(".[]", r) })
 }
 
-// setFact gives a value to what a path leads to.
+// setFact assigns a value to the field at a path.
 func setFact(v reflect.Value, path []string, value string, now time.Time) error {
 	if len(path) == 0 {
 		return assign(v, value, now)
@@ -134,7 +133,7 @@ func assign(v reflect.Value, value string, now time.Time) error {
 	return json.Unmarshal([]byte(value), v.Addr().Interface())
 }
 
-// statements are all that a diagnosis says, in lines that stand alone.
+// statements returns the contents of a diagnosis as self-contained lines.
 func statements(d diagnose.Diagnosis) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -171,7 +170,7 @@ func statements(d diagnose.Diagnosis) []string {
 	}
 	for i, c := range d.Candidates {
 		add("candidate %d: %s, %s, %v", i+1, c.ID, c.Integrity, keyed(c.Why))
-		add("  %s is at revision %s, entry %d/%d%s", c.ID, figure(c.Revision), c.LastTerm, c.LastIndex, thoseNamed("member", c.Member, "log", c.Log, "db", c.DB))
+		add("  %s is at revision %s, entry %d/%d%s", c.ID, figure(c.Revision), c.LastTerm, c.LastIndex, nonEmptyPairs("member", c.Member, "log", c.Log, "db", c.DB))
 		add("  %s loses %s revisions, %s objects, proven %v", c.ID, figure(c.Loss.Revisions), figure(c.Loss.Objects), c.Loss.Proven)
 		if !c.Loss.Since.IsZero() {
 			add("  %s loses the last %s", c.ID, d.At.Sub(c.Loss.Since))
@@ -192,7 +191,7 @@ func statements(d diagnose.Diagnosis) []string {
 	return out
 }
 
-// keyed is a text without the catalogue's wording.
+// keyed formats a message as its key and arguments, without its wording.
 func keyed(t i18n.Text) string { return strings.TrimSuffix(fmt.Sprint(t.Key, " ", t.Args), " []") }
 
 func figure[T any](k cluster.Known[T]) string {
@@ -202,8 +201,8 @@ func figure[T any](k cluster.Known[T]) string {
 	return fmt.Sprint(k.Value)
 }
 
-// thoseNamed lists those of some pairs of name and value that have a value.
-func thoseNamed(pairs ...string) (out string) {
+// nonEmptyPairs formats the name and value pairs that have a value.
+func nonEmptyPairs(pairs ...string) (out string) {
 	for p := range slices.Chunk(pairs, 2) {
 		if p[1] != "" {
 			out += ", " + p[0] + " " + p[1]
@@ -212,7 +211,7 @@ func thoseNamed(pairs ...string) (out string) {
 	return out
 }
 
-// effect gives the statements that went and those that came.
+// effect returns the statements that were removed and added.
 func effect(before, after []string) []string {
 	var out []string
 	only := func(sign string, these, others []string) {

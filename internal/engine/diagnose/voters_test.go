@@ -9,8 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestWhoVotes: who counts for a quorum, and who is only listed, decides whether
-// anything is rebuilt.
+// Which listed members count toward the quorum determines whether anything is rebuilt.
 func TestWhoVotes(t *testing.T) {
 	without := func(w *stories.World, gone string, ns ...string) *stories.World {
 		list := slices.DeleteFunc(slices.Clone(w.M("m1").Disk.Value.DB.Value.Members), func(e cluster.MemberEntry) bool { return e.Name == gone })
@@ -19,7 +18,7 @@ func TestWhoVotes(t *testing.T) {
 		}
 		return w
 	}
-	anew := func(w *stories.World) *stories.World {
+	rebootstrapped := func(w *stories.World) *stories.World {
 		stories.Alone(w, "m3")
 		w.M("m3").Live.Value.Revision, w.M("m3").Disk.Value.DB.Value.Revision, w.M("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
 		return w
@@ -29,13 +28,13 @@ func TestWhoVotes(t *testing.T) {
 		scenario diagnose.Scenario
 		m3       diagnose.State
 	}{
-		"a vote for nobody, and all others in sight":     {stories.Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, diagnose.StateLost},
-		"a vote for nobody, and one out of sight":        {stories.Serving().Unreached("m3").Alone("m1", "m2").Promised(), diagnose.Unreachable, diagnose.StateUnknown},
-		"a vote for nobody, and the disks are there":     {stories.Serving().Dead("m1", "m2", "m3").Promised(), diagnose.Stopped, diagnose.StateStopped},
+		"an unstarted voter, all others observed":        {stories.Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, diagnose.StateLost},
+		"an unstarted voter, one unreachable":            {stories.Serving().Unreached("m3").Alone("m1", "m2").Promised(), diagnose.Unreachable, diagnose.StateUnknown},
+		"an unstarted voter, all disks intact":           {stories.Serving().Dead("m1", "m2", "m3").Promised(), diagnose.Stopped, diagnose.StateStopped},
 		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, diagnose.StateRemoved},
 		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, diagnose.StateStopped},
-		"one began anew alone, and the others stand":     {anew(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, diagnose.StateOtherCluster},
-		"one began anew alone, and the others serve":     {anew(stories.Serving()), diagnose.OtherCluster, diagnose.StateOtherCluster},
+		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, diagnose.StateOtherCluster},
+		"one re-bootstrapped, the others serving":        {rebootstrapped(stories.Serving()), diagnose.OtherCluster, diagnose.StateOtherCluster},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
 		state := d.Members[len(d.Members)-1].State

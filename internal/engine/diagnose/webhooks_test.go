@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestWebhookConditions: a webhook that may let everything pass is less sure.
+// A webhook with matchConditions may exempt all requests, so the finding is less certain.
 func TestWebhookConditions(t *testing.T) {
 	for conditions, want := range map[bool]diagnose.Confidence{false: diagnose.Certain, true: diagnose.Likely} {
 		w := stories.Control()
@@ -17,12 +17,12 @@ func TestWebhookConditions(t *testing.T) {
 		})
 		f, _ := find(diagnose.Diagnose(w.Facts), diagnose.HookBackendDown)
 		if f.Confidence != want || (len(f.Against) > 0) != conditions {
-			t.Errorf("conditions %v: %+v", conditions, f)
+			t.Errorf("conditions %v: got %+v, want %s", conditions, f, want)
 		}
 		w = stories.Control()
 		w.Restore().Webhooks = []cluster.Webhook{{Object: "x", Name: "y", Service: "a/b", Hits: []string{"pods"}, Conditions: conditions}}
 		if f, _ = find(diagnose.Diagnose(w.Facts), diagnose.HazardWebhook); f.Confidence != want {
-			t.Errorf("in data, conditions %v: %+v", conditions, f)
+			t.Errorf("in data, conditions %v: got %+v, want %s", conditions, f, want)
 		}
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestAWitnessMayHaveGoneOffWithTheSurvivor: one rack loses power, the other members go
-// on, and their disks are lost later. The witness agrees with the survivor and knows as little.
+// One rack loses power, the other members continue, and their disks are lost later. The witness in
+// that rack agrees with the survivor, but has missed the same writes.
 func TestAWitnessMayHaveGoneOffWithTheSurvivor(t *testing.T) {
 	for name, x := range map[string]struct {
 		host   string
 		proven bool
 	}{
 		"beside a second voter of three": {"hm1", true},
-		"on a machine without a member":  {"monitor", false},
+		"on a host without a member":     {"monitor", false},
 	} {
 		w := stories.Serving().Gone("m1", "m2").Dead("m3")
 		w.Facts.Config.Hosts = append(w.Facts.Config.Hosts, cluster.Host{Name: "monitor", Via: cluster.ViaLocal})

@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// aside puts a data dir beside that of m1, with so many more revisions in its db, and
-// entries in its log, of which some are known as committed.
-func aside(w *stories.World, applied, logged, committed int64) *stories.World {
+// withCopy adds a copy of m1's data dir that is ahead by the given numbers of revisions in its db,
+// entries in its WAL, and committed entries.
+func withCopy(w *stories.World, applied, logged, committed int64) *stories.World {
 	d := stories.Serving().M("m1").Disk.Value
 	d.DB.Value.Revision += applied
 	log := &d.Log.Value
@@ -37,7 +37,7 @@ func TestACopyWithOtherMembers(t *testing.T) {
 		"another address":        {[]cluster.MemberEntry{{Name: "default", PeerURLs: peerURLs("other")}}, false},
 		"a second member":        {[]cluster.MemberEntry{unnamed, {Name: "other"}}, false},
 	} {
-		w := aside(allGone(), 0, 0, 0)
+		w := withCopy(allGone(), 0, 0, 0)
 		w.Facts.Hosts[0].Copies[0].Disk.Value.DB.Value.Members = tc.members
 		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == diagnose.Partial) != tc.usable {
 			t.Errorf("%s: the copy is %s: %s", name, c.Integrity, c.Why)
@@ -45,7 +45,7 @@ func TestACopyWithOtherMembers(t *testing.T) {
 	}
 }
 
-// TestWhatLiesAsideGoesFurther: then it is not true that nothing is lost.
+// If a copy is ahead of the members, their loss is not zero.
 func TestWhatLiesAsideGoesFurther(t *testing.T) {
 	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
 	snapshot := stopped().Snapshot(120)
@@ -58,12 +58,12 @@ func TestWhatLiesAsideGoesFurther(t *testing.T) {
 		w    *stories.World
 		lost int64
 	}{
-		"a copy of the same":            {aside(stopped(), 0, 0, 0), 0},
-		"an entry that nobody else has": {aside(stopped(), 0, 1, 0), 0},
-		"more in its db":                {aside(stopped(), 40, 0, 0), 40},
-		"more in its log":               {aside(stopped(), 0, 3, 3), 3},
-		"more than the survivor":        {aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0), 40},
-		"a snapshot":                    {snapshot, 40},
+		"an identical copy":          {withCopy(stopped(), 0, 0, 0), 0},
+		"an uncommitted extra entry": {withCopy(stopped(), 0, 1, 0), 0},
+		"more in its db":             {withCopy(stopped(), 40, 0, 0), 40},
+		"more in its WAL":            {withCopy(stopped(), 0, 3, 3), 3},
+		"more than the survivor":     {withCopy(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0), 40},
+		"a snapshot":                 {snapshot, 40},
 	} {
 		if _, c := chosen(x.w); c.Loss.Revisions.Value != x.lost || c.Loss.None() != (x.lost == 0) || (c.Loss.Doubt == nil) != (x.lost == 0) {
 			t.Errorf("%s: %s loses %+v, want %d revisions", name, c.ID, c.Loss, x.lost)
@@ -71,30 +71,30 @@ func TestWhatLiesAsideGoesFurther(t *testing.T) {
 	}
 }
 
-// TestAnEmptyClusterBesideItsData is not healthy; one that was restored, or has lived
-// for long, is what its people want.
+// A newly bootstrapped cluster next to its old data is not healthy. A cluster that was restored, or
+// has been in use for a long time, is assumed to be intended.
 func TestAnEmptyClusterBesideItsData(t *testing.T) {
 	for name, x := range map[string]struct {
 		born           bool
 		revision, more int64
 		want           diagnose.Scenario
 	}{
-		"born a moment ago":  {true, 90, 5000, diagnose.Rewound},
-		"beside an old copy": {true, 90, 0, diagnose.Healthy},
-		"restored":           {false, 90, 5000, diagnose.Healthy},
-		"born long ago":      {true, cluster.Young, 50_000, diagnose.Healthy},
+		"just bootstrapped":     {true, 90, 5000, diagnose.Rewound},
+		"beside an old copy":    {true, 90, 0, diagnose.Healthy},
+		"restored":              {false, 90, 5000, diagnose.Healthy},
+		"bootstrapped long ago": {true, cluster.Young, 50_000, diagnose.Healthy},
 	} {
-		w := aside(stories.Serving(), x.more, 0, 0)
+		w := withCopy(stories.Serving(), x.more, 0, 0)
 		for _, n := range []string{"m1", "m2", "m3"} {
 			w.M(n).Disk.Value.Log.Value.FromBirth, w.M(n).Live.Value.Revision = x.born, x.revision
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
-			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
+			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
 		}
 	}
 }
 
-// TestWhatLiesAsideIsDamaged, which is why it was moved, or could not be read.
+// The copy is damaged, which is why it was moved aside, or could not be read.
 func TestWhatLiesAsideIsDamaged(t *testing.T) {
 	damaged := func(d *cluster.Known[cluster.DataDir]) { d.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDB}} }
 	zeros := func(d *cluster.Known[cluster.DataDir]) { d.Value.DB = cluster.Unknown[cluster.DB]("zeros") }
@@ -107,30 +107,30 @@ func TestWhatLiesAsideIsDamaged(t *testing.T) {
 		doubted bool
 	}{
 		"damaged":                   {true, 30, damaged, diagnose.Rewound, true},
-		"damaged, and no further":   {true, 0, damaged, diagnose.Healthy, false},
+		"damaged, and not ahead":    {true, 0, damaged, diagnose.Healthy, false},
 		"damaged, beside a restore": {false, 30, damaged, diagnose.Healthy, true},
-		"a log alone":               {true, 30, zeros, diagnose.Rewound, true},
-		"a log beside a restore":    {false, 30, zeros, diagnose.Healthy, false},
+		"only a WAL":                {true, 30, zeros, diagnose.Rewound, true},
+		"a WAL beside a restore":    {false, 30, zeros, diagnose.Healthy, false},
 		"unread":                    {true, 0, unread, diagnose.Unreachable, true},
 		"unread beside a restore":   {false, 0, unread, diagnose.Healthy, false},
 	} {
-		w := aside(stories.Serving(), x.more, x.more, x.more)
+		w := withCopy(stories.Serving(), x.more, x.more, x.more)
 		x.spoil(&w.Facts.Hosts[0].Copies[0].Disk)
 		for _, n := range []string{"m1", "m2", "m3"} {
 			w.M(n).Disk.Value.Log.Value.FromBirth = x.born
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.serving {
-			t.Errorf("%s: %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
+			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
 		}
 		d := diagnose.Diagnose(w.Dead("m1", "m2", "m3").Facts)
 		disks := d.Candidates[slices.IndexFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromDisks })]
 		if disks.Loss.None() == x.doubted {
-			t.Errorf("%s, stopped: the disks lose %+v", name, disks.Loss)
+			t.Errorf("%s, stopped: got loss %+v, want doubted = %t", name, disks.Loss, x.doubted)
 		}
 	}
 }
 
-// TestACopyOfALaggingMemberAccusesNobody: it and its copy are no quorum that lacks something.
+// A lagging member and its copy must not count as a quorum that lacks entries.
 func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m3"} {
@@ -142,11 +142,11 @@ func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
 	}
 	got := codesOf(diagnose.Diagnose(w.Facts))
 	if slices.Contains(got, diagnose.DiskReverted) || !slices.Contains(got, diagnose.DirOfOtherMember) {
-		t.Errorf("found %v", got)
+		t.Errorf("got %v, want etcd-data-dir-of-other-member and no etcd-disk-reverted", got)
 	}
 }
 
-// TestALaterSnapshotWithLessIsNamed: the cluster may have been put back in between.
+// The cluster may have been restored to an earlier state between the two snapshots.
 func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
 	for later, named := range map[time.Duration]bool{time.Minute: false, 24 * time.Hour: true} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
@@ -155,19 +155,19 @@ func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
 		less.Path, less.Modified, less.DB.Value.Revision = "/b/wednesday.db", less.Modified.Add(later), 60
 		h.Snapshots = append(h.Snapshots, less)
 		if _, c := chosen(w); c.Revision.Value != 70 || strings.Contains(fmt.Sprint(c.Loss.Doubt), less.Path) != named {
-			t.Errorf("%s later: %s, %v", later, c.ID, c.Loss.Doubt)
+			t.Errorf("%s later: chose %s with doubt %v, want the other mentioned = %t", later, c.ID, c.Loss.Doubt, named)
 		}
 	}
 }
 
-// TestNoSourceIsAdvisedThatWouldBeRefused: a bare db counts against the disks, and is no snapshot.
+// A bare db counts toward the loss of the disks, but cannot be restored as a snapshot.
 func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
 	for trailer, advised := range map[cluster.Trailer]bool{cluster.TrailerGood: true, cluster.TrailerMissing: false} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(120)
 		s := &w.Facts.Hosts[0].Snapshots[0]
 		s.Stray, s.Trailer = true, trailer
 		if _, c := chosen(w); c.Loss.Revisions.Value != 40 || strings.Contains(fmt.Sprint(c.Loss.Doubt), "--source") != advised {
-			t.Errorf("trailer %s: loses %+v, %v", trailer, c.Loss.Revisions, c.Loss.Doubt)
+			t.Errorf("trailer %s: got loss %+v with doubt %v, want 40 and advised = %t", trailer, c.Loss.Revisions, c.Loss.Doubt, advised)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
 // A restore by hand left the old data dir behind, with a higher revision.
 func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "salvor recover --source copy:hm1:/d/m1.old", 14 * 24 * time.Hour: "salvor recover"} {
-		w := aside(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
+		w := withCopy(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
 		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
 		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
 		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.M("m3").Hazards}

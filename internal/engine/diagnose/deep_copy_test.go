@@ -8,10 +8,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// copied gives a deep copy: what a test changes in it leaves the original
-// alone. The properties take thousands of copies of captured facts, and JSON
-// there and back takes longer than to judge them.
-func copied[T any](v T) T {
+// deepCopy returns a deep copy of v. The property tests copy captured facts thousands of times, and a
+// JSON round trip would take longer than the diagnosis.
+func deepCopy[T any](v T) T {
 	out := reflect.New(reflect.TypeFor[T]()).Elem()
 	copyInto(out, reflect.ValueOf(v))
 	return out.Interface().(T)
@@ -53,7 +52,7 @@ func copyInto(to, from reflect.Value) {
 	}
 }
 
-// TestCopied: a copy is the same, and shares nothing.
+// A copy equals the original and shares no memory with it.
 func TestCopied(t *testing.T) {
 	type part struct {
 		At    time.Time
@@ -63,7 +62,7 @@ func TestCopied(t *testing.T) {
 	}
 	n := 1
 	was := []part{{At: time.Unix(1, 0), Names: []string{"a"}, By: map[string][]int{"x": {1}}, To: &n}, {}}
-	got := copied(was)
+	got := deepCopy(was)
 	if diff := cmp.Diff(was, got); diff != "" {
 		t.Fatal(diff)
 	}

@@ -11,20 +11,20 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// acknowledged is the last entry that a client was told of, in every wreck that is thrown.
+// acknowledged is the last entry that was acknowledged to a client, in every generated failure.
 const acknowledged = 1000
 
-// disk is what is truly left of a member: a db that has applied an entry, and the entries
-// behind first up to last. Each entry makes one revision.
+// disk is what is really left of a member: a db that has applied the entry db, and a WAL with the
+// entries after first up to last. Each entry creates one revision.
 type disk struct {
 	db, first, last uint64
 	hasDB, hasLog   bool
-	// tells is the last entry that what is left shows as committed.
-	tells uint64
+	// committed is the last entry that the remaining files show as committed.
+	committed uint64
 }
 
-// throw gives a member the files that raft allows, then a fate.
-func throw(r *rand.Rand, w *stories.World, name string, behind bool) (disk, string) {
+// randomDisk generates member files that raft allows, and then applies a random failure to them.
+func randomDisk(r *rand.Rand, w *stories.World, name string, behind bool) (disk, string) {
 	end := acknowledged + r.Uint64N(3)
 	if behind {
 		end = []uint64{200, 700, acknowledged - 1, acknowledged}[r.IntN(4)]
@@ -67,15 +67,15 @@ func throw(r *rand.Rand, w *stories.World, name string, behind bool) (disk, stri
 		d.hasDB, log.ReachIndex, log.RevisionsBeyondDB = false, d.last, int64(d.last-d.first)
 	}
 	if d.hasLog {
-		d.tells = log.Commit
+		d.committed = log.Commit
 	}
 	if d.hasDB {
-		d.tells = max(d.tells, d.db)
+		d.committed = max(d.committed, d.db)
 	}
 	return d, fmt.Sprintf("%s: %s, %+v", name, fate, d)
 }
 
-// leadsTo is the entry that a log reaches on a db; 0 where they do not join.
+// leadsTo returns the last entry of a WAL that is replayed on a db, or 0 if there is a gap.
 func leadsTo(log, db disk) uint64 {
 	switch {
 	case !log.hasLog:
@@ -88,26 +88,26 @@ func leadsTo(log, db disk) uint64 {
 	return 0
 }
 
-// wreck is a cluster of which some members are behind, with the truth about it. Where two
-// are, a disk was put back in time: then only what another one tells can be asked for.
-type wreck struct {
-	world *stories.World
-	disks map[string]disk
-	told  string
-	// owed is the entry that "nothing is lost" promises, best the furthest that could be had.
+// randomFailure is a cluster in which some members are behind, with the ground truth. If two are
+// behind, a disk was reverted, and only entries that another member shows can be expected.
+type randomFailure struct {
+	world       *stories.World
+	disks       map[string]disk
+	description string
+	// owed is the entry that "nothing is lost" promises. best is the last recoverable entry.
 	owed, best uint64
 }
 
-func throwWreck(seed uint64) wreck {
-	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same wrecks every time
-	x := wreck{world: stories.Serving().Dead("m1", "m2", "m3"), disks: map[string]disk{}, owed: acknowledged}
-	odd, putBack := r.IntN(3), seed%3 == 0
-	if putBack {
+func newRandomFailure(seed uint64) randomFailure {
+	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the failures must be reproducible
+	x := randomFailure{world: stories.Serving().Dead("m1", "m2", "m3"), disks: map[string]disk{}, owed: acknowledged}
+	odd, reverted := r.IntN(3), seed%3 == 0
+	if reverted {
 		x.owed = 0
 	}
 	for i, name := range []string{"m1", "m2", "m3"} {
-		d, words := throw(r, x.world, name, (i == odd) != putBack)
-		x.disks[name], x.told, x.owed = d, x.told+"\n"+words, max(x.owed, d.tells)
+		d, words := randomDisk(r, x.world, name, (i == odd) != reverted)
+		x.disks[name], x.description, x.owed = d, x.description+"\n"+words, max(x.owed, d.committed)
 	}
 	for _, log := range x.disks {
 		for _, db := range x.disks {
@@ -117,8 +117,8 @@ func throwWreck(seed uint64) wreck {
 	return x
 }
 
-// gives is the entry that a recovery from a candidate would reach.
-func (x wreck) gives(c diagnose.Candidate) uint64 {
+// reaches returns the last entry that a recovery from a candidate would reach.
+func (x randomFailure) reaches(c diagnose.Candidate) uint64 {
 	switch c.Kind {
 	case diagnose.FromDisks:
 		return x.disks[c.Member].last
@@ -129,16 +129,17 @@ func (x wreck) gives(c diagnose.Candidate) uint64 {
 	}
 }
 
-// TestNoPromiseIsFalse throws wrecks whose truth is known. What is chosen must give what it says,
-// "nothing is lost" must be so, and no db with a log may lead further to what is owed.
+// TestNoPromiseIsFalse generates failures with a known ground truth. The chosen source must reach the
+// entry that it claims, "nothing is lost" must be true, and no other db and WAL may recover more of
+// the acknowledged entries.
 func TestNoPromiseIsFalse(t *testing.T) {
 	t.Parallel()
-	wrecks, promises, failures := uint64(1500), uint64(0), 0
+	runs, promises, failures := uint64(1500), uint64(0), 0
 	if sample.Exhaustive() {
-		wrecks = 30_000
+		runs = 30_000
 	}
-	for seed := range wrecks {
-		x := throwWreck(seed)
+	for seed := range runs {
+		x := newRandomFailure(seed)
 		d := diagnose.Diagnose(x.world.Facts)
 		c, ok := d.Chosen()
 		if !ok {
@@ -147,15 +148,15 @@ func TestNoPromiseIsFalse(t *testing.T) {
 		if c.Loss.None() {
 			promises++
 		}
-		gives := x.gives(c)
-		if gives != c.LastIndex || c.Loss.None() && gives < x.owed || gives < min(x.best, x.owed) && d.Scenario != diagnose.Rewound {
-			t.Errorf("wreck %d, %s: %s on the db of %q says entry %d and gives %d of %d that could be had, losing %v%s", seed, d.Scenario, c.ID, c.DB, c.LastIndex, gives, x.best, c.Loss, x.told)
+		reached := x.reaches(c)
+		if reached != c.LastIndex || c.Loss.None() && reached < x.owed || reached < min(x.best, x.owed) && d.Scenario != diagnose.Rewound {
+			t.Errorf("seed %d, %s: %s on the db of %q claims entry %d and reaches %d, but %d is recoverable; loss %v%s", seed, d.Scenario, c.ID, c.DB, c.LastIndex, reached, x.best, c.Loss, x.description)
 			if failures++; failures > 8 {
 				return
 			}
 		}
 	}
-	if promises < wrecks/10 {
-		t.Errorf("only %d promises were made", promises)
+	if promises < runs/10 {
+		t.Errorf("got %d proven results, want at least %d", promises, runs/10)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestWhichDataOfAnotherClusterCounts: m1 and m2 began empty; m3 is stopped, under another cluster ID.
+// m1 and m2 started empty. m3 is stopped and has another cluster ID.
 func TestWhichDataOfAnotherClusterCounts(t *testing.T) {
 	type dir = *cluster.DataDir
 	onlyItsLog := func(whole bool) func(dir) {
@@ -19,17 +19,17 @@ func TestWhichDataOfAnotherClusterCounts(t *testing.T) {
 	}
 	for name, x := range map[string]struct {
 		change   func(dir)
-		revision string // that is named; empty: it does not count
+		revision string // the revision that is reported, or "" for no finding
 	}{
-		"written with the others":  {func(dir) {}, "80"},
-		"from the first entry on":  {func(d dir) { d.Log.Value.FromBirth = true }, "80"},
-		"with one other":           {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[1:] }, "80"},
-		"alone":                    {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[2:] }, ""},
-		"its db lists nobody":      {func(d dir) { d.DB.Value.Members = nil }, "80"},
-		"never written to":         {func(d dir) { d.DB.Value.Revision = 1 }, ""},
-		"restored and not started": {func(d dir) { d.Log.Value.Restored = d.Log.Value.LastIndex }, ""},
-		"a whole log without a db": {onlyItsLog(true), "31"},
-		"the end of a log":         {onlyItsLog(false), ""},
+		"written with the others":     {func(dir) {}, "80"},
+		"from the first entry on":     {func(d dir) { d.Log.Value.FromBirth = true }, "80"},
+		"with one other":              {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[1:] }, "80"},
+		"alone":                       {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[2:] }, ""},
+		"its db lists no members":     {func(d dir) { d.DB.Value.Members = nil }, "80"},
+		"never written to":            {func(d dir) { d.DB.Value.Revision = 1 }, ""},
+		"restored and not started":    {func(d dir) { d.Log.Value.Restored = d.Log.Value.LastIndex }, ""},
+		"a complete WAL without a db": {onlyItsLog(true), "31"},
+		"the end of a WAL":            {onlyItsLog(false), ""},
 	} {
 		w := stories.Serving().Dead("m3")
 		w.M("m1").Disk.Value.Log.Value.FromBirth = true

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// unobservedMember takes what decides of members that run.
-func unobservedMember(w *stories.World, live, disk cluster.Reason, ns ...string) {
+// makeUnobservable makes the status and the disks of running members unknown.
+func makeUnobservable(w *stories.World, live, disk cluster.Reason, ns ...string) {
 	for _, n := range ns {
 		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("it was not asked").For(live)
 		w.M(n).Disk = cluster.Unknown[cluster.DataDir]("it was not read").For(disk)
@@ -19,7 +19,7 @@ func unobservedMember(w *stories.World, live, disk cluster.Reason, ns ...string)
 	w.NoEtcd()
 }
 
-// actions are what is allowed.
+// actions returns the allowed actions.
 func actions(d diagnose.Diagnosis) string {
 	var out []string
 	for _, a := range d.Allowed {
@@ -28,29 +28,29 @@ func actions(d diagnose.Diagnosis) string {
 	return strings.Join(out, " ")
 }
 
-// TestUnseen: what could not be read for want of time or rights is named, with
-// what would tell it; nobody is sent to a machine that was reached.
+// Facts that could not be read because of a timeout or permissions are named with their remedy. The
+// operator is not told to restore access to a host that was reached.
 func TestUnseen(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	for name, x := range map[string]struct {
 		with              func(w *stories.World)
 		next, tells, acts string
 	}{
-		"no time": {func(w *stories.World) { unobservedMember(w, cluster.ReasonCutOff, cluster.ReasonCutOff, all...) },
+		"timeout": {func(w *stories.World) { makeUnobservable(w, cluster.ReasonCutOff, cluster.ReasonCutOff, all...) },
 			"salvor diagnose --verbose", "unknown.disk-time", diagnose.ActReadRest},
-		"hung, and no time for the files": {func(w *stories.World) { unobservedMember(w, cluster.ReasonSilent, cluster.ReasonSilent, all...) },
+		"hung, and no time for the files": {func(w *stories.World) { makeUnobservable(w, cluster.ReasonSilent, cluster.ReasonSilent, all...) },
 			"salvor diagnose --verbose", "unknown.disk-time", diagnose.ActReadRest},
-		"no rights": {func(w *stories.World) {
-			unobservedMember(w, cluster.ReasonRefused, cluster.ReasonDenied, all...)
+		"no permission": {func(w *stories.World) {
+			makeUnobservable(w, cluster.ReasonRefused, cluster.ReasonDenied, all...)
 			for i := range w.Facts.Config.Hosts {
 				w.Facts.Config.Hosts[i].Via = cluster.ViaLocal
 			}
 		}, "sudo salvor diagnose", "unknown.disk-rights", diagnose.ActReadRest},
-		"no rights, elsewhere": {func(w *stories.World) { unobservedMember(w, cluster.ReasonRefused, cluster.ReasonDenied, all...) },
+		"no permission over SSH": {func(w *stories.World) { makeUnobservable(w, cluster.ReasonRefused, cluster.ReasonDenied, all...) },
 			"salvor diagnose --verbose", "unknown.disk-rights", diagnose.ActReadRest},
 		"not reached": {func(w *stories.World) { w.Unreached(all...) }, "salvor diagnose --verbose", "unknown.host", diagnose.ActReachHosts},
 		"both": {func(w *stories.World) {
-			unobservedMember(w, cluster.ReasonCutOff, cluster.ReasonCutOff, "m2", "m3")
+			makeUnobservable(w, cluster.ReasonCutOff, cluster.ReasonCutOff, "m2", "m3")
 			w.Unreached("m1")
 		}, "salvor diagnose --verbose", "unknown.host", diagnose.ActReachHosts + " " + diagnose.ActReadRest},
 	} {
@@ -61,7 +61,7 @@ func TestUnseen(t *testing.T) {
 		x.with(w)
 		d := diagnose.Diagnose(w.Facts)
 		if d.Scenario != diagnose.Unreachable || d.Level.Data != diagnose.DUnknown || actions(d) != x.acts || d.Next != x.next {
-			t.Errorf("%s: %s %s, do %q, next %q", name, d.Scenario, d.Level, actions(d), d.Next)
+			t.Errorf("%s: got %s %s, actions %q and next %q, want %q and %q", name, d.Scenario, d.Level, actions(d), d.Next, x.acts, x.next)
 		}
 		if len(d.Unknown) == 0 || d.Unknown[0].Key != x.tells || !i18n.Has("tell."+d.Unknown[0].Key) {
 			t.Errorf("%s: unknown %+v, want %s", name, d.Unknown, x.tells)
@@ -73,18 +73,17 @@ func TestUnseen(t *testing.T) {
 			}
 			for _, n := range all {
 				if strings.Count(text, n) != 2 {
-					t.Errorf("%s: %s is named %d times, not in what is unseen and in what to do: %s", name, n, strings.Count(text, n), text)
+					t.Errorf("%s: %s is named %d times, want once in the summary and once in the advice: %s", name, n, strings.Count(text, n), text)
 				}
 			}
 		}
 		if f, ok := find(d, diagnose.MemberStuck); ok && strings.Contains(f.Text.In(i18n.English), cluster.CutOff) {
-			t.Errorf("%s: who had no time to answer does not answer: %+v", name, f)
+			t.Errorf("%s: a member whose query was cut off is reported as unresponsive: %+v", name, f)
 		}
 	}
 }
 
-// TestUnseenMember: a quorum serves, and of the third member nothing could be
-// read.
+// A quorum is serving, and nothing could be read about the third member.
 func TestUnseenMember(t *testing.T) {
 	w := stories.Control().Dead("m2")
 	w.Facts.Config.Hosts[1].Via = cluster.ViaLocal
@@ -92,12 +91,11 @@ func TestUnseenMember(t *testing.T) {
 	w.M("m2").Disk = cluster.Unknown[cluster.DataDir]("open /d: permission denied").For(cluster.ReasonDenied)
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Summary.Key != "scenario.unseen" || d.Next != "sudo salvor diagnose" || !strings.Contains(actions(d), diagnose.ActReadRest) {
-		t.Errorf("%s: %s, next %q, do %s", d.Scenario, d.Summary, d.Next, actions(d))
+		t.Errorf("got %s (%s), next %q and actions %s, want advice to run as root", d.Scenario, d.Summary, d.Next, actions(d))
 	}
 }
 
-// TestQuotaOfOlderEtcd: etcd before 3.6 tells its quota in its metrics and on its
-// command line only.
+// Before 3.6, etcd shows its quota only in its metrics and on its command line.
 func TestQuotaOfOlderEtcd(t *testing.T) {
 	for name, x := range map[string]struct {
 		quota int64
@@ -121,8 +119,7 @@ func TestQuotaOfOlderEtcd(t *testing.T) {
 	}
 }
 
-// TestUnreadPlace: a place of snapshots that cannot be read may hold the newest
-// one, and lies on no known disk.
+// An unreadable snapshot location may hold the newest snapshot, and its file system is unknown.
 func TestUnreadPlace(t *testing.T) {
 	w := stories.Control().Gone("m1", "m2", "m3")
 	var h *cluster.HostFacts
@@ -132,10 +129,10 @@ func TestUnreadPlace(t *testing.T) {
 		}
 	}
 	if h == nil {
-		t.Fatal("nobody has a place of snapshots")
+		t.Fatal("no host has a snapshot location")
 	}
 	for i, f := range h.Node.FileSystems {
-		if f.Value.Role == "snapshots" { // as the folder above an absent one
+		if f.Value.Role == "snapshots" { // a missing directory reports its parent's file system
 			h.Node.FileSystems[i].Value.Device = deviceOf(h, "etcd-data")
 		}
 	}
@@ -149,12 +146,12 @@ func TestUnreadPlace(t *testing.T) {
 	}
 	d := diagnose.Diagnose(w.Facts)
 	if _, same := find(d, diagnose.BackupSameDisk); !same || has(d) {
-		t.Errorf("a place that is read: on one disk %v, unknown %v", same, d.Unknown)
+		t.Errorf("readable location: same disk = %v with unknown %v, want true and none", same, d.Unknown)
 	}
 	h.Node.Places[0].Files = cluster.Unknown[int]("no such file or directory")
 	d = diagnose.Diagnose(w.Facts)
 	if _, same := find(d, diagnose.BackupSameDisk); same || !has(d) {
-		t.Errorf("a place that is absent: on one disk %v, unknown %v", same, d.Unknown)
+		t.Errorf("missing location: same disk = %v with unknown %v, want false and the location", same, d.Unknown)
 	}
 }
 
@@ -167,7 +164,7 @@ func deviceOf(h *cluster.HostFacts, role string) uint64 {
 	return 0
 }
 
-// TestLevelSurvivors: a log that ends where the chosen one does is not behind it.
+// A WAL that ends where the chosen one does is not described as behind it.
 func TestLevelSurvivors(t *testing.T) {
 	w := stories.Control().Gone("m3").Dead("m1").Dead("m2").Damaged("m2", cluster.DamageWAL)
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
@@ -179,7 +176,7 @@ func TestLevelSurvivors(t *testing.T) {
 
 func TestSummaryNamesTheHostThatAQuorumNeeds(t *testing.T) {
 	opaque := stories.Serving().Gone("m2").Unreached("m3")
-	unobservedMember(opaque, cluster.ReasonLogin, cluster.ReasonLogin, "m1")
+	makeUnobservable(opaque, cluster.ReasonLogin, cluster.ReasonLogin, "m1")
 	for want, w := range map[string]*stories.World{
 		"scenario.quorum-needs": stories.Serving().Dead("m1").Gone("m2").Unreached("m3"),
 		"scenario.unreachable":  opaque,

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestWords: a sentence quotes what a component said, however its log wraps it.
+// The message is extracted from a log line, whatever format wraps it.
 func TestWords(t *testing.T) {
 	for line, want := range map[string]string{
 		`2026-01-02T03:04:04.281Z stderr F {"level":"warn","ts":"2026-01-02T03:04:04.28Z","caller":"etcdserver/raft.go:390","msg":"leader failed to send out heartbeat on time","to":"e7","heartb…`: "leader failed to send out heartbeat on time",
@@ -18,7 +18,7 @@ func TestWords(t *testing.T) {
 		``:                 ``,
 	} {
 		if got := (logMatch{sign: cluster.Sign{Sample: line}}).message(); got != want {
-			t.Errorf("%s\n is quoted as %q, not %q", line, got, want)
+			t.Errorf("%s\ngot %q, want %q", line, got, want)
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestAManifestIsAdapted: the finding holds the command, and the command does
-// what it should to a real manifest.
+// The finding includes a command that correctly adapts a real manifest.
 func TestAManifestIsAdapted(t *testing.T) {
 	w := stories.Control()
 	for i, n := range []string{"m1", "m2", "m3"} {
@@ -49,12 +48,12 @@ func TestAManifestIsAdapted(t *testing.T) {
 	if want := "--advertise-address=10.0.0.12\n--etcd-servers=https://10.0.0.11:2379,https://10.0.0.12:2379\nhost: 10.0.0.12\n--other=10.0.0.110 hm2 hm11\n"; err != nil || string(out) != want {
 		t.Errorf("%v: got\n%swant\n%s", err, out, want)
 	}
-	// A name that a shell would take for more gives no command.
+	// An address with shell metacharacters produces no command.
 	w.Facts.Config.Hosts[0].Address = "root@10.0.0.11;reboot"
 	w.Facts.Config.Hosts[2].Address = "root@$(reboot)"
 	for _, f := range diagnose.Diagnose(w.Facts).Findings {
 		if f.Code == diagnose.ManifestMissing && strings.Contains(strings.Join(f.Evidence, "\n"), "reboot") {
-			t.Errorf("a command with %q", f.Evidence)
+			t.Errorf("got a command with an unsafe address: %q", f.Evidence)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestWhatIsPastIsNotTold: a webhook that the API does not have any more blocks
-// nobody, and what an earlier run of an API server said is past once it is ready.
+// Outdated log lines are ignored: those about a webhook that was deleted, and those from an earlier
+// run of an API server that is now ready.
 func TestWhatIsPastIsNotTold(t *testing.T) {
 	says := func(w *stories.World, cause cluster.Cause, previous bool, line string) {
 		w.Said("m1", "kube-apiserver", cause, 3)
@@ -88,13 +88,13 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 		c.world(w)
 		d := diagnose.Diagnose(w.Facts)
 		if _, told := find(d, c.code); told != c.told {
-			t.Errorf("%s: %s told: %v, of %v", c.name, c.code, told, codesOf(d))
+			t.Errorf("%s: %s reported = %v, want %v; findings: %v", c.name, c.code, told, c.told, codesOf(d))
 		}
 	}
 }
 
-// TestWhatClientsSayWhileAnAPIServerBegins: it refuses every list of a scheduler
-// until it knows its roles. Those lines are no finding; later ones are.
+// A starting API server rejects a scheduler's requests until it has loaded its roles. Those log lines
+// cause no finding, but later ones do.
 func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.SaidForbiddenRBAC: diagnose.RBACMissing, cluster.SaidUnauthorized: diagnose.CannotReadClient,
 		cluster.SaidRVTooLarge: diagnose.RVRegressed, cluster.SaidTooManyRequests: diagnose.APIOverloaded} {
@@ -103,14 +103,14 @@ func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 			ago                 time.Duration
 			unready, told       bool
 		}{
-			{"its own API server began", "m1", "kube-apiserver", 12 * time.Second, false, false},
+			{"its own API server just started", "m1", "kube-apiserver", 12 * time.Second, false, false},
 			{"its own is not ready yet", "m1", "kube-apiserver", 12 * time.Second, true, false},
-			{"one behind the balancer began", "m2", "kube-apiserver", 12 * time.Second, false, false},
-			{"one was started to mend it", "m2", "kube-apiserver", 5 * time.Second, false, false},
-			{"the client was started anew", "m1", "kube-controller-manager", 5 * time.Second, false, false},
-			{"the client that runs said it", "m1", "kube-controller-manager", 12 * time.Second, false, true},
-			{"another begins again and again", "m2", "kube-apiserver", 12 * time.Second, true, true},
-			{"it goes on after the start", "m1", "kube-apiserver", 70 * time.Second, false, true},
+			{"one behind the balancer just started", "m2", "kube-apiserver", 12 * time.Second, false, false},
+			{"one was started to fix it", "m2", "kube-apiserver", 5 * time.Second, false, false},
+			{"the client was restarted", "m1", "kube-controller-manager", 5 * time.Second, false, false},
+			{"the running client logged it", "m1", "kube-controller-manager", 12 * time.Second, false, true},
+			{"another keeps restarting", "m2", "kube-apiserver", 12 * time.Second, true, true},
+			{"it continues after the start", "m1", "kube-apiserver", 70 * time.Second, false, true},
 		} {
 			w := stories.Control()
 			w.SaidAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
@@ -119,14 +119,13 @@ func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 				w.API(c.on).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"poststarthook/rbac/bootstrap-roles"}})
 			}
 			if _, told := find(diagnose.Diagnose(w.Facts), code); told != c.told {
-				t.Errorf("%s: %s told: %v, want %v", c.name, code, told, c.told)
+				t.Errorf("%s: %s reported = %v, want %v", c.name, code, told, c.told)
 			}
 		}
 	}
 }
 
-// TestARealStartAccusesNobody looks at what a real scheduler said at a real start,
-// half a minute later.
+// The log of a real scheduler causes no finding half a minute after a real start.
 func TestARealStartAccusesNobody(t *testing.T) {
 	w := worldOf(fixtures(t)["etcd-member-stopped.external"])
 	for i := range w.Facts.Hosts {
@@ -134,12 +133,12 @@ func TestARealStartAccusesNobody(t *testing.T) {
 		*clock = clock.Add(-2 * time.Minute)
 	}
 	if f, told := find(diagnose.Diagnose(w.Facts), diagnose.RBACMissing); told {
-		t.Errorf("told: %v", f.Evidence)
+		t.Errorf("got rbac-bootstrap-missing with %v, want none", f.Evidence)
 	}
 }
 
-// TestLinesOfAHealthyCluster: lines that add up over days, that every start leaves, or
-// that a fact of now contradicts accuse nobody.
+// Log lines cause no finding if they accumulate over days, appear at every start, or are contradicted
+// by a current fact.
 func TestLinesOfAHealthyCluster(t *testing.T) {
 	const api, controllers = "kube-apiserver", "kube-controller-manager"
 	type world = *stories.World
@@ -181,16 +180,16 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
 		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, true},
 		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
-		{"a webhook that failed while the API server began", func(w world) {
+		{"a webhook that failed while the API server started", func(w world) {
 			hook(w, 5*time.Minute, time.Hour, true)
 			w.Started("m1", api, 330*time.Second)
 		}, diagnose.WebhookDeadlock, false},
 		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
 		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
 		{"an aggregated API that is available", func(w world) { say(w, api, cluster.SaidAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
-		{"a front proxy that was mended", func(w world) { say(w, api, cluster.SaidFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
+		{"a front proxy that was fixed", func(w world) { say(w, api, cluster.SaidFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
 		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.SaidSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
-		{"a controller's flag that was mended", func(w world) {
+		{"a controller's flag that was fixed", func(w world) {
 			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
 			w.Started("m1", controllers, 30*time.Second)
 		}, diagnose.APIBadFlag, false},
@@ -198,32 +197,32 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
 			delete(w.Kube("m1").Running.Value, controllers)
 		}, diagnose.APIBadFlag, true},
-		{"a flag that was mended, and etcd is gone", func(w world) { say(w, api, cluster.SaidBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
-		{"an etcd that has come", func(w world) { say(w, api, cluster.SaidEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
+		{"a flag that was fixed, and etcd is gone", func(w world) { say(w, api, cluster.SaidBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
+		{"an etcd that is back", func(w world) { say(w, api, cluster.SaidEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
 		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, diagnose.PortInUse, false},
 		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, diagnose.PortInUse, true},
 	} {
 		w := stories.Control()
 		c.world(w)
 		if _, told := find(diagnose.Diagnose(w.Facts), c.code); told != c.told {
-			t.Errorf("%s: %s told: %v, want %v", c.name, c.code, told, c.told)
+			t.Errorf("%s: %s reported = %v, want %v", c.name, c.code, told, c.told)
 		}
 	}
 }
 
-// TestAStoppedMemberWithPasswords locks nobody out who has one.
+// Authentication in a stopped member's db is no lockout if a user is configured.
 func TestAStoppedMemberWithPasswords(t *testing.T) {
 	for user, want := range map[string]bool{"": true, "root": false} {
 		w := stories.Serving().Dead("m3")
 		w.M("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
 		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
-			t.Errorf("as %q: told %v, want %v", user, told, want)
+			t.Errorf("as %q: reported = %v, want %v", user, told, want)
 		}
 	}
 }
 
-// TestAnOldTokenIsNoOutage: kubelets renew the pods' tokens within the hour, so only
-// an API server that has read its keys lately can refuse them all.
+// Kubelets renew pod tokens within an hour, so all tokens can be rejected only if an API server has
+// loaded its keys recently.
 func TestAnOldTokenIsNoOutage(t *testing.T) {
 	for m2, want := range map[time.Duration]diagnose.Code{3 * time.Hour: diagnose.TokenOutdated, 90 * time.Minute: diagnose.TokenRejected} {
 		w := stories.Control().Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 60)
@@ -231,7 +230,7 @@ func TestAnOldTokenIsNoOutage(t *testing.T) {
 			w.Started(n, "kube-apiserver", ago)
 		}
 		if got := diagnose.Diagnose(w.Facts).Alarms(); len(got) != 1 || got[0].Code != want {
-			t.Errorf("an API server of %s: %v, want %s", m2, got, want)
+			t.Errorf("an API server that has run for %s: got %v, want %s", m2, got, want)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestShippedLogAgainstASurvivor: the vault wins only with more of the same history.
+// The shipped log beats a survivor only if it has more of the same history.
 func TestShippedLogAgainstASurvivor(t *testing.T) {
 	const log, disk = "vault:newest@end", "survivor:m1"
 	for name, c := range map[string]struct {
@@ -17,11 +17,11 @@ func TestShippedLogAgainstASurvivor(t *testing.T) {
 		want   string
 	}{
 		"one entry more":                   {func(*cluster.BackupFacts) {}, log},
-		"as far":                           {func(b *cluster.BackupFacts) { b.LastIndex-- }, disk},
-		"less, of a later leader":          {func(b *cluster.BackupFacts) { b.LastIndex -= 2; b.LastTerm++ }, log},
-		"nobody vouches for it":            {func(b *cluster.BackupFacts) { b.Untrusted = true }, disk},
-		"of an ended timeline":             {func(b *cluster.BackupFacts) { b.Superseded = true }, disk},
-		"of another cluster ID":            {func(b *cluster.BackupFacts) { b.ClusterID = "abc" }, disk},
+		"the same index":                   {func(b *cluster.BackupFacts) { b.LastIndex-- }, disk},
+		"fewer entries in a later term":    {func(b *cluster.BackupFacts) { b.LastIndex -= 2; b.LastTerm++ }, log},
+		"untrusted":                        {func(b *cluster.BackupFacts) { b.Untrusted = true }, disk},
+		"superseded timeline":              {func(b *cluster.BackupFacts) { b.Superseded = true }, disk},
+		"another cluster ID":               {func(b *cluster.BackupFacts) { b.ClusterID = "abc" }, disk},
 		"from before a restore by etcdutl": {func(b *cluster.BackupFacts) { b.Created = b.Created.Add(-time.Hour) }, disk},
 		"from before a bump":               {func(b *cluster.BackupFacts) { b.Revision -= 1e9 }, disk},
 	} {
@@ -40,7 +40,7 @@ func TestShippedLogAgainstASurvivor(t *testing.T) {
 	}
 }
 
-// m2 and m3 went back to old disks, elected each other and shipped their log. Then they were lost.
+// m2 and m3 were reverted to old disks, elected each other and shipped their log. Then they were lost.
 func TestLogShippedByRevertedMembersIsAFork(t *testing.T) {
 	for extraWrites, want := range map[int64]string{-30: "survivor:m1", 0: "survivor:m1", 5: "vault:newest@end"} {
 		w := stories.Serving().Dead("m1").Gone("m2", "m3")

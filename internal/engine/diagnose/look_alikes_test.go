@@ -9,17 +9,16 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// alike is one row of the matrix of look-alikes: the same symptom, and facts
-// that decide which of several classes it is.
-type alike struct {
+// lookAlike is a symptom that several failures share, with the facts that distinguish them.
+type lookAlike struct {
 	name    string
 	symptom func(*stories.World)
-	// decide gives the deciding facts; the class that must come out, and those
-	// that must not.
-	cases []decided
+	// Each case adds the distinguishing fact, and names the finding that must result and those that
+	// must not.
+	cases []lookAlikeCase
 }
 
-type decided struct {
+type lookAlikeCase struct {
 	fact func(*stories.World)
 	want diagnose.Code
 	not  []diagnose.Code
@@ -27,7 +26,7 @@ type decided struct {
 
 func nothing(*stories.World) {}
 
-// TestLookAlikes: the deciding fact flips the verdict.
+// The distinguishing fact determines which finding is reported.
 func TestLookAlikes(t *testing.T) {
 	at := stories.Control().Facts.At
 	expire := func(w *stories.World) {
@@ -39,10 +38,10 @@ func TestLookAlikes(t *testing.T) {
 		w.API("m2").Layer, w.API("m2").Why = cluster.LayerNone, "connection refused"
 		w.API("m2").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 	}
-	checkAlike(t, []alike{
-		{"etcd ends with discovery failed", func(w *stories.World) { w.Dead("m2") }, []decided{
+	checkLookAlikes(t, []lookAlike{
+		{"etcd exits with discovery failed", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
 			{func(w *stories.World) { w.Gone("m2").Said("m2", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.AlreadyBootstrapped, []diagnose.Code{diagnose.WALDamaged, diagnose.PortInUse}},
-			// Its own log lies there: a volume was away and is back, or it may not read it.
+			// The member has its WAL: a volume was unmounted and is back, or permissions were wrong.
 			{func(w *stories.World) { w.Said("m2", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.MemberStopped, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
 			{func(w *stories.World) {
 				w.Said("m2", "etcd", cluster.SaidBootstrapped, 1)
@@ -52,35 +51,35 @@ func TestLookAlikes(t *testing.T) {
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) }, diagnose.WALDamaged, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.WALTornTail}},
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageTornTail) }, diagnose.WALTornTail, []diagnose.Code{diagnose.WALDamaged}},
 			{func(w *stories.World) { w.Said("m2", "etcd", cluster.SaidPortInUse, 1) }, diagnose.PortInUse, []diagnose.Code{diagnose.AlreadyBootstrapped}}}},
-		{"apply request took too long", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidSlowApply, 50) }, []decided{
+		{"apply request took too long", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidSlowApply, 50) }, []lookAlikeCase{
 			{func(w *stories.World) { w.Dead("m2", "m3").Alone("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.DiskSlow}},
 			{func(w *stories.World) { w.M("m1").Metrics.Value.FsyncP99 = 4 }, diagnose.DiskSlow, []diagnose.Code{diagnose.QuorumLost}},
 			{func(w *stories.World) { w.Dead("m1").Damaged("m1", cluster.DamageBehind) }, diagnose.WALBehindDB, []diagnose.Code{diagnose.DiskSlow}}}},
-		{"x509: certificate has expired", expire, []decided{
+		{"x509: certificate has expired", expire, []lookAlikeCase{
 			{nothing, diagnose.CertExpired, []diagnose.Code{diagnose.ClockSkew, diagnose.CertNotYetValid}},
-			{func(w *stories.World) { // by its own clock it has expired, by all others' not
+			{func(w *stories.World) { // expired according to its own clock only
 				w.M("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(1, 0, 0)
 			}, diagnose.ClockSkew, nil},
-			{func(w *stories.World) { // after a power cut, in the past
+			{func(w *stories.World) { // the clock is in the past, as after a power cut
 				w.M("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(-6, 0, 0)
 			}, diagnose.ClockSkew, []diagnose.Code{diagnose.CertExpired}}}},
-		{"the API server restarts all the time", down, []decided{
+		{"the API server restarts all the time", down, []lookAlikeCase{
 			{func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidBadFlag, 5) }, diagnose.APIBadFlag, []diagnose.Code{diagnose.APIEtcdUnreachable}},
 			{func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 5) }, diagnose.APIEtcdUnreachable, []diagnose.Code{diagnose.APIBadFlag}},
 			{func(w *stories.World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }, diagnose.OutOfMemory, []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable}},
 			{func(w *stories.World) { w.Outdated("apiserver-etcd-client", "m2") }, diagnose.APIEtcdClientExpired, []diagnose.Code{diagnose.APIBadFlag}}}},
-		{"401 Unauthorized", nothing, []decided{
+		{"401 Unauthorized", nothing, []lookAlikeCase{
 			{func(w *stories.World) { w.Outdated("kubeconfig", "m2") }, diagnose.KubeconfigExpired, []diagnose.Code{diagnose.SAKeyDiffers}},
 			{func(w *stories.World) {
 				w.Finger("m2", "service-account-public").Digest = cluster.Is("another-digest-there")
 			}, diagnose.SAKeyDiffers, []diagnose.Code{diagnose.KubeconfigExpired}}}},
-		{"pods are not created, the API is fine", nothing, []decided{
+		{"pods are not created, the API is fine", nothing, []lookAlikeCase{
 			{func(w *stories.World) { w.Said("m1", "kube-controller-manager", cluster.SaidWebhook, 9) }, diagnose.WebhookDeadlock, []diagnose.Code{diagnose.NoSpaceAlarm, diagnose.ControllersDown}},
 			{func(w *stories.World) { nospace(w) }, diagnose.NoSpaceAlarm, []diagnose.Code{diagnose.WebhookDeadlock, diagnose.ControllersDown}},
 			{func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }, diagnose.ControllersDown, []diagnose.Code{diagnose.WebhookDeadlock}}}},
-		{"bbolt panics", func(w *stories.World) { w.Dead("m2") }, []decided{
+		{"bbolt panics", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageDB) }, diagnose.DBDamaged, []diagnose.Code{diagnose.RuntimeDBDamaged}},
 			{func(w *stories.World) {
 				w.Said("m2", "containerd", cluster.SaidRuntimeDB, 3)
@@ -91,32 +90,32 @@ func TestLookAlikes(t *testing.T) {
 				w.Balancer(n).Layer = cluster.LayerNone
 				w.Balancer(n).Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 			}
-		}, []decided{
+		}, []lookAlikeCase{
 			{nothing, diagnose.BalancerDown, []diagnose.Code{diagnose.APIDown}},
 			{func(w *stories.World) {
 				for _, n := range []string{"m1", "m2", "m3"} {
 					w.API(n).Layer, w.API(n).Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
 				}
 			}, diagnose.APIDown, []diagnose.Code{diagnose.BalancerDown}}}},
-		{"the load balancer shows another's certificate", func(w *stories.World) { w.Outer().Certificate.Value.Issuer = "CN=another" }, []decided{
+		{"the load balancer presents a foreign certificate", func(w *stories.World) { w.Outer().Certificate.Value.Issuer = "CN=another" }, []lookAlikeCase{
 			{nothing, diagnose.BalancerOther, []diagnose.Code{diagnose.BalancerDown}},
-			{func(w *stories.World) { // the kubelets' port, from everywhere
+			{func(w *stories.World) { // all hosts reach a kubelet's port instead
 				for _, n := range []string{"m1", "m2", "m3"} {
 					w.Balancer(n).Certificate, w.Balancer(n).Ready = w.Outer().Certificate, cluster.Is(cluster.APIHealth{Status: 404})
 				}
 				w.Outer().Ready = cluster.Is(cluster.APIHealth{Status: 404})
 			}, diagnose.BalancerDown, []diagnose.Code{diagnose.BalancerUnready}}}},
-		{"a member's data dir is empty", func(w *stories.World) { w.Gone("m2") }, []decided{
+		{"a member's data dir is empty", func(w *stories.World) { w.Gone("m2") }, []lookAlikeCase{
 			{nothing, diagnose.DataDirLost, []diagnose.Code{diagnose.DataDirUnmounted}},
 			{func(w *stories.World) { w.M("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
-		{"an etcd begins over an empty folder", func(w *stories.World) {
+		{"etcd starts on an empty directory", func(w *stories.World) {
 			w.Dead("m2").Said("m2", "etcd", cluster.SaidWiped, 3)
 			d := &w.M("m2").Disk.Value
 			d.DB.Value.ConsistentIndex, d.DB.Value.Revision = 0, 1
-		}, []decided{
+		}, []lookAlikeCase{
 			{nothing, diagnose.WipedRejoin, []diagnose.Code{diagnose.DataDirUnmounted}},
 			{func(w *stories.World) { w.M("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
-		{"answers differ by member", nothing, []decided{
+		{"answers differ by member", nothing, []lookAlikeCase{
 			{func(w *stories.World) {
 				w.M("m2").Live.Value.HashKV.Value.Hash, w.M("m2").Live.Value.CommonHash.Value.Hash = 9, 9
 			}, diagnose.Diverged, []diagnose.Code{diagnose.SingleMemberBoot}},
@@ -124,8 +123,8 @@ func TestLookAlikes(t *testing.T) {
 	})
 }
 
-// checkAlike wants in each case its class, and none of those that look alike.
-func checkAlike(t *testing.T, rows []alike) {
+// checkLookAlikes checks that each case reports its own finding and none of the similar ones.
+func checkLookAlikes(t *testing.T, rows []lookAlike) {
 	t.Helper()
 	for _, a := range rows {
 		for _, c := range a.cases {
@@ -134,11 +133,11 @@ func checkAlike(t *testing.T, rows []alike) {
 			c.fact(w)
 			d := diagnose.Diagnose(w.Facts)
 			if _, ok := find(d, c.want); !ok {
-				t.Errorf("%s: %s is not found: %v", a.name, c.want, codesOf(d))
+				t.Errorf("%s: want finding %s, got %v", a.name, c.want, codesOf(d))
 			}
 			for _, n := range c.not {
 				if _, ok := find(d, n); ok {
-					t.Errorf("%s (%s): %s is found too", a.name, c.want, n)
+					t.Errorf("%s (%s): got unwanted finding %s", a.name, c.want, n)
 				}
 			}
 		}
@@ -159,7 +158,7 @@ func nospace(w *stories.World) {
 	}
 }
 
-// TestMisleadingTexts: what a text claims without proof decides nothing.
+// A log message that the facts do not support must not cause a finding.
 func TestMisleadingTexts(t *testing.T) {
 	for name, c := range map[string]struct {
 		say func(*stories.World)
@@ -170,12 +169,12 @@ func TestMisleadingTexts(t *testing.T) {
 			w.Said("m1", "etcd", cluster.SaidAlertExpired, 99)
 			w.M("m2").Certificates[1].Value.NotBefore = w.Facts.At.Add(time.Hour)
 		}, diagnose.CertExpired},
-		"already bootstrapped, of a member that serves": {func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.AlreadyBootstrapped},
-		"database space exceeded, with no alarm":        {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidNoSpaceQuota, 1) }, diagnose.NoSpaceAlarm},
-		"no space left, with room": {func(w *stories.World) {
+		"already bootstrapped, from a serving member": {func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.AlreadyBootstrapped},
+		"database space exceeded, with no alarm":      {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidNoSpaceQuota, 1) }, diagnose.NoSpaceAlarm},
+		"no space left, with free space": {func(w *stories.World) {
 			w.Dead("m1").Said("m1", "etcd", cluster.SaidDiskFull, 1)
 		}, diagnose.DiskFull},
-		"etcd unreachable, of an API server that is ready": {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidEtcdUnreachable, 1) }, diagnose.APIEtcdUnreachable},
+		"etcd unreachable, from a ready API server": {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidEtcdUnreachable, 1) }, diagnose.APIEtcdUnreachable},
 		"a few conflicts": {func(w *stories.World) { w.Said("m1", "kube-controller-manager", cluster.SaidObjectModified, 3) }, diagnose.ControllersFight},
 		"a webhook that failed three hours ago": {func(w *stories.World) {
 			w.SaidAt("m1", "kube-apiserver", cluster.SaidWebhook, 3, w.Facts.At.Add(-3*time.Hour))
@@ -184,23 +183,23 @@ func TestMisleadingTexts(t *testing.T) {
 		w := stories.Control()
 		c.say(w)
 		if d := diagnose.Diagnose(w.Facts); has(d.Findings, c.not) {
-			t.Errorf("%s: %s was believed", name, c.not)
+			t.Errorf("%s: got unwanted finding %s", name, c.not)
 		}
 	}
-	// An impostor calls itself healthy; a quota alarm leaves /readyz green.
+	// A re-bootstrapped member reports itself as healthy, and /readyz passes during a quota alarm.
 	w := stories.Control()
 	stories.Alone(w, "m3")
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.OtherCluster {
-		t.Errorf("a cluster of one that is healthy gives %s", d.Scenario)
+		t.Errorf("healthy single-member cluster: got %s, want impostor", d.Scenario)
 	}
 	w = stories.Control()
 	nospace(w)
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.NoSpace || !w.API("m1").Ready.Value.OK {
-		t.Errorf("a quota alarm behind a green /readyz gives %s", d.Scenario)
+		t.Errorf("quota alarm with a passing /readyz: got %s, want no-space", d.Scenario)
 	}
 }
 
-// TestConfidence: old lines make a cause only possible, and say so.
+// Old log lines make a cause only possible, with a reason for the doubt.
 func TestConfidence(t *testing.T) {
 	for minutes, want := range map[int]diagnose.Confidence{1: diagnose.Likely, 60: diagnose.Possible} {
 		w := stories.Control()
@@ -212,19 +211,19 @@ func TestConfidence(t *testing.T) {
 	}
 }
 
-// TestRightAdvice: what each weakness of the past got wrong.
+// These are situations in which the obvious advice is wrong.
 func TestRightAdvice(t *testing.T) {
 	allowed, forbidden := allows, forbids
 	w := stories.Control()
 	nospace(w)
 	w.M("m1").Live.Value.DBInUse = 2<<30 - 1
 	if d := diagnose.Diagnose(w.Facts); allowed(d, diagnose.ActCompact) || !allowed(d, diagnose.ActRaiseQuota) {
-		t.Errorf("a quota full of live data: %v", d.Allowed)
+		t.Errorf("a quota full of live data: got %v, want to raise the quota and not to compact", d.Allowed)
 	}
 	w = stories.Control()
 	w.Facts.Hosts[1].Reached.Value.Clock = w.Facts.At.AddDate(-6, 0, 0)
 	if d := diagnose.Diagnose(w.Facts); !forbidden(d, diagnose.ActRenewCerts) || allowed(d, diagnose.ActRenewCerts) || !allowed(d, diagnose.ActSetClock) {
-		t.Errorf("a wrong clock: %v %v", d.Allowed, d.Forbidden)
+		t.Errorf("a wrong clock: got allowed %v and forbidden %v, want to set the clock and not to renew", d.Allowed, d.Forbidden)
 	}
 	w = stories.Control()
 	w.Gone("m1", "m2", "m3")
@@ -233,20 +232,20 @@ func TestRightAdvice(t *testing.T) {
 	}
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Blocked || !forbidden(d, diagnose.ActRebuild) || !forbidden(d, diagnose.ActRestore) || allowed(d, diagnose.ActRestore) {
-		t.Errorf("two volumes that are not mounted: %s %v", d.Scenario, d.Forbidden)
+		t.Errorf("two volumes that are not mounted: got %s with forbidden %v, want blocked with no rebuild or restore", d.Scenario, d.Forbidden)
 	}
-	// One full disk of three stopped members does not keep the others down.
+	// One full disk among three stopped members does not block the other two.
 	w = stories.Control()
 	w.Dead("m1", "m2", "m3")
 	w.M("m1").WALSpace.Value.FreeBytes = 0
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Members[0].State != diagnose.StateHeld {
-		t.Errorf("one full WAL disk: %s %v", d.Scenario, d.Members)
+		t.Errorf("one full WAL disk: got %s with %v, want stopped with m1 held", d.Scenario, d.Members)
 	}
 	w.M("m2").Space.Value.FreeBytes = 0
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Blocked {
-		t.Errorf("two full disks of three: %s", d.Scenario)
+		t.Errorf("two full disks of three: got %s, want blocked", d.Scenario)
 	}
-	// A kubelet that cannot start keeps its static pods down: no restore.
+	// A kubelet that cannot start keeps its static pods down, which a restore does not fix.
 	w = stories.Control()
 	w.Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -255,6 +254,6 @@ func TestRightAdvice(t *testing.T) {
 	}
 	d = diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Blocked || d.Cause == nil || d.Cause.Code != diagnose.KubeletCertExpired || !forbidden(d, diagnose.ActRestore) {
-		t.Errorf("kubelets' certificates expired: %s %+v", d.Scenario, d.Cause)
+		t.Errorf("kubelets' certificates expired: got %s with cause %+v, want blocked by those certificates", d.Scenario, d.Cause)
 	}
 }

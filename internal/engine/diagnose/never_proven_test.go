@@ -9,19 +9,18 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestNeverProvenIsOfAllBackups: one proof is enough, wherever it lies; where it
-// could lie and nobody can tell, nothing is said.
+// One test restore of any backup is enough. Nothing is reported if its record may be unreadable.
 func TestNeverProvenIsOfAllBackups(t *testing.T) {
 	backup := func(w *stories.World) *cluster.BackupFacts { return &w.Facts.Backups.Value[0] }
 	for name, c := range map[string]struct {
 		change func(*stories.World)
-		want   diagnose.Confidence // none: not told
+		want   diagnose.Confidence // empty for no finding
 	}{
 		"proven":                    {func(*stories.World) {}, ""},
 		"files, and no vault":       {func(w *stories.World) { w.Facts.Backups = cluster.Known[[]cluster.BackupFacts]{} }, diagnose.Possible},
 		"a vault without any proof": {func(w *stories.World) { backup(w).Proven = time.Time{}; w.Facts.Hosts[0].Snapshots = nil }, diagnose.Certain},
 		"the proof did not pass":    {func(w *stories.World) { backup(w).Failed = true }, diagnose.Possible},
-		"a stranger's proof":        {func(w *stories.World) { backup(w).Untrusted = true }, diagnose.Possible},
+		"an untrusted test restore": {func(w *stories.World) { backup(w).Untrusted = true }, diagnose.Possible},
 		"the proof of another cluster's": {func(w *stories.World) {
 			old := *backup(w)
 			old.ID, old.KubeSystemUID, old.ClusterID = "old", "another", "a"
@@ -34,7 +33,7 @@ func TestNeverProvenIsOfAllBackups(t *testing.T) {
 			backup(w).Proven = time.Time{}
 			w.Facts.Backups.Value = append(w.Facts.Backups.Value, old)
 		}, ""},
-		"the proven one lies in a safe": {func(w *stories.World) { backup(w).Here, backup(w).Away = nil, []string{"tape"} }, ""},
+		"the proven one is on offline media": {func(w *stories.World) { backup(w).Here, backup(w).Away = nil, []string{"tape"} }, ""},
 		"a vault that was not asked": {func(w *stories.World) {
 			w.Facts.Backups, w.Facts.Config.Vault = cluster.Known[[]cluster.BackupFacts]{}, &cluster.Vault{}
 		}, ""},

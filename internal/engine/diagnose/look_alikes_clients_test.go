@@ -9,31 +9,31 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestMoreLookAlikes are the rows of the matrix about symptoms that clients see:
-// time-outs, crash loops, green checks, nodes.
+// These rows cover the symptoms that clients see: timeouts, crash loops, passing health checks and
+// nodes that are not ready.
 func TestMoreLookAlikes(t *testing.T) {
-	checkAlike(t, append(timeoutRows(), append(serviceRows(), nodeRows()...)...))
+	checkLookAlikes(t, append(timeoutRows(), append(serviceRows(), nodeRows()...)...))
 }
 
-func timeoutRows() []alike {
+func timeoutRows() []lookAlike {
 	at := stories.Control().Facts.At
 	expire := func(m *cluster.MemberFacts, use int) { m.Certificates[use].Value.NotAfter = at.Add(-time.Minute) }
-	silent := func(w *stories.World) { // m2 runs, and nothing comes back from it
+	silent := func(w *stories.World) { // m2 is running but does not respond
 		w.Dead("m2")
 		w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 		w.M("m2").Live.Why = "context deadline exceeded"
 	}
-	return []alike{
-		{"apply request took too long, and the disk is fast", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidSlowApply, 50) }, []decided{
+	return []lookAlike{
+		{"apply request took too long, and the disk is fast", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidSlowApply, 50) }, []lookAlikeCase{
 			{func(w *stories.World) { w.Node("m1").Pressure.Value.CPU.Value.Some = 90 }, diagnose.CPUStarved, []diagnose.Code{diagnose.DiskSlow, diagnose.QuorumLost}},
 			{func(w *stories.World) {
 				w.Node("m1").Pressure.Value.CPU.Value.Some = 90
 				w.M("m1").Metrics.Value.FsyncP99 = 4
 			}, diagnose.DiskSlow, []diagnose.Code{diagnose.CPUStarved}}}},
-		{"writes time out, reads of one member do not", nothing, []decided{
+		{"writes time out, reads of one member do not", nothing, []lookAlikeCase{
 			{func(w *stories.World) { w.Dead("m2", "m3").Alone("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.RestoredAlone, diagnose.WALBehindDB}},
 			{func(w *stories.World) { w.Dead("m1").Damaged("m1", cluster.DamageBehind) }, diagnose.WALBehindDB, []diagnose.Code{diagnose.QuorumLost, diagnose.RestoredAlone}},
-			{func(w *stories.World) { // each lists itself alone
+			{func(w *stories.World) { // each member lists only itself
 				for i, n := range []string{"m1", "m2", "m3"} {
 					id := cluster.ID(i + 1)
 					list := []cluster.MemberEntry{{ID: 0x8e9e05c52164694d, Name: n, PeerURLs: []string{"http://localhost:2380"}}}
@@ -41,7 +41,7 @@ func timeoutRows() []alike {
 					w.M(n).Disk.Value.ClusterID, w.M(n).Disk.Value.DB.Value.Members = cluster.Is(id), list
 				}
 			}, diagnose.RestoredAlone, []diagnose.Code{diagnose.QuorumLost, diagnose.WALBehindDB}}}},
-		{"context deadline exceeded", nothing, []decided{
+		{"context deadline exceeded", nothing, []lookAlikeCase{
 			{func(w *stories.World) { w.Dead("m2", "m3").Alone("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.CertExpired, diagnose.MemberIsolated}},
 			{func(w *stories.World) { silent(w); expire(w.M("m2"), 0) }, diagnose.CertExpired, []diagnose.Code{diagnose.QuorumLost, diagnose.MemberIsolated, diagnose.CertWrongName}},
 			{func(w *stories.World) { w.Outdated("apiserver-etcd-client", "m2") }, diagnose.APIEtcdClientExpired, []diagnose.Code{diagnose.CertExpired, diagnose.QuorumLost}},
@@ -50,33 +50,33 @@ func timeoutRows() []alike {
 			{func(w *stories.World) { w.Dead("m2") }, diagnose.MemberStopped, []diagnose.Code{diagnose.MemberIsolated, diagnose.CertExpired}},
 			{func(w *stories.World) { silent(w); w.M("m2").Metrics.Value.Defragmenting = true }, diagnose.Defragmenting, []diagnose.Code{diagnose.CertExpired, diagnose.MemberStopped}},
 			{silent, diagnose.MemberStuck, []diagnose.Code{diagnose.Defragmenting, diagnose.CertExpired, diagnose.MemberStopped}}}},
-		{"etcd is late, says its log", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidLateHeartbeat, 50) }, []decided{
+		{"etcd logs late heartbeats", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidLateHeartbeat, 50) }, []lookAlikeCase{
 			{nothing, diagnose.LateHeartbeats, []diagnose.Code{diagnose.DiskSlow, diagnose.CPUStarved, diagnose.Defragmenting}},
 			{func(w *stories.World) { w.Node("m1").Pressure.Value.Steal.Value = 50 }, diagnose.CPUStarved, []diagnose.Code{diagnose.DiskSlow}},
 			{func(w *stories.World) { w.M("m1").Metrics.Value.Defragmenting = true }, diagnose.Defragmenting, []diagnose.Code{diagnose.DiskSlow, diagnose.CPUStarved}}}},
 	}
 }
 
-func serviceRows() []alike {
+func serviceRows() []lookAlike {
 	unready := func(failed ...string) func(*stories.World) {
 		return func(w *stories.World) {
 			w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: failed, Passed: 30})
 		}
 	}
-	return []alike{
-		{"the API server is there and never ready", nothing, []decided{
+	return []lookAlike{
+		{"the API server runs but is never ready", nothing, []lookAlikeCase{
 			{unready("etcd"), diagnose.APIEtcdUnreachable, []diagnose.Code{diagnose.APICannotDecrypt, diagnose.APIBadFlag}},
 			{func(w *stories.World) {
 				unready("informer-sync")(w)
 				w.Said("m2", "kube-apiserver", cluster.SaidNoEncryptionKey, 9)
 			}, diagnose.APICannotDecrypt, []diagnose.Code{diagnose.APIEtcdUnreachable, diagnose.APIDown}},
 			{unready("informer-sync"), diagnose.APINotReady, []diagnose.Code{diagnose.APICannotDecrypt, diagnose.APIEtcdUnreachable}}}},
-		{"tokens are refused", func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 19) }, []decided{
+		{"tokens are refused", func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 19) }, []lookAlikeCase{
 			{nothing, diagnose.TokenRejected, []diagnose.Code{diagnose.SAKeyDiffers, diagnose.KubeconfigExpired}},
 			{func(w *stories.World) {
 				w.Finger("m2", "service-account-public").Digest = cluster.Is("another-digest-there")
 			}, diagnose.SAKeyDiffers, []diagnose.Code{diagnose.KubeconfigExpired}}}},
-		{"pods are not created, and nothing is said of it", nothing, []decided{
+		{"pods are not created, and no error is logged", nothing, []lookAlikeCase{
 			{func(w *stories.World) {
 				w.EachObjects(func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = o.LeasesAt.Add(-time.Hour) })
 			}, diagnose.LeaseUnrenewed, []diagnose.Code{diagnose.ControllersDown, diagnose.WebhookDeadlock, diagnose.NoSpaceAlarm}},
@@ -84,12 +84,12 @@ func serviceRows() []alike {
 				w.EachObjects(func(o *cluster.APIObjects) { o.Closed.Value[0].Backend = false })
 			},
 				diagnose.HookBackendDown, []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NoSpaceAlarm}}}},
-		{"everything is green, and nothing changes", nothing, []decided{
+		{"everything is green, and nothing changes", nothing, []lookAlikeCase{
 			{nospace, diagnose.NoSpaceAlarm, []diagnose.Code{diagnose.RVRegressed}},
 			{func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidRVTooLarge, 9) }, diagnose.RVRegressed, []diagnose.Code{diagnose.NoSpaceAlarm}}}},
-		{"each request is answered in another way", nothing, []decided{
+		{"responses differ between requests", nothing, []lookAlikeCase{
 			{func(w *stories.World) { w.Dead("m2"); w.M("m2").Disk.Value.Log.Value.Commit = 5000 }, diagnose.SameIDOtherHistory, []diagnose.Code{diagnose.Diverged, diagnose.SingleMemberBoot, diagnose.RVRegressed}},
-			{func(w *stories.World) { // a version that is known for it, and not yet seen
+			{func(w *stories.World) { // a version with a known corruption bug, but no divergence yet
 				for _, n := range []string{"m1", "m2", "m3"} {
 					w.M(n).Live.Value.Version = "3.5.2"
 				}
@@ -99,7 +99,7 @@ func serviceRows() []alike {
 	}
 }
 
-func nodeRows() []alike {
+func nodeRows() []lookAlike {
 	gone := func(w *stories.World) {
 		w.EachObjects(func(o *cluster.APIObjects) {
 			for i := range o.Nodes.Value[:3] {
@@ -107,8 +107,8 @@ func nodeRows() []alike {
 			}
 		})
 	}
-	return []alike{
-		{"nodes are not ready", gone, []decided{
+	return []lookAlike{
+		{"nodes are not ready", gone, []lookAlikeCase{
 			{func(w *stories.World) { w.Outdated("kubelet-client", "m1", "m2", "m3") }, diagnose.KubeletCertExpired, []diagnose.Code{diagnose.BalancerDown, diagnose.RVRegressed}},
 			{func(w *stories.World) { w.Outdated("apiserver", "m1", "m2", "m3") }, diagnose.APICertExpired, []diagnose.Code{diagnose.KubeletCertExpired, diagnose.BalancerDown}},
 			{func(w *stories.World) {
@@ -118,7 +118,7 @@ func nodeRows() []alike {
 			}, diagnose.BalancerDown, []diagnose.Code{diagnose.KubeletCertExpired, diagnose.RVRegressed}},
 			{func(w *stories.World) { w.Said("m1", "kubelet", cluster.SaidRVTooLarge, 9) }, diagnose.RVRegressed, []diagnose.Code{diagnose.KubeletCertExpired, diagnose.BalancerDown}},
 			{nothing, diagnose.NodesDown, []diagnose.Code{diagnose.KubeletCertExpired, diagnose.BalancerDown, diagnose.RVRegressed}}}},
-		{"one node is not ready", nothing, []decided{{func(w *stories.World) { // no pod network: neither its kubelet nor a certificate
+		{"one node is not ready", nothing, []lookAlikeCase{{func(w *stories.World) { // the pod network is missing; the kubelet and its certificate are fine
 			w.EachObjects(func(o *cluster.APIObjects) {
 				o.Nodes.Value[3].Ready, o.Nodes.Value[3].Why = false, "KubeletNotReady: container runtime network not ready: cni plugin not initialized"
 			})
@@ -126,7 +126,7 @@ func nodeRows() []alike {
 	}
 }
 
-// TestNotReadyNodesFallSilent: what they share is the cause, not the nodes.
+// When nodes fail together, their common cause is reported as the cause of NodesDown.
 func TestNotReadyNodesFallSilent(t *testing.T) {
 	row := nodeRows()[0]
 	for _, c := range row.cases {
@@ -135,12 +135,12 @@ func TestNotReadyNodesFallSilent(t *testing.T) {
 		c.fact(w)
 		f, ok := find(diagnose.Diagnose(w.Facts), diagnose.NodesDown)
 		if !ok || (len(f.CausedBy) > 0) != (c.want != diagnose.NodesDown) {
-			t.Errorf("%s: %+v", c.want, f)
+			t.Errorf("with cause %s: got %+v, want it linked to that cause", c.want, f)
 		}
 	}
 }
 
-// TestGreenAndWrong: what tools call healthy, valid, or verified, and is not.
+// These failures are found although other tools report them as healthy, valid or verified.
 func TestGreenAndWrong(t *testing.T) {
 	at := stories.Control().Facts.At
 	for name, c := range map[string]struct {
@@ -156,23 +156,23 @@ func TestGreenAndWrong(t *testing.T) {
 		"check-expiration reads 364 days on disk, and an old certificate is served by the API server": {func(w *stories.World) {
 			w.API("m2").Certificate.Value.SHA256, w.API("m2").Certificate.Value.NotAfter = "sha-old", at.Add(-time.Hour)
 		}, diagnose.APIServesOldCert},
-		"the same of etcd": {func(w *stories.World) {
+		"etcd serves an old certificate": {func(w *stories.World) {
 			c := w.M("m2").Certificates[0].Value
 			c.Source, c.SHA256, c.NotAfter = "served:https://m2:2379", "sha-old", at.Add(-time.Hour)
 			w.M("m2").Certificates = append(w.M("m2").Certificates, cluster.Is(c))
 		}, diagnose.ServesOldCert},
-		"snapshot status prints a table of a flipped file": {func(w *stories.World) {
+		"snapshot status accepts a corrupted file": {func(w *stories.World) {
 			w.Facts.Hosts[0].Snapshots[0].Trailer = cluster.TrailerWrong
 		}, diagnose.BackupUnusable},
-		"and of one that is cut off": {func(w *stories.World) {
+		"snapshot status accepts a truncated file": {func(w *stories.World) {
 			w.Facts.Hosts[0].Snapshots[0].Trailer = cluster.TrailerMissing
 		}, diagnose.BackupNoDigest},
-		"/readyz says ok under an etcd that locks everybody out": {func(w *stories.World) {
+		"/readyz says ok although etcd rejects all clients": {func(w *stories.World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.M(n).Live.Value.Linearizable = cluster.Unknown[bool]("etcdserver: user name is empty").For(cluster.ReasonLogin)
 			}
 		}, diagnose.AuthLockout},
-		"a restored cluster has another ID, it is said, and this one has the same": {func(w *stories.World) {
+		"a restored cluster has kept its cluster ID": {func(w *stories.World) {
 			w.Dead("m3")
 			w.M("m3").Disk.Value.Log.Value.Commit = 5000
 		}, diagnose.SameIDOtherHistory},
@@ -181,7 +181,7 @@ func TestGreenAndWrong(t *testing.T) {
 		c.make(w)
 		d := diagnose.Diagnose(w.Facts)
 		if _, ok := find(d, c.want); !ok || d.Scenario == diagnose.Healthy && c.want != diagnose.APIServesOldCert && c.want != diagnose.ServesOldCert && c.want != diagnose.BackupUnusable && c.want != diagnose.BackupNoDigest {
-			t.Errorf("%s: %s %v", name, d.Scenario, codesOf(d))
+			t.Errorf("%s: got %s with %v, want finding %s", name, d.Scenario, codesOf(d), c.want)
 		}
 	}
 }
