@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// issueAll makes the authority and every certificate, valid around now.
+// issueAll creates the CA and all certificates, valid at now.
 func (c *Cluster) issueAll(now time.Time) error {
 	var err error
 	if c.authority, err = pki.NewAuthority("etcd-ca", now); err != nil {
@@ -27,7 +27,7 @@ func (c *Cluster) issueAll(now time.Time) error {
 	return c.issueMembers(from, until)
 }
 
-// issueMembers gives every member new server and peer certificates.
+// issueMembers issues new server and peer certificates for every member.
 func (c *Cluster) issueMembers(from, until time.Time) error {
 	for _, m := range c.members {
 		for _, use := range []pki.Use{pki.Server, pki.Peer} {
@@ -46,8 +46,8 @@ func (c *Cluster) issueMembers(from, until time.Time) error {
 	return nil
 }
 
-// RenewCertificates gives every member valid server and peer certificates.
-// etcd takes them up without a restart.
+// RenewCertificates issues valid server and peer certificates for every member. etcd loads them without
+// a restart.
 func (c *Cluster) RenewCertificates() error {
 	now := time.Now()
 	return c.issueMembers(now.Add(-time.Hour), now.AddDate(1, 0, 0))

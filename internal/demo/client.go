@@ -16,9 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Client connects to the named members, or to all when none is named. It does
-// not wait for a connection, and tries again soon after an outage however long
-// it was. Close it in the end.
+// Client returns a client for the named members, or for all members if none is named. It does not wait
+// for a connection, and reconnects quickly even after a long outage. The caller must close it.
 func (c *Cluster) Client(names ...string) (*clientv3.Client, error) {
 	security, err := c.clientTLS()
 	if err != nil {
@@ -60,13 +59,13 @@ func (c *Cluster) clientTLS() (*tls.Config, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
-		return nil, i18n.Errorf("read client certificates: %s holds no certificate", files.CA)
+		return nil, i18n.Errorf("read client certificates: %s contains no certificate", files.CA)
 	}
 	return &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}, nil
 }
 
-// Ready waits until a linearizable read succeeds through every member. When
-// ctx ends first the error tells which member did not answer.
+// Ready waits until a linearizable read succeeds through every member. If ctx ends first, the error
+// names the member that did not respond.
 func (c *Cluster) Ready(ctx context.Context) error {
 	for _, m := range c.members {
 		if err := c.readyThrough(ctx, m.name); err != nil {
@@ -82,7 +81,7 @@ func (c *Cluster) readyThrough(ctx context.Context, name string) error {
 		return err
 	}
 	defer client.Close()
-	ctx, end := context.WithTimeout(ctx, readyLimit) // it may have died: its log says why
+	ctx, end := context.WithTimeout(ctx, readyTimeout) // the member may have crashed
 	defer end()
 	for {
 		try, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -95,8 +94,8 @@ func (c *Cluster) readyThrough(ctx context.Context, name string) error {
 	}
 }
 
-// readyLimit is how long a member may take to serve.
-const readyLimit = 30 * time.Second
+// readyTimeout is how long a member may take to start serving.
+const readyTimeout = 30 * time.Second
 
 // pause sleeps until d has passed or ctx ends.
 func pause(ctx context.Context, d time.Duration) {
@@ -108,8 +107,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Leader gives the name of the member that leads. All are asked at once: a
-// dead one would keep the others waiting.
+// Leader returns the name of the leader. It queries all members concurrently, so that a dead member
+// does not delay the result.
 func (c *Cluster) Leader(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -125,7 +124,7 @@ func (c *Cluster) Leader(ctx context.Context) (string, error) {
 			answers <- answer{m.name, leads, err}
 		}()
 	}
-	errs := []error{i18n.Errorf("find leader: no member says that it leads")}
+	errs := []error{i18n.Errorf("find leader: no member reports that it is the leader")}
 	for range c.members {
 		a := <-answers
 		if a.leads {
@@ -149,7 +148,7 @@ func (c *Cluster) leads(ctx context.Context, m memberPorts) (bool, error) {
 	return s.Leader == s.Header.MemberId, nil
 }
 
-// MoveLeader makes a member the leader and returns when it is.
+// MoveLeader transfers leadership to a member and waits until it is the leader.
 func (c *Cluster) MoveLeader(ctx context.Context, to string) error {
 	for {
 		now, err := c.Leader(ctx)
@@ -184,5 +183,5 @@ func (c *Cluster) moveLeader(ctx context.Context, from, to string) error {
 			return err
 		}
 	}
-	return i18n.Errorf("%s is no member of the cluster", to)
+	return i18n.Errorf("%s is not a member of the cluster", to)
 }

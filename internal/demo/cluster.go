@@ -1,7 +1,7 @@
-// Package demo is the etcd cluster that `salvor demo` wrecks: members that are
-// child processes, objects laid out as kube-apiserver does it, a writer with a
-// ledger that serves as the oracle, a watcher, and the wrecks themselves. It
-// knows nothing of how Salvor diagnoses and repairs.
+// Package demo runs the etcd cluster that `salvor demo` and the tests break. It provides members that
+// run as child processes, objects stored as kube-apiserver stores them, a writer whose ledger records
+// every acknowledged write, a watcher, and the failure scenarios. It does not depend on Salvor's
+// diagnosis or recovery code.
 package demo
 
 import (
@@ -21,24 +21,24 @@ import (
 // Token is the --initial-cluster-token of every demo cluster.
 const Token = "salvor-demo"
 
-// Names are the members, each on a host of the same name.
+// Names returns the names of the members. Each runs on a host of the same name.
 func Names() []string { return []string{"m1", "m2", "m3"} }
 
-// Cluster is three etcd members on loopback below one folder:
+// Cluster is three etcd members on the loopback interface, with their files in one directory:
 //
-//	pki/                 authority and client certificate
+//	pki/                 CA and client certificate
 //	hosts/NAME/          etcd.json, etcd/ (the data dir), pki/, state/, member.log
 //	snapshots/           snapshot files
 //	witness.json ledger.jsonl guard
 //
-// A Cluster does not remember processes: anybody may have restarted a member.
+// A Cluster does not track its processes, because Salvor may have restarted a member.
 type Cluster struct {
 	dir       string
 	command   []string
 	members   []memberPorts
 	authority *pki.Authority
 	guard     *guard
-	// ports is nil where a template holds them.
+	// ports is nil if a Template owns the reservation.
 	ports *loopback.Reservation
 }
 
@@ -50,16 +50,15 @@ type memberPorts struct {
 func (m memberPorts) clientURL() string { return "https://127.0.0.1:" + strconv.Itoa(m.client) }
 func (m memberPorts) peerURL() string   { return "https://127.0.0.1:" + strconv.Itoa(m.peer) }
 
-// NewCluster lays out a cluster in dir (made when missing, else empty) on
-// free ports and holds its guard; nothing is started. command is the command
-// line that runs RunMember in a new process, without RunMember's arguments:
-// {"/path/to/salvor", "demo-member"}. Close the cluster in the end.
+// NewCluster creates a cluster's files in dir, which must be empty or missing, reserves ports and takes
+// the guard lock. It starts nothing. command is the command line that calls RunMember in a new process,
+// without RunMember's arguments, such as {"/path/to/salvor", "demo-member"}. The caller must call Close.
 func NewCluster(dir string, command []string) (*Cluster, error) {
 	members, ports, err := reservePorts()
 	if err != nil {
 		return nil, err
 	}
-	c, err := layOut(dir, command, members)
+	c, err := createCluster(dir, command, members)
 	if err != nil {
 		ports.Release()
 		return nil, err
@@ -68,7 +67,7 @@ func NewCluster(dir string, command []string) (*Cluster, error) {
 	return c, nil
 }
 
-// reservePorts finds ports that stay the members' own while those are down.
+// reservePorts reserves the members' ports, so that they stay free while the members are down.
 func reservePorts() ([]memberPorts, *loopback.Reservation, error) {
 	r, err := loopback.Reserve(2 * len(Names()))
 	if err != nil {
@@ -81,16 +80,16 @@ func reservePorts() ([]memberPorts, *loopback.Reservation, error) {
 	return members, r, nil
 }
 
-func layOut(dir string, command []string, members []memberPorts) (*Cluster, error) {
+func createCluster(dir string, command []string, members []memberPorts) (*Cluster, error) {
 	if len(command) == 0 {
-		return nil, i18n.Errorf("lay out demo cluster: no command to run a member with")
+		return nil, i18n.Errorf("create demo cluster: no command to run a member with")
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, i18n.Errorf("lay out demo cluster: %w", err)
+		return nil, i18n.Errorf("create demo cluster: %w", err)
 	}
 	if old, err := os.ReadDir(dir); err == nil && len(old) > 0 {
-		return nil, i18n.Errorf("lay out demo cluster: %s is not empty; give another folder", dir)
+		return nil, i18n.Errorf("create demo cluster: %s is not empty; choose another directory", dir)
 	}
 	c := &Cluster{dir: dir, command: command, members: members}
 	if err := c.prepare(); err != nil {
@@ -100,13 +99,13 @@ func layOut(dir string, command []string, members []memberPorts) (*Cluster, erro
 }
 
 func (c *Cluster) prepare() error {
-	folders := []string{c.path("pki"), c.SnapshotDir()}
+	dirs := []string{c.path("pki"), c.SnapshotDir()}
 	for _, m := range c.members {
-		folders = append(folders, c.path("hosts", m.name, "pki"), c.path("hosts", m.name, "state"))
+		dirs = append(dirs, c.path("hosts", m.name, "pki"), c.path("hosts", m.name, "state"))
 	}
-	for _, f := range folders {
+	for _, f := range dirs {
 		if err := os.MkdirAll(f, 0o700); err != nil {
-			return i18n.Errorf("lay out demo cluster: %w", err)
+			return i18n.Errorf("create demo cluster: %w", err)
 		}
 	}
 	var err error
@@ -124,8 +123,8 @@ func (c *Cluster) prepare() error {
 	return nil
 }
 
-// Close gives up the guard: every member that still runs ends by itself within
-// seconds. Files stay.
+// Close releases the guard lock, which makes any running members exit within seconds. It does not
+// delete any files.
 func (c *Cluster) Close() error {
 	if c.ports != nil {
 		c.ports.Release()
@@ -138,22 +137,22 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Dir is the cluster's folder.
+// Dir returns the cluster's directory.
 func (c *Cluster) Dir() string { return c.dir }
 
-// DataDir is a member's data dir.
+// DataDir returns a member's data dir.
 func (c *Cluster) DataDir(name string) string { return c.path("hosts", name, "etcd") }
 
-// SnapshotDir is the folder that Config names as a place of snapshots.
+// SnapshotDir returns the snapshot directory listed in Config.
 func (c *Cluster) SnapshotDir() string { return c.path("snapshots") }
 
-// WitnessPath is the witness file that Config names and a Writer keeps.
+// WitnessPath returns the witness file listed in Config, which a Writer updates.
 func (c *Cluster) WitnessPath() string { return c.path("witness.json") }
 
-// LedgerPath is where a Writer of this cluster keeps its ledger.
+// LedgerPath returns the file in which a Writer keeps its ledger.
 func (c *Cluster) LedgerPath() string { return c.path("ledger.jsonl") }
 
-// LogPath is the file that a member's output is appended to.
+// LogPath returns the file that a member's output is appended to.
 func (c *Cluster) LogPath(name string) string { return c.path("hosts", name, "member.log") }
 
 func (c *Cluster) path(parts ...string) string {
@@ -175,10 +174,10 @@ func (c *Cluster) member(name string) (memberPorts, bool) {
 
 func (c *Cluster) initialCluster() string { return cluster.InitialCluster(c.Config().Members) }
 
-// Config is the salvor.yaml of this cluster.
+// Config returns the cluster's salvor.yaml.
 //
-// The witness lies with the second member, which is nobody's last survivor: one that
-// ended with the survivor proves nothing.
+// The witness is on the second member's host, because that member is never the only survivor. A witness
+// that stopped together with the survivor would prove nothing about later writes.
 func (c *Cluster) Config() cluster.Config {
 	cfg := cluster.Config{
 		Cluster:   "demo",
@@ -205,7 +204,7 @@ func (c *Cluster) memberCommand(name string) []string {
 	return append(command, "--config-file", c.configPath(name), "--guard", c.path("guard"))
 }
 
-// portsFree fails when something else listens on a port of the cluster.
+// portsFree returns an error if another process is listening on one of the cluster's ports.
 func (c *Cluster) portsFree() error {
 	for _, m := range c.members {
 		for _, p := range []int{m.client, m.peer} {

@@ -12,36 +12,34 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Result is what came back, measured against the ledger.
+// Result is the comparison of a cluster's data with the ledger.
 type Result struct {
 	Keys         int
 	Acknowledged int
-	// Lost counts acknowledged writes that are not there: the key is gone, is
-	// in an older state, or holds something that the writer never wrote. It
-	// includes those that the writer met itself (Record.Lost).
+	// Lost counts acknowledged writes that are missing: the key is gone, has an older value, or has a
+	// value that the writer never wrote. It includes losses that the writer detected itself (Record.Lost).
 	Lost int
 	// Mismatched counts keys whose content the writer never wrote.
 	Mismatched int
-	// Unconfirmed counts keys whose last write was never acknowledged and is
-	// there nevertheless, which is legitimate.
+	// Unconfirmed counts keys whose last write took effect but was never acknowledged, which is allowed.
 	Unconfirmed int
-	// Losses are the keys that lost something, in order, at most MaxLosses.
+	// Losses lists up to MaxLosses keys that lost a write, in key order.
 	Losses []Loss
 }
 
-// MaxLosses bounds Result.Losses.
+// MaxLosses is the maximum length of Result.Losses.
 const MaxLosses = 100
 
-// Loss is one key that is not as it was acknowledged.
+// Loss is a key whose value differs from its last acknowledged write.
 type Loss struct {
 	Key    string
 	Writes int
 	Found  string // "absent", "older" or "foreign"
 }
 
-// Compare reads every key of the ledger (linearizable) and judges it. Values
-// count, not revisions: a restored cluster may have moved those. Pause or stop
-// the writer first; what it writes meanwhile would be misjudged.
+// Compare reads every key in the ledger with a linearizable read and compares it with the acknowledged
+// writes. It compares values rather than revisions, which a restore may change. Pause or stop the
+// writer first, or concurrent writes will be reported as mismatches.
 func Compare(ctx context.Context, client *clientv3.Client, ledgerPath string) (Result, error) {
 	record, err := ReadLedger(ledgerPath)
 	if err != nil {
@@ -54,13 +52,13 @@ func Compare(ctx context.Context, client *clientv3.Client, ledgerPath string) (R
 			return r, i18n.Errorf("compare with ledger: %w", err)
 		}
 		for _, key := range keys {
-			r.judge(key, record.keys[key], found[key])
+			r.addKey(key, record.keys[key], found[key])
 		}
 	}
 	return r, nil
 }
 
-// digests gives the sha256 of each key's value; an absent key has none.
+// digests returns the sha256 of each key's value, omitting keys that do not exist.
 func digests(ctx context.Context, client *clientv3.Client, keys []string) (map[string]string, error) {
 	var gets []clientv3.Op
 	for _, key := range keys {
@@ -84,8 +82,8 @@ func digest(value []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func (r *Result) judge(key string, h *history, found string) {
-	lost, foreign := h.judge(found)
+func (r *Result) addKey(key string, h *history, found string) {
+	lost, foreign := h.compare(found)
 	if last := len(h.states) - 1; last >= 0 && !h.states[last].acked && h.states[last].sha == found {
 		r.Unconfirmed++
 	}

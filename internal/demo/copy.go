@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// copyTree copies the folders and regular files of a stopped data dir. Spare
-// WAL files (N.tmp, 64 MB each), which etcd makes anew, are left out.
+// copyTree copies the directories and regular files of a stopped member's data dir. It skips
+// preallocated WAL files (N.tmp, 64 MB each), which etcd recreates.
 func copyTree(from, to string) error {
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -33,12 +33,11 @@ func copyTree(from, to string) error {
 		case d.Type().IsRegular():
 			return copyFile(path, target)
 		}
-		return i18n.Errorf("copy %s: neither file nor folder", path)
+		return i18n.Errorf("copy %s: not a regular file or directory", path)
 	})
 }
 
-// copyFile copies what a file really holds and leaves its holes holes: most of
-// a WAL file is space that was only reserved.
+// copyFile copies a file and preserves its holes, because most of a WAL file is preallocated space.
 func copyFile(from, to string) error {
 	src, err := os.Open(from)
 	if err != nil {
@@ -70,7 +69,7 @@ func copyExtents(src, dst *os.File, size int64) error {
 			return nil // only a hole is left
 		}
 		if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) {
-			begin = at // a file system that knows no holes
+			begin = at // the file system does not support sparse files
 		} else if err != nil {
 			return err
 		}

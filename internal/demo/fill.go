@@ -12,21 +12,21 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// The size of a demo when nobody says otherwise.
+// The default size of a demo cluster.
 const (
 	DefaultObjects   = 5000
 	DefaultRevisions = 20000
 )
 
-// fillWorkers is how many writes are under way at once; etcd batches what
-// arrives together, so many small writers are fast.
+// fillWorkers is the number of concurrent writes. etcd batches concurrent requests, so many small
+// writers are fast.
 const fillWorkers = 128
 
-// leaseTTL (seconds) outlives every run of the demo. kube-apiserver gives
-// events one hour and its masterleases 15 s.
+// leaseTTL, in seconds, is longer than any demo run. kube-apiserver uses one hour for events and 15 s
+// for its masterleases.
 const leaseTTL = 3600
 
-// Filled tells what Fill wrote.
+// Filled summarizes what Fill wrote.
 type Filled struct {
 	Objects   int
 	Revision  int64
@@ -34,10 +34,9 @@ type Filled struct {
 	Namespace string
 }
 
-// Fill writes objects of a middling Kubernetes cluster, then updates them
-// until there were revisions writes in all: each a transaction of its own that
-// compares the object's modification revision, as kube-apiserver does. It may
-// be called once for a cluster.
+// Fill writes the objects of a medium-sized Kubernetes cluster, then updates them until the total number
+// of writes reaches revisions. As in kube-apiserver, each write is a transaction that compares the
+// object's modification revision. Call it only once per cluster.
 func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) (Filled, error) {
 	codec, err := kube.NewCodec()
 	if err != nil {
@@ -77,8 +76,7 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	return total, nil
 }
 
-// grant makes the leases: one for the events, as kube-apiserver shares one
-// among many, and one for the masterleases.
+// grant creates two leases: one shared by all events, as in kube-apiserver, and one for the masterleases.
 func grant(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv3.LeaseID, error) {
 	leases := map[leaseClass]clientv3.LeaseID{}
 	for _, class := range []leaseClass{eventLease, masterLease} {
@@ -91,8 +89,8 @@ func grant(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv
 	return leases, nil
 }
 
-// share gives the n-th worker its objects and its part of the updates.
-func share(all []stored, revisions, n int) (mine []stored, updates int) {
+// share returns the objects and the number of updates assigned to worker n.
+func share(all []storedObject, revisions, n int) (mine []storedObject, updates int) {
 	for i := n; i < len(all); i += fillWorkers {
 		mine = append(mine, all[i])
 	}
@@ -109,7 +107,7 @@ type filler struct {
 	leases map[leaseClass]clientv3.LeaseID
 }
 
-func (f filler) work(ctx context.Context, n int, mine []stored, updates int) (Filled, error) {
+func (f filler) work(ctx context.Context, n int, mine []storedObject, updates int) (Filled, error) {
 	var done Filled
 	known := make([]int64, len(mine)) // modification revisions
 	steps := make([]int, len(mine))
@@ -123,28 +121,28 @@ func (f filler) work(ctx context.Context, n int, mine []stored, updates int) (Fi
 		steps[i]++
 		return err
 	}
-	var lively []int // each object as often as its churn weighs
+	var weighted []int // each object's index, repeated according to its churn
 	for i := range mine {
 		if err := put(i); err != nil {
 			return done, err
 		}
 		for range mine[i].churn {
-			lively = append(lively, i)
+			weighted = append(weighted, i)
 		}
 	}
-	if len(lively) == 0 {
-		lively = []int{0}
+	if len(weighted) == 0 {
+		weighted = []int{0}
 	}
 	r := rand.New(rand.NewPCG(1, uint64(n)))
 	for k := 0; k < updates && len(mine) > 0; k++ {
-		if err := put(lively[r.IntN(len(lively))]); err != nil {
+		if err := put(weighted[r.IntN(len(weighted))]); err != nil {
 			return done, err
 		}
 	}
 	return done, nil
 }
 
-func (f filler) put(ctx context.Context, s stored, value []byte, known int64) (int64, error) {
+func (f filler) put(ctx context.Context, s storedObject, value []byte, known int64) (int64, error) {
 	var options []clientv3.OpOption
 	if s.lease != noLease {
 		options = append(options, clientv3.WithLease(f.leases[s.lease]))
@@ -157,7 +155,7 @@ func (f filler) put(ctx context.Context, s stored, value []byte, known int64) (i
 		return known, i18n.Errorf("write %s: %w", s.key, err)
 	}
 	if !resp.Succeeded {
-		return known, i18n.Errorf("write %s: somebody else has changed it", s.key)
+		return known, i18n.Errorf("write %s: the key was modified concurrently", s.key)
 	}
 	return resp.Header.Revision, nil
 }

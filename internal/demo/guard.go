@@ -8,34 +8,34 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// guard is the held lock that keeps members alive.
+// guard is a file lock that ties the members to the demo process: they exit when it is released.
 type guard struct{ file *os.File }
 
-// holdGuard takes the exclusive flock of a file, which the kernel gives back
-// when this process ends. It fails at once when another process holds it.
+// holdGuard takes an exclusive flock on a file, which the kernel releases when this process exits. It
+// fails immediately if another process holds the lock.
 func holdGuard(path string) (*guard, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, i18n.Errorf("hold guard: %w", err)
+		return nil, i18n.Errorf("lock guard file: %w", err)
 	}
 	if err := flock(f, syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		_ = f.Close()
-		return nil, i18n.Errorf("hold guard %s: another demo works in this folder: %w", path, err)
+		return nil, i18n.Errorf("lock guard file %s: another demo is running in this directory: %w", path, err)
 	}
 	return &guard{file: f}, nil
 }
 
 func (g *guard) release() error { return g.file.Close() }
 
-// awaitGuard returns when nobody holds the guard exclusively any more.
+// awaitGuard blocks until the exclusive lock on the guard file is released.
 func awaitGuard(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return i18n.Errorf("watch guard: %w", err)
+		return i18n.Errorf("watch guard file: %w", err)
 	}
 	defer f.Close()
 	if err := flock(f, syscall.LOCK_SH); err != nil {
-		return i18n.Errorf("watch guard %s: %w", path, err)
+		return i18n.Errorf("watch guard file %s: %w", path, err)
 	}
 	return nil
 }

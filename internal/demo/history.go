@@ -1,7 +1,7 @@
 package demo
 
-// history is the states of one key in the order in which they were tried. The
-// state before all is that the key does not exist.
+// history is the sequence of values that the writer has attempted to write to one key. Before the first,
+// the key does not exist.
 type history struct{ states []state }
 
 type state struct {
@@ -16,7 +16,7 @@ func (h *history) try(sha string) {
 	h.states = append(h.states, state{sha: sha})
 }
 
-// ack marks the newest state with that content.
+// ack marks the newest state with the given digest as acknowledged, and reports whether there is one.
 func (h *history) ack(sha string) bool {
 	i := h.find(sha)
 	if i < 0 {
@@ -35,10 +35,9 @@ func (h *history) find(sha string) int {
 	return -1
 }
 
-// judge compares what a key holds now (absent is "") with what was tried.
-// lost counts the acknowledged writes after the state that was found. foreign
-// means that the content was never tried.
-func (h *history) judge(sha string) (lost int, foreign bool) {
+// compare checks a key's current digest ("" if it does not exist) against the history. lost is the
+// number of acknowledged writes after that state. foreign is true if the value was never written.
+func (h *history) compare(sha string) (lost int, foreign bool) {
 	at := -1
 	if sha != "" {
 		if at = h.find(sha); at < 0 {
@@ -58,9 +57,8 @@ func (h *history) ackedAfter(at int) int {
 	return n
 }
 
-// fallBack forgets the states after the one with that content: they were
-// counted as lost, and life goes on from here. The state that was found counts
-// as acknowledged from now on only if it was before.
+// fallBack discards the states after the one with the given digest, once they have been counted as lost,
+// so that the history continues from there. It does not change whether that state was acknowledged.
 func (h *history) fallBack(sha string) {
 	at := -1
 	if sha != "" {

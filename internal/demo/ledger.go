@@ -11,11 +11,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The operations that a ledger notes.
+// The operations that a ledger records.
 const (
-	opTry  = "try"  // about to be sent to etcd: it may land or not
+	opTry  = "try"  // about to be sent to etcd, and may or may not take effect
 	opAck  = "ack"  // etcd has confirmed it
-	opLost = "lost" // the writer itself found an older state than it had acknowledged
+	opLost = "lost" // the writer found an older state than etcd had acknowledged
 )
 
 // line is one line of a ledger file.
@@ -23,16 +23,16 @@ type line struct {
 	Op     string `json:"op"`
 	Key    string `json:"key"`
 	SHA256 string `json:"sha256"`
-	// Revision is etcd's, for ack: of the write itself.
+	// Revision is the write's etcd revision, for opAck.
 	Revision int64 `json:"revision,omitempty"`
-	// Lost counts acknowledged writes, for lost.
+	// Lost is the number of lost acknowledged writes, for opLost.
 	Lost int       `json:"lost,omitempty"`
 	At   time.Time `json:"at"`
 }
 
-// ledger is a file of JSON lines to which writers append. A try is in the file
-// before the write is sent; an ack is on the disk before its writer goes on.
-// One goroutine syncs for all who wait.
+// ledger is an append-only file of JSON lines. An attempt is written to it before the request is sent,
+// and an acknowledgement is fsynced before the worker continues. One goroutine batches the fsyncs of
+// all workers.
 type ledger struct {
 	file *os.File
 
@@ -56,23 +56,23 @@ func openLedger(path string) (*ledger, error) {
 	return l, nil
 }
 
-// try notes that a write is about to be sent.
+// try records that a write is about to be sent.
 func (l *ledger) try(key, sha string) error {
 	_, err := l.append(line{Op: opTry, Key: key, SHA256: sha})
 	return err
 }
 
-// ack notes a confirmed write and returns when the note is on the disk.
+// ack records an acknowledged write, and returns once the record is on disk.
 func (l *ledger) ack(key, sha string, revision int64) error {
-	return l.durable(line{Op: opAck, Key: key, SHA256: sha, Revision: revision})
+	return l.appendAndSync(line{Op: opAck, Key: key, SHA256: sha, Revision: revision})
 }
 
-// lost notes that a key was found in an older state (sha) than acknowledged.
+// lost records that a key was found in an older state (sha) than was acknowledged.
 func (l *ledger) lost(key, sha string, count int) error {
-	return l.durable(line{Op: opLost, Key: key, SHA256: sha, Lost: count})
+	return l.appendAndSync(line{Op: opLost, Key: key, SHA256: sha, Lost: count})
 }
 
-func (l *ledger) durable(n line) error {
+func (l *ledger) appendAndSync(n line) error {
 	number, err := l.append(n)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (l *ledger) durable(n line) error {
 		l.changed.Wait()
 	}
 	if l.err == nil && l.synced < number {
-		return i18n.Errorf("write ledger: it was closed")
+		return i18n.Errorf("write ledger: the ledger is closed")
 	}
 	return l.err
 }
@@ -140,20 +140,19 @@ func (l *ledger) close() error {
 	return errors.Join(l.err, l.file.Close())
 }
 
-// Record is what a ledger file says.
+// Record is the parsed content of a ledger file.
 type Record struct {
 	// Acknowledged counts the confirmed writes, MaxRevision is the highest
 	// revision among them.
 	Acknowledged int
 	MaxRevision  int64
-	// Lost counts the acknowledged writes that the writer itself found gone.
+	// Lost counts the acknowledged writes that the writer itself found to be missing.
 	Lost      int
 	keys      map[string]*history
 	revisions []int64
 }
 
-// ReadLedger reads a ledger file. A last line that is not complete was never
-// acknowledged and is passed over.
+// ReadLedger reads a ledger file. It ignores an incomplete last line, which was never acknowledged.
 func ReadLedger(path string) (Record, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -171,13 +170,13 @@ func ReadLedger(path string) (Record, error) {
 		if err := json.Unmarshal(b, &n); err != nil {
 			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
-		if err := r.take(n); err != nil {
+		if err := r.apply(n); err != nil {
 			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
 	}
 }
 
-func (r *Record) take(n line) error {
+func (r *Record) apply(n line) error {
 	h := r.keys[n.Key]
 	if h == nil {
 		h = &history{}
@@ -188,7 +187,7 @@ func (r *Record) take(n line) error {
 		h.try(n.SHA256)
 	case opAck:
 		if !h.ack(n.SHA256) {
-			return i18n.Errorf("%s: an acknowledgement of a write that was not tried", n.Key)
+			return i18n.Errorf("%s: acknowledgement of a write that was never attempted", n.Key)
 		}
 		r.Acknowledged++
 		r.MaxRevision = max(r.MaxRevision, n.Revision)
@@ -197,15 +196,14 @@ func (r *Record) take(n line) error {
 		r.Lost += n.Lost
 		h.fallBack(n.SHA256)
 	default:
-		return i18n.Errorf("operation %q is not known", n.Op)
+		return i18n.Errorf("unknown operation %q", n.Op)
 	}
 	return nil
 }
 
-// AcknowledgedBetween counts the confirmed writes whose revision is above
-// after and not above upTo: with a snapshot's revision and the last one before
-// a disaster, what that snapshot lacks. Revisions start anew in a restored
-// cluster, so give it bounds of one and the same history.
+// AcknowledgedBetween counts the acknowledged writes with a revision in (after, upTo]. Given a snapshot's
+// revision and the last revision before a failure, that is what the snapshot lacks. Both bounds must be
+// from the same history, because a restored cluster can reuse revisions.
 func (r Record) AcknowledgedBetween(after, upTo int64) int {
 	n := 0
 	for _, revision := range r.revisions {

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// memberFlags is the command line of a member: a few of etcd's own flags,
-// which win over the configuration file as a recovery needs it.
+// memberFlags is a member's command line. It supports the few etcd flags that a recovery needs, which
+// override the configuration file.
 type memberFlags struct {
 	config, guard string
 
@@ -28,7 +28,7 @@ func parseMember(args []string) (memberFlags, error) {
 	f := flag.NewFlagSet("demo-member", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	f.StringVar(&m.config, "config-file", "", "etcd's configuration file")
-	f.StringVar(&m.guard, "guard", "", "the member ends when this file's lock is free")
+	f.StringVar(&m.guard, "guard", "", "exit when the lock on this file is released")
 	f.StringVar(&m.dataDir, "data-dir", "", "as in etcd")
 	f.StringVar(&m.name, "name", "", "as in etcd")
 	f.StringVar(&m.cluster, "initial-cluster", "", "as in etcd")
@@ -36,13 +36,13 @@ func parseMember(args []string) (memberFlags, error) {
 	f.StringVar(&m.token, "initial-cluster-token", "", "as in etcd")
 	f.BoolVar(&m.forceNew, "force-new-cluster", false, "as in etcd")
 	if err := f.Parse(args); err != nil {
-		return memberFlags{}, i18n.Errorf("read the member's command line: %w", err)
+		return memberFlags{}, i18n.Errorf("parse member flags: %w", err)
 	}
 	if f.NArg() > 0 {
-		return memberFlags{}, i18n.Errorf("read the member's command line: unexpected argument %q", f.Arg(0))
+		return memberFlags{}, i18n.Errorf("parse member flags: unexpected argument %q", f.Arg(0))
 	}
 	if m.config == "" {
-		return memberFlags{}, i18n.Errorf("read the member's command line: --config-file is missing")
+		return memberFlags{}, i18n.Errorf("parse member flags: --config-file is required")
 	}
 	return m, nil
 }
@@ -73,10 +73,9 @@ func (m memberFlags) load() (*embed.Config, error) {
 // etcd's flags --data-dir, --name, --initial-cluster, --initial-cluster-state,
 // --initial-cluster-token and --force-new-cluster.
 //
-// While another process holds the exclusive flock of the guard file the member
-// lives; when that process ends, however it ends, the member ends too. As in
-// etcd itself some fatal errors end the whole process with a message on
-// standard error.
+// The member runs as long as another process holds the exclusive flock on the guard file, and exits
+// when that process exits for any reason. As in etcd itself, some fatal errors exit the whole process
+// with a message on standard error.
 func RunMember(ctx context.Context, args []string) error {
 	flags, err := parseMember(args)
 	if err != nil {
@@ -90,7 +89,7 @@ func RunMember(ctx context.Context, args []string) error {
 	defer stop()
 	orphaned := make(chan error, 1)
 	if flags.guard != "" {
-		go func() { orphaned <- awaitGuard(flags.guard); endHard() }()
+		go func() { orphaned <- awaitGuard(flags.guard); exitAfterGrace() }()
 	}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
@@ -106,16 +105,16 @@ func RunMember(ctx context.Context, args []string) error {
 	case err := <-e.Err():
 		return i18n.Errorf("run etcd member %s: %w", cfg.Name, err)
 	case <-e.Server.StopNotify():
-		return i18n.Errorf("run etcd member %s: it stopped by itself", cfg.Name)
+		return i18n.Errorf("run etcd member %s: it stopped unexpectedly", cfg.Name)
 	}
 }
 
 // orphanGrace is how long an orphaned member may take to stop cleanly.
 const orphanGrace = 3 * time.Second
 
-// endHard ends a process that did not end in time: a member whose demo is
-// gone may hang in a start that waits for others.
-func endHard() {
+// exitAfterGrace exits the process if it has not stopped within orphanGrace. An orphaned member may be
+// stuck in startup, waiting for its peers.
+func exitAfterGrace() {
 	time.Sleep(orphanGrace)
 	os.Exit(1)
 }

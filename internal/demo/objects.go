@@ -12,17 +12,17 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// stored is one object of the demo's Kubernetes: its key and its value at any
-// step of its life, step 0 being its creation.
-type stored struct {
+// storedObject is one Kubernetes object in the demo: its key, and its value after any number of updates.
+// Step 0 is its creation.
+type storedObject struct {
 	key   string
 	value func(step int) ([]byte, error)
 	lease leaseClass
-	// churn weighs how often the object is updated; 0 means never.
+	// churn is the relative frequency of updates. 0 means never.
 	churn int
 }
 
-// leaseClass tells which etcd lease a key hangs on.
+// leaseClass selects the etcd lease that a key is attached to.
 type leaseClass int
 
 const (
@@ -31,54 +31,54 @@ const (
 	masterLease
 )
 
-// kindShare is a kind of object and its share of all, in per mille.
+// kindShare is a kind of object and its share of all objects, in thousandths.
 type kindShare struct {
 	share int
 	churn int
 	lease leaseClass
-	make  func(w world, i, step int) runtime.Object
+	make  func(w generator, i, step int) runtime.Object
 }
 
-// world is what the objects refer to.
-type world struct {
+// generator builds objects that refer to a common set of namespaces and nodes.
+type generator struct {
 	codec      *kube.Codec
 	namespaces []string
 	nodes      int
-	born       time.Time
+	created    time.Time
 }
 
-// demoNamespace is where the Writer works; fill creates it.
+// demoNamespace is the namespace that the Writer writes to. Fill creates it.
 const demoNamespace = "salvor-demo"
 
-// shares is the mix of a middling cluster. Churn follows what real ones do:
-// node and controller leases are by far the most updated objects.
+// shares returns the mix of kinds in a medium-sized cluster. As in real clusters, these kinds are updated
+// far less often than node and controller leases.
 func shares() []kindShare {
 	return []kindShare{
-		{270, 2, noLease, world.pod},
-		{170, 1, eventLease, world.event},
-		{120, 1, noLease, world.replicaSet},
-		{70, 1, noLease, world.configMap},
-		{80, 0, noLease, world.secret},
-		{50, 1, noLease, world.deployment},
-		{50, 1, noLease, world.endpointSlice},
-		{50, 0, noLease, world.service},
-		{40, 0, noLease, world.serviceAccount},
-		{20, 0, noLease, world.role},
-		{20, 0, noLease, world.roleBinding},
-		{10, 0, noLease, world.clusterRole},
+		{270, 2, noLease, generator.pod},
+		{170, 1, eventLease, generator.event},
+		{120, 1, noLease, generator.replicaSet},
+		{70, 1, noLease, generator.configMap},
+		{80, 0, noLease, generator.secret},
+		{50, 1, noLease, generator.deployment},
+		{50, 1, noLease, generator.endpointSlice},
+		{50, 0, noLease, generator.service},
+		{40, 0, noLease, generator.serviceAccount},
+		{20, 0, noLease, generator.role},
+		{20, 0, noLease, generator.roleBinding},
+		{10, 0, noLease, generator.clusterRole},
 	}
 }
 
-// population gives n objects: the fixed ones of every cluster first, then the
-// mix, then custom resources up to n.
-func population(codec *kube.Codec, n int) ([]stored, error) {
-	w := world{codec: codec, nodes: max(3, n/80), born: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
+// population returns n objects: first those that every cluster has, then the mix from shares, and then
+// custom resources until there are n.
+func population(codec *kube.Codec, n int) ([]storedObject, error) {
+	w := generator{codec: codec, nodes: max(3, n/80), created: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
 	w.namespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease", demoNamespace}
 	for i := len(w.namespaces); i < max(8, n/200); i++ {
 		w.namespaces = append(w.namespaces, fmt.Sprintf("team-%02d", i))
 	}
-	var all []stored
-	add := func(count, churn int, lease leaseClass, make func(w world, i, step int) runtime.Object) error {
+	var all []storedObject
+	add := func(count, churn int, lease leaseClass, make func(w generator, i, step int) runtime.Object) error {
 		for i := range count {
 			s, err := w.builtIn(i, churn, lease, make)
 			if err != nil {
@@ -88,15 +88,15 @@ func population(codec *kube.Codec, n int) ([]stored, error) {
 		}
 		return nil
 	}
-	if err := add(len(w.namespaces), 0, noLease, world.namespace); err != nil {
+	if err := add(len(w.namespaces), 0, noLease, generator.namespace); err != nil {
 		return nil, err
 	}
-	for _, k := range []kindShare{{0, 2, noLease, world.node}, {0, 60, noLease, world.nodeLease}} {
+	for _, k := range []kindShare{{0, 2, noLease, generator.node}, {0, 60, noLease, generator.nodeLease}} {
 		if err := add(w.nodes, k.churn, k.lease, k.make); err != nil {
 			return nil, err
 		}
 	}
-	if err := add(len(electionNames()), 120, noLease, world.electionLease); err != nil {
+	if err := add(len(electionNames()), 120, noLease, generator.electionLease); err != nil {
 		return nil, err
 	}
 	all = append(all, w.masterLeases()...)
@@ -112,17 +112,17 @@ func population(codec *kube.Codec, n int) ([]stored, error) {
 	return all, nil
 }
 
-func (w world) builtIn(i, churn int, lease leaseClass, make func(w world, i, step int) runtime.Object) (stored, error) {
+func (w generator) builtIn(i, churn int, lease leaseClass, make func(w generator, i, step int) runtime.Object) (storedObject, error) {
 	key, err := w.codec.Key(make(w, i, 0))
 	if err != nil {
-		return stored{}, err
+		return storedObject{}, err
 	}
 	value := func(step int) ([]byte, error) { return w.codec.Encode(make(w, i, step)) }
-	return stored{key: key, value: value, lease: lease, churn: churn}, nil
+	return storedObject{key: key, value: value, lease: lease, churn: churn}, nil
 }
 
-// team gives the i-th namespace that holds workloads.
-func (w world) team(i int) string {
+// team returns the namespace for the i-th workload.
+func (w generator) team(i int) string {
 	switch {
 	case i%9 == 0:
 		return "kube-system"
@@ -133,10 +133,10 @@ func (w world) team(i int) string {
 	return own[i%len(own)]
 }
 
-// about makes an object's metadata with what managers of every kind leave
-// there; step moves generation and times.
-func (w world) about(kind, namespace, name string, i, step int, manager, fields string) metav1.ObjectMeta {
-	at := w.born.Add(time.Duration(i) * 97 * time.Second)
+// objectMeta returns an object's metadata, including managed fields. step advances the generation and
+// the modification time.
+func (w generator) objectMeta(kind, namespace, name string, i, step int, manager, fields string) metav1.ObjectMeta {
+	at := w.created.Add(time.Duration(i) * 97 * time.Second)
 	changed := metav1.NewTime(at.Add(time.Duration(step) * 10 * time.Second))
 	return metav1.ObjectMeta{
 		Name: name, Namespace: namespace, UID: uid(kind, i), Generation: int64(step) + 1,
@@ -154,7 +154,7 @@ func uid(kind string, i int) types.UID {
 	return types.UID(fmt.Sprintf("%08x-%04x-4%03x-a%03x-%012x", uint32(h), uint16(h>>32), h>>48&0xfff, i&0xfff, uint64(i)*2654435761&0xffffffffffff))
 }
 
-// hash is FNV-1a, so that every run makes the same objects.
+// hash is FNV-1a, so that every run generates the same objects.
 func hash(s string) uint64 {
 	h := uint64(14695981039346656037)
 	for _, b := range []byte(s) {
@@ -163,7 +163,7 @@ func hash(s string) uint64 {
 	return h
 }
 
-// text makes n bytes that look like configuration and compress like it.
+// text returns n bytes that resemble a configuration file and compress like one.
 func text(seed string, n int) string {
 	var b strings.Builder
 	for h := hash(seed); b.Len() < n; h = h*6364136223846793005 + 1442695040888963407 {

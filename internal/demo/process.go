@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Start starts every member that does not run and waits until the cluster
+// Start starts every member that is not running and waits until the cluster
 // serves a linearizable read through each of them.
 func (c *Cluster) Start(ctx context.Context) error {
 	if err := c.Launch(); err != nil {
@@ -24,10 +24,10 @@ func (c *Cluster) Start(ctx context.Context) error {
 	return c.Ready(ctx)
 }
 
-// Launch starts every member that does not run and waits for nothing.
+// Launch starts every member that is not running, without waiting for it to be ready.
 func (c *Cluster) Launch() error {
 	for _, m := range c.members {
-		if pids, err := c.running(m.name); err != nil {
+		if pids, err := c.findProcesses(m.name); err != nil {
 			return err
 		} else if len(pids) > 0 {
 			continue
@@ -59,38 +59,38 @@ func (c *Cluster) launch(name string, extra ...string) error {
 	return nil
 }
 
-// Kill sends SIGKILL to every process that runs the member, whoever started
-// it, and returns when they are gone. A member that does not run is no error.
+// Kill sends SIGKILL to every process that runs the member, regardless of what started it, and waits
+// until they have exited. It is not an error if the member is not running.
 func (c *Cluster) Kill(name string) error { return c.signal(name, syscall.SIGKILL, 5*time.Second) }
 
-// KillAll kills every member, all before waiting for any.
+// KillAll kills all members concurrently.
 func (c *Cluster) KillAll() error {
-	return c.each(func(name string) error { return c.Kill(name) })
+	return c.forEachMember(func(name string) error { return c.Kill(name) })
 }
 
-// stopPatience bounds a clean stop: etcd itself allows 7 s for handing over.
-const stopPatience = 15 * time.Second
+// stopTimeout limits a clean stop. etcd itself allows 7 s for a leadership transfer.
+const stopTimeout = 15 * time.Second
 
-// Stop ends all members cleanly, so that their db files hold everything. The
-// leader goes last: it would wait long for a successor that is stopping too.
+// Stop stops all members cleanly, so that their db files are complete. The leader is stopped last,
+// because it would otherwise wait to transfer leadership to a member that is also stopping.
 func (c *Cluster) Stop(ctx context.Context) error {
 	leader, err := c.Leader(ctx)
 	if err != nil {
 		leader = c.members[0].name // no leader, nothing to hand over
 	}
-	err = c.each(func(name string) error {
+	err = c.forEachMember(func(name string) error {
 		if name == leader {
 			return nil
 		}
-		return c.signal(name, syscall.SIGTERM, stopPatience)
+		return c.signal(name, syscall.SIGTERM, stopTimeout)
 	})
 	if err != nil {
 		return err
 	}
-	return c.signal(leader, syscall.SIGTERM, stopPatience)
+	return c.signal(leader, syscall.SIGTERM, stopTimeout)
 }
 
-func (c *Cluster) each(do func(name string) error) error {
+func (c *Cluster) forEachMember(do func(name string) error) error {
 	failed := make(chan error, len(c.members))
 	for _, m := range c.members {
 		go func() { failed <- do(m.name) }()
@@ -102,9 +102,9 @@ func (c *Cluster) each(do func(name string) error) error {
 	return errors.Join(errs...)
 }
 
-// PIDs gives the processes that run a member now, whoever started them.
+// PIDs returns the IDs of the processes that run a member, regardless of what started them.
 func (c *Cluster) PIDs(name string) ([]int, error) {
-	found, err := c.running(name)
+	found, err := c.findProcesses(name)
 	var pids []int
 	for _, p := range found {
 		pids = append(pids, p.Pid)
@@ -112,8 +112,8 @@ func (c *Cluster) PIDs(name string) ([]int, error) {
 	return pids, err
 }
 
-func (c *Cluster) signal(name string, sig syscall.Signal, patience time.Duration) error {
-	found, err := c.running(name)
+func (c *Cluster) signal(name string, sig syscall.Signal, timeout time.Duration) error {
+	found, err := c.findProcesses(name)
 	if err != nil {
 		return err
 	}
@@ -122,11 +122,11 @@ func (c *Cluster) signal(name string, sig syscall.Signal, patience time.Duration
 			return i18n.Errorf("signal member %s (pid %d): %w", name, p.Pid, err)
 		}
 	}
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(timeout)
 	for _, p := range found {
-		for !c.ended(name, p.Pid) {
+		for !c.hasExited(name, p.Pid) {
 			if time.Now().After(deadline) {
-				return i18n.Errorf("stop member %s: pid %d still runs %s after %s", name, p.Pid, patience, sig)
+				return i18n.Errorf("stop member %s: pid %d is still running %s after %s", name, p.Pid, timeout, sig)
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
@@ -134,14 +134,13 @@ func (c *Cluster) signal(name string, sig syscall.Signal, patience time.Duration
 	return nil
 }
 
-// ended tells whether a process that ran the member is gone with all its
-// threads. A dying process loses its command line (its memory) before its files
-// and ports, and its first thread may end before the others: then the next
-// start would find the port taken.
-func (c *Cluster) ended(name string, pid int) bool {
+// hasExited reports whether a member's process and all its threads have exited. A dying process loses
+// its command line before it closes its files and ports, and its main thread may exit before the
+// others. Checking less would let the next start find the port still in use.
+func (c *Cluster) hasExited(name string, pid int) bool {
 	dir := filepath.Join("/proc", strconv.Itoa(pid))
-	if line, err := os.ReadFile(filepath.Join(dir, "cmdline")); err == nil && len(line) > 0 && !names(line, c.configPath(name)) {
-		return true // the number is another process's by now
+	if line, err := os.ReadFile(filepath.Join(dir, "cmdline")); err == nil && len(line) > 0 && !usesConfig(line, c.configPath(name)) {
+		return true // the PID has been reused
 	}
 	stat, err := os.ReadFile(filepath.Join(dir, "stat"))
 	if err != nil {
@@ -153,9 +152,9 @@ func (c *Cluster) ended(name string, pid int) bool {
 	return len(f) > 17 && f[0] == "Z" && (f[17] == "0" || f[17] == "1")
 }
 
-// running finds a member's processes by the configuration file on their
+// findProcesses finds a member's processes by the configuration file on their
 // command line. A zombie has no command line and does not count.
-func (c *Cluster) running(name string) ([]*os.Process, error) {
+func (c *Cluster) findProcesses(name string) ([]*os.Process, error) {
 	lines, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
 		return nil, i18n.Errorf("find member %s: %w", name, err)
@@ -163,25 +162,24 @@ func (c *Cluster) running(name string) ([]*os.Process, error) {
 	var found []*os.Process
 	for _, path := range lines {
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(path)))
-		if err != nil || pid == os.Getpid() || !runs(path, c.configPath(name)) {
+		if err != nil || pid == os.Getpid() || !processUsesConfig(path, c.configPath(name)) {
 			continue
 		}
-		p, err := os.FindProcess(pid) // holds the process, not only its number
-		if err == nil && runs(path, c.configPath(name)) {
+		p, err := os.FindProcess(pid) // holds a handle to the process, so the PID cannot be confused after reuse
+		if err == nil && processUsesConfig(path, c.configPath(name)) {
 			found = append(found, p)
 		}
 	}
 	return found, nil
 }
 
-func runs(cmdline, config string) bool {
+func processUsesConfig(cmdline, config string) bool {
 	line, err := os.ReadFile(cmdline)
-	return err == nil && names(line, config)
+	return err == nil && usesConfig(line, config)
 }
 
-// names tells whether a command line, as /proc gives it, names a member's
-// configuration.
-func names(line []byte, config string) bool {
+// usesConfig reports whether a command line from /proc refers to the given configuration file.
+func usesConfig(line []byte, config string) bool {
 	args := strings.Split(string(line), "\x00")
 	for i, a := range args {
 		if a == "--config-file="+config || (a == config && i > 0 && args[i-1] == "--config-file") {

@@ -10,11 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
-// Template is a filled and cleanly stopped cluster from which others are
-// copied. A copy keeps its ports and identity, so only one of them may run at
-// a time.
+// Template is a filled and cleanly stopped cluster that other clusters are copied from. Copies share its
+// ports and identity, so only one of them may run at a time.
 type Template struct {
-	// Filled tells what every copy holds.
+	// Filled summarizes the data in every copy.
 	Filled  Filled
 	dir     string
 	command []string
@@ -22,9 +21,8 @@ type Template struct {
 	ports   *loopback.Reservation
 }
 
-// NewTemplate makes a cluster in dir (see NewCluster), fills it (see Fill) and
-// stops it. It does without fsync, because a template that is lost is made
-// anew.
+// NewTemplate creates a cluster in dir (see NewCluster), fills it (see Fill) and stops it. It disables
+// fsync, because a lost template can simply be recreated.
 func NewTemplate(ctx context.Context, dir string, command []string, objects, revisions int) (*Template, error) {
 	c, err := NewCluster(dir, command)
 	if err != nil {
@@ -34,7 +32,7 @@ func NewTemplate(ctx context.Context, dir string, command []string, objects, rev
 	c.ports = nil
 	t.Filled, err = fillOnce(ctx, c, objects, revisions)
 	if err != nil {
-		err = errors.Join(i18n.Errorf("make template: %w", err), c.KillAll())
+		err = errors.Join(i18n.Errorf("create template: %w", err), c.KillAll())
 	}
 	return t, errors.Join(err, c.Close())
 }
@@ -52,7 +50,7 @@ func fillOnce(ctx context.Context, c *Cluster, objects, revisions int) (Filled, 
 	if err != nil {
 		return Filled{}, err
 	}
-	client, err := c.Client(leader) // spares the leader's peers the forwarding
+	client, err := c.Client(leader) // avoids forwarding from a follower
 	if err != nil {
 		return Filled{}, err
 	}
@@ -63,10 +61,10 @@ func fillOnce(ctx context.Context, c *Cluster, objects, revisions int) (Filled, 
 	return filled, c.Stop(ctx)
 }
 
-// Copy makes a cluster in dir with the template's data, certificates of its
-// own, and etcd's default tuning. Nothing is started.
+// Copy creates a cluster in dir with the template's data, new certificates and etcd's default tuning. It
+// starts nothing.
 func (t *Template) Copy(dir string) (*Cluster, error) {
-	c, err := layOut(dir, t.command, t.members)
+	c, err := createCluster(dir, t.command, t.members)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +86,7 @@ func (t *Template) copyData(c *Cluster) error {
 	return nil
 }
 
-// Remove deletes the template's files and gives up the ports of its copies.
+// Remove deletes the template's files and releases the ports that its copies use.
 func (t *Template) Remove() error {
 	t.ports.Release()
 	return os.RemoveAll(t.dir)

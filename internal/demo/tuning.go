@@ -8,22 +8,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// Tuning is what differs between the members of a demo and the defaults of
-// etcd. The zero value means etcd's own.
+// Tuning overrides etcd's defaults for a demo member. The zero value keeps the defaults.
 type Tuning struct {
 	// Quota is --quota-backend-bytes.
 	Quota int64
-	// BatchInterval and BatchLimit say how long writes may wait before the db
-	// file sees them: a long interval leaves a db behind its log.
+	// BatchInterval and BatchLimit control how long writes are buffered before they are committed to the
+	// db file. A long interval leaves the db behind its WAL.
 	BatchInterval time.Duration
 	BatchLimit    int
 	// SnapshotCount is --snapshot-count; a snapshot flushes the db as well.
 	SnapshotCount uint64
-	// NoFsync gives up durability. It is for templates and tests.
+	// NoFsync disables fsync. It is for templates and tests.
 	NoFsync bool
 }
 
-// The members' clocks: slow enough for two busy cores, fast enough for a demo.
+// The raft timeouts are long enough for two busy cores and short enough for a demo.
 const (
 	heartbeat = 100 * time.Millisecond
 	election  = 1000 * time.Millisecond
@@ -62,8 +61,7 @@ type securityFile struct {
 	CA             string `json:"trusted-ca-file"`
 }
 
-// Tune rewrites a member's configuration file; it counts from the member's
-// next start.
+// Tune rewrites a member's configuration file. It takes effect at the member's next start.
 func (c *Cluster) Tune(name string, t Tuning) error {
 	m, ok := c.member(name)
 	if !ok {

@@ -13,54 +13,54 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Watch is what a watcher has been told so far.
+// Watch is the outcome of a watch so far.
 type Watch string
 
-// What a watcher may have been told.
+// The outcomes of a watch.
 const (
-	// WatchContinued: events newer than all it knew, from the history it knew.
+	// WatchContinued means that the watch received newer events from the same history.
 	WatchContinued Watch = "continued"
-	// WatchCompacted: its revision is gone; it must list everything anew. The
-	// right answer of a restored cluster.
+	// WatchCompacted means that the watch's revision was compacted, so the client must relist. This is the
+	// correct response from a restored cluster.
 	WatchCompacted Watch = "compacted"
-	// WatchSilent: nothing. Against a cluster whose revisions went back this
-	// is how controllers go blind.
+	// WatchSilent means that the watch received nothing. If a cluster's revision went backwards, this is
+	// how controllers miss changes.
 	WatchSilent Watch = "silent"
 )
 
-// Watcher is a controller's watch: it starts at a revision and goes on from
-// the last one that it saw, whichever member it reaches.
+// Watcher imitates a controller's watch. It starts at a revision and resumes from the last one it saw,
+// on any member that it can reach.
 type Watcher struct {
 	cluster *Cluster
 	stop    context.CancelFunc
 	done    chan struct{}
 
-	mu       sync.Mutex
-	next     int64
-	marked   int64 // the highest revision known when Mark was called
-	events   int
-	told     int64 // compact revision
-	behind   int
-	lastSeen time.Time
+	mu              sync.Mutex
+	next            int64
+	marked          int64 // the highest revision known when Mark was called
+	events          int
+	compactRevision int64 // compact revision
+	behind          int
+	lastSeen        time.Time
 }
 
-// Watched is a Watcher's account.
+// WatchStats summarizes what a Watcher has seen.
 type Watched struct {
-	// Outcome is what was told since the last Mark.
+	// Outcome is the outcome since the last Mark.
 	Outcome Watch
 	// Events counts all events, Revision is the last one's.
 	Events   int
 	Revision int64
-	// CompactRevision is what etcd gave with WatchCompacted.
+	// CompactRevision is the compact revision that etcd reported, if Outcome is WatchCompacted.
 	CompactRevision int64
-	// Behind counts how often a member's revision was older than our own,
-	// which can only be a member of another history.
+	// Behind counts how often a member's revision was lower than the watcher's, which means that the member
+	// has another history.
 	Behind   int
 	LastSeen time.Time
 }
 
-// StartWatcher watches everything under /registry from the revision that is
-// current now. Stop it in the end.
+// StartWatcher watches everything under /registry, starting at the current revision. The caller must
+// call Stop.
 func (c *Cluster) StartWatcher(ctx context.Context) (*Watcher, error) {
 	client, err := c.Client()
 	if err != nil {
@@ -76,27 +76,27 @@ func (c *Cluster) StartWatcher(ctx context.Context) (*Watcher, error) {
 	return w, nil
 }
 
-// Mark begins a new account: Outcome tells of what comes after it.
+// Mark starts a new period. Outcome then describes only what happens after it.
 func (w *Watcher) Mark() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.marked = w.next
 }
 
-// Stop ends the watch and gives the account.
+// Stop ends the watch and returns its statistics.
 func (w *Watcher) Stop() Watched {
 	w.stop()
 	<-w.done
 	return w.Account()
 }
 
-// Account tells what was seen so far.
+// Stats returns what the watcher has seen so far.
 func (w *Watcher) Account() Watched {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	a := Watched{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.told, Behind: w.behind, LastSeen: w.lastSeen}
+	a := Watched{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.compactRevision, Behind: w.behind, LastSeen: w.lastSeen}
 	switch {
-	case w.told > 0:
+	case w.compactRevision > 0:
 		a.Outcome = WatchCompacted
 	case w.next > w.marked && w.events > 0:
 		a.Outcome = WatchContinued
@@ -104,28 +104,27 @@ func (w *Watcher) Account() Watched {
 	return a
 }
 
-// run watches through one member after the other until it is told that its
-// revision is compacted.
+// run watches through each member in turn, until its revision is reported as compacted.
 func (w *Watcher) run(ctx context.Context) {
 	defer close(w.done)
 	for i := 0; ctx.Err() == nil; i++ {
 		names := Names()
-		if w.through(ctx, names[i%len(names)]) {
+		if w.watchMember(ctx, names[i%len(names)]) {
 			return
 		}
 		pause(ctx, 50*time.Millisecond)
 	}
 }
 
-// through watches through one member until that breaks; true when the end of
-// this history was told.
-func (w *Watcher) through(ctx context.Context, name string) bool {
+// watchMember watches through one member until the watch fails. It reports whether the revision was
+// compacted.
+func (w *Watcher) watchMember(ctx context.Context, name string) bool {
 	client, err := w.cluster.Client(name)
 	if err != nil {
 		return false
 	}
 	defer client.Close()
-	// A member that is down would be dialled for ever.
+	// Check the member first, because the client would redial a dead member forever.
 	try, cancel := context.WithTimeout(ctx, time.Second)
 	status, err := client.Status(try, client.Endpoints()[0])
 	cancel()
@@ -143,12 +142,12 @@ func (w *Watcher) through(ctx context.Context, name string) bool {
 			if !ok {
 				return false
 			}
-			if over, compacted := w.take(resp); over {
+			if over, compacted := w.handle(resp); over {
 				return compacted
 			}
 		case <-check.C:
 			if client.ActiveConnection().GetState() != connectivity.Ready {
-				return false // its member is gone: the next one
+				return false // the member is gone, so try the next one
 			}
 		}
 	}
@@ -160,11 +159,11 @@ func (w *Watcher) position() int64 {
 	return w.next
 }
 
-func (w *Watcher) take(resp clientv3.WatchResponse) (over, compacted bool) {
+func (w *Watcher) handle(resp clientv3.WatchResponse) (over, compacted bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if resp.CompactRevision > 0 || errors.Is(resp.Err(), rpctypes.ErrCompacted) {
-		w.told = max(1, resp.CompactRevision)
+		w.compactRevision = max(1, resp.CompactRevision)
 		return true, true
 	}
 	if resp.Err() != nil {

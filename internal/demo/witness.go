@@ -9,11 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// witnessEvery is how often the witness file may lag behind.
+// witnessEvery is the interval between updates of the witness file.
 const witnessEvery = 50 * time.Millisecond
 
-// keepWitness notes the highest acknowledged revision outside etcd, as an API
-// server's memory or metrics would.
+// keepWitness records the highest acknowledged revision outside etcd, as an API server's cache or metrics
+// would.
 func (w *Writer) keepWitness(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := w.writeWitness(); err != nil {
@@ -24,7 +24,7 @@ func (w *Writer) keepWitness(ctx context.Context) error {
 	return nil
 }
 
-// writeWitness replaces the witness file whole.
+// writeWitness atomically replaces the witness file.
 func (w *Writer) writeWitness() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

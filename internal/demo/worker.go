@@ -12,17 +12,17 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// worker writes one object after the other; no other worker writes the same.
+// worker writes objects one at a time. No two workers write the same object.
 type worker struct {
-	w       *Writer
-	n       int
-	random  *rand.Rand
-	world   world
-	objects []*written
+	w         *Writer
+	n         int
+	random    *rand.Rand
+	generator generator
+	objects   []*workerObject
 }
 
-// written is one object of a worker.
-type written struct {
+// workerObject is an object that a worker owns.
+type workerObject struct {
 	key    string
 	make   func(step int) runtime.Object
 	step   int
@@ -32,10 +32,10 @@ type written struct {
 
 func newWorker(w *Writer, n int) *worker {
 	return &worker{w: w, n: n, random: rand.New(rand.NewPCG(7, uint64(n))),
-		world: world{codec: w.codec, namespaces: []string{demoNamespace}, nodes: 3, born: time.Now().UTC().Truncate(time.Second)}}
+		generator: generator{codec: w.codec, namespaces: []string{demoNamespace}, nodes: 3, created: time.Now().UTC().Truncate(time.Second)}}
 }
 
-// run writes until ctx ends. Its error means that the books could not be kept.
+// run writes until ctx ends. It fails only on a local error, such as an unwritable ledger.
 func (k *worker) run(ctx context.Context) error {
 	for k.w.enter(ctx) {
 		k.w.leave()
@@ -46,13 +46,13 @@ func (k *worker) run(ctx context.Context) error {
 		if err := k.write(ctx, o); err != nil {
 			return err
 		}
-		pause(ctx, restThen)
+		pause(ctx, writeInterval)
 	}
 	return nil
 }
 
-// choose takes an object to update, or makes a new one every so often.
-func (k *worker) choose() (*written, error) {
+// choose returns an object to update, or occasionally a new one.
+func (k *worker) choose() (*workerObject, error) {
 	if n := len(k.objects); n > 0 && (n >= 200 || k.random.IntN(8) != 0) {
 		return k.objects[k.random.IntN(n)], nil
 	}
@@ -63,7 +63,7 @@ func (k *worker) choose() (*written, error) {
 	case 0:
 		make = func(step int) runtime.Object { return k.configMap(name, i, step) }
 	case 1:
-		make = func(step int) runtime.Object { return k.world.lease(demoNamespace, name, name, 15, i, step) }
+		make = func(step int) runtime.Object { return k.generator.lease(demoNamespace, name, name, 15, i, step) }
 	default:
 		make = func(step int) runtime.Object { return k.pod(name, i, step) }
 	}
@@ -71,27 +71,26 @@ func (k *worker) choose() (*written, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &written{key: key, make: make}
+	o := &workerObject{key: key, make: make}
 	k.objects = append(k.objects, o)
 	return o, nil
 }
 
 func (k *worker) configMap(name string, i, step int) runtime.Object {
 	return &corev1.ConfigMap{
-		ObjectMeta: k.world.about("configmap", demoNamespace, name, i, step, "salvor-demo", `{"f:data":{}}`),
+		ObjectMeta: k.generator.objectMeta("configmap", demoNamespace, name, i, step, "salvor-demo", `{"f:data":{}}`),
 		Data:       map[string]string{"app.properties": text(fmt.Sprint(name, step), 700)},
 	}
 }
 
 func (k *worker) pod(name string, i, step int) runtime.Object {
-	meta := k.world.about("pod", demoNamespace, name, i, step, "kubelet", podFields)
+	meta := k.generator.objectMeta("pod", demoNamespace, name, i, step, "kubelet", podFields)
 	return &corev1.Pod{ObjectMeta: meta, Spec: podSpec(i), Status: corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &meta.CreationTimestamp}}
 }
 
-// write sends the next state of an object until etcd has acknowledged it.
-// Every try has the same content and demands the revision that was last seen,
-// so that it can land only once.
-func (k *worker) write(ctx context.Context, o *written) error {
+// write sends an object's next state until etcd acknowledges it. Every attempt has the same content and
+// requires the last seen revision, so the write takes effect at most once.
+func (k *worker) write(ctx context.Context, o *workerObject) error {
 	o.step++
 	value, err := k.w.codec.Encode(o.make(o.step))
 	if err != nil {
@@ -109,7 +108,7 @@ func (k *worker) write(ctx context.Context, o *written) error {
 	return nil
 }
 
-func (k *worker) attempt(ctx context.Context, o *written, sha string, value []byte) (bool, error) {
+func (k *worker) attempt(ctx context.Context, o *workerObject, sha string, value []byte) (bool, error) {
 	if err := k.w.ledger.try(o.key, sha); err != nil {
 		return false, err
 	}
@@ -122,12 +121,12 @@ func (k *worker) attempt(ctx context.Context, o *written, sha string, value []by
 		return false, nil
 	}
 	if resp.Succeeded {
-		return true, k.landed(o, sha, resp.Header.Revision)
+		return true, k.recordAck(o, sha, resp.Header.Revision)
 	}
 	return k.conflict(o, sha, resp)
 }
 
-func (k *worker) send(ctx context.Context, o *written, value []byte) (*clientv3.TxnResponse, error) {
+func (k *worker) send(ctx context.Context, o *workerObject, value []byte) (*clientv3.TxnResponse, error) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), writeTimeout)
 	defer cancel()
 	return k.w.client.Txn(ctx).
@@ -137,7 +136,7 @@ func (k *worker) send(ctx context.Context, o *written, value []byte) (*clientv3.
 		Else(clientv3.OpGet(namespaceKey, clientv3.WithKeysOnly()), clientv3.OpGet(o.key)).Commit()
 }
 
-func (k *worker) landed(o *written, sha string, revision int64) error {
+func (k *worker) recordAck(o *workerObject, sha string, revision int64) error {
 	o.known = revision
 	o.states.ack(sha)
 	if err := k.w.ledger.ack(o.key, sha, revision); err != nil {
@@ -147,10 +146,10 @@ func (k *worker) landed(o *written, sha string, revision int64) error {
 	return nil
 }
 
-// conflict learns from a refused write what the key holds: our own write, of
-// which the confirmation was lost; or an older state, which means that
-// acknowledged writes are gone; or nothing at all in a store that is not ours.
-func (k *worker) conflict(o *written, sha string, resp *clientv3.TxnResponse) (bool, error) {
+// conflict handles a failed transaction by examining the key's current value. It may be this very write,
+// whose acknowledgement was lost, or an older state, which means that acknowledged writes were lost. If
+// the namespace does not exist, the response came from another cluster.
+func (k *worker) conflict(o *workerObject, sha string, resp *clientv3.TxnResponse) (bool, error) {
 	if resp.Responses[0].GetResponseRange().GetCount() == 0 {
 		k.w.count(func(s *Stats) { s.Refused++ })
 		return false, nil
@@ -160,12 +159,12 @@ func (k *worker) conflict(o *written, sha string, resp *clientv3.TxnResponse) (b
 		found, known = digest(kv.Value), kv.ModRevision
 	}
 	if found == sha {
-		return true, k.landed(o, sha, known)
+		return true, k.recordAck(o, sha, known)
 	}
 	o.known = known
-	lost, foreign := o.states.judge(found)
+	lost, foreign := o.states.compare(found)
 	if lost == 0 && !foreign {
-		return false, nil // only the revision has moved, as after a restore
+		return false, nil // only the revision changed, as after a restore
 	}
 	o.states.fallBack(found)
 	k.w.count(func(s *Stats) { s.Lost += lost })

@@ -12,8 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// podFields is what kubelet and the controllers own of a pod, as the API
-// server notes it.
+// podFields is the managedFields entry that the API server records for a typical pod.
 const podFields = `{"f:metadata":{"f:generateName":{},"f:labels":{".":{},"f:app.kubernetes.io/name":{},"f:pod-template-hash":{}},` +
 	`"f:ownerReferences":{".":{},"k:{\"uid\":\"\"}":{}}},"f:spec":{"f:containers":{"k:{\"name\":\"app\"}":{".":{},"f:env":{".":{},` +
 	`"k:{\"name\":\"LOG_LEVEL\"}":{".":{},"f:name":{},"f:value":{}}},"f:image":{},"f:imagePullPolicy":{},"f:name":{},"f:resources":{},` +
@@ -26,9 +25,9 @@ const workloadFields = `{"f:metadata":{"f:annotations":{".":{},"f:deployment.kub
 	`"f:selector":{},"f:strategy":{"f:rollingUpdate":{".":{},"f:maxSurge":{},"f:maxUnavailable":{}},"f:type":{}},"f:template":{}},` +
 	`"f:status":{"f:availableReplicas":{},"f:conditions":{},"f:observedGeneration":{},"f:readyReplicas":{},"f:replicas":{}}}`
 
-func (w world) pod(i, step int) runtime.Object {
+func (w generator) pod(i, step int) runtime.Object {
 	replicaSet := fmt.Sprintf("app-%d-7d4b9c6f5", i/3)
-	meta := w.about("pod", w.team(i/3), fmt.Sprintf("%s-%05x", replicaSet, i), i, step, "kubelet", podFields)
+	meta := w.objectMeta("pod", w.team(i/3), fmt.Sprintf("%s-%05x", replicaSet, i), i, step, "kubelet", podFields)
 	yes := true
 	meta.GenerateName = replicaSet + "-"
 	meta.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: replicaSet, UID: uid("replicaset", i/3), Controller: &yes, BlockOwnerDeletion: &yes}}
@@ -71,9 +70,9 @@ func podSpec(i int) corev1.PodSpec {
 	}
 }
 
-func (w world) replicaSet(i, step int) runtime.Object {
+func (w generator) replicaSet(i, step int) runtime.Object {
 	one := int32(1)
-	meta := w.about("replicaset", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5", i), i, step, "kube-controller-manager", workloadFields)
+	meta := w.objectMeta("replicaset", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5", i), i, step, "kube-controller-manager", workloadFields)
 	return &appsv1.ReplicaSet{ObjectMeta: meta,
 		Spec: appsv1.ReplicaSetSpec{Replicas: &one, Selector: &metav1.LabelSelector{MatchLabels: meta.Labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: meta.Labels}, Spec: podSpec(i)}},
@@ -81,9 +80,9 @@ func (w world) replicaSet(i, step int) runtime.Object {
 	}
 }
 
-func (w world) deployment(i, step int) runtime.Object {
+func (w generator) deployment(i, step int) runtime.Object {
 	three := int32(3)
-	meta := w.about("deployment", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kube-controller-manager", workloadFields)
+	meta := w.objectMeta("deployment", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kube-controller-manager", workloadFields)
 	meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": fmt.Sprint(step + 1)}
 	return &appsv1.Deployment{ObjectMeta: meta,
 		Spec: appsv1.DeploymentSpec{Replicas: &three, Selector: &metav1.LabelSelector{MatchLabels: meta.Labels},
@@ -92,8 +91,8 @@ func (w world) deployment(i, step int) runtime.Object {
 	}
 }
 
-func (w world) endpointSlice(i, step int) runtime.Object {
-	meta := w.about("endpointslice", w.team(i), fmt.Sprintf("app-%d-x7k2p", i), i, step, "kube-controller-manager", `{"f:addressType":{},"f:endpoints":{},"f:ports":{}}`)
+func (w generator) endpointSlice(i, step int) runtime.Object {
+	meta := w.objectMeta("endpointslice", w.team(i), fmt.Sprintf("app-%d-x7k2p", i), i, step, "kube-controller-manager", `{"f:addressType":{},"f:endpoints":{},"f:ports":{}}`)
 	ready, port, name := step%2 == 0, int32(8080), "http"
 	s := &discoveryv1.EndpointSlice{ObjectMeta: meta, AddressType: discoveryv1.AddressTypeIPv4, Ports: []discoveryv1.EndpointPort{{Name: &name, Port: &port}}}
 	for e := range 4 {
@@ -107,18 +106,18 @@ func (w world) endpointSlice(i, step int) runtime.Object {
 	return s
 }
 
-func (w world) service(i, step int) runtime.Object {
+func (w generator) service(i, step int) runtime.Object {
 	ip := fmt.Sprintf("10.96.%d.%d", i/250, i%250+1)
 	return &corev1.Service{
-		ObjectMeta: w.about("service", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:spec":{"f:internalTrafficPolicy":{},"f:ports":{},"f:selector":{},"f:type":{}}}`),
+		ObjectMeta: w.objectMeta("service", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:spec":{"f:internalTrafficPolicy":{},"f:ports":{},"f:selector":{},"f:type":{}}}`),
 		Spec: corev1.ServiceSpec{ClusterIP: ip, ClusterIPs: []string{ip}, Type: corev1.ServiceTypeClusterIP, SessionAffinity: corev1.ServiceAffinityNone,
 			Selector: map[string]string{"app.kubernetes.io/name": "app-" + fmt.Sprint(i%200)},
 			Ports:    []corev1.ServicePort{{Name: "http", Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}},
 	}
 }
 
-func (w world) event(i, step int) runtime.Object {
-	meta := w.about("event", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5.%016x", i, uint64(i)*11400714819323198485), i, step, "kubelet", `{"f:count":{},"f:firstTimestamp":{},"f:involvedObject":{},"f:lastTimestamp":{},"f:message":{},"f:reason":{},"f:source":{},"f:type":{}}`)
+func (w generator) event(i, step int) runtime.Object {
+	meta := w.objectMeta("event", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5.%016x", i, uint64(i)*11400714819323198485), i, step, "kubelet", `{"f:count":{},"f:firstTimestamp":{},"f:involvedObject":{},"f:lastTimestamp":{},"f:message":{},"f:reason":{},"f:source":{},"f:type":{}}`)
 	last := metav1.NewTime(meta.CreationTimestamp.Add(time.Duration(step) * time.Minute))
 	return &corev1.Event{ObjectMeta: meta,
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: meta.Namespace, Name: fmt.Sprintf("app-%d-7d4b9c6f5-%05x", i/3, i), UID: uid("pod", i), APIVersion: "v1", FieldPath: "spec.containers{app}"},

@@ -12,23 +12,22 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// writeWorkers write at once, each restThen after its last write: a few
-// hundred writes a second leave two cores room for a recovery.
+// writeWorkers write concurrently, each pausing for writeInterval between writes. A few hundred writes
+// per second leave enough CPU for a recovery on two cores.
 const (
-	writeWorkers = 4
-	restThen     = 10 * time.Millisecond
-	writeTimeout = 2 * time.Second
-	retryAfter   = 25 * time.Millisecond
+	writeWorkers  = 4
+	writeInterval = 10 * time.Millisecond
+	writeTimeout  = 2 * time.Second
+	retryAfter    = 25 * time.Millisecond
 )
 
-// Writer is an API server's writes: it creates and updates objects without
-// end, through all members, and notes in a ledger what etcd acknowledged. An
-// outage only makes it try again, the same write with the same content, so
-// that each write is either acknowledged or known as tried.
+// Writer imitates an API server. It continuously creates and updates objects through all members, and
+// records what etcd acknowledged in a ledger. During an outage it retries the same write with the same
+// content, so every write is recorded as either acknowledged or attempted.
 //
-// As the API server's NamespaceLifecycle admission does, every write demands
-// that its namespace exists. A member that came back empty as a cluster of its
-// own therefore acknowledges nothing; such answers are counted as Refused.
+// As with the NamespaceLifecycle admission plugin, every write requires its namespace to exist. A member
+// that came back empty as a separate cluster therefore acknowledges nothing, and its responses are
+// counted in Stats.Refused.
 type Writer struct {
 	client  *clientv3.Client
 	codec   *kube.Codec
@@ -40,12 +39,12 @@ type Writer struct {
 	mu     sync.Mutex
 	wake   *sync.Cond
 	paused bool
-	active int // workers with a write under way
+	active int // workers with a write in progress
 	stats  Stats
 	failed error
 }
 
-// Stats is what a Writer did since it was started.
+// Stats summarizes what a Writer has done since it started.
 type Stats struct {
 	Acked       int
 	MaxRevision int64
@@ -54,16 +53,16 @@ type Stats struct {
 	// the start or the last ResetPause, counting the time since the last one
 	// while the writer is not paused.
 	LongestPause time.Duration
-	// Refused counts answers of a store that does not know our namespace.
+	// Refused counts responses from a cluster that does not have the writer's namespace.
 	Refused int
-	// Failed counts answers that were errors.
+	// Failed counts requests that returned an error.
 	Failed int
-	// Lost counts acknowledged writes that the writer found gone.
+	// Lost counts acknowledged writes that the writer found to be missing.
 	Lost int
 }
 
-// StartWriter makes sure that the writer's namespace exists and begins to
-// write. The ledger and the witness file are the cluster's. Stop it in the end.
+// StartWriter creates the writer's namespace if necessary and starts writing. It uses the cluster's ledger
+// and witness file. The caller must call Stop.
 func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	codec, err := kube.NewCodec()
 	if err != nil {
@@ -93,7 +92,7 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 }
 
 func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *kube.Codec) (int64, error) {
-	w := world{codec: codec, namespaces: []string{demoNamespace}, nodes: 1}
+	w := generator{codec: codec, namespaces: []string{demoNamespace}, nodes: 1}
 	value, err := codec.Encode(w.namespace(0, 0))
 	if err != nil {
 		return 0, err
@@ -108,9 +107,8 @@ func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *kube.C
 
 const namespaceKey = kube.Root + "namespaces/" + demoNamespace
 
-// Pause returns when no write is under way and the witness file is up to date.
-// A write that etcd does not answer is given up after its timeout and taken up
-// again by Resume.
+// Pause returns once no write is in progress and the witness file is up to date. A write that etcd does
+// not answer is abandoned after its timeout, and retried after Resume.
 func (w *Writer) Pause() error {
 	w.mu.Lock()
 	w.paused = true
@@ -122,7 +120,7 @@ func (w *Writer) Pause() error {
 	return errors.Join(err, w.writeWitness())
 }
 
-// Resume goes on after Pause; the time in between counts as no outage.
+// Resume continues after Pause. The time in between does not count as an outage.
 func (w *Writer) Resume() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -131,8 +129,8 @@ func (w *Writer) Resume() {
 	w.wake.Broadcast()
 }
 
-// Stop ends the writer and closes its ledger. It gives the first error that
-// kept the writer from keeping its books; an unreachable etcd is none.
+// Stop stops the writer and closes its ledger. It returns any error that prevented the writer from
+// recording its writes. An unreachable etcd is not an error.
 func (w *Writer) Stop() error {
 	w.stop()
 	w.mu.Lock()
@@ -143,7 +141,7 @@ func (w *Writer) Stop() error {
 	return errors.Join(w.failed, w.writeWitness(), w.ledger.close(), w.client.Close())
 }
 
-// Stats tells what was done so far.
+// Stats returns the writer's statistics so far.
 func (w *Writer) Stats() Stats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,14 +152,14 @@ func (w *Writer) Stats() Stats {
 	return s
 }
 
-// ResetPause forgets the longest pause so far.
+// ResetPause resets Stats.LongestPause.
 func (w *Writer) ResetPause() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.stats.LongestPause, w.stats.LastAck = 0, time.Now()
 }
 
-// WaitAcked waits until n more writes were acknowledged.
+// WaitAcked waits until n more writes have been acknowledged.
 func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 	goal := w.Stats().Acked + n
 	for w.Stats().Acked < goal {
@@ -169,7 +167,7 @@ func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 		err := w.failed
 		w.mu.Unlock()
 		if err := errors.Join(err, ctx.Err()); err != nil {
-			return i18n.Errorf("wait for %d writes (%d came): %w", n, w.Stats().Acked-goal+n, err)
+			return i18n.Errorf("wait for %d writes (got %d): %w", n, w.Stats().Acked-goal+n, err)
 		}
 		pause(ctx, 10*time.Millisecond)
 	}
@@ -187,8 +185,8 @@ func (w *Writer) fail(err error) {
 	}
 }
 
-// enter waits while the writer is paused and then counts a write under way.
-// It is false when the writer is to end.
+// enter blocks while the writer is paused, and then registers a write in progress. It returns false if
+// the writer is stopping.
 func (w *Writer) enter(ctx context.Context) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

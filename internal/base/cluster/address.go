@@ -7,52 +7,50 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// SSHAddress is an address of the configuration, taken apart.
+// SSHAddress is a parsed SSH address from the configuration.
 type SSHAddress struct {
-	// User is empty when the address names none: then it is the one who runs
-	// Salvor.
+	// User is empty if the address has none, which means the user who runs Salvor.
 	User, Host string
-	// Port is 22 when the address names none.
+	// Port defaults to 22.
 	Port int
 }
 
-// ParseSSHAddress reads [user@]host[:port]. An IPv6 address with a port stands
-// in brackets.
+// ParseSSHAddress parses [user@]host[:port]. An IPv6 address with a port must be in brackets.
 func ParseSSHAddress(s string) (SSHAddress, error) {
 	a := SSHAddress{Host: s, Port: 22}
-	fail := func(why string) (SSHAddress, error) {
-		return SSHAddress{}, i18n.Errorf("%q is no address: %s; write it like root@10.0.0.11 or admin@cp-1.example:2222", s, why)
+	fail := func(why error) (SSHAddress, error) {
+		return SSHAddress{}, i18n.Errorf("invalid SSH address %q: %w; use a form such as root@10.0.0.11 or admin@cp-1.example:2222", s, why)
 	}
 	if strings.Contains(s, "://") {
-		return fail("it is a URL")
+		return fail(i18n.Errorf("it is a URL"))
 	}
 	if i := strings.LastIndexByte(s, '@'); i >= 0 {
-		if a.User, a.Host = s[:i], s[i+1:]; a.User == "" || strings.HasPrefix(a.User, "-") || odd(a.User) {
-			return fail("the user before the @ cannot be one")
+		if a.User, a.Host = s[:i], s[i+1:]; a.User == "" || strings.HasPrefix(a.User, "-") || hasUnsafeChars(a.User) {
+			return fail(i18n.Errorf("invalid user name before the @"))
 		}
 	}
 	host, port, err := splitPort(a.Host)
 	if err != nil {
-		return fail(err.Error())
+		return fail(err)
 	}
-	if host == "" || strings.HasPrefix(host, "-") || odd(host) || strings.ContainsAny(host, "/@[]%*?!,") {
-		return fail("there is no host that could be reached")
+	if host == "" || strings.HasPrefix(host, "-") || hasUnsafeChars(host) || strings.ContainsAny(host, "/@[]%*?!,") {
+		return fail(i18n.Errorf("missing or invalid host"))
 	}
 	a.Host = host
 	if port != "" {
 		if a.Port, err = strconv.Atoi(port); err != nil || a.Port < 1 || a.Port > 65535 || port[0] == '+' {
-			return fail("the port is not a number from 1 to 65535")
+			return fail(i18n.Errorf("the port is not a number from 1 to 65535"))
 		}
 	}
 	return a, nil
 }
 
-// splitPort takes host:port, [host]:port, or a host alone, apart.
+// splitPort splits host:port or [host]:port. The port is optional.
 func splitPort(s string) (host, port string, err error) {
 	if rest, ok := strings.CutPrefix(s, "["); ok {
 		host, rest, ok = strings.Cut(rest, "]")
 		if !ok || (rest != "" && rest[0] != ':') || rest == ":" {
-			return "", "", i18n.Errorf("the brackets are not closed, or something else than a port follows")
+			return "", "", i18n.Errorf("unclosed bracket, or the bracket is not followed by a port")
 		}
 		return host, strings.TrimPrefix(rest, ":"), nil
 	}
@@ -61,12 +59,13 @@ func splitPort(s string) (host, port string, err error) {
 	}
 	host, port, _ = strings.Cut(s, ":")
 	if port == "" {
-		return "", "", i18n.Errorf("the port behind the colon is missing")
+		return "", "", i18n.Errorf("missing port after the colon")
 	}
 	return host, port, nil
 }
 
-// odd tells whether a word holds what no name of a user or a host does.
-func odd(s string) bool {
+// hasUnsafeChars reports whether s contains whitespace, control characters or shell metacharacters,
+// none of which occur in a user or host name.
+func hasUnsafeChars(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("\"'`\\$;&|<>(){}#", r) })
 }

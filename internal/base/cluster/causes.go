@@ -1,10 +1,10 @@
 package cluster
 
-// Cause is what a log line names as the cause of a failure; it is stable for ever.
+// Cause is the cause of a failure as identified from a log line. Its values never change.
 type Cause string
 
-// The causes that logs name; package observe holds the texts that stand for each. A cause is what the text proves, not what it
-// claims: "discovery failed" and "likely from slow disk" are none.
+// The causes that can be identified from logs. Package observe has the patterns for each. A cause is
+// what a line proves, not what it suggests, so "discovery failed" and "likely from slow disk" have none.
 const (
 	SaidBootstrapped     Cause = "already-bootstrapped"
 	SaidWiped            Cause = "log-wiped"

@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// Hooks are the operator's commands for machines. Each is a program with its arguments, in
-// which {node}, {address}, {zone} and {providerID} stand for the machine's.
+// Hooks are operator-defined commands that act on hosts. Each is a program and its arguments, in
+// which {node}, {address}, {zone} and {providerID} are replaced with the affected host's values.
 type Hooks struct {
-	// Host is where they run; empty is a machine with an API server.
+	// Host is the host on which the hooks run. It defaults to a host with an API server.
 	Host string `json:"host,omitempty" yaml:"host,omitempty"`
-	// Fence switches a machine off, and exits with 0 only once it is.
+	// Fence powers a host off. It must exit with status 0 only once the host is off.
 	Fence []string `json:"fence,omitempty" yaml:"fence,omitempty"`
-	// PowerOn switches a machine on; it is repeated until that answers.
+	// PowerOn powers a host on. It is repeated until the host responds.
 	PowerOn []string `json:"powerOn,omitempty" yaml:"powerOn,omitempty"`
-	// Replace orders another machine in the place of one.
+	// Replace requests a new host to replace a lost one.
 	Replace []string `json:"replace,omitempty" yaml:"replace,omitempty"`
 }
 
-// ApplicationKind is how an application is asked.
+// ApplicationKind selects how an application is checked.
 type ApplicationKind string
 
-// The kinds.
+// The supported application kinds.
 const (
 	AppPostgreSQL ApplicationKind = "postgresql"
 	AppMySQL      ApplicationKind = "mysql"
@@ -31,45 +31,45 @@ const (
 	AppCommand    ApplicationKind = "command"
 )
 
-// Application is something that runs on the cluster and has to be well after a recovery.
+// Application is a workload that must be healthy after a recovery.
 type Application struct {
 	Name string          `json:"name" yaml:"name"`
 	Kind ApplicationKind `json:"kind" yaml:"kind"`
-	// Namespace and Selector choose its pods, all of which are asked.
+	// Namespace and Selector select its pods. Every pod is checked.
 	Namespace string `json:"namespace" yaml:"namespace"`
 	Selector  string `json:"selector" yaml:"selector"`
-	// Container is the one to run in; empty is the pod's default.
+	// Container is the container to run the check in. It defaults to the pod's default container.
 	Container string `json:"container,omitempty" yaml:"container,omitempty"`
-	// Port and Path are what kind http gets, Command what kind command runs.
+	// Port and Path are the address that kind "http" requests. Command is what kind "command" runs.
 	Port    int      `json:"port,omitempty" yaml:"port,omitempty"`
 	Path    string   `json:"path,omitempty" yaml:"path,omitempty"`
 	Command []string `json:"command,omitempty" yaml:"command,omitempty"`
-	// Want is a text that the answer has to hold.
+	// Want is a string that the response must contain.
 	Want string `json:"want,omitempty" yaml:"want,omitempty"`
-	// Timeout bounds the check of one pod; 5m if left out.
+	// Timeout limits the check of one pod. The default is 5m.
 	Timeout Duration `json:"timeout,omitzero" yaml:"timeout,omitempty"`
-	// Priority 1 comes first, none last. Owner is whom to call.
+	// Priority orders the applications, with 1 first and unset last. Owner is the person to contact.
 	Priority int    `json:"priority,omitempty" yaml:"priority,omitempty"`
 	Owner    string `json:"owner,omitempty" yaml:"owner,omitempty"`
 }
 
-// ByPriority gives the applications, the most important first.
+// ApplicationsByPriority returns the applications, most important first.
 func (c Config) ByPriority() []Application {
 	return slices.SortedStableFunc(slices.Values(c.Applications), func(a, b Application) int {
 		return cmp.Compare(cmp.Or(a.Priority, math.MaxInt), cmp.Or(b.Priority, math.MaxInt))
 	})
 }
 
-// Watch has agents diagnose the cluster again and again.
+// Watch configures periodic diagnosis by the agents.
 type Watch struct {
-	// Every is the pause between two looks; without it there are none.
+	// Every is the interval between observations. If it is unset, the agents do not diagnose.
 	Every Duration `json:"every,omitzero" yaml:"every,omitempty"`
 }
 
-// WebhookFormat is a service with a form of its own.
+// WebhookFormat selects the payload format of an alert webhook.
 type WebhookFormat string
 
-// The services.
+// The supported webhook formats.
 const (
 	Alertmanager WebhookFormat = "alertmanager"
 	Slack        WebhookFormat = "slack"
@@ -78,20 +78,20 @@ const (
 	WeCom        WebhookFormat = "wecom"
 )
 
-// Runbook is what a cluster's handbook cannot find out.
+// Runbook holds the information for the runbook that Salvor cannot discover.
 type Runbook struct {
-	// Keep has backups leave it on all targets, unsealed.
+	// Keep makes each backup store the runbook on all targets, unencrypted.
 	Keep bool `json:"keep,omitempty" yaml:"keep,omitempty"`
-	// KeyPlace says in words where the key to the backups is.
+	// KeyPlace describes where the key that decrypts the backups is kept.
 	KeyPlace string    `json:"keyPlace,omitempty" yaml:"keyPlace,omitempty"`
 	Contacts []Contact `json:"contacts,omitempty" yaml:"contacts,omitempty"`
 }
 
-// Contact is somebody to call.
+// Contact is a person to call during an outage.
 type Contact struct {
 	Name  string `json:"name" yaml:"name"`
 	Role  string `json:"role,omitempty" yaml:"role,omitempty"`
 	Reach string `json:"reach" yaml:"reach"`
-	// After is how long an outage lasts before that.
+	// After is how long an outage must last before this person is called.
 	After Duration `json:"after,omitzero" yaml:"after,omitempty"`
 }

@@ -11,85 +11,81 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Vault says where backups of this control plane lie and how they are sealed.
-// Its paths are those of the machine on which Salvor is started. Secrets never
-// stand in the file: they lie in files of their own or in the environment.
+// Vault configures where backups are stored and how they are encrypted. Its paths are on the host
+// where Salvor is started. Secrets are never in salvor.yaml, only in separate files or in the
+// environment.
 type Vault struct {
-	// Targets are the places; three on two media, one of them offline, is the
-	// rule.
+	// Targets lists the storage locations. The recommendation is three, on two media, with one offline.
 	Targets []VaultTarget `json:"targets" yaml:"targets"`
-	// Recipients are who can open backups: age1… or SSH public keys.
+	// Recipients lists the public keys that backups are encrypted to: age1… or SSH keys.
 	Recipients []string `json:"recipients,omitempty" yaml:"recipients,omitempty"`
-	// PassphraseFile holds a passphrase, in the place of recipients.
+	// PassphraseFile is a file with a passphrase, as an alternative to Recipients.
 	PassphraseFile string `json:"passphraseFile,omitempty" yaml:"passphraseFile,omitempty"`
-	// Plain gives up encryption: whoever reads a target has every secret.
+	// Plain disables encryption. Anyone who can read a target can then read every secret.
 	Plain bool `json:"plain,omitempty" yaml:"plain,omitempty"`
-	// Identity is the private key that opens backups, for proofs and for
-	// fetching. It need not lie on the machines that back up.
+	// Identity is the private key file that decrypts backups, for test restores and fetches. Hosts that
+	// only take backups do not need it.
 	Identity string `json:"identity,omitempty" yaml:"identity,omitempty"`
 	// SigningKey is the file of the key that signs manifests.
 	SigningKey string `json:"signingKey,omitempty" yaml:"signingKey,omitempty"`
-	// Trusted are verification keys (salvor-verify-1:…); with none, those that
-	// lie in the vault itself are believed.
+	// Trusted lists verification keys (salvor-verify-1:…). If it is empty, the keys stored in the vault
+	// itself are trusted.
 	Trusted []string `json:"trusted,omitempty" yaml:"trusted,omitempty"`
-	// LockFor is how long a new backup cannot be deleted on targets with a
-	// lock.
+	// LockFor is how long a new backup is protected from deletion on targets that support locks.
 	LockFor Span `json:"lockFor,omitzero" yaml:"lockFor,omitempty"`
-	// Tiers are how long backups are kept; hot for 7 days, cold for 30 days,
-	// archive for 5 years if left out.
+	// Tiers define how long backups are kept. The default is hot for 7 days, cold for 30 days and
+	// archive for 5 years.
 	Tiers []VaultTier `json:"tiers,omitempty" yaml:"tiers,omitempty"`
-	// Log has the agents ship etcd's log between backups.
+	// Log configures the shipping of etcd's raft log between backups.
 	Log VaultLog `json:"log,omitzero" yaml:"log,omitempty"`
-	// Objectives are what `salvor vault status` judges by.
+	// Objectives are the requirements that `salvor vault status` checks.
 	Objectives VaultObjectives `json:"objectives,omitzero" yaml:"objectives,omitempty"`
 }
 
-// VaultTarget is one place for backups; exactly one of Dir, S3, SFTP and
-// Removable is set.
+// VaultTarget is one storage location for backups. Exactly one of Dir, S3, SFTP and Removable is set.
 type VaultTarget struct {
 	Name string `json:"name" yaml:"name"`
-	// Dir is a folder: a second disk, NFS.
+	// Dir is a local directory, for example on a second disk or NFS.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
 	// S3 is a bucket.
 	S3 *VaultS3 `json:"s3,omitempty" yaml:"s3,omitempty"`
-	// SFTP is a folder of another machine.
+	// SFTP is a directory on another host.
 	SFTP *VaultSFTP `json:"sftp,omitempty" yaml:"sftp,omitempty"`
-	// Removable is the mount point of media that are mostly absent.
+	// Removable is the mount point for media that are usually disconnected.
 	Removable string `json:"removable,omitempty" yaml:"removable,omitempty"`
-	// Media is what it is stored on: disk, object, tape; two words that differ
-	// are two media.
+	// Media is the storage medium, such as disk, object or tape. Each distinct value counts as one medium.
 	Media string `json:"media,omitempty" yaml:"media,omitempty"`
-	// Offsite says that it lies at another place than the cluster.
+	// Offsite is true if the target is at a different site from the cluster.
 	Offsite bool `json:"offsite,omitempty" yaml:"offsite,omitempty"`
-	// Offline says that who owns the network cannot reach it.
+	// Offline is true if an attacker who controls the network cannot reach the target.
 	Offline bool `json:"offline,omitempty" yaml:"offline,omitempty"`
-	// Tiers are the tiers whose backups it holds; all if left out. One without
-	// the first tier gets its copies when backups move on.
+	// Tiers lists the tiers whose backups the target stores. The default is all. A target without the
+	// first tier receives a backup when it moves to one of the target's tiers.
 	Tiers []string `json:"tiers,omitempty" yaml:"tiers,omitempty"`
 }
 
-// VaultS3 is a bucket of an S3-compatible store. Without Credentials the
-// environment (AWS_ACCESS_KEY_ID, …) and ~/.aws/credentials are asked.
+// VaultS3 is a bucket in an S3-compatible store. If Credentials is unset, they are read from the
+// environment (AWS_ACCESS_KEY_ID, …) and from ~/.aws/credentials.
 type VaultS3 struct {
 	// Endpoint is the server's URL, https://HOST[:PORT].
 	Endpoint string `json:"endpoint" yaml:"endpoint"`
 	Bucket   string `json:"bucket" yaml:"bucket"`
 	Prefix   string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
 	Region   string `json:"region,omitempty" yaml:"region,omitempty"`
-	// CA is a file of authorities, if the machine's own do not do.
+	// CA is a file of CA certificates, for servers that the system's CAs do not cover.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
 	// PathStyle puts the bucket into the path instead of the host name.
 	PathStyle bool `json:"pathStyle,omitempty" yaml:"pathStyle,omitempty"`
-	// Credentials is a file as of ~/.aws/credentials, Profile the section.
+	// Credentials is a file in the format of ~/.aws/credentials, and Profile is the section to use.
 	Credentials string `json:"credentials,omitempty" yaml:"credentials,omitempty"`
 	Profile     string `json:"profile,omitempty" yaml:"profile,omitempty"`
-	// InstanceRole asks the cloud's metadata service for keys.
+	// InstanceRole gets the credentials from the cloud's instance metadata service.
 	InstanceRole bool `json:"instanceRole,omitempty" yaml:"instanceRole,omitempty"`
 	// Lock is "governance" or "compliance", on a bucket with object lock.
 	Lock string `json:"lock,omitempty" yaml:"lock,omitempty"`
 }
 
-// VaultSFTP is a folder of a machine with an OpenSSH server.
+// VaultSFTP is a directory on a host with an OpenSSH server.
 type VaultSFTP struct {
 	// Address is user@host[:port].
 	Address    string `json:"address" yaml:"address"`
@@ -103,14 +99,13 @@ type VaultTier struct {
 	Name  string `json:"name" yaml:"name"`
 	For   Span   `json:"for" yaml:"for"`
 	Every Span   `json:"every,omitzero" yaml:"every,omitempty"`
-	// Lock locks what the tier keeps for as long as it keeps it, on targets
-	// with a lock.
+	// Lock locks the tier's backups for its retention period, on targets that support locks.
 	Lock bool `json:"lock,omitempty" yaml:"lock,omitempty"`
 }
 
-// VaultObjectives are what is asked of the vault; objectives.rpo is the age
-// that the newest backup may have. What is left out is the rule's: 3 copies, 2
-// media, 1 offsite, 1 offline, a proof every 2 days, an offline copy every 8.
+// VaultObjectives are the requirements for the vault. The defaults are 3 copies, 2 media, 1 offsite
+// copy, 1 offline copy, a test restore every 2 days and an offline copy every 8 days. The maximum
+// age of the newest backup is objectives.rpo.
 type VaultObjectives struct {
 	Copies     *int `json:"copies,omitempty" yaml:"copies,omitempty"`
 	Media      *int `json:"media,omitempty" yaml:"media,omitempty"`
@@ -121,42 +116,38 @@ type VaultObjectives struct {
 	OfflineAge Span `json:"offlineAge,omitzero" yaml:"offlineAge,omitempty"`
 }
 
-// Backup says when the agent makes backups and how.
+// Backup configures when and how the agent takes backups.
 type Backup struct {
 	// Schedule is a cron expression of five fields, in UTC.
 	Schedule string `json:"schedule,omitempty" yaml:"schedule,omitempty"`
-	// Jitter is how much later than that a backup may begin, at random.
+	// Jitter is the maximum random delay before a scheduled backup.
 	Jitter Span `json:"jitter,omitzero" yaml:"jitter,omitempty"`
-	// Bandwidth bounds what a backup writes, such as 20MiB: per second, in
-	// all.
+	// Bandwidth limits the total bytes per second that a backup writes, such as 20MiB.
 	Bandwidth Bandwidth `json:"bandwidth,omitzero" yaml:"bandwidth,omitempty"`
-	// Unproven leaves out the proof after a scheduled backup.
+	// Unproven skips the test restore after a scheduled backup.
 	Unproven bool `json:"unproven,omitempty" yaml:"unproven,omitempty"`
-	// Scratch is the folder in which backups are proven; it needs room for three
-	// times a snapshot.
+	// Scratch is the directory for test restores. It needs free space for three times the snapshot size.
 	Scratch string `json:"scratch,omitempty" yaml:"scratch,omitempty"`
-	// Files are more files and folders of every host that belong to a backup.
+	// Files lists additional files and directories to back up from every host.
 	Files []string `json:"files,omitempty" yaml:"files,omitempty"`
-	// Absent lists files that need not be there, out of those that a backup
-	// otherwise misses.
+	// Absent lists files that a backup would otherwise report as missing.
 	Absent []string `json:"absent,omitempty" yaml:"absent,omitempty"`
-	// Listen is where the agent answers /healthz and /metrics.
+	// Listen is the address on which the agent serves /healthz and /metrics.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// WebhookFile holds the URL that is told of failure and recovery: such
-	// URLs are secrets.
+	// WebhookFile is a file with the URL to notify of failures and recoveries. The URL is in a separate
+	// file because it is a secret.
 	WebhookFile string `json:"webhookFile,omitempty" yaml:"webhookFile,omitempty"`
-	// WebhookFormat is the service behind it; Salvor's own JSON if left out.
+	// WebhookFormat is the webhook's payload format. The default is Salvor's own JSON.
 	WebhookFormat WebhookFormat `json:"webhookFormat,omitempty" yaml:"webhookFormat,omitempty"`
-	// StateDir is where the agent remembers what it did; agent in the first
-	// host's state folder if left out.
+	// StateDir is the directory for the agent's state. It defaults to "agent" in the first host's state
+	// directory.
 	StateDir string `json:"stateDir,omitempty" yaml:"stateDir,omitempty"`
 }
 
-// Span is a time that may also be written in days, weeks and years of 365
-// days: 7d, 4w, 5y, 1d12h.
+// Span is a duration that also accepts days, weeks and 365-day years, such as 7d, 4w, 5y or 1d12h.
 type Span time.Duration
 
-// MarshalText writes whole days as days, all else as time.Duration does.
+// MarshalText formats a whole number of days with "d", and any other span as time.Duration does.
 func (s Span) MarshalText() ([]byte, error) {
 	if d := time.Duration(s); d > 0 && d%(24*time.Hour) == 0 {
 		return []byte(strconv.FormatInt(int64(d/(24*time.Hour)), 10) + "d"), nil
@@ -164,12 +155,12 @@ func (s Span) MarshalText() ([]byte, error) {
 	return []byte(time.Duration(s).String()), nil
 }
 
-// UnmarshalText reads both forms, and one after the other.
+// UnmarshalText parses any number of d, w and y terms, optionally followed by a time.Duration.
 func (s *Span) UnmarshalText(b []byte) error {
 	rest, total := string(b), 0.0
-	wrong := i18n.Errorf("read time span %q: write it like 7d, 12h, 1d12h or 5y", b)
+	invalid := i18n.Errorf("invalid time span %q: use a form such as 7d, 12h, 1d12h or 5y", b)
 	if rest == "" {
-		return wrong
+		return invalid
 	}
 	if rest == "0" {
 		rest = "0s"
@@ -177,35 +168,35 @@ func (s *Span) UnmarshalText(b []byte) error {
 	for rest != "" {
 		n := strings.IndexFunc(rest, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
 		if n <= 0 {
-			return wrong
+			return invalid
 		}
 		day := map[byte]float64{'d': 1, 'w': 7, 'y': 365}[rest[n]]
 		if day == 0 {
 			d, err := time.ParseDuration(rest)
 			if err != nil {
-				return wrong
+				return invalid
 			}
 			total += float64(d)
 			break
 		}
 		v, err := strconv.ParseFloat(rest[:n], 64)
 		if err != nil {
-			return wrong
+			return invalid
 		}
 		total += v * day * float64(24*time.Hour)
 		rest = rest[n+1:]
 	}
 	if total < 0 || total > 1<<62 {
-		return wrong
+		return invalid
 	}
 	*s = Span(total)
 	return nil
 }
 
-// Bandwidth is bytes per second; in files with a unit: 500KiB, 20MiB.
+// Bandwidth is a rate in bytes per second. It is encoded with a unit, such as 500KiB or 20MiB.
 type Bandwidth int64
 
-// MarshalText writes the largest unit that divides it.
+// MarshalText formats w in the largest unit that divides it.
 func (w Bandwidth) MarshalText() ([]byte, error) {
 	for _, u := range bandwidthUnits() {
 		if w > 0 && int64(w)%u.size == 0 {
@@ -215,7 +206,7 @@ func (w Bandwidth) MarshalText() ([]byte, error) {
 	return []byte(strconv.FormatInt(int64(w), 10) + "B"), nil
 }
 
-// UnmarshalText reads a number with a unit.
+// UnmarshalText parses a number with a unit.
 func (w *Bandwidth) UnmarshalText(b []byte) error {
 	for _, u := range bandwidthUnits() {
 		text, ok := strings.CutSuffix(string(b), u.name)
@@ -229,7 +220,7 @@ func (w *Bandwidth) UnmarshalText(b []byte) error {
 		*w = Bandwidth(n * u.size)
 		return nil
 	}
-	return i18n.Errorf("read bandwidth %q: write it like 500KiB or 20MiB, bytes per second", b)
+	return i18n.Errorf("invalid bandwidth %q: use bytes per second, such as 500KiB or 20MiB", b)
 }
 
 type bandwidthUnit struct {
@@ -241,7 +232,7 @@ func bandwidthUnits() []bandwidthUnit {
 	return []bandwidthUnit{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"GB", 1e9}, {"MB", 1e6}, {"kB", 1e3}}
 }
 
-// Argument is the target as --target takes it.
+// Argument returns the target as a value for the --target flag.
 func (t VaultTarget) Argument() string {
 	var u string
 	var options []string

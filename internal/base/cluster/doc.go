@@ -1,4 +1,3 @@
-// Package cluster holds the nouns of Salvor: the configuration of a control
-// plane and the facts that were observed about it. It reads and changes
-// nothing, and knows no other package of ours.
+// Package cluster defines Salvor's core data types: the configuration of a control plane and the
+// facts observed about it. It does no I/O, and imports no Salvor package except i18n.
 package cluster

@@ -2,114 +2,110 @@ package cluster
 
 import "time"
 
-// Facts is everything that one observation found, and what it could not find.
-// It is complete in itself: diagnose and plan need nothing else.
+// Facts is the result of one observation, including what could not be observed. It is the only input
+// that diagnose and plan need.
 type Facts struct {
-	// Format is FactsFormat where unknown facts have their reason beside them; older cases
-	// lack it, and the reason is taken from the text.
+	// Format is 1 if unknown facts have a reason field. It is absent in older cases, whose reasons are
+	// derived from the text when they are read.
 	Format int `json:"format,omitempty"`
-	// At is the coordinator's clock when the observation began.
+	// At is when the observation began, by the coordinator's clock.
 	At time.Time `json:"at"`
-	// Config is salvor.yaml as it was.
+	// Config is the content of salvor.yaml at that time.
 	Config Config `json:"config"`
-	// Hosts are the machines, one for each.
+	// Hosts has one entry per configured host.
 	Hosts []HostFacts `json:"hosts"`
-	// AskedLast says that members which serve were asked once more after all files
-	// had been read: what a file knows more than they do, they do not know.
+	// AskedLast is true if the serving members were queried again after all files had been read. A file
+	// that is ahead of them then has data that they really lack.
 	AskedLast bool `json:"askedLast,omitempty"`
-	// Backups are those of the vault, newest first; absent when it was not
-	// asked, because the data is on disks or no vault is configured.
+	// Backups lists the vault's backups, newest first. It is absent if the vault was not queried,
+	// because the members' disks have the data or no vault is configured.
 	Backups Known[[]BackupFacts] `json:"backups,omitzero"`
 	// Identity is the cluster that the vault's backups or an earlier case belong to. It is absent
-	// if neither was asked, and empty if neither tells.
+	// if neither was queried, and empty if neither records one.
 	Identity Known[Identity] `json:"identity,omitzero"`
-	// BackupsDown are targets of the vault that did not answer, while others
-	// did.
+	// BackupsDown lists the vault targets that did not respond while others did.
 	BackupsDown []string `json:"backupsDown,omitempty"`
-	// Outside are the load balancer and the API servers of salvor.yaml, and addresses that
-	// only kubeconfigs on the machines name, as the coordinator itself reaches them. A
-	// load balancer is asked several times; equal answers are told once.
+	// Outside has the results of probing from the coordinator: the load balancer, the API servers in
+	// salvor.yaml, and addresses that appear only in the hosts' kubeconfigs. A load balancer is probed
+	// several times, and identical results are listed once.
 	Outside []APIServer `json:"outside,omitempty"`
 }
 
-// HostFacts is what was found on one machine.
+// HostFacts is what was observed on one host.
 type HostFacts struct {
 	Name string `json:"name"`
-	// Reached is not OK when the machine could not be asked; then everything
-	// else about it is unknown.
+	// Reached is not OK if the host was unreachable. Everything else about it is then unknown.
 	Reached Known[HostInfo] `json:"reached"`
-	// Heard are addresses of a host that was given up (Host.Gone) at which its
-	// etcd or API server accepts connections nevertheless: then it is not gone.
+	// Heard lists the addresses at which a host that is declared gone still accepts etcd or API server
+	// connections. If there are any, the host is not treated as gone.
 	Heard     []string        `json:"heard,omitempty"`
 	Members   []MemberFacts   `json:"members"`
 	Snapshots []SnapshotFacts `json:"snapshots,omitempty"`
-	// Copies are data dirs that somebody has copied, or moved out of the way.
+	// Copies lists data dirs that were copied or moved aside.
 	Copies []CopyFacts `json:"copies,omitempty"`
-	// Built are the clusters that Salvor has built, as the journals on this machine tell.
+	// Built lists the IDs of the clusters that Salvor has built, according to the journals on this host.
 	Built []ID `json:"built,omitempty"`
-	// Witnesses are the revisions that others have noted.
+	// Witnesses lists the revisions recorded outside etcd.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
-	// ClientProblem says what is wrong with the certificate, key or authority
-	// with which Salvor asks the members of this host; empty when nothing was
-	// found. With it, a member that does not answer may well be serving.
+	// ClientProblem describes a problem with the certificate, key or CA that Salvor uses to query this
+	// host's members. It is empty if there is none. If it is set, a member that does not respond may
+	// still be serving.
 	ClientProblem string `json:"clientProblem,omitempty"`
-	// ClientReason is the kind of ClientProblem.
+	// ClientReason classifies ClientProblem.
 	ClientReason Reason `json:"clientReason,omitempty"`
-	// Asked and Answered are the coordinator's clock around the question: the
-	// host's clock was read between them.
+	// Asked and Answered are when the request was sent and its response arrived, by the coordinator's
+	// clock. The host's clock was read between them.
 	Asked    time.Time `json:"asked,omitzero"`
 	Answered time.Time `json:"answered,omitzero"`
-	// Node is what was found of the machine itself.
+	// Node has the facts about the host itself, as opposed to its members.
 	Node NodeFacts `json:"node,omitzero"`
 }
 
-// HostInfo identifies the machine that answered.
+// HostInfo identifies the host that responded.
 type HostInfo struct {
 	Hostname string `json:"hostname"`
 	OS       string `json:"os"`
-	// Clock is what its own clock said.
+	// Clock is the time by the host's own clock.
 	Clock time.Time `json:"clock"`
-	// Version is that of the salvor there.
+	// Version is the version of Salvor on the host.
 	Version string `json:"version"`
 }
 
-// MemberFacts is what was found about one configured member.
+// MemberFacts is what was observed about one configured member.
 type MemberFacts struct {
 	Name    string              `json:"name"`
 	Process Known[ProcessFacts] `json:"process"`
-	// Disk is what its data dir holds.
+	// Disk is the content of its data dir.
 	Disk Known[DataDir] `json:"disk"`
-	// Live is what it says while it runs.
+	// Live is the status that it reports while running.
 	Live Known[LiveMember] `json:"live"`
 	// HashComparison is set if the member failed etcd's corruption check and the serving members
 	// differ from each other or could not be hashed.
 	HashComparison *HashComparison `json:"hashComparison,omitempty"`
-	// Certificates lie on disk or were served; see Certificate.Source.
+	// Certificates lists its certificates, both on disk and as served; see Certificate.Source.
 	Certificates []Known[Certificate] `json:"certificates,omitempty"`
-	// Space is the file system of the data dir, WALSpace that of a WAL dir of
-	// its own.
+	// Space is the free space for the data dir, and WALSpace for a separate WAL directory.
 	Space    Known[Space] `json:"space"`
 	WALSpace Known[Space] `json:"walSpace,omitzero"`
-	// Mount is the file system that holds the data dir, and the one that ought
-	// to.
+	// Mount is the file system that contains the data dir, with any expected mount that is missing.
 	Mount Known[FileSystem] `json:"mount,omitzero"`
-	// Metrics are since its process began.
+	// Metrics covers the time since its process started.
 	Metrics Known[EtcdMetrics] `json:"metrics,omitzero"`
-	// Start is what its next start would be given.
+	// Start is the configuration that it would next start with.
 	Start Known[NextStart] `json:"nextStart,omitzero"`
-	// Health is what its own health endpoints answer, at its metrics URLs and at
-	// its client URLs: sickness that they tell counts, health does not. They call
-	// a learner and a cluster that locks everybody out healthy.
+	// Health has the responses of its health endpoints, at its metrics and client URLs. Only failures
+	// are reliable: the endpoints also report a learner, or a cluster that rejects every client, as
+	// healthy.
 	Health []EtcdHealth `json:"health,omitempty"`
-	// Hazards is what in the member's own data would hurt after a rebuild from
-	// it; asked when the member is stopped.
+	// Hazards lists the risks of rebuilding from this member's data. It is collected only if the member
+	// is stopped.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
-	// Changes counts what this member's db holds above the revision of each
-	// snapshot that was found anywhere: what a restore of it would lose.
+	// Changes counts the writes in this member's db above the revision of each snapshot found on any
+	// host. Restoring that snapshot would lose them.
 	Changes []Changes `json:"changes,omitempty"`
 }
 
-// ProcessFacts tells whether the member's process runs, whoever started it.
+// ProcessFacts describes the member's process, regardless of what started it.
 type ProcessFacts struct {
 	Running bool `json:"running"`
 	PID     int  `json:"pid,omitempty"`
@@ -119,40 +115,40 @@ type ProcessFacts struct {
 	// Unit is the state of the systemd unit ("active", "failed", …), empty
 	// for an ordinary process.
 	Unit string `json:"unit,omitempty"`
-	// Frozen is true when a signal or a debugger has stopped the process: it holds
-	// its files and ports, and does nothing until it is continued.
+	// Frozen is true if a signal or a debugger has suspended the process. It keeps its files and ports
+	// open, but does nothing until it is continued.
 	Frozen bool `json:"frozen,omitempty"`
-	// Version is that of the etcd that runs or would be started, as its
-	// program file says; empty when it does not.
+	// Version is the version of the etcd binary that is running or would be started. It is empty if it
+	// cannot be read from the binary.
 	Version string `json:"version,omitempty"`
 }
 
-// LiveMember is what a running member says of itself and of the cluster.
+// LiveMember is what a running member reports about itself and the cluster.
 type LiveMember struct {
-	// Endpoint is the URL that answered.
+	// Endpoint is the URL that responded.
 	Endpoint  string `json:"endpoint"`
 	ClusterID ID     `json:"clusterID"`
 	MemberID  ID     `json:"memberID"`
-	// Leader is 0 when the member knows none.
+	// Leader is 0 if the member knows of no leader.
 	Leader       ID     `json:"leader"`
 	Term         uint64 `json:"term"`
 	Index        uint64 `json:"index"`
 	AppliedIndex uint64 `json:"appliedIndex"`
 	Revision     int64  `json:"revision"`
 	// Idle reports that the member had nothing to apply before and after a linearizable
-	// read. Only then do AppliedIndex and Revision describe the same moment.
+	// read. Only then do AppliedIndex and Revision describe the same state.
 	Idle bool `json:"idle,omitempty"`
 	// AppliedBefore is a raft index that the member had applied before Revision was read, or 0
 	// if unknown. Revision belongs to an entry between that one and Index.
 	AppliedBefore uint64 `json:"appliedBefore,omitempty"`
-	// Version is that of etcd.
+	// Version is the etcd version.
 	Version string `json:"version"`
 	Learner bool   `json:"learner,omitempty"`
 	DBSize  int64  `json:"dbSize"`
 	DBInUse int64  `json:"dbInUse"`
 	DBQuota int64  `json:"dbQuota,omitempty"`
-	// Linearizable tells whether a linearizable read succeeded: the proof
-	// that this member reaches a quorum. Unknown when it was not tried.
+	// Linearizable is true if a linearizable read succeeded, which proves that the member can reach a
+	// quorum. It is unknown if no read was attempted.
 	Linearizable Known[bool] `json:"linearizable"`
 	// KubeSystemUID is the UID of the namespace kube-system in its data, or empty if the
 	// data has no such namespace.
@@ -163,30 +159,28 @@ type LiveMember struct {
 	Members Known[[]MemberEntry] `json:"members"`
 	Alarms  Known[[]Alarm]       `json:"alarms"`
 	HashKV  Known[HashKV]        `json:"hashKV"`
-	// CommonHash is the hash at the lowest revision of all members that
-	// answer: comparable although writes go on.
+	// CommonHash is the hash at the lowest revision among the responding members, so it can be compared
+	// while writes continue.
 	CommonHash Known[HashKV] `json:"commonHash,omitzero"`
-	// HashSkipped says why the member was not asked for a hash although there
-	// are others to compare it with: a choice, since the question stalls
-	// writes. Empty when it was asked.
+	// HashSkipped explains why no hash was requested although there are other members to compare with.
+	// Salvor may skip the request because it stalls writes. It is empty if a hash was requested.
 	HashSkipped string   `json:"hashSkipped,omitempty"`
 	Errors      []string `json:"errors,omitempty"`
 }
 
-// EtcdHealth is what a member answers at one of its URLs to those who ask for its
-// health without a client's protocol.
+// EtcdHealth has the responses of a member's HTTP health endpoints at one URL.
 type EtcdHealth struct {
 	URL string `json:"url"`
-	// Health is the answer of /health, with the reason in etcd's words. It is unknown
-	// where Live is: without /livez, asking for /health would write to etcd's log.
+	// Health is the response of /health, with etcd's reason. It is unknown whenever Live is, because on
+	// versions without /livez a request to /health would write to the raft log.
 	Health Known[HealthAnswer] `json:"health"`
-	// Live and Ready are /livez and /readyz with the checks by name (3.4.29,
-	// 3.5.11 and later; not OK before).
+	// Live and Ready are the responses of /livez and /readyz, with the names of failed checks. They are
+	// not OK before etcd 3.4.29 and 3.5.11.
 	Live  Known[APIHealth] `json:"live"`
 	Ready Known[APIHealth] `json:"ready"`
 }
 
-// HealthAnswer is the answer of etcd's /health.
+// HealthAnswer is the response of etcd's /health.
 type HealthAnswer struct {
 	OK     bool   `json:"ok"`
 	Status int    `json:"status"`
@@ -215,12 +209,11 @@ type Certificate struct {
 	IPs       []string  `json:"ips,omitempty"`
 	// SHA256 is its fingerprint.
 	SHA256 string `json:"sha256"`
-	// Stranger is true when the authority beside it on its machine certainly
-	// did not issue it.
+	// Stranger is true if the certificate was definitely not issued by the corresponding CA on its host.
 	Stranger bool `json:"stranger,omitempty"`
 }
 
-// Space is a file system's room.
+// Space is the capacity and free space of a file system.
 type Space struct {
 	Path        string `json:"path"`
 	TotalBytes  uint64 `json:"totalBytes"`
@@ -230,51 +223,47 @@ type Space struct {
 	ReadOnly    bool   `json:"readOnly"`
 }
 
-// SnapshotFacts is one file that is, or claims to be, an etcd snapshot.
+// SnapshotFacts describes a file that is, or appears to be, an etcd snapshot.
 type SnapshotFacts struct {
 	Path     string    `json:"path"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified"`
-	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	// PathBytes is the raw path if it is not valid UTF-8, which a JSON string cannot represent.
 	PathBytes []byte `json:"pathBytes,omitempty"`
 	// SHA256 is the digest of the whole file.
 	SHA256 string `json:"sha256,omitempty"`
-	// Trailer tells whether the file ends in the digest that etcd's server
-	// appends, and whether it is right.
+	// Trailer is the state of the checksum that the etcd server appends to a snapshot.
 	Trailer Trailer `json:"trailer"`
-	// DB is what it holds; unknown when the file is no usable db.
+	// DB is the snapshot's content. It is unknown if the file is not a usable db.
 	DB Known[DB] `json:"db"`
 	// Keys is the number of live keys.
 	Keys int64 `json:"keys"`
 	// Damage lists every defect.
 	Damage []Damage `json:"damage,omitempty"`
-	// Device identifies the file system on its machine; 0 when not known.
+	// Device identifies the file system on its host. It is 0 if unknown.
 	Device uint64 `json:"device,omitempty"`
-	// Hazards is what in its objects would hurt after a restore; asked for
-	// sound snapshots.
+	// Hazards lists the risks of restoring this snapshot. It is collected only for intact snapshots.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 	// OfLogs names the members on its host whose WAL has the same history, proven by the writes
 	// that both have. Only members that do not serve are compared.
 	OfLogs []string `json:"ofLogs,omitempty"`
-	// ForkedFromLogs names those whose WAL has other writes than it has, up to its last entry.
+	// ForkedFromLogs names the members whose WAL has different writes up to the snapshot's last entry.
 	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
-	// Stray tells that it lies where salvor.yaml names no place of snapshots.
+	// Stray is true if the file is outside the snapshot locations in salvor.yaml.
 	Stray bool `json:"stray,omitempty"`
-	// Packed says how the file is packed, such as "gzip" or "gzip + tar", or "split" for
-	// the first of several pieces; empty for a plain one. There is, or may be, a snapshot in it while Trailer is empty.
+	// Packed is the archive format, such as "gzip" or "gzip + tar", or "split" for the first of several
+	// parts. It is empty for a plain file. As long as Trailer is empty, the archive may contain a snapshot.
 	Packed string `json:"packed,omitempty"`
-	// Unpack is the command that unpacks it, where a single one does.
+	// Unpack is the command that extracts the snapshot, if a single command can.
 	Unpack string `json:"unpack,omitempty"`
-	// Unfinished tells a file named .part that lacks its end: it is being saved, or that
-	// was interrupted.
+	// Unfinished is true for a truncated .part file, from a save that is in progress or was interrupted.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
-// PackedSplit is how a snapshot is packed that lies in several files, of which Path is the first.
+// PackedSplit is the value of Packed for a snapshot that is split into several files. Path is the first.
 const PackedSplit = "split"
 
-// ReadWhole tells whether all of the file was read, and not only its beginning,
-// or nothing.
+// ReadWhole reports whether the entire file was read, rather than just its beginning or nothing.
 func (s SnapshotFacts) ReadWhole() bool {
 	return s.Trailer != "" && (s.Trailer != TrailerUnread || !s.DB.OK)
 }
@@ -287,20 +276,20 @@ const (
 	TrailerGood    Trailer = "good"
 	TrailerMissing Trailer = "missing"
 	TrailerWrong   Trailer = "wrong"
-	// TrailerUnread is that of a file of which only the beginning was read.
+	// TrailerUnread means that only the beginning of the file was read.
 	TrailerUnread Trailer = "unread"
 )
 
-// WitnessFacts is the highest revision that somebody outside etcd has noted.
+// WitnessFacts is the highest revision that a process outside etcd has recorded.
 type WitnessFacts struct {
 	Path     string       `json:"path"`
 	Revision Known[int64] `json:"revision"`
-	// At is when that was.
+	// At is when the revision was recorded.
 	At time.Time `json:"at,omitzero"`
 }
 
-// Content is the fingerprint of all live keys at one revision, the same for a
-// file at rest and for a running member: the oracle after a recovery.
+// Content is a fingerprint of all live keys at one revision. It is the same for a db file and for a
+// running member, so verification can compare the two after a recovery.
 type Content struct {
 	Revision int64 `json:"revision"`
 	Keys     int64 `json:"keys"`
@@ -309,37 +298,35 @@ type Content struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Changes counts what a db holds above a revision.
+// Changes counts the writes in a db above a revision.
 type Changes struct {
-	// Since is that revision, Revisions how many there are above it.
+	// Since is that revision, and Revisions is the number of revisions above it.
 	Since     int64 `json:"since"`
 	Revisions int64 `json:"revisions"`
 	// Changed and Deleted count distinct keys.
 	Changed int64 `json:"changed"`
 	Deleted int64 `json:"deleted"`
-	// Objects names the first of them in byte order of their keys, up to
-	// MaxChangedObjects. What Kubernetes writes by itself (events, leases) is named only
-	// where the others leave room.
+	// Objects lists up to 50 of the keys, in byte order. Keys that Kubernetes writes routinely (events,
+	// leases) are included only if there are too few others.
 	Objects []ChangedObject `json:"objects,omitempty"`
 }
 
-// MaxChangedObjects bounds Changes.Objects.
+// MaxChangedObjects is the maximum length of Changes.Objects.
 const MaxChangedObjects = 50
 
-// ChangedObject is one key that a restore would put back to an older state.
+// ChangedObject is a key that a restore would revert to an older state.
 type ChangedObject struct {
 	// Key is etcd's key, quoted as in Go when it is not printable.
 	Key string `json:"key"`
-	// Change is "created", "changed" or "deleted": what happened to the key
-	// since, and would be undone.
+	// Change is the change that a restore would undo: "created", "changed" or "deleted".
 	Change string `json:"change"`
-	// Written is when somebody wrote the object last, as far as it says so itself.
+	// Written is when the object was last written, if the object records that.
 	Written time.Time `json:"written,omitzero"`
-	// Images are those of the object's pod or pod template.
+	// Images lists the images of the object's pod or pod template.
 	Images []string `json:"images,omitempty"`
 }
 
-// Host finds the facts of a host by name.
+// Host returns the facts of the host with the given name.
 func (f Facts) Host(name string) (HostFacts, bool) {
 	for _, h := range f.Hosts {
 		if h.Name == name {
@@ -349,14 +336,14 @@ func (f Facts) Host(name string) (HostFacts, bool) {
 	return HostFacts{}, false
 }
 
-// GivenUp tells a host that the operator calls gone, and of which nothing says otherwise.
+// IsGone reports whether the operator has declared a host gone and nothing on it responds.
 func (f Facts) GivenUp(name string) bool {
 	own, _ := f.Config.Host(name)
 	h, _ := f.Host(name)
 	return own.Gone && !h.Reached.OK && len(h.Heard) == 0
 }
 
-// Member finds the facts of a member by name.
+// Member returns the facts of the member with the given name.
 func (f Facts) Member(name string) (MemberFacts, bool) {
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {

@@ -5,90 +5,88 @@ import (
 	"time"
 )
 
-// BackupFacts is one backup in the vault, as its signed manifest and its
-// targets tell; nothing of it was fetched.
+// BackupFacts describes one backup in the vault, based on its signed manifest and the targets'
+// listings. The backup itself was not fetched.
 type BackupFacts struct {
 	ID       string    `json:"id"`
 	Created  time.Time `json:"created"`
 	Revision int64     `json:"revision"`
-	// ClusterID is etcd's, hexadecimal, KubeSystemUID that of the namespace
-	// kube-system: whose backup it is, each empty if the manifest does not tell.
+	// ClusterID (etcd's, in hexadecimal) and KubeSystemUID (the UID of the namespace kube-system)
+	// identify the backup's cluster. Each is empty if the manifest does not record it.
 	ClusterID     string `json:"clusterID,omitempty"`
 	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
-	// Proven is when a proof last restored it to a serving etcd, if one ever did.
+	// Proven is when the backup last passed a test restore to a running etcd, if ever.
 	Proven time.Time `json:"proven,omitzero"`
-	// Untrusted says that only a key in the vault itself speaks for it: whoever
-	// can write there may have made it.
+	// Untrusted is true if its signature was checked only against a key stored in the vault, so anyone
+	// with write access to the vault could have forged it.
 	Untrusted bool `json:"untrusted,omitempty"`
-	// Failed says that its last proof did not pass.
+	// Failed is true if its last test restore failed.
 	Failed bool `json:"failed,omitempty"`
-	// Salvaged says that it was put together from members that did not run.
+	// Salvaged is true if it was built from the files of stopped members.
 	Salvaged bool `json:"salvaged,omitempty"`
-	// Missing names what ought to be in it and is not, as its manifest says:
-	// keys, files, whole machines.
+	// Missing lists the keys, files and hosts that its manifest reports as missing.
 	Missing []string `json:"missing,omitempty"`
-	// Here are the targets that hold it whole and answer; Away hold it and are
-	// not there now, such as tapes in a safe.
+	// Here lists the reachable targets that have a complete copy. Away lists the targets that have a copy
+	// but are not connected, such as tapes in a safe.
 	Here []string `json:"here,omitempty"`
 	Away []string `json:"away,omitempty"`
-	// Fetch is how many sealed bytes have to come, Bytes the snapshot's size.
+	// Fetch is the number of encrypted bytes to download, and Bytes is the size of the snapshot.
 	Fetch int64 `json:"fetch"`
 	Bytes int64 `json:"bytes"`
 	// SHA256 is the digest of the snapshot file.
 	SHA256 string `json:"sha256,omitempty"`
-	// LastTerm and LastIndex are set for "newest@end" alone, which is the newest backup
-	// with the log that was shipped behind it: they, Created and Revision tell that log's end.
+	// LastTerm and LastIndex are set only for "newest@end", which is the newest backup plus the log
+	// shipped after it. They, Created and Revision then describe the end of that log.
 	LastTerm  uint64 `json:"lastTerm,omitempty"`
 	LastIndex uint64 `json:"lastIndex,omitempty"`
-	// Superseded says that the cluster was restored since, and its log began a new timeline.
+	// Superseded is true if the cluster has since been restored, which started a new timeline in its log.
 	Superseded bool `json:"superseded,omitempty"`
 	// Foreign is true for a backup of a rehearsal or of a second cluster with the same name.
 	Foreign bool `json:"foreign,omitempty"`
-	// Contested is true if the vault does not show whether it is that or this cluster's.
+	// Contested is true if the vault does not show whether the backup is foreign or this cluster's.
 	Contested bool `json:"contested,omitempty"`
-	// Machines says where a foreign or contested backup was taken.
+	// Machines names the hosts on which a foreign or contested backup was taken.
 	Machines string `json:"machines,omitempty"`
 }
 
-// CopyFacts is a data dir that is no member's: somebody has copied it, or moved it
-// out of the way.
+// CopyFacts describes a data dir that was copied or moved aside, and that no member uses.
 type CopyFacts struct {
 	Path string `json:"path"`
-	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	// PathBytes is the raw path if it is not valid UTF-8, which a JSON string cannot represent.
 	PathBytes []byte `json:"pathBytes,omitempty"`
-	// Disk is what its files say.
+	// Disk is the content of the data dir.
 	Disk Known[DataDir] `json:"disk"`
-	// Stray tells that it lies where salvor.yaml names no place of snapshots.
+	// Stray is true if it is outside the snapshot locations in salvor.yaml.
 	Stray bool `json:"stray,omitempty"`
-	// Bare tells that it is only the folder member of a data dir, under whatever name.
+	// Bare is true if it is only the "member" subdirectory of a data dir, under any name.
 	Bare bool `json:"bare,omitempty"`
 	// Hazards is what the objects in its db show, such as their age and their cluster.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 }
 
-// Young is the revision or raft index below which a cluster counts as new. It may exist only
-// because somebody moved its data away, or restored a snapshot by hand.
+// YoungClusterLimit is the revision or raft index below which a cluster counts as new. Such a cluster
+// may exist only because an operator moved the real data away, or restored a snapshot by hand.
 const Young = 20_000
 
-func (c CopyFacts) member() string {
+func (c CopyFacts) memberDir() string {
 	if c.Bare {
 		return c.Path
 	}
 	return filepath.Join(c.Path, "member")
 }
 
-// DB is the path of its db.
-func (c CopyFacts) DB() string { return filepath.Join(c.member(), "snap", "db") }
+// DB returns the path of the db file.
+func (c CopyFacts) DB() string { return filepath.Join(c.memberDir(), "snap", "db") }
 
 // WAL returns the WAL directory, or "" if the WAL cannot be replayed on the db.
 func (c CopyFacts) WAL() string {
 	if !c.Disk.Value.WALMatchesDB() {
 		return ""
 	}
-	return filepath.Join(c.member(), "wal")
+	return filepath.Join(c.memberDir(), "wal")
 }
 
-// Copy finds a data dir that is no member's by its host and path.
+// Copy returns the copied data dir with the given host and path.
 func (f Facts) Copy(host, path string) (CopyFacts, bool) {
 	h, _ := f.Host(host)
 	for _, c := range h.Copies {
@@ -102,10 +100,10 @@ func (f Facts) Copy(host, path string) (CopyFacts, bool) {
 // replayedName is the layout of the name of a snapshot that was replayed from the vault.
 const replayedName = "replayed-20060102T150405Z.db"
 
-// ReplayedName names such a file by the moment that it holds.
+// ReplayedName returns the file name for a snapshot that was replayed to the given point in time.
 func ReplayedName(at time.Time) string { return at.UTC().Format(replayedName) }
 
-// ReplayedAt gives the moment back, if a file is one of them.
+// ReplayedAt returns the point in time in a file name from ReplayedName.
 func ReplayedAt(path string) (time.Time, bool) {
 	at, err := time.Parse(replayedName, filepath.Base(path))
 	return at, err == nil

@@ -2,113 +2,100 @@ package cluster
 
 import "time"
 
-// Hazards is what in a candidate's data would hurt after it was put back: read
-// from the stored objects before anything is restored. Lists hold the first
-// MaxHazardNames names that were found; the counts are complete.
+// Hazards lists what could cause harm if a candidate's data were restored. It is read from the stored
+// objects before the restore. Lists have at most the first 20 names, but counts are complete.
 type Hazards struct {
 	// Objects is the number of stored objects that were read.
 	Objects int64 `json:"objects"`
-	// System is the uid of namespace kube-system: the cluster's identity in
-	// Kubernetes. Empty when the data has no such namespace.
+	// System is the UID of the namespace kube-system, which identifies the Kubernetes cluster. It is
+	// empty if the data has no such namespace.
 	System string `json:"system,omitempty"`
-	// Renewed is when a Lease of kube-system was last renewed: the time of the data itself,
-	// which copying a file does not change.
+	// Renewed is when a Lease in kube-system was last renewed. It dates the data itself, and unlike a
+	// modification time does not change when the file is copied.
 	Renewed time.Time `json:"renewed,omitzero"`
-	// Webhooks are admission webhooks that refuse when they cannot be asked,
-	// and whose backend is a service of the cluster itself.
+	// Webhooks lists the admission webhooks that fail closed and are backed by a service in the cluster.
 	Webhooks []Webhook `json:"webhooks,omitempty"`
-	// Encrypted are the keys with which values are encrypted.
+	// Encrypted lists the keys that values are encrypted with.
 	Encrypted []EncryptedWith `json:"encrypted,omitempty"`
-	// Authority is the digest of the cluster's CA that the data holds
-	// (ConfigMap kube-root-ca.crt in kube-system).
+	// Authority is the digest of the cluster CA in the data (ConfigMap kube-root-ca.crt in kube-system).
 	Authority Known[string] `json:"authority"`
-	// TokensSigned tells whether stored service account tokens verify with the
-	// public key at hand; not OK when there is none of either.
+	// TokensSigned is true if the stored service account tokens verify with the available public key. It
+	// is not OK if there is no token or no key.
 	TokensSigned Known[bool] `json:"tokensSigned"`
-	// MasterLeases are the addresses of API servers that the data names.
+	// MasterLeases lists the API server addresses in the data.
 	MasterLeases []string `json:"masterLeases,omitempty"`
-	// Nodes are the nodes that the data names.
+	// Nodes lists the nodes in the data.
 	Nodes []string `json:"nodes,omitempty"`
-	// Namespaces and Definitions (custom resource definitions) are the names of
-	// all that the data has and that were not being deleted, in order; unknown
-	// where there are more than MaxListed.
+	// Namespaces and Definitions are the sorted names of all namespaces and CRDs in the data, except
+	// those being deleted. Each is unknown if there are more than 1000.
 	Namespaces  Known[[]string] `json:"namespaces,omitzero"`
 	Definitions Known[[]string] `json:"definitions,omitzero"`
-	// Volumes are persistent volumes with reclaim policy Delete that are
-	// released or failed, or whose claim is gone: a controller would delete
-	// what they stand for.
+	// Volumes lists the persistent volumes with reclaim policy Delete that are released or failed, or
+	// whose PVC is gone. A controller would delete their disks.
 	Volumes Names `json:"volumes,omitzero"`
-	// DeletePolicy counts all persistent volumes with that policy.
+	// DeletePolicy counts all persistent volumes with reclaim policy Delete.
 	DeletePolicy int64 `json:"deletePolicy,omitempty"`
-	// Jobs are unfinished jobs, CronJobs unsuspended ones.
+	// Jobs lists unfinished Jobs, and CronJobs lists CronJobs that are not suspended.
 	Jobs     Names `json:"jobs,omitzero"`
 	CronJobs Names `json:"cronJobs,omitzero"`
-	// Gone are stored group versions that the API server at hand can no longer
-	// read, with the release that removed them.
+	// Gone lists stored group versions that the installed API server can no longer read, with the
+	// release that removed them.
 	Gone Names `json:"gone,omitzero"`
 	// Deleting are objects with a deletion timestamp.
 	Deleting Names `json:"deleting,omitzero"`
 	// Dangling are objects all of whose owners are missing from the data: the
 	// garbage collector would delete them.
 	Dangling Names `json:"dangling,omitzero"`
-	// Policies are admission policies that deny everything they match because
-	// the data does not have the kind of their parameters.
+	// Policies lists admission policies that deny everything they match, because their parameter kind is
+	// missing from the data.
 	Policies Names `json:"policies,omitzero"`
-	// Aggregated are APIs that another server in the cluster serves, with a
-	// service that has no ready endpoint in the data; Converters custom resource
-	// definitions whose conversion webhook is such a service.
+	// Aggregated lists aggregated APIs whose service has no ready endpoint in the data. Converters lists
+	// CRDs whose conversion webhook has such a service.
 	Aggregated Names `json:"aggregated,omitzero"`
 	Converters Names `json:"converters,omitzero"`
-	// Unserved are custom resource definitions with objects stored in a version
-	// that they do not have any more.
+	// Unserved lists CRDs with objects stored in a version that the CRD no longer has.
 	Unserved Names `json:"unserved,omitzero"`
-	// Attachments are volumes attached to nodes that are not in the data, or
-	// attachments of volumes that are not.
+	// Attachments lists volume attachments whose node or volume is missing from the data.
 	Attachments Names `json:"attachments,omitzero"`
-	// GitOps are objects that put the cluster into a state which is written
-	// down elsewhere, and do so by themselves.
+	// GitOps lists objects that automatically sync the cluster to a state defined elsewhere.
 	GitOps Names `json:"gitOps,omitzero"`
 	// Autoscalers may change the number of pods as soon as they run.
 	Autoscalers Names `json:"autoscalers,omitzero"`
-	// External are services with an address or load balancer outside of the
-	// cluster.
+	// External lists services with an address or load balancer outside the cluster.
 	External Names `json:"external,omitzero"`
-	// Leases are held in the name of machines that are not in the data, or
-	// renewed later than the machine's clock says.
+	// Leases lists leases that are held by hosts missing from the data, or whose renewal time is ahead
+	// of the host's clock.
 	Leases Names `json:"leases,omitzero"`
-	// Stores are places beside this etcd that hold state of the cluster: what
-	// names them, and which.
+	// Stores lists other stores that hold cluster state besides this etcd, and what refers to each.
 	Stores []string `json:"stores,omitempty"`
-	// Admins are who has the role cluster-admin, as "Group/NAME" or
-	// "User/NAME".
+	// Admins lists the subjects with the cluster-admin role, as "Group/NAME" or "User/NAME".
 	Admins []string `json:"admins,omitempty"`
-	// DataPlane is what on the nodes lives on a view of the API and has to be
-	// looked after, in the order in which it is restarted.
+	// DataPlane lists the node components that cache API state and may need a restart, in restart order.
 	DataPlane []string `json:"dataPlane,omitempty"`
-	// Pods are, by node, the first eight signs of the uid of each pod that the
-	// data has there; nodes that the configuration does not name are left out.
+	// Pods maps each node to the first eight characters of the UIDs of its pods in the data. Nodes that
+	// are not in the configuration are omitted.
 	Pods map[string][]string `json:"pods,omitempty"`
-	// Missing are the objects without which no cluster of Kubernetes stands.
+	// Missing lists objects that every Kubernetes cluster needs and the data lacks.
 	Missing []string `json:"missing,omitempty"`
 	// Unreadable are objects that could not be decoded.
 	Unreadable Names `json:"unreadable,omitzero"`
 }
 
-// MaxHazardNames bounds the lists of Hazards.
+// MaxHazardNames is the maximum length of the lists in Hazards.
 const MaxHazardNames = 20
 
-// MaxListed bounds lists of names that are whole or not known at all, since they
-// are held against one another.
+// MaxListed is the maximum length of name lists that are compared with each other. They must be
+// complete, so a longer list is reported as unknown rather than truncated.
 const MaxListed = 1000
 
-// Names is a count with the first names.
+// Names is a count of objects, with the first few names.
 type Names struct {
 	Count int64 `json:"count"`
-	// First are the first of them, at most MaxHazardNames.
+	// First lists up to 20 of the names.
 	First []string `json:"first,omitempty"`
 }
 
-// Add counts one more and keeps its name while there is room.
+// Add increments the count, and records the name unless First is full.
 func (n *Names) Add(name string) {
 	n.Count++
 	if len(n.First) < MaxHazardNames {
@@ -118,41 +105,38 @@ func (n *Names) Add(name string) {
 
 // Webhook is one admission webhook that fails closed.
 type Webhook struct {
-	// Object is "ValidatingWebhookConfiguration/NAME" or its mutating
-	// sibling; Name is the webhook in it.
+	// Object is "ValidatingWebhookConfiguration/NAME" or "MutatingWebhookConfiguration/NAME". Name is
+	// the webhook within it.
 	Object string `json:"object"`
 	Name   string `json:"name"`
 	// Service is NAMESPACE/NAME of the backend.
 	Service string `json:"service"`
-	// Hits names what it stands in the way of: "pods", "nodes", "leases",
-	// "namespaces", "workloads", …, "everything".
+	// Hits lists what it intercepts, such as "pods", "nodes", "leases", "namespaces", "workloads" or
+	// "everything".
 	Hits []string `json:"hits"`
-	// Backend is false when the data holds no such service or no ready
-	// endpoint of it.
+	// Backend is false if the service is missing from the data or has no ready endpoint.
 	Backend bool `json:"backend"`
-	// Changed is when the endpoints of its service last changed, where a living API says so.
+	// Changed is when the endpoints of its service last changed. It is known only from a running API server.
 	Changed time.Time `json:"changed,omitzero"`
-	// Namespaces are those of the data that its selector takes in, Pods the
-	// number of stored pods that both its selectors match.
+	// Namespaces lists the namespaces in the data that its selector matches. Pods is the number of stored
+	// pods that match both of its selectors.
 	Namespaces Names `json:"namespaces,omitzero"`
 	Pods       int64 `json:"pods,omitempty"`
-	// Own tells that its backend's own namespace is among them: then the
-	// backend cannot be started either.
+	// Own is true if Namespaces includes the backend's own namespace, so the backend cannot start either.
 	Own bool `json:"own,omitempty"`
-	// Conditions tells that matchConditions, which were not evaluated, may let
-	// some pass.
+	// Conditions is true if it has matchConditions. They were not evaluated, and may exempt some requests.
 	Conditions bool `json:"conditions,omitempty"`
 }
 
-// EncryptedWith is one key of encryption at rest as the values name it.
+// EncryptedWith is an encryption-at-rest key, as named in the prefix of stored values.
 type EncryptedWith struct {
 	Provider string `json:"provider"`
 	Key      string `json:"key"`
 	Values   int64  `json:"values"`
-	// Example is the first key of etcd whose value is encrypted with it.
+	// Example is the first etcd key whose value is encrypted with it.
 	Example string `json:"example"`
-	// Configured tells whether the encryption configuration at hand has the
-	// key; Opened whether a value of it could be decrypted with it.
+	// Configured is true if the available encryption configuration has the key. Opened is true if the key
+	// decrypted one of the values.
 	Configured Known[bool] `json:"configured"`
 	Opened     Known[bool] `json:"opened"`
 }

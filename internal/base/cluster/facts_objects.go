@@ -2,74 +2,71 @@ package cluster
 
 import "time"
 
-// RunningPod is one pod that a machine's container runtime runs for the API;
-// static pods are left out.
+// RunningPod is a pod that is running in a host's container runtime. Static pods are not included.
 type RunningPod struct {
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	UID       string    `json:"uid"`
 	Created   time.Time `json:"created,omitzero"`
-	// Images are those of its containers that run.
+	// Images lists the images of its running containers.
 	Images []string `json:"images,omitempty"`
-	// Volumes are what it may write to: names of persistent volumes, paths of the machine.
+	// Volumes lists the persistent volume names and host paths that it can write to.
 	Volumes []string `json:"volumes,omitempty"`
 }
 
-// APIObjects is what an API server says of a few objects that decide whether a
-// cluster works although its API answers. Each part is unknown by itself.
+// APIObjects is the state of selected objects that show whether a cluster works even though its API
+// responds. Each part can be unknown independently.
 type APIObjects struct {
-	// URL is the API server that was asked.
+	// URL is the API server that was queried.
 	URL string `json:"url"`
-	// Nodes are all nodes; asked on machines of the control plane.
+	// Nodes lists all nodes. It is queried only from control plane hosts.
 	Nodes Known[[]NodeState] `json:"nodes,omitzero"`
 	// Endpoints are the addresses behind the service "kubernetes".
 	Endpoints Known[[]string] `json:"endpoints,omitzero"`
-	// LostClaims are persistent volume claims whose volume is gone.
+	// LostClaims lists PVCs whose volume is gone.
 	LostClaims Known[Names] `json:"lostClaims,omitzero"`
-	// Terminating are namespaces that have been ending for longer than a few
-	// minutes, with what they wait for.
+	// Terminating lists namespaces that have been terminating for more than a few minutes, and what they
+	// are waiting for.
 	Terminating Known[Names] `json:"terminating,omitzero"`
-	// Unavailable are aggregated APIs that do not answer, with the reason.
+	// Unavailable lists aggregated APIs that are unavailable, with the reason.
 	Unavailable Known[Names] `json:"unavailable,omitzero"`
 	// Closed are admission webhooks that fail closed, with whether their
 	// backend is ready.
 	Closed Known[[]Webhook] `json:"closed,omitzero"`
-	// Hooks are the names of all admission webhooks, whatever they are asked for.
+	// Hooks lists the names of all admission webhooks, regardless of their rules.
 	Hooks Known[[]string] `json:"hooks,omitzero"`
-	// Pods are the uids of the pods that the API has on this machine's node.
+	// Pods lists the UIDs of the pods that the API has on this host's node.
 	Pods Known[[]string] `json:"pods,omitzero"`
-	// Missing are objects of kube-system and kube-public that kubeadm made and that
-	// are not there; not asked where kubeadm did not make the machine.
+	// Missing lists the kubeadm objects that are missing from kube-system and kube-public. It is queried
+	// only on hosts set up by kubeadm.
 	Missing Known[Names] `json:"missing,omitzero"`
-	// KubeadmForces is true when the ConfigMap kubeadm-config gives etcd
-	// --force-new-cluster; not asked where kubeadm did not make the machine.
+	// KubeadmForces is true if the ConfigMap kubeadm-config passes --force-new-cluster to etcd. It is
+	// queried only on hosts set up by kubeadm.
 	KubeadmForces Known[bool] `json:"kubeadmForces,omitzero"`
-	// Quarantine are the waves that have been held for over an hour.
+	// Quarantine lists the quarantine waves that have been suspended for more than an hour.
 	Quarantine Known[Names] `json:"quarantine,omitzero"`
-	// Namespaces and Definitions (custom resource definitions) are the names of
-	// all that the API has, in order, those that are being deleted included;
-	// unknown where there are more than MaxListed. System is the uid of namespace
-	// kube-system: the cluster's identity.
+	// Namespaces and Definitions are the sorted names of all namespaces and CRDs, including those being
+	// deleted. Each is unknown if there are more than 1000. System is the UID of the namespace
+	// kube-system, which identifies the cluster.
 	Namespaces  Known[[]string] `json:"namespaces,omitzero"`
 	Definitions Known[[]string] `json:"definitions,omitzero"`
 	System      Known[string]   `json:"system,omitzero"`
-	// Leases are those by which the controllers of the control plane agree who
-	// of them works, as this API server gives them; those that do not exist are
-	// left out. LeasesAt is when they were there, by the asking machine's clock.
+	// Leases lists the existing leader election leases of the control plane components, as returned by
+	// this API server. LeasesAt is when they were read, by the querying host's clock.
 	Leases   Known[[]LeaseState] `json:"leases,omitzero"`
 	LeasesAt time.Time           `json:"leasesAt,omitzero"`
 }
 
-// LeaseState is one lease of an election.
+// LeaseState is the state of a leader election lease.
 type LeaseState struct {
-	// Name is that of the component, "kube-controller-manager".
+	// Name is the component's name, such as "kube-controller-manager".
 	Name   string `json:"name"`
 	Holder string `json:"holder"`
-	// Renewed is when the holder last said that it lives, by its own clock.
+	// Renewed is when the holder last renewed the lease, by its own clock.
 	Renewed time.Time `json:"renewed,omitzero"`
 }
 
-// NodeState is one node as the API has it.
+// NodeState is the state of a node according to the API.
 type NodeState struct {
 	Name  string `json:"name"`
 	Ready bool   `json:"ready"`

@@ -2,51 +2,48 @@ package cluster
 
 import "time"
 
-// NextStart is what a member's next start would be given, by the files from which
-// it is started: what is harmless while it runs decides then.
+// NextStart is the configuration that a member would next start with, according to its unit or
+// manifest. A change to those files has no effect while the member runs, but can break its next start.
 type NextStart struct {
-	// DataDir is where etcd would look for its data, by the machine's own path;
-	// empty when nothing tells.
+	// DataDir is the host path of the data dir that etcd would use. It is empty if unknown.
 	DataDir string `json:"dataDir,omitempty"`
-	// Other is the folder, of data or of its log, that the next start would use and
-	// that is not the one in salvor.yaml; empty when they are the same.
+	// Other is the data dir or WAL directory that etcd would use, if it differs from salvor.yaml.
 	Other string `json:"other,omitempty"`
 	// PeerURLs are the peer URLs that it would advertise.
 	PeerURLs []string `json:"peerURLs,omitempty"`
 	// ListenURLs are the client and peer URLs that it would listen on, client URLs first.
 	ListenURLs []string `json:"listenURLs,omitempty"`
-	// Unmounted tells that no mount of its static pod carries the data dir: what
-	// etcd writes there is gone with its container.
+	// Unmounted is true if no volume of its static pod covers the data dir, so the data would be lost with
+	// the container.
 	Unmounted bool `json:"unmounted,omitempty"`
-	// WALUnmounted is its own folder for the log, where no mount carries that.
+	// WALUnmounted is its separate WAL directory, if no volume covers that.
 	WALUnmounted string `json:"walUnmounted,omitempty"`
-	// Uses are paths in the data dir, beside etcd's data, without which it does not start.
+	// Uses lists other paths inside the data dir that etcd needs in order to start.
 	Uses []string `json:"uses,omitempty"`
-	// Forced are the files that have it start with --force-new-cluster: it would
-	// throw every other member out.
+	// Forced lists the files that start it with --force-new-cluster, which would remove all other members.
 	Forced []string `json:"forced,omitempty"`
-	// Deletes are commands that run beside etcd at every start or stop, and take its
-	// data away.
+	// Deletes lists commands that run whenever etcd starts or stops, and that delete or move its data.
 	Deletes []string `json:"deletes,omitempty"`
-	// Gone are the files without which nothing starts the member: its manifest or unit,
-	// and its certificates where they are gone too.
+	// Gone lists the missing files that are needed to start the member: its manifest or unit, and its
+	// certificates if they are missing too.
 	Gone []string `json:"gone,omitempty"`
-	// Reset tells that nothing of the member's files is left on its machine, neither
-	// what starts it nor its certificates, as after kubeadm reset.
+	// Reset is true if both the member's manifest or unit and its certificates are missing, as they are
+	// after kubeadm reset.
 	Reset bool `json:"reset,omitempty"`
-	// Changed is when its unit or manifest, its program, its certificates, or the owners and
-	// modes of its data were last changed.
+	// Changed is the time of the last change to its unit or manifest, its binary, its certificates, or
+	// the owners and modes of its data.
 	Changed time.Time `json:"changed,omitzero"`
-	// Refuses says why the member cannot be told to join a living cluster, as one
-	// that has lost its data must be; empty when it can.
+	// Refuses explains why the member cannot be configured to join a running cluster, which it must do
+	// after losing its data. It is empty if it can.
 	Refuses string `json:"refuses,omitempty"`
 }
 
-// OwnCommand stands among the files that start a member for its command in salvor.yaml.
+// OwnCommand is the file name that is reported for a member whose start command is in salvor.yaml.
 const OwnCommand = "salvor.yaml"
 
-// Reset gives the files of which a machine was rid, so that no member can be made there
-// from what is left; none where that did not happen.
+// ResetFiles returns the files that are missing from a host that was reset, as by kubeadm reset. No
+// member can be started there without them. It returns nil unless every member on the host is
+// stopped and has lost its files.
 func (h HostFacts) Reset() []string {
 	var out []string
 	for _, m := range h.Members {

@@ -1,16 +1,16 @@
 package cluster
 
-// TermStart is the first entry of a term in a log. Of the oldest term that a log tells
-// it may be a later one.
+// TermStart is the first entry of a term in a WAL. For the oldest term in the WAL, it may be a later
+// entry of that term.
 type TermStart struct {
 	Term uint64 `json:"term"`
 	From uint64 `json:"from"`
-	// Sum is a checksum of the term's first request, once that was committed. Requests
-	// carry numbers of their own: two with one sum are one.
+	// Sum is a checksum of the term's first request, once that is committed. Requests have unique IDs, so
+	// equal checksums mean the same request.
 	Sum uint32 `json:"sum,omitempty"`
 }
 
-// TermAt gives the term of an entry; 0 when the log does not tell.
+// TermAt returns the term of the entry at index, or 0 if the WAL does not record it.
 func (l Log) TermAt(index uint64) uint64 {
 	term := uint64(0)
 	for _, t := range l.Terms {

@@ -11,51 +11,51 @@ import (
 // rounded by every reader that uses float64.
 type ID uint64
 
-// String gives the hexadecimal form.
+// String returns the ID in hexadecimal.
 func (id ID) String() string { return strconv.FormatUint(uint64(id), 16) }
 
-// MarshalText gives the hexadecimal form, for JSON and YAML.
+// MarshalText returns the ID in hexadecimal, for JSON and YAML.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
-// UnmarshalText reads the hexadecimal form.
+// UnmarshalText parses a hexadecimal ID.
 func (id *ID) UnmarshalText(b []byte) error {
 	v, err := strconv.ParseUint(string(b), 16, 64)
 	if err != nil {
 		if d, derr := strconv.ParseUint(string(b), 10, 64); derr == nil {
-			return i18n.Errorf("read ID %q: it is decimal, %w", b, ID(d).decimal())
+			return i18n.Errorf("invalid ID %q: %w", b, ID(d).decimalError())
 		}
-		return i18n.Errorf("read ID %q: not a hexadecimal 64-bit number", b)
+		return i18n.Errorf("invalid ID %q: not a hexadecimal 64-bit number", b)
 	}
 	*id = ID(v)
 	return nil
 }
 
-// decimal says what a decimal number stands for, and whether it may be none.
-func (id ID) decimal() error {
+// decimalError returns the error for an ID that was written in decimal. It has the hexadecimal form,
+// unless the number appears to have been rounded.
+func (id ID) decimalError() error {
 	if id >= 1<<53 && id%1000 == 0 {
-		return i18n.Errorf("and ends as jq and others end what they round to floating point: no member may have it; take the hexadecimal one of etcdctl's table")
+		return i18n.Errorf("it is decimal and appears to have been rounded to floating point, as jq does, so it may match no member; use the hexadecimal ID from etcdctl's table")
 	}
-	return i18n.Errorf("and IDs are hexadecimal: %s", id)
+	return i18n.Errorf("it is decimal, but IDs are hexadecimal: %s", id)
 }
 
-// ReadDecimalID reads an ID that was written as a decimal number, as etcdctl's
-// JSON has it; false for anything else. The error says whether it is exact: one
-// that ends in three zeros was almost certainly rounded by a reader of
-// floating-point numbers (of exact IDs one in a thousand ends so).
+// ReadDecimalID parses an ID written in decimal, as in etcdctl's JSON output. It returns false for any
+// other text. It also returns an error if the number ends in three zeros, because it was then almost
+// certainly rounded to a float64; only one exact ID in a thousand ends that way.
 func ReadDecimalID(text string) (ID, bool, error) {
 	v, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || v < 1<<53 {
 		return 0, false, nil
 	}
 	if id := ID(v); id%1000 == 0 {
-		return id, true, id.decimal()
+		return id, true, id.decimalError()
 	}
 	return ID(v), true, nil
 }
 
-// Unrounded finds among known IDs the one that a reader of floating-point numbers
-// (jq, JavaScript) turns into id: 18051144144060470833 becomes
-// 18051144144060471000. It is false where id itself is known, and where two fit.
+// Unrounded returns the known ID that a float64 parser (jq, JavaScript) would round to id, as it rounds
+// 18051144144060470833 to 18051144144060471000. It returns false if id itself is known, or unless
+// exactly one ID matches.
 func (id ID) Unrounded(known []ID) (ID, bool) {
 	var found []ID
 	for _, k := range known {

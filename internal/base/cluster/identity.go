@@ -2,7 +2,7 @@ package cluster
 
 import "slices"
 
-// RecordedIdentity is what `salvor init` has seen of the cluster.
+// RecordedIdentity is the cluster's identity as recorded by `salvor init`.
 type RecordedIdentity struct {
 	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
 	KubeSystemUID string `json:"kubeSystemUID" yaml:"kubeSystemUID"`
@@ -12,7 +12,7 @@ type RecordedIdentity struct {
 	Revision int64 `json:"revision,omitempty" yaml:"revision,omitempty"`
 }
 
-// Identity tells one Kubernetes cluster from another with the same name. etcd's cluster ID
+// Identity distinguishes Kubernetes clusters with the same name. etcd's cluster ID
 // cannot: members that start on empty data dirs compute the same one again.
 type Identity struct {
 	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
@@ -23,10 +23,10 @@ type Identity struct {
 	Case string `json:"case,omitempty"`
 	// Member is the member that the UID is from, if nothing records one. Only a diagnosis sets it.
 	Member string `json:"-"`
-	// Partial is true if a target did not answer. It may hold backups of a successor.
+	// Partial is true if a target did not respond. It may have backups of a newer cluster.
 	Partial bool `json:"partial,omitempty"`
-	// Revision is one that the cluster had reached before its members were last asked, and
-	// RevisionIn says where that is recorded.
+	// Revision is a revision that the cluster had reached before its members were last queried, and
+	// RevisionIn is where that is recorded.
 	Revision   int64  `json:"revision,omitempty"`
 	RevisionIn string `json:"revisionIn,omitempty"`
 }
@@ -68,7 +68,7 @@ func (c Config) AcceptCommand() string {
 	return "salvor init --new-cluster"
 }
 
-// PeerURLs returns those of all members.
+// PeerURLs returns the peer URLs of all members.
 func (c Config) PeerURLs() (urls []string) {
 	for _, m := range c.Members {
 		urls = append(urls, m.PeerURLs...)

@@ -2,32 +2,30 @@ package cluster
 
 import "github.com/salvor-project/salvor/internal/base/i18n"
 
-// Known is one fact that may be missing. A fact that could not be read is
-// never the same as a fact that is false: OK tells them apart, and Why says
-// what stood in the way.
+// Known is a fact that may be unknown. A fact that could not be read is not the same as a fact that
+// is false: OK distinguishes them, and Why explains the failure.
 type Known[T any] struct {
-	// Value is the fact. Where it is unknown it is empty, which says nothing.
+	// Value is the fact. It is the zero value and has no meaning unless OK is true.
 	Value T `json:"value"`
-	// OK tells whether the fact could be read: Value counts only then.
+	// OK is true if the fact could be read.
 	OK bool `json:"ok"`
-	// Why is what stood in the way, in English, for people: its words may change, and
-	// nothing decides by it but whether it is empty.
+	// Why explains in English why the fact is unknown. Its wording may change, so do not depend on
+	// anything but whether it is empty.
 	Why string `json:"why,omitempty"`
 	// WhyText is Why as a translatable message. It is absent if Why is the output of another
 	// program, or was recorded by an older version.
 	WhyText i18n.Text `json:"whyText,omitzero"`
-	// Reason is the kind of what Why says; empty when it is of no kind that decides.
+	// Reason classifies Why for scripts and rules. It is empty for an unclassified failure.
 	Reason Reason `json:"reason,omitempty"`
 }
 
-// Is makes a fact that was read.
+// Is returns a known fact with the value v.
 func Is[T any](v T) Known[T] { return Known[T]{Value: v, OK: true} }
 
-// Unknown makes a fact that could not be read; why is a short English phrase
-// with the cause ("connection refused", "permission denied"). An error among the
-// arguments gives the reason.
+// Unknown returns a fact that could not be read. The format gives the cause as a short phrase, such as
+// "connection refused". An error among the arguments sets the Reason.
 func Unknown[T any](format string, args ...any) Known[T] {
-	k := Known[T]{}.because(i18n.Textf(format, args...))
+	k := Known[T]{}.withWhy(i18n.Textf(format, args...))
 	for _, a := range args {
 		if err, is := a.(error); is && k.Reason == "" {
 			k.Reason = ReasonOf(err)
@@ -36,10 +34,10 @@ func Unknown[T any](format string, args ...any) Known[T] {
 	return k
 }
 
-// From turns the usual (value, error) pair into a fact.
+// From converts a (value, error) pair to a fact.
 func From[T any](v T, err error) Known[T] {
 	if err != nil {
-		return Known[T]{Reason: ReasonOf(err)}.because(i18n.ErrorText(err))
+		return Known[T]{Reason: ReasonOf(err)}.withWhy(i18n.ErrorText(err))
 	}
 	return Is(v)
 }
@@ -54,7 +52,7 @@ func UnknownLike[T, U any](k Known[U]) Known[T] {
 	return Known[T]{Why: k.Why, WhyText: k.WhyText, Reason: k.Reason}
 }
 
-func (k Known[T]) because(why i18n.Text) Known[T] {
+func (k Known[T]) withWhy(why i18n.Text) Known[T] {
 	k.Why = why.String()
 	if why.IsTranslatable() {
 		k.WhyText = why
@@ -71,12 +69,15 @@ func (k Known[T]) Explain() i18n.Text {
 	return k.WhyText
 }
 
-// For gives the fact with its reason, where no error tells it.
+// WithReason returns k with the given Reason, for a failure that has no error to derive it from.
 func (k Known[T]) For(r Reason) Known[T] {
 	k.Reason = r
 	return k
 }
 
-// CutOff is what is said of a fact whose probe was ended before it had an answer,
-// because the look as a whole had no more time: ReasonCutOff.
-const CutOff = "the time of this look was over before it answered; give more with --budget"
+// CutOff is the explanation for a fact whose probe was cancelled because the observation as a whole
+// timed out. Its Reason is ReasonCutOff.
+const CutOff = "the observation timed out before this check finished; allow more time with --budget"
+
+// CutOffText is CutOff as a translatable message, for Known.WhyText.
+var CutOffText = i18n.Textf(CutOff)

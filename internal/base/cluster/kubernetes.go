@@ -5,41 +5,38 @@ import (
 	"strings"
 )
 
-// ControlPlane is the Kubernetes that stands on the etcd members: API servers,
-// what works through them, and all kubelets. All empty means that there is none,
-// or none that Salvor is to look after.
+// ControlPlane describes the Kubernetes cluster that uses the etcd members: its control plane
+// components and all kubelets. It is empty if there is none, or Salvor should not manage it.
 type ControlPlane struct {
 	// LoadBalancer is the URL at which clients reach the API servers; empty
 	// when there is none.
 	LoadBalancer string `json:"loadBalancer,omitempty" yaml:"loadBalancer,omitempty"`
-	// Nodes are the machines that run kubelets: control planes and workers.
+	// Nodes lists the control plane and worker nodes.
 	Nodes []Node `json:"nodes,omitempty" yaml:"nodes,omitempty"`
 }
 
-// Node is one machine of Kubernetes. All paths are the machine's own.
+// Node is a Kubernetes node. All paths are on the node's host.
 type Node struct {
-	// Host is the machine's name among the hosts.
+	// Host is the name of the node's entry in the list of hosts.
 	Host string `json:"host" yaml:"host"`
-	// Name is the node's in Kubernetes; empty means the host's. See NodeName.
+	// Name is the node's name in Kubernetes. It defaults to the host's name.
 	Name string `json:"name,omitempty" yaml:"name,omitempty"`
-	// Kubelet is the systemd unit; empty means DefaultKubelet. See Unit.
+	// Kubelet is the kubelet's systemd unit. It defaults to kubelet.service.
 	Kubelet string `json:"kubelet,omitempty" yaml:"kubelet,omitempty"`
-	// CRI is the path of the container runtime's socket; empty means
-	// DefaultCRI. See Socket.
+	// CRI is the path of the container runtime's socket. It defaults to /run/containerd/containerd.sock.
 	CRI string `json:"cri,omitempty" yaml:"cri,omitempty"`
-	// Kubeconfig is a file with which Salvor may ask any API server; only
-	// control planes have one.
+	// Kubeconfig is a kubeconfig that Salvor can use with any API server. Only control plane nodes have one.
 	Kubeconfig string `json:"kubeconfig,omitempty" yaml:"kubeconfig,omitempty"`
-	// API is the URL of this machine's own API server, not the load
-	// balancer's; empty on a machine without one.
+	// API is the URL of this node's own API server, not of the load balancer. It is empty on a node
+	// without an API server.
 	API string `json:"api,omitempty" yaml:"api,omitempty"`
-	// The three processes of a control plane; zero on a worker.
+	// The control plane components, which are unset on a worker.
 	APIServer         Component `json:"apiServer,omitzero" yaml:"apiServer,omitempty"`
 	ControllerManager Component `json:"controllerManager,omitzero" yaml:"controllerManager,omitempty"`
 	Scheduler         Component `json:"scheduler,omitzero" yaml:"scheduler,omitempty"`
 }
 
-// Component is one process of a control plane; at most one field is set.
+// Component specifies how a control plane component is run. At most one field is set.
 type Component struct {
 	// StaticPod is the path of its manifest.
 	StaticPod string `json:"staticPod,omitempty" yaml:"staticPod,omitempty"`
@@ -47,13 +44,13 @@ type Component struct {
 	Systemd string `json:"systemd,omitempty" yaml:"systemd,omitempty"`
 }
 
-// Where a kubelet and a container runtime are when nothing else is said.
+// The defaults for Node.Kubelet and Node.CRI.
 const (
 	DefaultKubelet = "kubelet.service"
 	DefaultCRI     = "/run/containerd/containerd.sock"
 )
 
-// NodeName gives the node's name in Kubernetes.
+// NodeName returns the node's name in Kubernetes.
 func (n Node) NodeName() string {
 	if n.Name == "" {
 		return n.Host
@@ -61,7 +58,7 @@ func (n Node) NodeName() string {
 	return n.Name
 }
 
-// Unit gives the kubelet's systemd unit.
+// Unit returns the kubelet's systemd unit.
 func (n Node) Unit() string {
 	if n.Kubelet == "" {
 		return DefaultKubelet
@@ -69,7 +66,7 @@ func (n Node) Unit() string {
 	return n.Kubelet
 }
 
-// Socket gives the path of the container runtime's socket.
+// Socket returns the path of the container runtime's socket.
 func (n Node) Socket() string {
 	if n.CRI == "" {
 		return DefaultCRI
@@ -77,20 +74,20 @@ func (n Node) Socket() string {
 	return filepath.Clean(strings.TrimPrefix(n.CRI, "unix://"))
 }
 
-// Role names a process of a control plane, as Kubernetes calls its program.
+// Role is the binary name of a control plane component.
 type Role string
 
-// The roles, in the order in which a control plane is let go again.
+// The roles, in the order in which they are re-enabled after a recovery.
 const (
 	RoleAPIServer         Role = "kube-apiserver"
 	RoleControllerManager Role = "kube-controller-manager"
 	RoleScheduler         Role = "kube-scheduler"
 )
 
-// Roles gives all roles, API server first.
+// Roles returns all roles, API server first.
 func Roles() []Role { return []Role{RoleAPIServer, RoleControllerManager, RoleScheduler} }
 
-// Component gives the process with a role; zero when the machine has none.
+// Component returns the component with the given role, or the zero Component if the node has none.
 func (n Node) Component(r Role) Component {
 	switch r {
 	case RoleAPIServer:
@@ -103,7 +100,7 @@ func (n Node) Component(r Role) Component {
 	return Component{}
 }
 
-// Node finds the node that runs on a host.
+// Node returns the node that runs on a host.
 func (c Config) Node(host string) (Node, bool) {
 	for _, n := range c.Kubernetes.Nodes {
 		if n.Host == host {
@@ -113,7 +110,7 @@ func (c Config) Node(host string) (Node, bool) {
 	return Node{}, false
 }
 
-// APIServers gives the nodes that run an API server, in their order.
+// APIServers returns the nodes that run an API server, in configuration order.
 func (c Config) APIServers() []Node {
 	var out []Node
 	for _, n := range c.Kubernetes.Nodes {
@@ -124,7 +121,7 @@ func (c Config) APIServers() []Node {
 	return out
 }
 
-// IsComponent tells the programs of a control plane that static pods run.
+// IsComponent reports whether program is etcd or a Kubernetes control plane component.
 func IsComponent(program string) bool {
 	switch program {
 	case "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler":

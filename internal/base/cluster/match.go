@@ -1,9 +1,8 @@
 package cluster
 
-// FindEntry finds a configured member in a member list: by the ID that it
-// carries, else by a peer URL, else by its name where no other configured
-// member claims that entry's URLs. A name alone can be crossed in a
-// configuration file; an ID cannot.
+// FindEntry returns a configured member's entry in a member list. It matches by the ID in the member's
+// data, then by peer URL, and last by name, provided that no other configured member has that entry's
+// URLs. The name comes last because names can be mixed up in a configuration file, but IDs cannot.
 func FindEntry(list []MemberEntry, m Member, id Known[ID], all []Member) (MemberEntry, bool) {
 	if id.OK {
 		for _, e := range list {
@@ -18,15 +17,15 @@ func FindEntry(list []MemberEntry, m Member, id Known[ID], all []Member) (Member
 		}
 	}
 	for _, e := range list {
-		if e.Name == m.Name && !claimed(e, m, all) {
+		if e.Name == m.Name && !usedByOtherMember(e, m, all) {
 			return e, true
 		}
 	}
 	return MemberEntry{}, false
 }
 
-// claimed tells whether another configured member has one of the entry's URLs.
-func claimed(e MemberEntry, m Member, all []Member) bool {
+// usedByOtherMember reports whether a configured member other than m has one of the entry's URLs.
+func usedByOtherMember(e MemberEntry, m Member, all []Member) bool {
 	for _, o := range all {
 		if o.Name != m.Name && SharesURL(e.PeerURLs, o.PeerURLs) {
 			return true
@@ -35,7 +34,7 @@ func claimed(e MemberEntry, m Member, all []Member) bool {
 	return false
 }
 
-// SharesURL tells whether two lists of URLs have one in common.
+// SharesURL reports whether two lists of URLs have one in common.
 func SharesURL(a, b []string) bool {
 	for _, x := range a {
 		for _, y := range b {
@@ -47,8 +46,9 @@ func SharesURL(a, b []string) bool {
 	return false
 }
 
-// Owner names the other configured member whose entry it is, by name and address; nobody
-// where it may be the member's own. A data dir that was copied from there carries its ID.
+// OtherOwner returns the name of the configured member other than m that the entry belongs to, by name
+// and peer URL. It returns "" if the entry may be m's own. A data dir that was copied from another
+// member has that member's ID, so the ID alone does not identify m.
 func Owner(e MemberEntry, m Member, all []Member) string {
 	for _, o := range all {
 		if o.Name != m.Name && o.Name == e.Name && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {

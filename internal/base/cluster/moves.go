@@ -32,11 +32,11 @@ func ParseMoves(pairs []string) (Moves, error) {
 		m := Move{canonical(from), canonical(to)}
 		kind := addressKind(m.From)
 		if kind == "" || kind != addressKind(m.To) {
-			return nil, i18n.Errorf("%q: write OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
+			return nil, i18n.Errorf("invalid address change %q: use OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
 		}
 		for _, address := range []string{m.From, m.To} {
 			if seen[address] {
-				return nil, i18n.Errorf("%s is named twice: to give a host the address of another, move it to a free address first", address)
+				return nil, i18n.Errorf("%s appears twice: to give a host the address of another, move it to a free address first", address)
 			}
 			seen[address] = true
 		}
@@ -54,7 +54,7 @@ func canonical(address string) string {
 
 const kindName = "name"
 
-// addressKind returns "ipv4", "ipv6" or "name", or nothing for what cannot identify a host.
+// addressKind returns "ipv4", "ipv6" or "name", or "" for an address that cannot identify a host.
 func addressKind(address string) string {
 	ip, err := netip.ParseAddr(address)
 	switch {
@@ -115,7 +115,7 @@ func (ms Moves) Replace(text string) string {
 	return text
 }
 
-// Extend returns URLs followed by those that the moves make of them.
+// Extend returns urls, followed by the new form of each URL that contains an old address.
 func (ms Moves) Extend(urls []string) []string {
 	out := slices.Clone(urls)
 	for _, url := range urls {
@@ -126,7 +126,8 @@ func (ms Moves) Extend(urls []string) []string {
 	return out
 }
 
-// isWholeAddress reports whether the characters around a match leave it an address of its own.
+// isWholeAddress reports whether a match is a complete address rather than part of a longer one,
+// given the characters before and after it.
 func isWholeAddress(kind, before, after string) bool {
 	is := func(pattern, s string) bool { return regexp.MustCompile(pattern).MatchString(s) }
 	switch {

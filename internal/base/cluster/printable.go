@@ -9,18 +9,17 @@ import (
 	"unicode/utf8"
 )
 
-// Printable keeps text that came from files, machines or arguments from steering a
-// terminal or showing something else than it is: control characters, those that
-// turn the direction of writing, and bytes that are no UTF-8 stand there as Go
-// writes them in quotes (\x1b). Newlines and tabs stay.
+// Printable makes untrusted text from files, hosts or arguments safe to print on a terminal. It
+// replaces control characters, bidirectional controls and invalid UTF-8 with Go escapes such as \x1b.
+// Newlines and tabs are kept.
 func Printable(s string) string {
-	if !strings.ContainsFunc(s, steers) && utf8.ValidString(s) {
+	if !strings.ContainsFunc(s, isUnsafeForTerminal) && utf8.ValidString(s) {
 		return s
 	}
 	var b strings.Builder
 	for len(s) > 0 {
 		r, size := utf8.DecodeRuneInString(s)
-		if steers(r) || r == utf8.RuneError && size == 1 {
+		if isUnsafeForTerminal(r) || r == utf8.RuneError && size == 1 {
 			q := strconv.QuoteToASCII(s[:size])
 			b.WriteString(q[1 : len(q)-1])
 		} else {
@@ -31,19 +30,19 @@ func Printable(s string) string {
 	return b.String()
 }
 
-func steers(r rune) bool {
+func isUnsafeForTerminal(r rune) bool {
 	return r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029')
 }
 
-// PrintableJSON is Printable for a JSON document, which means the same afterwards:
-// inside its texts, which are the only place for such characters, they are escaped.
+// PrintableJSON is like Printable for a JSON document. It uses JSON escapes, so the document's meaning
+// does not change: such characters can only occur inside strings.
 func PrintableJSON(b []byte) []byte {
-	if !bytes.ContainsFunc(b, steers) {
+	if !bytes.ContainsFunc(b, isUnsafeForTerminal) {
 		return b
 	}
 	out := make([]byte, 0, len(b)+64)
 	for _, r := range string(b) {
-		if steers(r) {
+		if isUnsafeForTerminal(r) {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = utf8.AppendRune(out, r)
@@ -52,13 +51,13 @@ func PrintableJSON(b []byte) []byte {
 	return out
 }
 
-// PrintableLine is Printable for what has to stay in one line.
+// PrintableLine is like Printable, but also escapes newlines and tabs.
 func PrintableLine(s string) string {
 	return strings.NewReplacer("\n", `\n`, "\t", `\t`).Replace(Printable(s))
 }
 
-// PrintableKey gives a key or a name that a person can copy: as it is, or in quotes
-// as Go writes them where it holds anything but printable text.
+// PrintableKey returns a key or name in a form that can be copied from a terminal: unchanged if it is
+// plain printable text, and otherwise as a quoted Go string.
 func PrintableKey(s string) string {
 	if q := strconv.Quote(s); q[1:len(q)-1] != s {
 		return q
@@ -66,8 +65,8 @@ func PrintableKey(s string) string {
 	return s
 }
 
-// Inexact gives the bytes of a text that JSON would change because it is no UTF-8,
-// and nil for any other.
+// BytesIfInvalidUTF8 returns the bytes of s if s is not valid UTF-8, which JSON encoding would
+// corrupt. Otherwise it returns nil.
 func Inexact(s string) []byte {
 	if utf8.ValidString(s) {
 		return nil
@@ -75,8 +74,8 @@ func Inexact(s string) []byte {
 	return []byte(s)
 }
 
-// ShellBytes gives a word of plain ASCII that a POSIX shell reads as exactly the bytes
-// of an absolute path, whatever their encoding.
+// ShellBytes returns an ASCII shell word that a POSIX shell expands to the exact bytes of an absolute
+// path, regardless of their encoding.
 func ShellBytes(path string) string {
 	var b strings.Builder
 	for _, c := range []byte(path) {

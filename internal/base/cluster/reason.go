@@ -13,55 +13,53 @@ import (
 	"syscall"  //nolint:depguard // only its errors
 )
 
-// Reason says of which kind the cause is that kept a fact from being read, for
-// those who decide by it. Known.Why says the same for people, in words that
-// libraries and releases change as they like.
+// Reason classifies why a fact could not be read. Code must use it rather than Known.Why, whose
+// wording changes between libraries and releases.
 type Reason string
 
-// The reasons that decide something. A cause of any other kind has none.
+// The reasons that affect a decision. Any other failure has an empty Reason.
 const (
-	// ReasonRefused: nobody listens at the address.
+	// ReasonRefused means that nothing is listening at the address.
 	ReasonRefused Reason = "refused"
-	// ReasonSilent: no answer came in time.
+	// ReasonSilent means that the request timed out.
 	ReasonSilent Reason = "silent"
-	// ReasonCutOff: the look as a whole had no more time. It says nothing of what
-	// was asked.
+	// ReasonCutOff means that the observation as a whole timed out. It says nothing about the target.
 	ReasonCutOff Reason = "cut-off"
-	// ReasonRejected: somebody is there and does not want to talk to Salvor, or
-	// not to the end: certificates, a broken connection.
+	// ReasonRejected means that a server is listening, but the TLS handshake failed or the connection
+	// was closed.
 	ReasonRejected Reason = "rejected"
-	// ReasonLogin: etcd wants a user, or another one.
+	// ReasonLogin means that the server requires authentication, or rejected the credentials.
 	ReasonLogin Reason = "login"
-	// ReasonDenied: whoever Salvor runs as may not read it; root may.
+	// ReasonDenied means that Salvor's user lacks permission. Running as root would help.
 	ReasonDenied Reason = "denied"
-	// ReasonDangling: a link cannot be followed. Its volume may not be mounted, or its
-	// target is long gone.
+	// ReasonDangling means that a symlink cannot be followed. Its volume may not be mounted, or its
+	// target was deleted.
 	ReasonDangling Reason = "dangling"
-	// ReasonTooMany: the server has no room for a request.
+	// ReasonTooMany means that the server is overloaded.
 	ReasonTooMany Reason = "too-many-requests"
-	// ReasonInUse: a running etcd has locked the db.
+	// ReasonInUse means that a running etcd has locked the db.
 	ReasonInUse Reason = "in-use"
 )
 
-// reasoned is an error that knows its reason. Packages that speak a protocol
-// have such errors: what of it decides is lost in a text.
-type reasoned interface{ Reason() Reason }
+// reasonError is implemented by errors that classify themselves. Protocol clients use it, because the
+// classification cannot be recovered from the error text.
+type reasonError interface{ Reason() Reason }
 
-// answered is an error that is an HTTP server's answer: its status, and the reason
-// of the object that the server sent with it, empty when it sent none.
-type answered interface {
+// httpError is implemented by errors that represent an HTTP response. Answered returns the status code
+// and the reason in the response's Status object, which is empty if there was no such object.
+type httpError interface {
 	Answered() (status int, reason string)
 }
 
-// ReasonOf gives the reason of an error, empty when it is of no kind that decides.
+// ReasonOf classifies an error. It returns "" for nil or an unclassified error.
 func ReasonOf(err error) Reason {
-	var r reasoned
+	var r reasonError
 	if errors.As(err, &r) {
 		return r.Reason()
 	}
-	var a answered
+	var a httpError
 	if errors.As(err, &a) {
-		return ofStatus(a.Answered())
+		return reasonOfStatus(a.Answered())
 	}
 	var timeout interface{ Timeout() bool }
 	switch {
@@ -76,16 +74,17 @@ func ReasonOf(err error) Reason {
 		return ReasonSilent
 	case errors.Is(err, fs.ErrPermission):
 		return ReasonDenied
-	case ofTLS(err), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	case isTLSError(err), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return ReasonRejected
 	}
 	return ""
 }
 
-// ofStatus: the filters of an API server say 429 before anything looks at what was
-// asked, and send no object with it (k8s.io/apiserver, pkg/server/filters). Storage
-// that is not there yet, an etcd with too much to do, and evictions say 429 too.
-func ofStatus(status int, reason string) Reason {
+// reasonOfStatus classifies an HTTP error response. Only a 429 without a Status object means that the
+// API server itself is overloaded: its filters send that before they look at the request
+// (k8s.io/apiserver, pkg/server/filters). Uninitialized storage, an overloaded etcd and evictions
+// also cause a 429, but with a Status object.
+func reasonOfStatus(status int, reason string) Reason {
 	switch {
 	case status == http.StatusUnauthorized:
 		return ReasonLogin
@@ -95,9 +94,9 @@ func ofStatus(status int, reason string) Reason {
 	return ""
 }
 
-// ofTLS tells the errors of a handshake that one of the two sides did not want.
-// An alert is a net.OpError with these words as its operation (crypto/tls, conn.go).
-func ofTLS(err error) bool {
+// isTLSError reports whether err is from a TLS handshake that either side rejected. crypto/tls returns
+// an alert as a net.OpError whose Op is "remote error" or "local error" (see its conn.go).
+func isTLSError(err error) bool {
 	var verification *tls.CertificateVerificationError
 	var record tls.RecordHeaderError
 	var alert tls.AlertError

@@ -16,26 +16,26 @@ const (
 	SourceCopy     SourceKind = "copy"
 	SourceVault    SourceKind = "vault"
 	SourceVelero   SourceKind = "velero"
-	// SourceFile is a path on the machine where Salvor was started. It has no prefix.
+	// SourceFile is a path on the host where Salvor was started. It has no prefix.
 	SourceFile SourceKind = "file"
 )
 
 // Source names where data comes from. The zero value means that none was named.
 type Source struct {
 	Kind SourceKind
-	// Host is the machine that holds a snapshot or a copied data dir.
+	// Host is the host that holds a snapshot or a copied data dir.
 	Host string
 	// Name is a member, a path, or a backup with an optional @MOMENT.
 	Name string
 }
 
-// NewestBackup stands for the newest backup wherever a backup's ID is expected.
+// NewestBackup can be used in place of a backup ID to select the newest backup.
 const NewestBackup = "newest"
 
 // VaultSource returns the source for a backup's ID, or for NewestBackup.
 func VaultSource(id string) Source { return Source{Kind: SourceVault, Name: id} }
 
-// At returns the vault source s at a moment: a time, a revision, a deletion or "end".
+// At returns the vault source s at a recovery point: a time, a revision, a deletion or "end".
 func (s Source) At(moment string) Source {
 	s.Name += "@" + moment
 	return s

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Minor gives the minor version of an etcd, "3.5" for "3.5.21", "v3.5.21" or
-// "3.5"; empty when it is no version.
+// Minor returns the major and minor part of a version, such as "3.5" for "3.5.21", "v3.5.21" or "3.5".
+// It returns "" for an invalid version.
 func Minor(version string) string {
 	parts := strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3)
 	if len(parts) < 2 {
@@ -20,8 +20,7 @@ func Minor(version string) string {
 	return parts[0] + "." + parts[1]
 }
 
-// OldestMinor gives the oldest minor version among those that are known; empty
-// when none is.
+// OldestMinor returns the oldest minor version among the valid versions, or "" if none is valid.
 func OldestMinor(versions ...string) string {
 	oldest := ""
 	for _, v := range versions {
@@ -33,7 +32,7 @@ func OldestMinor(versions ...string) string {
 	return oldest
 }
 
-// olderMinor compares two results of Minor.
+// olderMinor reports whether a is older than b. Both must be results of Minor.
 func olderMinor(a, b string) bool {
 	number := func(v string) (major, minor uint64) {
 		x, y, _ := strings.Cut(v, ".")
@@ -46,8 +45,7 @@ func olderMinor(a, b string) bool {
 	return amajor < bmajor || amajor == bmajor && aminor < bminor
 }
 
-// RecordedBy tells which minor version of etcd a db says that it belongs to:
-// the cluster version, which no member was older than, or the storage version
-// where that is older, as in the middle of a downgrade; empty when the db
-// names neither. etcd 3.5 and older write no storage version.
+// EtcdMinorVersion returns the etcd minor version that the db records, or "" if it records none. That
+// is the cluster version, which is the oldest member's, or the storage version if that is older, as
+// it is during a downgrade. etcd 3.5 and older write no storage version.
 func (d DB) RecordedBy() string { return OldestMinor(d.ClusterVersion, d.StorageVersion) }

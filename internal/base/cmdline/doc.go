@@ -1,3 +1,3 @@
-// Package cmdline reads and writes command lines as systemd's units, POSIX
-// shells and environment files have them. It touches no file and runs nothing.
+// Package cmdline parses and quotes command lines in the syntax of systemd units, POSIX shells and
+// environment files. It does no I/O and runs nothing.
 package cmdline

@@ -2,11 +2,10 @@ package cmdline
 
 import "strings"
 
-// EnvFile reads the NAME=VALUE lines of an environment file as systemd does
-// (systemd.exec(5), EnvironmentFile=; src/basic/env-file.c): quotes count at the
-// beginning of a value only, and a backslash ends neither a name nor a comment.
-// An "export" before a name is passed over, as the shells that read the same
-// files do.
+// EnvFile parses the NAME=VALUE lines of an environment file as systemd does (systemd.exec(5),
+// EnvironmentFile=; src/basic/env-file.c): quotes are special only at the beginning of a value, and a
+// backslash does not continue a name or a comment. An "export" before a name is ignored, because
+// shells read the same files.
 func EnvFile(text string) []string {
 	var out []string
 	for text != "" {
@@ -30,12 +29,12 @@ func EnvFile(text string) []string {
 	return out
 }
 
-// envValue reads a value and tells how long it is in the text, up to the end of
-// its last line.
+// envValue parses the value at the start of s. It also returns the number of bytes consumed, up to the
+// end of the value's last line.
 func envValue(s string) (value string, size int) {
 	var b strings.Builder
 	quote, plain := byte(0), false
-	end := -1 // of what is not to be trimmed
+	end := -1 // end of the quoted or escaped part, which must not be trimmed
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		switch {
@@ -65,14 +64,13 @@ func envValue(s string) (value string, size int) {
 	return trimValue(b.String(), end), len(s)
 }
 
-// trimValue drops the blanks at the end of a value that no quote protects.
+// trimValue removes trailing blanks from s, except within its first protected bytes.
 func trimValue(s string, protected int) string {
 	protected = max(protected, 0)
 	return s[:protected] + strings.TrimRight(s[protected:], " \t")
 }
 
-// QuoteEnv writes a value for an environment file so that systemd reads exactly
-// it.
+// QuoteEnv quotes a value for an environment file so that systemd reads it literally.
 func QuoteEnv(value string) string {
 	if value != "" && !strings.ContainsAny(value, " \t\r\n\"'\\`$#;") {
 		return value

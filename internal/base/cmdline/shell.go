@@ -7,35 +7,34 @@ import (
 	"strings"
 )
 
-// IsEtcd tells what the server's program is called: etcd, etcd-3.5.21, etcd3.6.
+// IsEtcd reports whether program is a name for the etcd server, such as etcd, etcd-3.5.21 or etcd3.6.
 func IsEtcd(program string) bool {
 	return regexp.MustCompile(`^etcd([-_.]?(v?[0-9][0-9A-Za-z._-]*|server|events))?$`).MatchString(filepath.Base(program))
 }
 
-// IsShell tells a shell's program.
+// IsShell reports whether program is a shell.
 func IsShell(program string) bool {
 	return slices.Contains([]string{"sh", "bash", "dash", "ash", "ksh", "zsh"}, strings.TrimLeft(filepath.Base(program), "@-:+!|"))
 }
 
-// token is one word of a script: where it stands, and what it is without its
-// quotes.
+// token is one word of a script: its position, and its text without quotes.
 type token struct {
 	from, to int
 	text     string
 }
 
-// etcdOf finds the words of a shell's script that start an etcd, from its
-// program on; nil where none do.
-func etcdOf(script string, env []string) []token {
+// etcdCommand returns the words of the command that starts etcd in a shell script, beginning with the
+// program. It returns nil if there is none.
+func etcdCommand(script string, env []string) []token {
 	for _, c := range commands(script) {
 		for i, w := range c {
 			if i > 0 && takesName(c[i-1].text) {
 				continue
 			}
-			if IsEtcd(braces(dollars(w.text), env)) && !Assigns(w.text) {
+			if IsEtcd(expandBraces(addBraces(w.text), env)) && !Assigns(w.text) {
 				return c[i:]
 			}
-			if !before(w.text) && (i == 0 || !strings.HasPrefix(w.text, "-")) {
+			if !mayPrecedeProgram(w.text) && (i == 0 || !strings.HasPrefix(w.text, "-")) {
 				break
 			}
 		}
@@ -43,15 +42,14 @@ func etcdOf(script string, env []string) []token {
 	return nil
 }
 
-// Always gives the commands that a script runs whatever happens, up to the first that
-// decides something.
+// UnconditionalCommands returns the commands of a script up to its first conditional or loop.
 func Always(script string, env []string) [][]string {
 	var out [][]string
 	for _, c := range commands(script) {
 		var words []string
 		for _, w := range c {
-			if len(words) > 0 || !before(w.text) {
-				words = append(words, braces(dollars(w.text), env))
+			if len(words) > 0 || !mayPrecedeProgram(w.text) {
+				words = append(words, expandBraces(addBraces(w.text), env))
 			}
 		}
 		if first := c[0].text; slices.Contains([]string{"if", "[", "[[", "test", "case", "while", "until", "for"}, first) {
@@ -64,9 +62,9 @@ func Always(script string, env []string) [][]string {
 	return out
 }
 
-// before tells what may stand before a command's program: an assignment, a word
-// of the shell's grammar, or a program that starts the one it is given.
-func before(word string) bool {
+// mayPrecedeProgram reports whether a word can come before a command's program: an assignment, a shell
+// keyword, or a launcher that starts the program given to it.
+func mayPrecedeProgram(word string) bool {
 	if Assigns(word) {
 		return true
 	}
@@ -77,21 +75,21 @@ func before(word string) bool {
 		"if", "then", "else", "do", "while", "until", "!", "{", "("}, filepath.Base(word))
 }
 
-// dollars writes every $NAME as ${NAME}.
-func dollars(word string) string {
+// addBraces rewrites every $NAME as ${NAME}.
+func addBraces(word string) string {
 	return regexp.MustCompile(`\$([A-Za-z_]\w*)`).ReplaceAllString(word, "$${$1}")
 }
 
-// commands splits a script into its simple commands. Of the grammar it knows
-// what ends a command and what quotes; redirections are words like others.
+// commands splits a script into simple commands. It understands only command separators and quoting,
+// and treats redirections as ordinary words.
 func commands(s string) [][]token {
 	var all [][]token
-	var now []token
+	var current []token
 	end := func() {
-		if len(now) > 0 {
-			all = append(all, now)
+		if len(current) > 0 {
+			all = append(all, current)
 		}
-		now = nil
+		current = nil
 	}
 	for i := 0; i < len(s); {
 		switch c := s[i]; {
@@ -108,7 +106,7 @@ func commands(s string) [][]token {
 			i++
 		default:
 			w := shellWord(s, i)
-			now = append(now, w)
+			current = append(current, w)
 			i = w.to
 		}
 	}
@@ -143,7 +141,7 @@ func shellWord(s string, i int) token {
 			depth++
 		case depth > 0 && c == ')':
 			depth--
-		case quote == 0 && depth == 0 && ends(s, i):
+		case quote == 0 && depth == 0 && endsWord(s, i):
 			w.to, w.text = i, b.String()
 			return w
 		}
@@ -153,16 +151,16 @@ func shellWord(s string, i int) token {
 	return w
 }
 
-// ends tells what ends an unquoted word: blanks and operators, but not the & of
-// a redirection, as in 2>&1 and &>file.
-func ends(s string, i int) bool {
+// endsWord reports whether s[i] ends an unquoted word. Blanks and operators do, except for the & in a
+// redirection such as 2>&1 or &>file.
+func endsWord(s string, i int) bool {
 	if s[i] == '&' {
 		return !(i > 0 && s[i-1] == '>') && !(i+1 < len(s) && s[i+1] == '>')
 	}
 	return strings.IndexByte(" \t\r\n;|)", s[i]) >= 0
 }
 
-// QuoteShell writes one word for a POSIX shell so that it reads exactly it.
+// QuoteShell quotes a word so that a POSIX shell reads it literally.
 func QuoteShell(word string) string {
 	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_=/.:,@%+", r))
@@ -172,33 +170,33 @@ func QuoteShell(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// InsideShell gives the words with which a shell's script starts an etcd, with
-// variables replaced as far as env has them; nil where argv is no such command.
+// InsideShell returns the etcd command line in a script that argv passes to a shell, with variables
+// expanded from env. It returns nil if argv does not start etcd through a shell.
 func InsideShell(argv, env []string) []string {
 	at := Script(argv)
 	if at < 0 {
 		return nil
 	}
 	var out []string
-	for i, t := range etcdOf(argv[at], env) {
+	for i, t := range etcdCommand(argv[at], env) {
 		switch w := t.text; {
 		case w == "$@" || w == "$*":
 			if len(argv) > at+2 {
 				out = append(out, argv[at+2:]...)
 			}
 		case i == 0:
-			out = append(out, braces(dollars(w), env))
+			out = append(out, expandBraces(addBraces(w), env))
 		case regexp.MustCompile(`^\$(\w+|\{[^}]*\})$`).MatchString(w):
-			out = append(out, strings.Fields(braces(dollars(w), env))...)
+			out = append(out, strings.Fields(expandBraces(addBraces(w), env))...)
 		default:
-			out = append(out, braces(dollars(w), env))
+			out = append(out, expandBraces(addBraces(w), env))
 		}
 	}
 	return out
 }
 
-// Flag reads a word as Go's flag package does: -f, --f, -f=v, --f=v; name is
-// empty for one that is no flag.
+// Flag parses a word as Go's flag package does: -f, --f, -f=v or --f=v. The name is empty if the word
+// is not a flag.
 func Flag(word string) (name, value string, has bool) {
 	if !strings.HasPrefix(word, "-") || word == "-" || word == "--" {
 		return "", "", false
@@ -206,9 +204,9 @@ func Flag(word string) (name, value string, has bool) {
 	return strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-"), "=")
 }
 
-// Flags reads the words after a program as Go's flag package does: --f v, --f=v, -f v,
-// -f=v; one without a value is "true". Words between flags, and what stands before "--",
-// belong to a program that starts another.
+// Flags parses a program's arguments into a map, accepting --f v, --f=v, -f v and -f=v. A flag without
+// a value maps to "true". Other words, including "--", are skipped, because they may belong to a
+// launcher.
 func Flags(args []string) map[string]string {
 	out := map[string]string{}
 	for i := 0; i < len(args); i++ {
@@ -227,19 +225,19 @@ func Flags(args []string) map[string]string {
 	return out
 }
 
-// ForceNewCluster is the flag that makes an etcd a cluster of its own at every start: it
-// keeps its data and throws the other members out (server/etcdserver/bootstrap.go).
+// ForceNewCluster is the flag that makes etcd form a single-member cluster at every start: it keeps
+// its data and removes the other members (server/etcdserver/bootstrap.go).
 const ForceNewCluster = "force-new-cluster"
 
-// Joins tells the flags of etcd that say which cluster a member without data joins, and
-// the one that must never be read again. It takes one way to its first members and no
-// second (embed.ErrConflictBootstrapFlags).
+// IsBootstrapFlag reports whether a flag determines which cluster a member without data joins, or is
+// --force-new-cluster, which must never be applied again. These flags must be replaced together,
+// because etcd accepts only one bootstrap method (embed.ErrConflictBootstrapFlags).
 func Joins(flag string) bool {
 	return flag == "initial-cluster" || flag == "initial-cluster-state" || flag == ForceNewCluster || flag == "discovery" || strings.HasPrefix(flag, "discovery-")
 }
 
-// Without drops flags from a command, each with the word that is its value, and
-// tells whether there were any. The first word is the program.
+// Without returns argv without the flags that drop selects and their values, and reports whether it
+// removed any. The first word is the program.
 func Without(argv []string, drop func(flag string) bool) (out []string, had bool) {
 	for i := 0; i < len(argv); i++ {
 		name, _, inline := Flag(argv[i])
@@ -255,12 +253,11 @@ func Without(argv []string, drop func(flag string) bool) (out []string, had bool
 	return out, had
 }
 
-// EditShell changes the flags with which a shell's script starts an etcd, and
-// nothing else of it: what drop names goes, as far as it stands there and not in a
-// variable, and more is added behind, where it wins over what stands before. ok is
-// false where the script starts no etcd.
+// EditShell changes the flags of the etcd command in a shell script, and nothing else. It removes the
+// flags that drop selects, unless they are inside a variable, and appends more, which then override
+// earlier flags. ok is false if the script does not start etcd.
 func EditShell(script string, env []string, drop func(flag string) bool, more []string) (next string, ok bool) {
-	words := etcdOf(script, env)
+	words := etcdCommand(script, env)
 	if words == nil {
 		return script, false
 	}

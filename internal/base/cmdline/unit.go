@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Service gives the assignments of a unit file's [Service] section, with
+// Service returns the assignments of a unit file's [Service] section, with
 // continued lines joined and comments left out (systemd.syntax(7)).
 func Service(text string) [][2]string {
 	var out [][2]string
@@ -34,21 +34,21 @@ func Service(text string) [][2]string {
 	return out
 }
 
-// Start is what a unit's [Service] section says of how its program is started.
+// Start holds the settings in a unit's [Service] section that determine how its program is started.
 type Start struct {
-	// Argv has the unit's specifiers replaced, not its variables; Prefix is what
-	// stood before its first word (systemd.service(5), "special executable prefixes").
+	// Argv has specifiers expanded, but not variables. Prefix holds the characters that preceded its
+	// first word (systemd.service(5), "special executable prefixes").
 	Argv   []string
 	Prefix string
 	Dir    string
 	Env    []string
-	// EnvFiles are as they stand there: "-" before one that may be missing.
+	// EnvFiles are as written in the unit, with a leading "-" for an optional file.
 	EnvFiles []string
-	// Unset are the names that are taken out of it in the end.
+	// Unset lists the variables that are removed from the final environment.
 	Unset []string
 }
 
-// Environment gives what is left of a composed environment.
+// Environment returns env without the variables in Unset.
 func (s Start) Environment(env []string) []string {
 	return slices.DeleteFunc(slices.Clone(env), func(e string) bool {
 		name, _, _ := strings.Cut(e, "=")
@@ -56,8 +56,8 @@ func (s Start) Environment(env []string) []string {
 	})
 }
 
-// ReadStart works through the assignments of a unit and its drop-ins, in their
-// order; an empty one forgets what was assigned before.
+// ReadStart applies the assignments of a unit and its drop-ins in order. An empty assignment resets
+// the setting.
 func ReadStart(lines [][2]string, spec *strings.Replacer) Start {
 	var s Start
 	exec := ""
@@ -102,7 +102,7 @@ func ReadStart(lines [][2]string, spec *strings.Replacer) Start {
 	return s
 }
 
-// Specifiers replaces the ones that etcd's units use (systemd.unit(5)).
+// Specifiers returns a replacer for the specifiers that etcd units commonly use (systemd.unit(5)).
 func Specifiers(unit, hostname string) *strings.Replacer {
 	full := strings.TrimSuffix(unit, ".service")
 	prefix, instance, _ := strings.Cut(full, "@")
@@ -111,8 +111,8 @@ func Specifiers(unit, hostname string) *strings.Replacer {
 		"%H", hostname, "%l", short, "%t", "/run", "%S", "/var/lib", "%L", "/var/log", "%E", "/etc")
 }
 
-// Words splits a value of a unit file as systemd does: at blanks, with quotes,
-// and with C's escapes in and out of them (systemd.syntax(7), "Quoting").
+// Words splits a unit file value as systemd does: at blanks, honoring quotes, and with C escapes both
+// inside and outside quotes (systemd.syntax(7), "Quoting").
 func Words(s string) []string {
 	var out []string
 	var word strings.Builder
@@ -147,8 +147,8 @@ func Words(s string) []string {
 
 func blank(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
 
-// unescape writes what an escape stands for, and gives the length of what
-// follows its backslash.
+// unescape decodes the escape sequence at the start of s, which follows a backslash. It returns the
+// number of bytes consumed.
 func unescape(to *strings.Builder, s string) int {
 	if i := strings.IndexByte("abfnrtvs", s[0]); i >= 0 {
 		to.WriteByte("\a\b\f\n\r\t\v "[i])
@@ -179,8 +179,8 @@ func unescape(to *strings.Builder, s string) int {
 	return 1
 }
 
-// Quote writes one word for a unit file so that systemd reads exactly it: no
-// specifier and no variable is resolved in it.
+// Quote quotes a word for a unit file so that systemd reads it literally, without expanding specifiers
+// or variables.
 func Quote(word string) string {
 	var b strings.Builder
 	b.WriteByte('"')
@@ -203,8 +203,8 @@ func Quote(word string) string {
 	return b.String()
 }
 
-// Expand replaces ${NAME} within words and $NAME as a word of its own, which
-// becomes as many words as its value has; $$ is a dollar (systemd.service(5)).
+// Expand expands variables as systemd does (systemd.service(5)). ${NAME} is replaced within a word. A
+// word that is just $NAME is replaced by the words of the value. $$ is a literal dollar sign.
 func Expand(argv, env []string) []string {
 	var out []string
 	for i, w := range argv {
@@ -213,12 +213,12 @@ func Expand(argv, env []string) []string {
 			out = append(out, Words(Lookup(env, name))...)
 			continue
 		}
-		out = append(out, braces(w, env))
+		out = append(out, expandBraces(w, env))
 	}
 	return out
 }
 
-func braces(w string, env []string) string {
+func expandBraces(w string, env []string) string {
 	var b strings.Builder
 	for i := 0; i < len(w); i++ {
 		rest := w[i:]
@@ -237,7 +237,7 @@ func braces(w string, env []string) string {
 	return b.String()
 }
 
-// variable gives what stands between the braces of ${NAME} or ${NAME:-other}.
+// variable returns the value of ${NAME} or ${NAME:-default}, given the text between the braces.
 func variable(inner string, env []string) string {
 	name, other, _ := strings.Cut(inner, "-")
 	if v := Lookup(env, strings.TrimSuffix(name, ":")); v != "" {
@@ -246,7 +246,7 @@ func variable(inner string, env []string) string {
 	return other
 }
 
-// Lookup gives the last value that a list of NAME=VALUE has for a name.
+// Lookup returns the last value for name in a list of NAME=VALUE entries.
 func Lookup(env []string, name string) string {
 	value := ""
 	for _, e := range env {

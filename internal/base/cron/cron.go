@@ -1,9 +1,8 @@
-// Package cron reads cron expressions of five fields and tells when they are
-// due. It knows no clock: the time comes in.
+// Package cron parses five-field cron expressions and computes when they are due. It never reads the
+// clock; callers pass the time in.
 package cron
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -11,15 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Schedule is when something is due, to the minute, in UTC.
+// Schedule is a parsed cron expression. It has a resolution of one minute and uses UTC.
 type Schedule struct {
 	minute, hour, day, month, weekday uint64 // one bit per value
 	anyDay, anyWeekday                bool
 }
 
-// Parse reads "MINUTE HOUR DAY MONTH WEEKDAY" as crontab(5) has it: numbers,
-// *, lists, ranges, steps, names of months and weekdays, and @hourly, @daily,
-// @weekly, @monthly. If day and weekday are both given, either is enough.
+// Parse parses "MINUTE HOUR DAY MONTH WEEKDAY" as in crontab(5): numbers, *, lists, ranges, steps,
+// month and weekday names, and @hourly, @daily, @weekly and @monthly. If both day and weekday are
+// restricted, a time matches if either does.
 func Parse(text string) (Schedule, error) {
 	var s Schedule
 	switch text {
@@ -34,7 +33,7 @@ func Parse(text string) (Schedule, error) {
 	}
 	fields := strings.Fields(text)
 	if len(fields) != 5 {
-		return s, i18n.Errorf("read schedule %q: it has %d fields, and five are needed: minute hour day month weekday", text, len(fields))
+		return s, i18n.Errorf("invalid schedule %q: got %d fields, want five (minute hour day month weekday)", text, len(fields))
 	}
 	for i, f := range []struct {
 		name     string
@@ -48,14 +47,14 @@ func Parse(text string) (Schedule, error) {
 	} {
 		bits, err := parseField(fields[i], f.low, f.top, strings.Fields(f.names))
 		if err != nil {
-			return s, i18n.Errorf("read schedule %q: %s: %w", text, f.name, err)
+			return s, i18n.Errorf("invalid schedule %q: %s: %w", text, f.name, err)
 		}
 		*f.into = bits
 	}
 	s.weekday |= s.weekday >> 7 & 1 // 7 is Sunday too
 	s.anyDay, s.anyWeekday = strings.HasPrefix(fields[2], "*"), strings.HasPrefix(fields[4], "*")
 	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
-		return s, i18n.Errorf("read schedule %q: no such day ever comes", text)
+		return s, i18n.Errorf("invalid schedule %q: it matches no date", text)
 	}
 	return s, nil
 }
@@ -68,7 +67,7 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 		if stepped {
 			var err error
 			if step, err = strconv.Atoi(stepText); err != nil || step < 1 || step > top {
-				return 0, i18n.Errorf("%q is no step", stepText)
+				return 0, i18n.Errorf("invalid step %q", stepText)
 			}
 		}
 		from, to := low, top
@@ -88,7 +87,7 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 			}
 		}
 		if from > to {
-			return 0, i18n.Errorf("the range %q goes backwards", span)
+			return 0, i18n.Errorf("the range %q starts after it ends", span)
 		}
 		for v := from; v <= to; v += step {
 			bits |= 1 << v
@@ -105,16 +104,16 @@ func value(text string, low, top int, names []string) (int, error) {
 	}
 	v, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, i18n.Errorf("%q is no number", text)
+		return 0, i18n.Errorf("%q is not a number", text)
 	}
 	if v < low || v > top {
-		return 0, errors.New(strconv.Itoa(v) + " is not from " + strconv.Itoa(low) + " to " + strconv.Itoa(top))
+		return 0, i18n.Errorf("%d is out of range (%d to %d)", v, low, top)
 	}
 	return v, nil
 }
 
-// Next gives the first due minute after t; zero if none comes in nine years,
-// the longest that a 29th of February can be away.
+// Next returns the first scheduled minute after t. It returns the zero time if there is none within
+// nine years, which covers the longest gap between two leap days.
 func (s Schedule) Next(t time.Time) time.Time {
 	t = t.UTC().Truncate(time.Minute).Add(time.Minute)
 	for end := t.AddDate(9, 0, 0); t.Before(end); {
@@ -142,8 +141,8 @@ func (s Schedule) isDay(t time.Time) bool {
 	return day || weekday
 }
 
-// Last gives the last due minute that is not after t, as far as a year back;
-// zero if there is none.
+// Last returns the last scheduled minute at or before t, or the zero time if there was none in the
+// past year.
 func (s Schedule) Last(t time.Time) time.Time {
 	for _, back := range []time.Duration{time.Hour, 25 * time.Hour, 8 * 24 * time.Hour, 32 * 24 * time.Hour, 367 * 24 * time.Hour} {
 		var last time.Time

@@ -1,6 +1,6 @@
-// Package durable writes files and folders so that a power cut leaves either
-// the old state or the new one: beside the place, fsynced, renamed, and the
-// folder fsynced too. Standard library only.
+// Package durable writes files and directories so that a power failure leaves either the old state or
+// the new one. It writes a temporary file in the same directory, fsyncs it, renames it, and fsyncs
+// the directory.
 package durable
 
 import (
@@ -12,14 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// WriteFile replaces path with data, whole or not at all. The folder must
-// exist.
+// WriteFile atomically replaces the file at path with data. The directory must exist.
 func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, os.Rename)
 }
 
-// NewFile is WriteFile for a name that nobody has: the error is fs.ErrExist where
-// somebody does, and what is there stays. It needs a file system with hard links.
+// NewFile is like WriteFile, but fails with fs.ErrExist if path exists and leaves that file unchanged.
+// It needs a file system with hard links.
 func NewFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, func(from, to string) error {
 		if err := os.Link(from, to); err != nil {
@@ -29,7 +28,7 @@ func NewFile(path string, data []byte, mode fs.FileMode) error {
 	})
 }
 
-// write makes a file beside path and puts it in its place.
+// write writes a temporary file next to path, and calls place to move it there.
 func write(path string, data []byte, mode fs.FileMode, place func(from, to string) error) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
@@ -47,17 +46,16 @@ func write(path string, data []byte, mode fs.FileMode, place func(from, to strin
 	return SyncDir(dir)
 }
 
-// MakeDir makes a folder with mode 0700, and its parents. A folder that exists
-// stays as it is.
+// MakeDir creates a directory and its parents with mode 0700. Existing directories are not changed.
 func MakeDir(dir string) error {
 	st, err := os.Stat(dir)
 	switch {
 	case err == nil && st.IsDir():
 		return nil
 	case err == nil:
-		return i18n.Errorf("make folder %s: a file has that name", dir)
+		return i18n.Errorf("create directory %s: a file with that name exists", dir)
 	case !errors.Is(err, fs.ErrNotExist):
-		return i18n.Errorf("make folder: %w", err)
+		return i18n.Errorf("create directory: %w", err)
 	}
 	parent := filepath.Dir(dir)
 	if parent != dir {
@@ -66,19 +64,19 @@ func MakeDir(dir string) error {
 		}
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return i18n.Errorf("make folder: %w", err)
+		return i18n.Errorf("create directory: %w", err)
 	}
 	return SyncDir(parent)
 }
 
-// SyncDir makes a folder's entries durable: renames and new files in it.
+// SyncDir fsyncs a directory, which makes the renames and new files in it durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
-		return i18n.Errorf("make folder durable: %w", err)
+		return i18n.Errorf("sync directory: %w", err)
 	}
 	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return i18n.Errorf("make folder %s durable: %w", dir, err)
+		return i18n.Errorf("sync directory %s: %w", dir, err)
 	}
 	return nil
 }

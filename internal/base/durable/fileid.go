@@ -6,10 +6,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// FileID tells a file in one state from every other file, and from the same one
-// after somebody wrote to it, gave it another name or other rights. Times are
-// nanoseconds since 1970. A write within the same tick of the kernel's clock as
-// the one before leaves no trace in it: see Settled.
+// FileID identifies one version of a file. It changes when the file is written, renamed or has its
+// permissions changed. Times are Unix nanoseconds. A write within the same kernel clock tick as the
+// previous one does not change it; see Settled.
 type FileID struct {
 	Device   uint64 `json:"device"`
 	Inode    uint64 `json:"inode"`
@@ -18,20 +17,18 @@ type FileID struct {
 	Changed  int64  `json:"changed"`
 }
 
-// Identify gives the identity of the file at a path; a symbolic link is one of
-// its own.
+// Identify returns the FileID of the file at path. It does not follow a symlink.
 func Identify(path string) (FileID, error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
-		return FileID{}, i18n.Errorf("look at %s: %w", path, err)
+		return FileID{}, i18n.Errorf("stat %s: %w", path, err)
 	}
 	return FileID{Device: uint64(st.Dev), Inode: st.Ino, Size: st.Size, Modified: st.Mtim.Nano(), Changed: st.Ctim.Nano()}, nil
 }
 
-// tick is longer than the kernel's clock stands still between two times that it
-// gives to files, in nanoseconds.
+// tick is an upper bound on the granularity of file timestamps, in nanoseconds.
 const tick = 20_000_000
 
-// Settled tells whether a write after now, nanoseconds since 1970, would change
-// the identity. A file of the future is so: its clock was set back since.
+// Settled reports whether a write after now (Unix nanoseconds) is certain to change the FileID. That
+// includes a file whose timestamp is in the future, because the clock was set back.
 func (id FileID) Settled(now int64) bool { return now < id.Changed || now-id.Changed > tick }

@@ -6,8 +6,7 @@ import (
 	"path/filepath"
 )
 
-// Rename gives a file or a folder another path, durably. It replaces nothing but an empty
-// folder.
+// Rename durably renames a file or directory. It fails if to exists, unless to is an empty directory.
 func Rename(from, to string) error {
 	if err := rename(from, to); err != nil {
 		return err
@@ -15,7 +14,7 @@ func Rename(from, to string) error {
 	return errors.Join(SyncDir(filepath.Dir(from)), SyncDir(filepath.Dir(to)))
 }
 
-// EmptyDir tells whether a path is a folder with nothing in it.
+// EmptyDir reports whether path is an empty directory.
 func EmptyDir(path string) bool {
 	info, err := os.Lstat(path)
 	if err != nil || !info.IsDir() {

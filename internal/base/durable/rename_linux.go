@@ -7,18 +7,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rename replaces nothing but an empty folder: rename(2) by itself does
-// that, and RENAME_NOREPLACE refuses everything else in one step.
+// rename fails if to exists, unless it is an empty directory. Plain rename(2) handles that case, and
+// RENAME_NOREPLACE atomically rejects every other existing target.
 func rename(from, to string) error {
 	if EmptyDir(to) {
-		// Fails with ENOTEMPTY if it has been filled meanwhile.
+		// Fails with ENOTEMPTY if the directory is no longer empty.
 		return pathError(from, to, unix.Rename(from, to))
 	}
 	err := unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
 	if !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.ENOSYS) {
 		return pathError(from, to, err)
 	}
-	// A file system that does not know the flag, such as NFS.
+	// The file system does not support the flag, as with NFS.
 	if _, err := os.Lstat(to); !errors.Is(err, os.ErrNotExist) {
 		return pathError(from, to, unix.EEXIST)
 	}

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// rename never replaces anything but an empty folder.
+// rename fails if to exists, unless it is an empty directory.
 func rename(from, to string) error {
 	if EmptyDir(to) {
 		return syscall.Rename(from, to)

@@ -1,9 +1,8 @@
-// Package endpoint tells where a URL leads: what to dial, and which machine that is.
+// Package endpoint converts etcd and API server URLs to addresses that can be dialed.
 package endpoint
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/url"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Endpoint is what a URL of etcd or of an API server leads to.
+// Endpoint is the network address of an etcd or API server URL.
 type Endpoint struct {
 	// Network and Address are for net.Dial.
 	Network, Address string
@@ -21,34 +20,34 @@ type Endpoint struct {
 	TLS  bool
 }
 
-// Parse reads http, https and etcd's unix and unixs URLs. A URL without a port leads to
-// its scheme's usual one.
+// Parse parses an http or https URL, or one of etcd's unix and unixs URLs. The port defaults to that
+// of the scheme.
 func Parse(raw string) (Endpoint, error) {
 	u, err := url.Parse(strings.TrimSpace(raw))
 	if err != nil {
 		return Endpoint{}, err
 	}
 	e := Endpoint{Network: "tcp", Address: u.Host, Host: u.Hostname(), TLS: strings.HasSuffix(u.Scheme, "s")}
-	usual := "80"
+	defaultPort := "80"
 	switch u.Scheme {
 	case "unix", "unixs":
 		return Endpoint{Network: "unix", Address: u.Host + u.Path, TLS: e.TLS}, nil
 	case "https":
-		usual = "443"
+		defaultPort = "443"
 	case "http":
 	default:
-		return Endpoint{}, i18n.Errorf("%q is no URL that begins with http:// or https://", raw)
+		return Endpoint{}, i18n.Errorf("invalid URL %q: it must begin with http:// or https://", raw)
 	}
 	if e.Host == "" {
-		return Endpoint{}, errors.New("the URL names no host: " + raw)
+		return Endpoint{}, i18n.Errorf("the URL has no host: %s", raw)
 	}
 	if u.Port() == "" {
-		e.Address = net.JoinHostPort(e.Host, usual)
+		e.Address = net.JoinHostPort(e.Host, defaultPort)
 	}
 	return e, nil
 }
 
-// Accepts tells whether somebody accepts a connection within limit. Nothing is sent.
+// Accepts reports whether the endpoint accepts a connection within limit. It sends nothing.
 func (e Endpoint) Accepts(ctx context.Context, limit time.Duration) bool {
 	conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, e.Network, e.Address)
 	if err != nil {
@@ -58,8 +57,7 @@ func (e Endpoint) Accepts(ctx context.Context, limit time.Duration) bool {
 	return true
 }
 
-// Accepting gives the address of the first of the URLs that accepts a connection; empty
-// when none does.
+// Accepting returns the address of the first URL that accepts a connection, or "" if none does.
 func Accepting(ctx context.Context, urls []string, limit time.Duration) string {
 	for _, raw := range urls {
 		if e, err := Parse(raw); err == nil && e.Accepts(ctx, limit) {

@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// entry is one sentence in both languages. Its arguments are always strings:
-// %s takes them in order, %[2]s takes one by its number. Not every argument
-// has to be used.
+// entry is one message in both languages. Its arguments are always strings: %s takes the next one,
+// and %[2]s takes one by position. A format need not use every argument.
 type entry struct{ en, zh string }
 
-// added are the sentences that other packages keep beside what they are about.
+// added holds the messages that other packages have registered with Add.
 var added = map[string]entry{}
 
-// Add takes in a sentence that another package keeps, with its arguments by name: {name}
-// stands for one. A part in braces around a name is left out where that one is empty.
-// It is for a package's init only: once the program runs, the catalogue is only read.
+// Add registers a message that is defined in another package. In en and zh, {name} is a placeholder
+// for the argument at that position in names. Text in braces around a placeholder is dropped if
+// the argument is empty. Add must only be called during package initialization, because the
+// catalog is read without locking afterwards.
 func Add(key, en, zh string, names ...string) {
 	if Has(key) {
-		panic("say: the catalogue has " + key + " already")
+		panic("i18n: duplicate message ID " + key)
 	}
 	added[key] = entry{numbered(en, names), numbered(zh, names)}
 }
@@ -34,7 +34,7 @@ func numbered(text string, names []string) string {
 	return text
 }
 
-// find looks a key up in the tables, one table a file.
+// find returns the entry with the given ID from any table.
 func find(key string) (entry, bool) {
 	for _, table := range []map[string]entry{
 		added, unknowns, scenarios, advice, candidates, actions, verdicts, words, screens, reports, vaults, certificates, undeletes, logs, quarantines, aftercare, readiness, drills, powers, heals, standbys, addresses, pageWords,
@@ -58,7 +58,7 @@ func lookup(key string, l Language) (format string, isID bool) {
 	return cmp.Or(e.zh, chineseFormats()[key], e.en), isID
 }
 
-// Has tells whether the catalogue holds a key.
+// Has reports whether key is a known message ID.
 func Has(key string) bool {
 	_, ok := find(key)
 	return ok

@@ -1,6 +1,6 @@
 package i18n
 
-// certificates are the words of the list of certificates.
+// certificates holds the messages about listing, renewing and rotating certificates.
 var certificates = map[string]entry{
 	"certs.column.left":   {"days left", "剩余天数"},
 	"certs.column.source": {"certificate", "证书"},
@@ -10,32 +10,32 @@ var certificates = map[string]entry{
 
 	"certs.expired": {"expired (%[1]s)", "已过期（%[1]s）"},
 	"certs.future":  {"not valid before %[1]s", "%[1]s 起才有效"},
-	"certs.people":  {"people (kubectl)", "人（kubectl）"},
-	"certs.nobody":  {"no program here", "本机无程序引用"},
-	"certs.itself":  {"itself", "自签"},
+	"certs.people":  {"users (kubectl)", "用户（kubectl）"},
+	"certs.nobody":  {"unused on this host", "本机未使用"},
+	"certs.itself":  {"self-signed", "自签"},
 
 	"certs.head.cas":     {"CAs", "CA 证书"},
 	"certs.head.restart": {"RESTART", "需要重启"},
 	"certs.head.clock":   {"CLOCKS", "时钟"},
-	"certs.head.unread":  {"NOT SEEN", "未能查看"},
+	"certs.head.unread":  {"NOT CHECKED", "未能查看"},
 
-	"certs.restart": {"%[1]s: restart %[2]s. It works with an older certificate than it would load now.", "%[1]s：请重启 %[2]s。它正在使用的证书比现在会加载的旧。"},
-	"certs.clock":   {"%[1]s: its clock is %[2]s behind this machine's. Set it right before you renew anything.", "%[1]s：时钟比本机慢 %[2]s。续签之前先校准。"},
-	"certs.ahead":   {"%[1]s: its clock is %[2]s ahead of this machine's. Set it right before you renew anything.", "%[1]s：时钟比本机快 %[2]s。续签之前先校准。"},
-	"certs.gone":    {"%[1]s: given up in salvor.yaml (gone)", "%[1]s：已在 salvor.yaml 中标为 gone"},
+	"certs.restart": {"%[1]s: restart %[2]s. It is using an older certificate than the one on disk.", "%[1]s：请重启 %[2]s。它正在使用的证书比磁盘上的旧。"},
+	"certs.clock":   {"%[1]s: its clock is %[2]s behind this host's. Correct it before you renew anything.", "%[1]s：时钟比本机慢 %[2]s。续签之前先校准。"},
+	"certs.ahead":   {"%[1]s: its clock is %[2]s ahead of this host's. Correct it before you renew anything.", "%[1]s：时钟比本机快 %[2]s。续签之前先校准。"},
+	"certs.gone":    {"%[1]s: marked as gone in salvor.yaml", "%[1]s：已在 salvor.yaml 中标为 gone"},
 
-	"certs.sum.well":    {"All %[1]s certificates are valid. The first ends on %[2]s.", "全部 %[1]s 份证书均有效，最早于 %[2]s 到期。"},
-	"certs.sum.none":    {"No certificate was found.", "没有找到证书。"},
+	"certs.sum.well":    {"All %[1]s certificates are valid. The first expires on %[2]s.", "全部 %[1]s 份证书均有效，最早于 %[2]s 到期。"},
+	"certs.sum.none":    {"No certificates were found.", "没有找到证书。"},
 	"certs.sum.expired": {"EXPIRED: %[1]s of %[2]s certificates.", "已过期：%[2]s 份证书中的 %[1]s 份。"},
-	"certs.sum.future":  {"NOT YET VALID: %[1]s of %[2]s certificates. A clock is wrong, or was when they were made.", "尚未生效：%[2]s 份证书中的 %[1]s 份。时钟有误，或签发时有误。"},
-	"certs.sum.ending":  {"%[1]s of %[2]s certificates end within %[3]s.", "%[2]s 份证书中有 %[1]s 份将在 %[3]s 内到期。"},
+	"certs.sum.future":  {"NOT YET VALID: %[1]s of %[2]s certificates. A clock is wrong, or was wrong when they were issued.", "尚未生效：%[2]s 份证书中的 %[1]s 份。时钟有误，或签发时有误。"},
+	"certs.sum.ending":  {"%[1]s of %[2]s certificates expire within %[3]s.", "%[2]s 份证书中有 %[1]s 份将在 %[3]s 内到期。"},
 
 	"certs.next":                  {"Next: salvor certs renew", "下一步：salvor certs renew"},
-	"certs.kubeconfig":            {"Your kubeconfig is new, too; take it from there: %[1]s", "管理员 kubeconfig 也已更新，请重新获取：%[1]s"},
-	"warning.certificates-unseen": {"%[1]s was not reached, and its certificates stay as they are. Run `salvor certs renew` again when it is back.", "未能连接 %[1]s，其证书保持不变。恢复后请再次执行 `salvor certs renew`。"},
-	"name.rotate-ca":              {"rotation of the CA", "轮换 CA"},
-	"name.rotate-sa-key":          {"rotation of the service-account key", "轮换 ServiceAccount 密钥"},
-	"name.repair-node":            {"repair a node's files", "修复节点的文件"},
+	"certs.kubeconfig":            {"The admin kubeconfig was also renewed. Copy it from %[1]s", "管理员 kubeconfig 也已更新，请重新获取：%[1]s"},
+	"warning.certificates-unseen": {"%[1]s is unreachable, so its certificates are not renewed. Run `salvor certs renew` again when it is back.", "未能连接 %[1]s，其证书保持不变。恢复后请再次执行 `salvor certs renew`。"},
+	"name.rotate-ca":              {"CA rotation", "轮换 CA"},
+	"name.rotate-sa-key":          {"service account key rotation", "轮换 ServiceAccount 密钥"},
+	"name.repair-node":            {"node file repair", "修复节点的文件"},
 	"warning.repair-node": {
 		"The missing files of %[1]s are derived from those of %[2]s, so settings that only %[1]s had are not restored. Afterwards, `salvor diagnose` shows whether its etcd member needs `salvor recover`.",
 		"%[1]s 缺失的文件根据 %[2]s 的文件生成，因此仅 %[1]s 才有的设置不会恢复。之后用 `salvor diagnose` 查看其 etcd 成员是否需要 `salvor recover`。"},
@@ -51,46 +51,46 @@ var certificates = map[string]entry{
 	"name.new-ca":               {"new CAs", "新建 CA"},
 	"check.replace-files":       {"files written", "文件已写入"},
 	"edit.trust":                {"Trusts the new CA.", "信任新的 CA。"},
-	"warning.ca-prepared":       {"Afterwards give people and pipelines certificates of the new CA; admin.conf has one. Then: `salvor certs rotate-ca complete`. Do not run `kubeadm upgrade` or `kubeadm join --control-plane` in between.", "完成后请为用户和流水线换发新 CA 的证书（admin.conf 已更新），再执行 `salvor certs rotate-ca complete`。其间不要执行 `kubeadm upgrade` 或 `kubeadm join --control-plane`。"},
-	"warning.ca-completed":      {"Every client certificate of the old CA stops working; Salvor cannot see who has one. Restart pods from before the rotation before the old CA expires or kubeadm renews apiserver.crt.", "旧 CA 签发的所有客户端证书将失效；Salvor 无法得知谁还持有。请在旧 CA 过期或 kubeadm 续签 apiserver.crt 之前，重启轮换前启动的 Pod。"},
-	"warning.ca-no-bridge":      {"The old CA's key is not there to vouch for the new one: pods that have not read ca.crt since the preparation lose the API. Restart them first.", "缺少旧 CA 的私钥，无法交叉签名：准备阶段之后未重新读取 ca.crt 的 Pod 将连不上 API。请先重启它们。"},
-	"warning.ca-replaced":       {"%[1]s becomes a new CA. What the old one has signed stops working, also on machines that salvor.yaml lacks. If its key lies somewhere else, stop here.", "%[1]s 将换成新的 CA。旧 CA 签发的证书全部失效，包括 salvor.yaml 之外的机器上的。如果其私钥保存在别处，请不要继续。"},
-	"warning.ca-pods":           {"Pods that talk to the API need a restart afterwards: `salvor verify --canary` does it for the network and DNS. Without --from, `kubeadm init phase bootstrap-token` mends cluster-info.", "之后需要重启访问 API 的 Pod：网络和 DNS 组件可由 `salvor verify --canary` 重启。未加 --from 时，请用 `kubeadm init phase bootstrap-token` 更新 cluster-info。"},
-	"warning.sa-prepared":       {"Afterwards make new tokens for all that use one outside a pod. Then: `salvor certs rotate-sa-key complete`.", "完成后请为 Pod 之外的令牌使用方换发新令牌，再执行 `salvor certs rotate-sa-key complete`。"},
-	"warning.unrotate":          {"Requests may fail meanwhile. Once the preparation is taken back too, what the new key has signed stops working: tokens, and nodes that have joined or renewed since.", "期间请求可能失败。准备阶段也被撤销后，新密钥签发的内容将失效：包括令牌，以及此后加入或续签过证书的节点。"},
-	"warning.one-api-server":    {"There is one API server: requests fail while it restarts.", "只有一个 API server：其重启期间请求会失败。"},
-	"warning.tokens-dead":       {"Tokens of the old service-account key end with it. Pods get new ones; restart programs that read or copy theirs once, as some CNIs do. Secrets with a token (%[1]s), to be made anew unless they have been: %[2]s", "旧 ServiceAccount 密钥签发的令牌将随之失效。Pod 会自动获得新令牌；只读取或复制一次令牌的程序（如某些 CNI）需要重启。含令牌的 Secret 共 %[1]s 个，尚未重建的需要重建：%[2]s"},
-	"warning.encrypted-dead":    {"%[1]s %[2]s are encrypted with a key that is not here. Without it they are lost, and API servers may not get ready over them. `salvor snapshot ls` names them.", "有 %[1]s 个 %[2]s 的加密密钥缺失。找不回密钥则它们无法恢复，API server 也可能因此无法就绪。`salvor snapshot ls` 可列出它们。"},
-	"warning.files-missing":     {"The API server of %[1]s will not start without these files, which only you can put back: %[2]s", "%[1]s 上的 API server 缺少以下文件将无法启动，需要手动放回：%[2]s"},
-	"warning.certificates-only": {"Nothing is started anew: certificates are not all that is wrong. `salvor recover` comes next.", "不会重启任何进程：问题不只是证书。下一步执行 `salvor recover`。"},
-	"certs.fetch":               {"%[1]s was not reached. Its kubelet's new certificate is made; there, as root, run:\n  %[2]s", "未能连接 %[1]s。其 kubelet 的新证书已签发，请在该机器上以 root 执行：\n  %[2]s"},
+	"warning.ca-prepared":       {"Afterwards, issue certificates from the new CA to users and pipelines; admin.conf already has one. Then run `salvor certs rotate-ca complete`. Do not run `kubeadm upgrade` or `kubeadm join --control-plane` in between.", "完成后请为用户和流水线换发新 CA 的证书（admin.conf 已更新），再执行 `salvor certs rotate-ca complete`。其间不要执行 `kubeadm upgrade` 或 `kubeadm join --control-plane`。"},
+	"warning.ca-completed":      {"Every client certificate signed by the old CA will stop working, and Salvor cannot tell who still has one. Restart pods that predate the rotation before the old CA expires or kubeadm renews apiserver.crt.", "旧 CA 签发的所有客户端证书将失效；Salvor 无法得知谁还持有。请在旧 CA 过期或 kubeadm 续签 apiserver.crt 之前，重启轮换前启动的 Pod。"},
+	"warning.ca-no-bridge":      {"The old CA's key is missing, so it cannot cross-sign the new CA. Pods that have not reloaded ca.crt since the prepare phase will lose access to the API. Restart them first.", "缺少旧 CA 的私钥，无法交叉签名：准备阶段之后未重新读取 ca.crt 的 Pod 将连不上 API。请先重启它们。"},
+	"warning.ca-replaced":       {"%[1]s will be replaced by a new CA. Every certificate signed by the old one stops working, including on hosts that are not in salvor.yaml. If the old key is stored somewhere else, do not continue.", "%[1]s 将换成新的 CA。旧 CA 签发的证书全部失效，包括 salvor.yaml 之外的主机上的。如果其私钥保存在别处，请不要继续。"},
+	"warning.ca-pods":           {"Pods that use the API must be restarted afterwards; `salvor verify --canary` restarts those for networking and DNS. Without --from, run `kubeadm init phase bootstrap-token` to update cluster-info.", "之后需要重启访问 API 的 Pod：网络和 DNS 组件可由 `salvor verify --canary` 重启。未加 --from 时，请用 `kubeadm init phase bootstrap-token` 更新 cluster-info。"},
+	"warning.sa-prepared":       {"Afterwards, issue new tokens to every client that uses one outside a pod. Then run `salvor certs rotate-sa-key complete`.", "完成后请为 Pod 之外的令牌使用方换发新令牌，再执行 `salvor certs rotate-sa-key complete`。"},
+	"warning.unrotate":          {"Requests may fail during the rollback. Once the prepare phase is also rolled back, everything signed by the new key stops working: tokens, and the certificates of nodes that have joined or renewed since.", "期间请求可能失败。准备阶段也被撤销后，新密钥签发的内容将失效：包括令牌，以及此后加入或续签过证书的节点。"},
+	"warning.one-api-server":    {"There is only one API server, so requests will fail while it restarts.", "只有一个 API server：其重启期间请求会失败。"},
+	"warning.tokens-dead":       {"Tokens signed by the old service account key will stop working. Pods get new ones, but restart workloads that read or copy their token only once, as some CNIs do. Recreate these token Secrets (%[1]s) if you have not already: %[2]s", "旧 ServiceAccount 密钥签发的令牌将随之失效。Pod 会自动获得新令牌；只读取或复制一次令牌的组件（如某些 CNI）需要重启。含令牌的 Secret 共 %[1]s 个，尚未重建的需要重建：%[2]s"},
+	"warning.encrypted-dead":    {"%[1]s %[2]s are encrypted with a key that is missing. Without the key they are lost, and they may keep API servers from becoming ready. `salvor snapshot ls` lists them.", "有 %[1]s 个 %[2]s 的加密密钥缺失。找不回密钥则它们无法恢复，API server 也可能因此无法就绪。`salvor snapshot ls` 可列出它们。"},
+	"warning.files-missing":     {"The API server on %[1]s will not start without these files, which you must restore manually: %[2]s", "%[1]s 上的 API server 缺少以下文件将无法启动，需要手动放回：%[2]s"},
+	"warning.certificates-only": {"Nothing will be restarted, because the certificates are not the only problem. Run `salvor recover` next.", "不会重启任何进程：问题不只是证书。下一步执行 `salvor recover`。"},
+	"certs.fetch":               {"%[1]s is unreachable. Its new kubelet certificate has been issued. To install it, run this as root on that host:\n  %[2]s", "未能连接 %[1]s。其 kubelet 的新证书已签发，请在该主机上以 root 执行：\n  %[2]s"},
 
-	// Why nothing is renewed, or why not this one, and what to do instead.
+	// Why a certificate is not renewed, and what to do instead.
 	"certs.refused.clock": {
-		"The clock of %[1]s differs from this machine's by %[2]s. By a wrong clock anything looks expired, or nothing. Compare both with a third (date -u), set the wrong one right, then look again.",
+		"The clock of %[1]s differs from this host's by %[2]s, so expiry cannot be checked reliably. Compare both with a third clock (date -u), correct the wrong one, then try again.",
 		"%[1]s 的时钟与本机相差 %[2]s。时钟有误时，证书可能全都显得过期，也可能都不过期。请用第三方时间核对两者（date -u），校准有误的那个，然后重新查看。"},
 	"certs.refused.not-yet-valid": {
-		"%[2]s on %[1]s is not valid before %[3]s. Check the clock first (date -u). If it is right, a wrong one made this certificate: `kubeadm certs renew` makes it anew.",
+		"%[2]s on %[1]s is not valid before %[3]s. Check the clock first (date -u). If it is correct, the certificate was issued with a wrong clock; reissue it with `kubeadm certs renew`.",
 		"%[1]s 上的 %[2]s 在 %[3]s 之前无效。先核对时钟（date -u）。若时钟正确，则该证书是在时钟有误时签发的：用 `kubeadm certs renew` 重新签发。"},
 	"certs.refused.ca-expired": {
-		"The CA %[2]s on %[1]s ended on %[3]s. New certificates from it would be refused as well: every machine needs a new CA first: `salvor certs new-ca`.",
-		"%[1]s 上的 CA %[2]s 已于 %[3]s 到期。由它签发的新证书同样会被拒绝：须先在所有机器上更换 CA：`salvor certs new-ca`。"},
+		"The CA %[2]s on %[1]s expired on %[3]s, so new certificates signed by it would also be rejected. Replace the CA on every host first: `salvor certs new-ca`.",
+		"%[1]s 上的 CA %[2]s 已于 %[3]s 到期。由它签发的新证书同样会被拒绝：须先在所有主机上更换 CA：`salvor certs new-ca`。"},
 	"certs.refused.ca-not-yet-valid": {
-		"The CA %[2]s on %[1]s is not valid before %[3]s: the clock is wrong. Set it right (date -u shows it), then look again.",
+		"The CA %[2]s on %[1]s is not valid before %[3]s, so the clock is wrong. Correct it (check with date -u), then try again.",
 		"%[1]s 上的 CA %[2]s 在 %[3]s 之前无效：时钟有误。请校准（date -u 可查看），然后重新查看。"},
 	"certs.refused.ca-without-key": {
-		"%[2]s on %[1]s was signed by %[3]s, and no host of salvor.yaml has that CA's private key. Have it signed where the key is kept (`kubeadm certs generate-csr` writes the requests), or put the key back from a backup (`salvor vault put-back`).",
+		"%[2]s on %[1]s was signed by %[3]s, and no host in salvor.yaml has that CA's private key. Sign it where the key is kept (`kubeadm certs generate-csr` writes the requests), or restore the key from a backup (`salvor vault put-back`).",
 		"%[1]s 上的 %[2]s 由 %[3]s 签发，而 salvor.yaml 中没有主机存有该 CA 的私钥。请在保管私钥处签发（`kubeadm certs generate-csr` 可生成请求），或从备份放回私钥（`salvor vault put-back`）。"},
 	"certs.refused.denied": {
-		"%[2]s on %[1]s may not be read. Run salvor as root there (`sudo: true` in salvor.yaml).",
+		"Permission denied reading %[2]s on %[1]s. Run salvor as root on that host (`sudo: true` in salvor.yaml).",
 		"无权读取 %[1]s 上的 %[2]s。请在该主机上以 root 运行 salvor（salvor.yaml 中设 `sudo: true`）。"},
 	"certs.refused.missing": {
-		"%[2]s on %[1]s cannot be read (%[3]s), so there is nothing to renew it from. `kubeadm init phase certs` makes what is missing, or `salvor vault put-back` brings it back.",
+		"%[2]s on %[1]s cannot be read (%[3]s), so it cannot be renewed. Create it with `kubeadm init phase certs`, or restore it with `salvor vault put-back`.",
 		"无法读取 %[1]s 上的 %[2]s（%[3]s），没有可供续签的依据。`kubeadm init phase certs` 可生成缺失的证书，`salvor vault put-back` 可从备份放回。"},
 	"certs.refused.foreign": {
-		"%[2]s on %[1]s is left as it is: no program of the control plane uses it.",
-		"%[1]s 上的 %[2]s 保持原样：控制面没有程序使用它。"},
+		"%[2]s on %[1]s is skipped: no control plane component uses it.",
+		"已跳过 %[1]s 上的 %[2]s：没有控制平面组件使用它。"},
 	"certs.refused.keyless": {
-		"%[2]s on %[1]s is left as it is: its private key is not there, so nothing uses it.",
-		"%[1]s 上的 %[2]s 保持不变：私钥不在该主机上，没有程序使用它。"},
+		"%[2]s on %[1]s is skipped: its private key is not on that host, so nothing uses it.",
+		"已跳过 %[1]s 上的 %[2]s：私钥不在该主机上，没有组件使用它。"},
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Size writes bytes in binary units.
+// Size formats a byte count in binary units.
 func Size(n int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	f, i := float64(n), 0
@@ -19,10 +19,10 @@ func Size(n int64) string {
 	return fmt.Sprintf("%.1f %s", f, units[i])
 }
 
-// Took writes how long something took.
+// Took formats an elapsed time, rounded to 10 ms.
 func Took(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
 
-// Ago writes a time that has passed so that a person can tell it from others.
+// Ago formats an age in seconds, minutes or days, depending on its size.
 func Ago(d time.Duration) string {
 	switch {
 	case d < time.Minute:
@@ -33,7 +33,7 @@ func Ago(d time.Duration) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
-// Count is a number of things in words.
+// Count returns n followed by a noun, in the plural unless n is 1.
 func Count(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing

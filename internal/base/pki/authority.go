@@ -22,11 +22,11 @@ type Authority struct {
 	pem  []byte
 }
 
-// Use is what a leaf certificate is good for.
+// Use is the purpose of a leaf certificate.
 type Use string
 
-// The uses of a leaf certificate. Server and Peer may also act as clients: an
-// etcd member dials with both, as kubeadm issues them.
+// The uses of a leaf certificate. As with kubeadm, Server and Peer certificates are also valid for
+// client authentication, because an etcd member makes outgoing connections with both.
 const (
 	Server Use = "server"
 	Peer   Use = "peer"
@@ -37,7 +37,7 @@ const (
 type Request struct {
 	Use        Use
 	CommonName string
-	// Organizations are what Kubernetes takes for groups.
+	// Organizations become the user's groups in Kubernetes.
 	Organizations []string
 	// Hosts are DNS names and IP addresses.
 	Hosts               []string
@@ -47,12 +47,12 @@ type Request struct {
 // Pair is a certificate and its private key, both PEM.
 type Pair struct{ Cert, Key []byte }
 
-// NewAuthority makes an authority that is valid from ten years before now
-// until ten years after, so that leaves may be issued that have expired.
+// NewAuthority creates a CA that is valid from ten years before now until ten years after, so that it
+// can also issue certificates that have already expired.
 func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, i18n.Errorf("make authority key: %w", err)
+		return nil, i18n.Errorf("generate CA key: %w", err)
 	}
 	serial, err := newSerial()
 	if err != nil {
@@ -66,23 +66,23 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, i18n.Errorf("make authority %q: %w", commonName, err)
+		return nil, i18n.Errorf("create CA %q: %w", commonName, err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, i18n.Errorf("make authority %q: %w", commonName, err)
+		return nil, i18n.Errorf("create CA %q: %w", commonName, err)
 	}
 	return &Authority{cert: cert, key: key, pem: encode("CERTIFICATE", der)}, nil
 }
 
-// Certificate gives the authority's own certificate, PEM.
+// Certificate returns the CA's certificate in PEM.
 func (a *Authority) Certificate() []byte { return a.pem }
 
-// Issue makes a new key and a certificate for it.
+// Issue generates a key and issues a certificate for it.
 func (a *Authority) Issue(r Request) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, i18n.Errorf("make key for %q: %w", r.CommonName, err)
+		return Pair{}, i18n.Errorf("generate key for %q: %w", r.CommonName, err)
 	}
 	template, err := r.template()
 	if err != nil {
@@ -94,14 +94,14 @@ func (a *Authority) Issue(r Request) (Pair, error) {
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Pair{}, i18n.Errorf("write key for %q: %w", r.CommonName, err)
+		return Pair{}, i18n.Errorf("encode key for %q: %w", r.CommonName, err)
 	}
 	return Pair{Cert: encode("CERTIFICATE", der), Key: encode("PRIVATE KEY", private)}, nil
 }
 
 func (r Request) template() (*x509.Certificate, error) {
 	if !r.NotAfter.After(r.NotBefore) {
-		return nil, i18n.Errorf("issue certificate for %q: it would end (%s) before it begins (%s)",
+		return nil, i18n.Errorf("issue certificate for %q: it would expire (%s) before it becomes valid (%s)",
 			r.CommonName, r.NotAfter.Format(time.RFC3339), r.NotBefore.Format(time.RFC3339))
 	}
 	serial, err := newSerial()
@@ -118,7 +118,7 @@ func (r Request) template() (*x509.Certificate, error) {
 	case Client:
 		t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	default:
-		return nil, i18n.Errorf("issue certificate for %q: use %q is not known", r.CommonName, r.Use)
+		return nil, i18n.Errorf("issue certificate for %q: unknown use %q", r.CommonName, r.Use)
 	}
 	for _, h := range r.Hosts {
 		if ip := net.ParseIP(h); ip != nil {
@@ -133,7 +133,7 @@ func (r Request) template() (*x509.Certificate, error) {
 func newSerial() (*big.Int, error) {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		return nil, i18n.Errorf("make serial number: %w", err)
+		return nil, i18n.Errorf("generate serial number: %w", err)
 	}
 	return n, nil
 }

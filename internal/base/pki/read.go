@@ -1,4 +1,4 @@
-// Package pki reads, judges and issues the X.509 certificates of a control
+// Package pki reads, checks and issues the X.509 certificates of a control
 // plane. It never prints or returns a private key that it read.
 package pki
 
@@ -14,14 +14,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxPEM bounds how much of a certificate file is read: a folder full of
-// certificates is far smaller, a disk image given by mistake is not.
+// maxPEM limits the size of a certificate file. Any real CA bundle is far smaller; the limit guards
+// against a path that points to something like a disk image.
 const maxPEM = 4 << 20
 
-// Read gives every certificate of a PEM file, in the order of the file. Other
-// PEM blocks (keys) are skipped. use is noted in each certificate as it is.
-// A file without any certificate is an error, so that an emptied file is never
-// taken for one that has nothing expired.
+// Read returns the certificates in a PEM file in order, and records use in each. Other PEM blocks, such
+// as keys, are skipped. A file without certificates is an error, so that an emptied file is not
+// mistaken for one in which nothing has expired.
 func Read(path, use string) ([]cluster.Certificate, error) {
 	data, err := readBounded(path)
 	if err != nil {
@@ -51,14 +50,14 @@ func readBounded(path string) ([]byte, error) {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() {
-		return nil, i18n.Errorf("%s is no regular file", path)
+		return nil, i18n.Errorf("%s is not a regular file", path)
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxPEM+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(data) > maxPEM {
-		return nil, i18n.Errorf("%s is larger than %d MiB: that is no certificate file", path, maxPEM>>20)
+		return nil, i18n.Errorf("%s is larger than %d MiB, too large for a certificate file", path, maxPEM>>20)
 	}
 	return data, nil
 }

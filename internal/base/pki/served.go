@@ -12,13 +12,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// servedTimeout bounds a handshake when ctx has no nearer deadline.
+// servedTimeout limits a handshake if ctx has no earlier deadline.
 const servedTimeout = 5 * time.Second
 
-// Served gives the leaf certificate that the TLS server at rawURL (https, with
-// a port) presents, with Source "served:URL". Nothing is verified and nothing
-// is sent after the handshake, so it works for expired certificates and for
-// servers that refuse us because we show no client certificate.
+// Served returns the leaf certificate that the TLS server at rawURL presents, with Source "served:URL".
+// It verifies nothing and sends nothing after the handshake, so it also works for expired certificates
+// and for servers that require a client certificate.
 func Served(ctx context.Context, rawURL, use string) (cluster.Certificate, error) {
 	e, err := endpoint.Parse(rawURL)
 	if err != nil || e.Network != "tcp" || !e.TLS {
@@ -38,14 +37,14 @@ func Served(ctx context.Context, rawURL, use string) (cluster.Certificate, error
 	return describe(leaf, "served:"+rawURL, use), nil
 }
 
-// presented shakes hands and keeps the certificate as soon as it is seen: the
-// server may well refuse us afterwards.
+// presented performs a TLS handshake and returns the server's certificate, even if the handshake
+// fails after the certificate was received.
 func presented(ctx context.Context, conn net.Conn, name string) (*x509.Certificate, error) {
 	var leaf *x509.Certificate
 	var parse error
 	client := tls.Client(conn, &tls.Config{
 		ServerName:         name,
-		InsecureSkipVerify: true, // only looks; trusts nothing and sends nothing
+		InsecureSkipVerify: true, // the certificate is only inspected, and no data is sent
 		MinVersion:         tls.VersionTLS12,
 		VerifyPeerCertificate: func(raw [][]byte, _ [][]*x509.Certificate) error {
 			if len(raw) > 0 {

@@ -16,15 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ErrSignature is a token that was signed with another key.
+// ErrSignature means that a token was signed with a different key.
 var ErrSignature = i18n.Errorf("the token was signed with another key")
 
-// TokenSigned checks the signature of a service account's token (a JWT with
-// RS256 or one of ES256, ES384 and ES512, RFC 7519 and 7518) with a public key, certificate or private
-// key in PEM. Validity in time is not judged. nil means that the key signed
-// it, ErrSignature that it did not.
+// TokenSigned verifies the signature of a service account token, which is a JWT signed with RS256,
+// ES256, ES384 or ES512 (RFC 7519 and 7518). keyPEM is a public key, certificate or private key. It
+// returns nil if that key signed the token, and ErrSignature if not. It does not check expiry.
 func TokenSigned(token string, keyPEM []byte) error {
-	der, err := publicOf(keyPEM)
+	der, err := publicKeyDER(keyPEM)
 	if err != nil {
 		return err
 	}
@@ -34,21 +33,21 @@ func TokenSigned(token string, keyPEM []byte) error {
 	}
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
-		return i18n.Errorf("check token: it is no JWT")
+		return i18n.Errorf("check token: not a JWT")
 	}
-	head, err := base64.RawURLEncoding.DecodeString(parts[0])
+	header, err := base64.RawURLEncoding.DecodeString(parts[0])
 	if err != nil {
-		return i18n.Errorf("check token: its head is no base64")
+		return i18n.Errorf("check token: invalid base64 in JWT header")
 	}
 	signature, err := base64.RawURLEncoding.DecodeString(parts[2])
 	if err != nil {
-		return i18n.Errorf("check token: its signature is no base64")
+		return i18n.Errorf("check token: invalid base64 in JWT signature")
 	}
 	var h struct {
 		Alg string `json:"alg"`
 	}
-	if err := json.Unmarshal(head, &h); err != nil {
-		return i18n.Errorf("check token: its head is no JSON")
+	if err := json.Unmarshal(header, &h); err != nil {
+		return i18n.Errorf("check token: invalid JSON in JWT header")
 	}
 	signed := []byte(parts[0] + "." + parts[1])
 	switch k := pub.(type) {
@@ -61,20 +60,20 @@ func TokenSigned(token string, keyPEM []byte) error {
 		alg, sum := curveHash(k, signed)
 		half := (k.Curve.Params().BitSize + 7) / 8
 		if alg == "" {
-			return i18n.Errorf("check token: keys on the curve %s are not known", k.Curve.Params().Name)
+			return i18n.Errorf("check token: unsupported curve %s", k.Curve.Params().Name)
 		}
 		if h.Alg != alg || len(signature) != 2*half ||
 			!ecdsa.Verify(k, sum, new(big.Int).SetBytes(signature[:half]), new(big.Int).SetBytes(signature[half:])) {
 			return ErrSignature
 		}
 	default:
-		return i18n.Errorf("check token: keys of type %T are not known", pub)
+		return i18n.Errorf("check token: unsupported key type %T", pub)
 	}
 	return nil
 }
 
-// curveHash is how a key signs: the curve decides it (RFC 7518, 3.4; k8s.io/kubernetes
-// pkg/serviceaccount/jwt.go, signerFromECDSAPrivateKey).
+// curveHash returns the JWT algorithm for the key's curve, and the matching digest of signed (RFC 7518,
+// 3.4; k8s.io/kubernetes pkg/serviceaccount/jwt.go, signerFromECDSAPrivateKey).
 func curveHash(k *ecdsa.PublicKey, signed []byte) (alg string, sum []byte) {
 	switch k.Curve {
 	case elliptic.P256():

@@ -1,5 +1,5 @@
-// Package loopback reserves ports on 127.0.0.1 for servers that are stopped and started
-// again: those of the demo and of the tests. It opens no connection.
+// Package loopback reserves ports on 127.0.0.1 for demo and test servers that are stopped and restarted.
+// It makes no outgoing connections.
 package loopback
 
 import (
@@ -10,20 +10,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Ports are taken from below the range that Linux gives to outgoing connections
-// (32768 by default).
+// Ports are taken from below Linux's ephemeral port range, which starts at 32768 by default.
 const firstPort, lastPort = 15000, 30000
 
-// Reservation holds TCP ports that Reserve gives to nobody else, in any process, even
-// while nothing listens on them. The lock is the UDP port of the same number: it leaves no
-// file behind and ends with its process.
+// Reservation holds TCP ports that Reserve will not return again in any process, even while nothing
+// listens on them. The lock is the UDP port with the same number, which leaves no file behind and is
+// released when the process exits.
 type Reservation struct {
 	Ports []int
 	locks []net.PacketConn
 }
 
-// Reserve finds n ports that are neither in use nor reserved. Keep the result until
-// Release: the garbage collector ends a reservation that nothing refers to.
+// Reserve finds n ports that are neither in use nor reserved. Keep a reference to the result until
+// Release, or the garbage collector will release the ports.
 func Reserve(n int) (*Reservation, error) {
 	r := &Reservation{}
 	for try := 0; try < 1000 && len(r.Ports) < n; try++ {
@@ -31,7 +30,7 @@ func Reserve(n int) (*Reservation, error) {
 	}
 	if len(r.Ports) < n {
 		r.Release()
-		return nil, i18n.Errorf("find free ports: only %d of %d between %d and %d", len(r.Ports), n, firstPort, lastPort)
+		return nil, i18n.Errorf("find free ports: found only %d of %d between %d and %d", len(r.Ports), n, firstPort, lastPort)
 	}
 	return r, nil
 }
@@ -52,7 +51,7 @@ func (r *Reservation) add(port int) {
 	r.Ports, r.locks = append(r.Ports, port), append(r.locks, lock)
 }
 
-// Release gives the ports up. It may be repeated.
+// Release releases the ports. It is safe to call more than once.
 func (r *Reservation) Release() {
 	for _, lock := range r.locks {
 		_ = lock.Close()

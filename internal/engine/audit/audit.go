@@ -1,5 +1,5 @@
-// Package audit grades how ready a cluster is for its next disaster. What nobody could look
-// at is unknown, and never passes.
+// Package audit grades how well a cluster is prepared for a disaster. A check whose input could not be
+// observed is graded unknown and never passes.
 package audit
 
 import (
@@ -13,38 +13,39 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Grade is that of one check.
+// Grade is the result of one check.
 type Grade string
 
 // The grades, from best to worst.
 const (
-	// Pass was looked at, and is as it should be.
+	// Pass means that the check found no problem.
 	Pass Grade = "pass"
-	// Unknown could not be looked at.
+	// Unknown means that the check could not be made.
 	Unknown Grade = "unknown"
-	// Warn makes a disaster likelier, or longer.
+	// Warn means that a disaster is more likely, or would take longer to recover from.
 	Warn Grade = "warn"
-	// Fail loses data or the cluster.
+	// Fail means that a disaster could lose data or the cluster.
 	Fail Grade = "fail"
 )
 
-// Grades gives them in that order.
+// Grades returns all grades, from best to worst.
 func Grades() []Grade { return []Grade{Pass, Unknown, Warn, Fail} }
 
-// Reaches tells whether a grade is as bad as another, or worse.
+// AtLeast reports whether g is as bad as other, or worse.
 func (g Grade) Reaches(other Grade) bool {
 	return slices.Index(Grades(), g) >= slices.Index(Grades(), other)
 }
 
-// Item is one line of the checklist.
+// Item is the result of one check in the checklist.
 type Item struct {
-	// Check is its stable name.
+	// Check is the check's stable name.
 	Check string `json:"check"`
 	Grade Grade  `json:"grade"`
-	// Notes say what is wrong, and what to do.
+	// Notes describe what is wrong and what to do about it.
 	Notes []i18n.Text `json:"notes,omitempty"`
 }
 
+// note adds a note unless the item already has it, and lowers the item's grade to g if g is worse.
 func (i *Item) note(g Grade, t i18n.Text) {
 	if !slices.ContainsFunc(i.Notes, func(x i18n.Text) bool { return x.String() == t.String() }) {
 		i.Notes = append(i.Notes, t)
@@ -54,33 +55,36 @@ func (i *Item) note(g Grade, t i18n.Text) {
 	}
 }
 
-func (i *Item) unknown(why string) { i.note(Unknown, i18n.New("verify.unknown", why)) }
+func (i *Item) unknown(why i18n.Text) { i.note(Unknown, i18n.New("verify.unknown", why)) }
+
+// about prefixes an explanation with the host or file that it concerns.
+func about(subject string, why any) i18n.Text { return i18n.Textf("%s: %v", subject, why) }
 
 // Audit is the graded checklist.
 type Audit struct {
 	Cluster string    `json:"cluster"`
 	At      time.Time `json:"at"`
-	// Grade is the worst of all.
+	// Grade is the worst grade among the items.
 	Grade Grade  `json:"grade"`
 	Items []Item `json:"items"`
 }
 
-// Backups is what the vault lacks.
+// Backups summarizes the state of the vault.
 type Backups struct {
-	// Proven tells that there is a proven one within the objectives' age.
+	// Proven is true if a backup has passed a test restore recently enough to meet the objective.
 	Proven bool
-	// Unmet are the objectives that are not met, Missing is what the newest backup lacks.
+	// Unmet lists the objectives that are not met. Missing lists what the newest backup lacks.
 	Unmet   []i18n.Text
 	Missing cluster.Known[[]i18n.Text]
 }
 
-// Drill is the last one; zero if there was none.
+// Drill is the result of the last drill. It is zero if there has been none.
 type Drill struct {
 	At       time.Time
 	Findings []i18n.Text
 }
 
-// Seen is all that an audit goes by.
+// Input is everything that an audit is based on.
 type Seen struct {
 	Facts        cluster.Facts
 	Diagnosis    diagnose.Diagnosis
@@ -89,12 +93,12 @@ type Seen struct {
 	Objects      cluster.Known[*inventory.Inventory]
 	Backups      cluster.Known[Backups]
 	Drill        cluster.Known[Drill]
-	// Healers, by host, and Standby say what keeps them from their work.
+	// Healers (by host) and Standby list the problems that keep them from working.
 	Healers map[string]cluster.Known[[]i18n.Text]
 	Standby cluster.Known[[]i18n.Text]
 }
 
-// Judge grades it.
+// Evaluate runs every check that applies to the configuration.
 func Judge(s Seen) Audit {
 	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At, Grade: Pass}
 	cfg := s.Facts.Config
@@ -104,9 +108,9 @@ func Judge(s Seen) Audit {
 		judge   func(Seen, *Item)
 		applies bool
 	}{
-		{"health", Seen.health, true}, {"backups", Seen.backups, true}, {"keys", Seen.keys, true}, {"drill", Seen.drill, k8s && cfg.Vault != nil}, {"alarm", Seen.alarm, true},
-		{"certificates", Seen.certificates, true}, {"failure-domains", Seen.domains, true}, {"clocks", Seen.clocks, true}, {"write-caches", Seen.caches, true},
-		{"load-balancer", Seen.balancer, k8s}, {"rebuild", Seen.rebuild, k8s}, {"volumes", Seen.volumes, k8s}, {"api-versions", Seen.versions, k8s},
+		{"health", Seen.health, true}, {"backups", Seen.backups, true}, {"keys", Seen.keys, true}, {"drill", Seen.drill, k8s && cfg.Vault != nil}, {"alarm", Seen.alerting, true},
+		{"certificates", Seen.certificates, true}, {"failure-domains", Seen.failureDomains, true}, {"clocks", Seen.clocks, true}, {"write-caches", Seen.writeCaches, true},
+		{"load-balancer", Seen.balancer, k8s}, {"rebuild", Seen.rebuild, k8s}, {"volumes", Seen.volumes, k8s}, {"api-versions", Seen.apiVersions, k8s},
 		{"heal", Seen.heal, len(cfg.Heal.May) > 0}, {"standby", Seen.standby, cfg.Standby.Of != ""}, {"power", Seen.power, cfg.Power.UPS != ""},
 	} {
 		if !c.applies {

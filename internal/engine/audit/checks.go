@@ -14,9 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
-func ofClock(c diagnose.Code) bool { return strings.Contains(string(c), "clock") }
+func isClockFinding(c diagnose.Code) bool { return strings.Contains(string(c), "clock") }
 
-// findings takes some of the diagnosis in.
+// findings adds the selected findings of the diagnosis to the item. It skips findings that are caused by
+// another one, unless they raise an alert.
 func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
 		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a diagnose.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
@@ -31,25 +32,31 @@ func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
 }
 
 func (s Seen) health(i *Item) {
-	s.findings(i, func(f diagnose.Finding) bool { return f.Severity != diagnose.Info && !ofClock(f.Code) })
+	s.findings(i, func(f diagnose.Finding) bool { return f.Severity != diagnose.Info && !isClockFinding(f.Code) })
 	for _, t := range s.Diagnosis.Unknown {
 		i.note(Unknown, t)
 	}
 	for _, u := range s.Diagnosis.Unjudged {
 		if !u.Skipped && len(s.Diagnosis.Unknown) == 0 {
-			i.unknown(u.Subject + ": " + u.Why)
+			i.unknown(about(u.Subject, u.Why))
 		}
 	}
 }
 
 func (s Seen) clocks(i *Item) {
-	s.findings(i, func(f diagnose.Finding) bool { return ofClock(f.Code) })
+	s.findings(i, func(f diagnose.Finding) bool { return isClockFinding(f.Code) })
 	for _, h := range s.Facts.Hosts {
-		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // it has no clock of its own
+		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
 			continue
 		}
 		if is := h.Node.Clock.Value.Synchronized; !is.OK {
-			i.unknown(h.Name + ": " + cmp.Or(h.Reached.Why, h.Node.Clock.Why, is.Why))
+			why := is.Explain()
+			if h.Reached.Why != "" {
+				why = h.Reached.Explain()
+			} else if h.Node.Clock.Why != "" {
+				why = h.Node.Clock.Explain()
+			}
+			i.unknown(about(h.Name, why))
 		} else if !is.Value && i.Grade != Warn {
 			i.note(Warn, i18n.New("audit.clock", h.Name))
 		}
@@ -79,7 +86,7 @@ func (s Seen) keys(i *Item) {
 	}
 }
 
-func (s Seen) alarm(i *Item) {
+func (s Seen) alerting(i *Item) {
 	cfg := s.Facts.Config
 	b := cmp.Or(cfg.Backup, &cluster.Backup{})
 	for _, f := range []struct {
@@ -96,14 +103,14 @@ func (s Seen) certificates(i *Item) {
 	const day = 24 * time.Hour
 	for _, m := range s.Certificates {
 		if m.List == nil {
-			i.unknown(m.Host + ": " + m.Why)
+			i.unknown(about(m.Host, m.Why))
 			continue
 		}
 		if n, _ := s.Facts.Config.Node(m.Host); n.API != "" && len(m.Certificates) == 0 {
 			i.note(Unknown, i18n.New("audit.no-certificate", m.Host))
 		}
 		for _, u := range m.Unread {
-			i.unknown(m.Host + ": " + u.Path + ": " + u.Why)
+			i.unknown(about(m.Host, about(u.Path, u.Why)))
 		}
 		for _, c := range m.Certificates {
 			end := c.NotAfter.Format(time.DateOnly)
@@ -120,45 +127,45 @@ func (s Seen) certificates(i *Item) {
 	}
 }
 
-// domains demands that no one machine or zone takes the quorum with it.
-func (s Seen) domains(i *Item) {
+// failureDomains checks that etcd keeps quorum if any one host or zone fails.
+func (s Seen) failureDomains(i *Item) {
 	cfg := s.Facts.Config
-	spare, in := (len(cfg.Members)-1)/2, map[string][]string{}
+	tolerated, membersIn := (len(cfg.Members)-1)/2, map[string][]string{}
 	for _, m := range cfg.Members {
 		n, _ := cfg.Node(m.Host)
 		h, _ := cfg.Host(m.Host)
 		known, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
 		on, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, known.Zone())
-		if in[on] = append(in[on], m.Name); zone == "" {
+		if membersIn[on] = append(membersIn[on], m.Name); zone == "" {
 			i.note(Unknown, i18n.New("audit.no-zone"))
 		} else {
-			in["zone "+zone] = append(in["zone "+zone], m.Name)
+			membersIn["zone "+zone] = append(membersIn["zone "+zone], m.Name)
 		}
 	}
-	for _, domain := range slices.Sorted(maps.Keys(in)) {
+	for _, domain := range slices.Sorted(maps.Keys(membersIn)) {
 		switch zone, is := strings.CutPrefix(domain, "zone "); {
-		case len(in[domain]) <= spare:
+		case len(membersIn[domain]) <= tolerated:
 		case is:
-			i.note(Warn, i18n.New("audit.one-zone", strings.Join(in[domain], ", "), zone))
+			i.note(Warn, i18n.New("audit.one-zone", strings.Join(membersIn[domain], ", "), zone))
 		default:
-			i.note(Fail, i18n.New("audit.one-machine", strings.Join(in[domain], ", ")))
+			i.note(Fail, i18n.New("audit.one-machine", strings.Join(membersIn[domain], ", ")))
 		}
 	}
 }
 
-// each visits the machines that have answered; the others make the item unknown.
-func (s Seen) each(i *Item, visit func(host string, m Machine)) {
+// forEachHost calls visit for each host that responded. Any other host makes the item unknown.
+func (s Seen) forEachHost(i *Item, visit func(host string, m Machine)) {
 	for _, name := range slices.Sorted(maps.Keys(s.Machines)) {
 		if m := s.Machines[name]; m.OK {
 			visit(name, m.Value)
 		} else {
-			i.unknown(name + ": " + m.Why)
+			i.unknown(about(name, m.Explain()))
 		}
 	}
 }
 
-func (s Seen) caches(i *Item) {
-	s.each(i, func(name string, m Machine) {
+func (s Seen) writeCaches(i *Item) {
+	s.forEachHost(i, func(name string, m Machine) {
 		for _, what := range m.Unflushed {
 			i.note(Fail, i18n.New("audit.unflushed", name, what))
 		}
@@ -167,7 +174,7 @@ func (s Seen) caches(i *Item) {
 
 func (s Seen) balancer(i *Item) {
 	cfg, found := s.Facts.Config, false
-	s.each(i, func(name string, m Machine) {
+	s.forEachHost(i, func(name string, m Machine) {
 		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
 			if found = true; !m.Backends[backend] {
 				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
@@ -182,7 +189,7 @@ func (s Seen) balancer(i *Item) {
 }
 
 func (s Seen) rebuild(i *Item) {
-	s.each(i, func(name string, m Machine) {
+	s.forEachHost(i, func(name string, m Machine) {
 		if len(m.Stock.Absent) > 0 {
 			i.note(Warn, i18n.New("audit.absent", name, strings.Join(m.Stock.Absent, ", ")))
 		}
@@ -191,24 +198,24 @@ func (s Seen) rebuild(i *Item) {
 
 func (s Seen) volumes(i *Item) {
 	if !s.Objects.OK {
-		i.unknown(s.Objects.Why)
+		i.unknown(s.Objects.Explain())
 		return
 	}
-	var bare []string
+	var unprotected []string
 	for _, v := range volumes.List(s.Objects.Value) {
 		if v.Phase == "Bound" && (len(v.Copies) == 0 || s.Facts.At.Sub(v.Copies[0].At) > 8*24*time.Hour) {
-			bare = append(bare, v.Claim)
+			unprotected = append(unprotected, v.Claim)
 		}
 	}
-	if len(bare) > 0 {
-		i.note(Warn, i18n.New("audit.unprotected", len(bare), strings.Join(bare[:min(len(bare), 5)], ", ")))
+	if len(unprotected) > 0 {
+		i.note(Warn, i18n.New("audit.unprotected", len(unprotected), strings.Join(unprotected[:min(len(unprotected), 5)], ", ")))
 	}
 }
 
-func (s Seen) versions(i *Item) {
-	s.each(i, func(name string, m Machine) {
+func (s Seen) apiVersions(i *Item) {
+	s.forEachHost(i, func(name string, m Machine) {
 		if m.Dropped.Why != "" {
-			i.unknown(name + ": " + m.Dropped.Why)
+			i.unknown(about(name, m.Dropped.Explain()))
 		}
 		for _, what := range slices.Sorted(maps.Keys(m.Dropped.Value)) {
 			i.note(Warn, i18n.New("audit.dropped", what, m.Dropped.Value[what]))

@@ -9,27 +9,32 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// warnings takes in what is in the way of something, if that is known.
-func (i *Item) warnings(about string, all cluster.Known[[]i18n.Text]) {
+// warnings adds each problem as a warning, or marks the item unknown if the problems could not be
+// determined. host may be empty.
+func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
 	if !all.OK {
-		i.unknown(about + all.Why)
+		why := all.Explain()
+		if host != "" {
+			why = about(host, why)
+		}
+		i.unknown(why)
 	}
 	for _, t := range all.Value {
 		i.note(Warn, t)
 	}
 }
 
-// drill wants one each quarter, give or take a week.
+// drill expects a drill every quarter, with about a week of slack.
 func (s Seen) drill(i *Item) {
 	d := s.Drill
-	if i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, Value: d.Value.Findings}); d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
+	if i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings}); d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
 		i.note(Warn, i18n.New("audit.no-drill"))
 	}
 }
 
 func (s Seen) heal(i *Item) {
 	for _, host := range slices.Sorted(maps.Keys(s.Healers)) {
-		i.warnings(host+": ", s.Healers[host])
+		i.warnings(host, s.Healers[host])
 	}
 }
 

@@ -1,13 +1,13 @@
-// Package casefile keeps the folder of one incident: what was seen, what was
-// decided, every step that was taken, and what came of it. The folder is all
-// that a reviewer, a second shift or a resume on another machine needs.
+// Package casefile stores the directory of one case: what was observed, what was decided, every step
+// that ran, and the result. The directory is all that is needed to review the case, hand it over, or
+// resume it on another host.
 //
-//	format.json     the folder's format
-//	facts.json      cluster.Facts of the observation on which the plan rests
+//	format.json     the directory's format version
+//	facts.json      the cluster.Facts that the plan is based on
 //	diagnosis.json  diagnose.Diagnosis
 //	plan.json       plan.Plan
-//	journal.jsonl   one Entry a line, fsynced before and after every step
+//	journal.jsonl   one Entry per line, fsynced before and after every step
 //	verdict.json    Verdict of the verification
 //	report.{md,html,json}
-//	evidence/       what else was preserved
+//	evidence/       other preserved files
 package casefile

@@ -11,22 +11,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Format is the format of the case folders that this Salvor writes. It is counted
-// up when an older Salvor would misread a folder, never for a field that is added.
+// Format is the version of the case directories that this Salvor writes. Increment it only if an older
+// Salvor would misread a directory, not when adding a field.
 const Format = 1
 
-// FormatFile says which format a folder has. The folders of the first released
-// version lack it: they have format 1.
+// FormatFile records a directory's format version. Directories from the first release do not have it,
+// and are version 1.
 const FormatFile = "format.json"
 
-// ErrFormat is returned for a case folder whose format is not known here.
-var ErrFormat = i18n.Errorf("its format is not known here")
+// ErrFormat is returned for a case directory whose format this Salvor cannot read.
+var ErrFormat = i18n.Errorf("unsupported case format")
 
 type formatDocument struct {
 	Format int `json:"format"`
 }
 
-// writeFormat marks a new folder.
+// writeFormat records the format version in a new directory.
 func writeFormat(dir string) error {
 	b, err := json.Marshal(formatDocument{Format})
 	if err != nil {
@@ -35,8 +35,8 @@ func writeFormat(dir string) error {
 	return durable.WriteFile(filepath.Join(dir, FormatFile), append(b, '\n'), 0o600)
 }
 
-// checkFormat refuses a folder that only a newer Salvor can read: to guess here
-// could repeat a step that was taken.
+// checkFormat rejects a directory that only a newer Salvor can read. Guessing at its content could repeat
+// a step that has already run.
 func checkFormat(dir string) error {
 	path := filepath.Join(dir, FormatFile)
 	b, err := os.ReadFile(path)
@@ -48,10 +48,10 @@ func checkFormat(dir string) error {
 	}
 	var doc formatDocument
 	if err := json.Unmarshal(b, &doc); err != nil || doc.Format < 1 {
-		return i18n.Errorf("open case: %w: %s does not say which one it is: want {\"format\":%d}", ErrFormat, path, Format)
+		return i18n.Errorf("open case: %w: %s has no valid version; expected {\"format\":%d}", ErrFormat, path, Format)
 	}
 	if doc.Format > Format {
-		return i18n.Errorf("open case %s: %w: a newer Salvor wrote it (format %d, this one reads up to %d): go on with that Salvor", dir, ErrFormat, doc.Format, Format)
+		return i18n.Errorf("open case %s: %w: a newer Salvor wrote it (format %d; this version reads up to %d), so continue with the newer version", dir, ErrFormat, doc.Format, Format)
 	}
 	return nil
 }

@@ -20,47 +20,57 @@ type Event string
 
 // The events of a journal.
 const (
-	// EventBegan opens a run (the first, or a resume).
+	// EventBegan marks the start of a run, either the first or a resumed one.
 	EventBegan Event = "began"
-	// EventStarted stands before a step's action.
+	// EventStarted is written before a step's action runs.
 	EventStarted Event = "started"
-	// EventDone stands after it, with its result.
+	// EventDone is written after a step succeeded, with its result.
 	EventDone Event = "done"
-	// EventFailed stands after a step that did not succeed.
+	// EventFailed is written after a step failed.
 	EventFailed Event = "failed"
-	// EventSkipped stands for a step that the run goes on without; the note
-	// says why. A resume tries it again.
+	// EventSkipped marks a step that the run continued without, with the reason in the note. A resume
+	// retries it.
 	EventSkipped Event = "skipped"
-	// EventAccepted records what the operator agreed to.
+	// EventAccepted records the operator's approval.
 	EventAccepted Event = "accepted"
-	// EventEnded closes a run.
+	// EventEnded marks the end of a run.
 	EventEnded Event = "ended"
 )
 
-// Entry is one line of the journal. A run without an end was killed. A step that was
-// started and has no end is asked for its state on resume.
+// Entry is one line of the journal. A run without an "ended" entry was killed. If a step was started but
+// has no result, a resume checks whether it took effect.
 type Entry struct {
 	// Seq counts from 1, without gaps.
 	Seq int64 `json:"seq"`
-	// At is the coordinator's clock.
+	// At is the time by the coordinator's clock.
 	At time.Time `json:"at"`
 	// Plan is the plan's ID.
 	Plan  string      `json:"plan"`
 	Event Event       `json:"event"`
 	Step  plan.StepID `json:"step,omitempty"`
 	Host  string      `json:"host,omitempty"`
-	// Found is true when a step's effect was already there.
+	// Found is true if the step's effect was already in place.
 	Found bool `json:"found,omitempty"`
 	// Result is what the action reported.
 	Result json.RawMessage `json:"result,omitempty"`
 	Error  string          `json:"error,omitempty"`
-	// By is who began or accepted: "USER@MACHINE".
+	// ErrorText is Error as a translatable message. It may be absent; see Explain.
+	ErrorText i18n.Text `json:"errorText,omitzero"`
+	// By is who started the run or approved the plan, as "USER@HOST".
 	By string `json:"by,omitempty"`
-	// Note is what was agreed to, or why a step was skipped.
+	// Note is what was approved, or why a step was skipped.
 	Note string `json:"note,omitempty"`
 }
 
-// Journal appends to journal.jsonl; safe for parallel steps.
+// Explain returns the entry's error for printing.
+func (e Entry) Explain() i18n.Text {
+	if e.ErrorText.String() != e.Error {
+		return i18n.Verbatim(e.Error)
+	}
+	return e.ErrorText
+}
+
+// Journal appends to journal.jsonl. It is safe for concurrent use.
 type Journal struct {
 	mu   sync.Mutex
 	file *os.File
@@ -68,8 +78,8 @@ type Journal struct {
 	size int64
 }
 
-// OpenJournal opens a journal for appending. A last line that a crash cut off
-// is removed: nothing acted on it, since a line is complete before its action.
+// OpenJournal opens a journal for appending, and returns its entries. It removes a last line that a crash
+// truncated. That is safe because an action runs only after its line is complete.
 func OpenJournal(path string) (*Journal, []Entry, error) {
 	entries, size, err := readJournal(path)
 	if err != nil {
@@ -92,8 +102,8 @@ func OpenJournal(path string) (*Journal, []Entry, error) {
 	return j, entries, nil
 }
 
-// Append numbers the entry, writes it and waits until it is on disk. It gives
-// the line as written, for the mirrors.
+// Append assigns the entry's sequence number, writes it and fsyncs it. It also returns the encoded line,
+// for the mirrors on other hosts.
 func (j *Journal) Append(e Entry) (Entry, []byte, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -107,8 +117,8 @@ func (j *Journal) Append(e Entry) (Entry, []byte, error) {
 		err = j.file.Sync()
 	}
 	if err != nil {
-		// Half a line would spoil the next one: a full disk must not make the
-		// journal unreadable.
+		// Remove the partial line, which would corrupt the next one. A full disk must not make the journal
+		// unreadable.
 		_, serr := j.file.Seek(j.size, io.SeekStart)
 		return e, nil, errors.Join(i18n.Errorf("write journal: %w", err), j.file.Truncate(j.size), serr)
 	}
@@ -126,13 +136,13 @@ func ReadJournal(path string) ([]Entry, error) {
 	return entries, err
 }
 
-// ParseJournal reads the complete lines of a journal that was fetched.
+// ParseJournal parses the complete lines of a journal in memory, such as one fetched from a mirror.
 func ParseJournal(b []byte) ([]Entry, error) {
-	entries, _, err := parseJournal("the journal", b)
+	entries, _, err := parseJournal(JournalFile, b)
 	return entries, err
 }
 
-// readJournal also gives the length of the complete lines.
+// readJournal is like ReadJournal, but also returns the total size of the complete lines.
 func readJournal(path string) ([]Entry, int64, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -161,17 +171,17 @@ func parseJournal(path string, b []byte) ([]Entry, int64, error) {
 	}
 }
 
-// Begun tells whether a journal's plan was begun.
-func Begun(entries []Entry) bool { return has(entries, EventBegan) }
+// Begun reports whether a run has started.
+func Begun(entries []Entry) bool { return hasEvent(entries, EventBegan) }
 
-// Accepted tells whether an operator has agreed to a journal's plan.
-func Accepted(entries []Entry) bool { return has(entries, EventAccepted) }
+// Accepted reports whether an operator has approved the plan.
+func Accepted(entries []Entry) bool { return hasEvent(entries, EventAccepted) }
 
-func has(entries []Entry, event Event) bool {
+func hasEvent(entries []Entry, event Event) bool {
 	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Event == event })
 }
 
-// Ended tells whether a journal's last run came to the end of its plan.
+// Ended reports whether the last run finished without an error.
 func Ended(entries []Entry) bool {
 	return len(entries) > 0 && entries[len(entries)-1].Event == EventEnded && entries[len(entries)-1].Error == ""
 }

@@ -7,25 +7,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Verdict is what verification found after a recovery.
+// Verdict is the result of verification after a recovery.
 type Verdict struct {
 	At time.Time `json:"at"`
-	// Passed is true only when no check failed and none stayed unknown.
+	// Passed is true only if no check failed or has an unknown result.
 	Passed bool    `json:"passed"`
 	Checks []Check `json:"checks"`
 }
 
-// Check is one expectation held against what was observed.
+// Check is the result of comparing one expectation with what was observed.
 type Check struct {
-	// Name is stable and kebab-case: "one-leader", "members", "cluster-id", "alarms",
-	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting";
-	// with a control plane "api-ready", "api-identity", "api-objects", "api-token",
-	// "api-watch", "nodes", "pods", "endpoints", "load-balancer"; "steps" stands only
-	// where the run went on without some, "source" where the data was collected from a
-	// broken db.
+	// Name is the check's stable, kebab-case name: "one-leader", "members", "cluster-id", "alarms",
+	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With Kubernetes
+	// there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch", "nodes", "pods",
+	// "endpoints" and "load-balancer". "steps" appears only if some steps did not complete, and "source"
+	// only if the data was recovered from a damaged db.
 	Name   string  `json:"name"`
 	Result Outcome `json:"result"`
-	// Text says what was found, or why it could not be.
+	// Text describes what was found, or why the check could not be made.
 	Text i18n.Text `json:"text"`
 }
 
@@ -40,7 +39,7 @@ const (
 	NotApplicable Outcome = "not-applicable" // there was nothing to check
 )
 
-// DataDiffers reports whether a member was found to hold other data than it should.
+// DataDiffers reports whether a member was found to have the wrong data.
 // Unlike most failures, this one does not go away with time.
 func (v Verdict) DataDiffers() bool {
 	return slices.ContainsFunc(v.Checks, func(c Check) bool {

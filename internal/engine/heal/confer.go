@@ -10,7 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Confer adds what the healers of all machines say of themselves, this one's too.
+// Confer updates the observation with the status of the healers on all hosts, including this one. It sets
+// Agreed if another healer sees the same need, and Doubt if any status rules out an unattended repair.
 func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
 	ordered := false
 	for _, host := range slices.Sorted(maps.Keys(all)) {
@@ -18,12 +19,13 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 		ordered = ordered || slices.Contains(other.Ordered, s.Host)
 		switch {
 		case other.Abandoned():
-			s.Doubt = i18n.New("heal.is-off", host, other.Off)
+			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
+			// The remaining checks matter only for a repair. A host that is being replaced is expected not to respond.
 		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
 		case !all[host].OK:
 			s.Doubt = i18n.New("heal.unasked", host)
 		case other.Off != "":
-			s.Doubt = i18n.New("heal.is-off", host, other.Off)
+			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:
 			s.Doubt = i18n.New("heal.login", host)
 		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
@@ -31,20 +33,20 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 		}
 	}
 	switch {
-	case s.Repair == cluster.JoinMachine && !ordered: // somebody may have reset it for good
+	case s.Repair == cluster.JoinMachine && !ordered: // an operator may have reset it on purpose
 		s.Doubt = i18n.New("heal.unordered", s.Host)
 	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.Key == "":
 		s.Doubt = i18n.New(notThereYet, s.Host)
 	}
-	// A healer may finish its own work on the machine. Any other removal was a person's decision.
+	// A healer may finish its own work on the host. Any other removal was an operator's decision.
 	ownWork := ordered || all[s.Host].Value.repairUnfinished()
 	if s.Removed != "" && s.Doubt.Key == "" && !ownWork {
 		s.Doubt = i18n.New(notRepairable, s.Removed, diagnose.StateRemoved)
 	}
 }
 
-// Awaits tells that what a look shows may be the work of a healer that is making a repair this
-// moment. That one calls a person, if need be.
+// OtherRepairInProgress reports whether the observed problem may be caused by a repair that a healer is
+// running right now. That healer notifies an operator if necessary.
 func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
 	for _, other := range all {
 		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
@@ -54,5 +56,5 @@ func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
 	return false
 }
 
-// longestRepair is the time after which one is taken to hang.
+// longestRepair is the time after which a repair is considered hung.
 const longestRepair = 15 * time.Minute

@@ -11,31 +11,32 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// looks is how often in a row something has to be seen.
-const looks = 3
+// minObservations is the number of consecutive observations that must show the same problem.
+const minObservations = 3
 
-// Gap is how far apart two looks may be and still follow each other.
+// MaxObservationGap returns the longest time between two observations that still count as consecutive.
 func Gap(c cluster.Heal) time.Duration { return 2*c.Every.Or(time.Minute) + time.Minute }
 
-// Streak counts looks in a row that saw the same, without an election between.
+// Streak counts consecutive observations with the same result and no leader election in between.
 type Streak struct {
 	last  Sight
 	since time.Time
-	// same are those, troubled all in a row that saw anything wrong.
+	// same counts those observations, and troubled counts consecutive observations with any problem.
 	same, troubled int
 }
 
-// Decision is what follows from a look.
+// Decision is what a healer decides after an observation.
 type Decision struct {
 	At time.Time `json:"at"`
 	Need
-	// Act tells to make the repair.
+	// Act is true if the repair should run.
 	Act bool `json:"act"`
-	// Call says why a person is needed.
+	// Call explains why an operator is needed.
 	Call i18n.Text `json:"call,omitzero"`
 }
 
-// Decide takes the next look. Repairs are those that any healer has begun.
+// Decide adds an observation to the streak and decides what to do. repairs lists the repairs that any
+// healer has started.
 func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 	if s.Need != k.last.Need || s.Term != k.last.Term || s.Doubt.Key != k.last.Doubt.Key || s.At.Sub(k.last.At).Abs() > Gap(c) {
 		k.same, k.since = 0, s.At
@@ -46,16 +47,17 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 	switch {
 	case s.Well():
 		k.troubled = 0
-	case awaitsMachine(c, s, repairs):
-		k.troubled = min(k.troubled, looks)
-	case s.Doubt.Key != "" && k.troubled >= looks:
+	case awaitsReplacement(c, s, repairs):
+		k.troubled = min(k.troubled, minObservations)
+	case s.Doubt.Key != "" && k.troubled >= minObservations:
 		d.Call = s.Doubt
-	case k.same < looks && k.troubled >= 4*looks:
+	case k.same < minObservations && k.troubled >= 4*minObservations:
 		d.Call = i18n.New("heal.unsteady")
-	case k.same < looks, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
+		// Keep waiting until the problem is stable, and until an unreachable host has had time to come back.
+	case k.same < minObservations, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
 	case !slices.Contains(c.May, s.Repair):
 		d.Call = i18n.New("heal.unapproved", s.Repair, s.Host)
-	case len(today) >= cmp.Or(c.PerDay, 1) && s.Repair == cluster.RenewCertificates: // tomorrow
+	case len(today) >= cmp.Or(c.PerDay, 1) && s.Repair == cluster.RenewCertificates: // not urgent, so it can wait until tomorrow
 	case len(today) >= cmp.Or(c.PerDay, 1):
 		d.Call = i18n.New("heal.limit", s.Repair, s.Host)
 	case !s.Agreed:
@@ -68,18 +70,19 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 
 func goneAfter(c cluster.Heal) time.Duration { return c.GoneAfter.Or(30 * time.Minute) }
 
-// awaitsMachine gives an ordered machine as long to come, and to be installed, as the old one was
-// waited for.
-func awaitsMachine(c cluster.Heal, s Sight, repairs []Decision) bool {
+// awaitsReplacement reports whether a requested replacement host is still within its time to arrive and be
+// installed. It gets as long as the old host was given to come back.
+func awaitsReplacement(c cluster.Heal, s Sight, repairs []Decision) bool {
 	return (s.Doubt.Key == notThereYet || s.Doubt.Key == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
 		return r.Repair == cluster.OrderMachine && r.Host == s.Down && s.At.Sub(r.At) < goneAfter(c)
 	})
 }
 
-// Well tells that there is nothing for a healer.
+// Healthy reports whether there is nothing for a healer to do.
 func (s Sight) Well() bool { return s.Repair == "" && s.Doubt.Key == "" }
 
-// Replay gives what healers would have done with these looks, taking each repair for a success.
+// Replay returns the decisions that healers would have made for these observations, assuming that every
+// repair succeeds.
 func Replay(c cluster.Heal, all []Sight) []Decision {
 	out := []Decision{}
 	var k Streak
@@ -99,16 +102,15 @@ func Replay(c cluster.Heal, all []Sight) []Decision {
 	return out
 }
 
-// Permits refuses a plan that could lose anything, or does more to another machine than a
-// peer allows.
+// CheckPlan returns an error if a plan could lose data, or does more on another host than a peer allows.
 func Permits(c cluster.Heal, p plan.Plan, me string) error {
 	if !p.Loss.None() || !p.Loss.Proven {
-		return i18n.Errorf("it is not proven that the plan loses nothing")
+		return i18n.Errorf("the plan is not proven to be free of data loss")
 	}
 	for _, s := range p.Steps {
-		// One that runs is only asked.
+		// Enabling a component that is already running only checks its state.
 		if s.Host != me && s.Action.Kind() != action.KindEnableComponent && !action.ForPeers(s.Action, c.May) {
-			return i18n.Errorf("step %s would change another machine", s.ID)
+			return i18n.Errorf("step %s would change another host", s.ID)
 		}
 	}
 	return nil

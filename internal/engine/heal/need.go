@@ -1,5 +1,5 @@
-// Package heal decides whether a repair may be made without a person, and keeps what a healer
-// has seen and done. It repairs nothing itself.
+// Package heal decides whether a repair may run unattended, and stores what a healer has observed and
+// done. It does not perform repairs itself.
 package heal
 
 import (
@@ -15,44 +15,44 @@ import (
 // Need is a repair that the cluster needs.
 type Need struct {
 	Repair cluster.Repair `json:"repair,omitempty"`
-	// Host is the machine in need, By the one whose healer is to act.
+	// Host is the host that needs the repair, and By is the host whose healer should run it.
 	Host string `json:"host,omitempty"`
 	By   string `json:"by,omitempty"`
 }
 
-// Sight is one look of one healer.
+// Observation is one healer's assessment of the cluster at one time.
 type Sight struct {
 	At time.Time `json:"at"`
 	Need
-	// Down is the machine of the only member that does not serve.
+	// Down is the host of the only member that is not serving.
 	Down string `json:"down,omitempty"`
 	// Removed is the name of that member, if it is no longer in etcd's member list.
 	Removed string `json:"removed,omitempty"`
-	// Term is raft's: it moves with each election.
+	// Term is the raft term, which changes with each election.
 	Term uint64 `json:"term,omitempty"`
-	// Doubt says why this is for a person.
+	// Doubt explains why the problem must be left to an operator.
 	Doubt i18n.Text `json:"doubt,omitzero"`
-	// Agreed tells that a healer on another machine sees the same need.
+	// Agreed is true if a healer on another host sees the same need.
 	Agreed bool `json:"agreed,omitempty"`
 }
 
-// Doubts that say more than that a person is needed.
+// The IDs of the doubts that the healer treats specially.
 const (
-	// tooFew is what no repair under way accounts for.
+	// tooFew cannot be explained by a repair in progress.
 	tooFew = "heal.too-few"
-	// notThereYet and notRepairable are what an ordered machine gives until it is installed.
+	// notThereYet and notRepairable are expected while a replacement host is being installed.
 	notThereYet   = "heal.ordered"
 	notRepairable = "heal.state"
 )
 
-// See finds the one thing that is wrong, or the reason to leave it to a person. Expiring is
-// the first machine with certificates that are due, if any.
+// Assess identifies the single repair that the cluster needs, or the reason to leave it to an operator.
+// expiring is the first host with certificates that are due for renewal, if any.
 func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
-	s := count(f, d, expiring)
+	s := assessMembers(f, d, expiring)
 	need := s.Need
-	if s.Doubt.Key == notRepairable { // it may be an ordered machine, which is waited for: the others are not
+	if s.Doubt.Key == notRepairable { // this may be a replacement host, so only faults on other hosts count
 		need = Need{Repair: cluster.OrderMachine, Host: s.Down}
-		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool { return isOf(f.Config, x, s.Down) })
+		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool { return concernsHost(f.Config, x, s.Down) })
 	}
 	if second := secondFault(f.Config, d, need); second.Key != "" && need.Repair != "" {
 		s.Doubt = second
@@ -60,8 +60,8 @@ func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	return s
 }
 
-// count goes by the members and the level alone.
-func count(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
+// assessMembers is like Assess, but does not look for a second fault.
+func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	s := Sight{At: f.At}
 	var serving, others []diagnose.MemberState
 	for _, m := range d.Members {
@@ -104,44 +104,45 @@ func removed(f cluster.Facts, name string, serving []diagnose.MemberState) bool 
 	})
 }
 
-// secondFault names a finding that is not the fault for which a repair is needed; mostly empty.
+// secondFault returns a doubt if any finding is unrelated to the needed repair, and otherwise the zero Text.
 func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) i18n.Text {
 	for _, x := range d.Findings {
-		if vetoes(x, n, isOf(cfg, x, n.Host)) {
+		if vetoes(x, n, concernsHost(cfg, x, n.Host)) {
 			return i18n.New("heal.also", x.Code, x.Subject)
 		}
 	}
 	return i18n.Text{}
 }
 
-// isOf tells a finding of a machine, or of its member.
-func isOf(cfg cluster.Config, x diagnose.Finding, host string) bool {
+// concernsHost reports whether a finding is about a host or its member.
+func concernsHost(cfg cluster.Config, x diagnose.Finding, host string) bool {
 	m, _ := cfg.Member(x.Subject)
 	return x.Subject == host || m.Host == host
 }
 
-// StillJoins says why a machine that has got its files back must not be given its member; mostly empty.
+// RecheckJoin returns the reason why a host whose files were just restored must not have its member added,
+// or the zero Text if the join can continue.
 func StillJoins(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
-	s := count(f, d, "")
+	s := assessMembers(f, d, "")
 	if s.Doubt.Key == "" && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
 		return i18n.New("heal.unsteady")
 	} else if s.Doubt.Key != "" {
 		return s.Doubt
 	}
 	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool {
-		return x.Code == diagnose.LeftDisabled && isOf(f.Config, x, n.Host) // by the first plan
+		return x.Code == diagnose.LeftDisabled && concernsHost(f.Config, x, n.Host) // disabled by the plan that restored the files
 	})
 	return secondFault(f.Config, d, n)
 }
 
-func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, i18n.Text) {
+func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, i18n.Text) {
 	h, _ := f.Host(m.Host)
 	facts, _ := f.Member(m.Name)
 	switch {
 	case !h.Reached.OK && len(h.Heard) == 0:
-		return Need{cluster.OrderMachine, m.Host, well}, i18n.Text{}
+		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster, diagnose.StateReverted}, m.State):
-		return Need{}, i18n.New(notRepairable, m.Name, m.State) // somebody may have stopped or removed it
+		return Need{}, i18n.New(notRepairable, m.Name, m.State) // an operator may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, i18n.New("heal.mount", m.Host, "?")
 	case len(h.Reset()) > 0:
@@ -150,14 +151,15 @@ func needOf(f cluster.Facts, m diagnose.MemberState, well string) (Need, i18n.Te
 	return Need{cluster.ReplaceMember, m.Host, m.Host}, i18n.Text{}
 }
 
-// vetoes tells a finding that is a second fault. A critical one is, unless it is known to be
-// the fault itself. there tells that it is of the machine in need.
-func vetoes(x diagnose.Finding, n Need, there bool) bool {
+// vetoes reports whether a finding is a second fault that rules out the repair. A critical finding is,
+// unless it is a known symptom of the fault being repaired. onHost is true if the finding is about the
+// host that needs the repair.
+func vetoes(x diagnose.Finding, n Need, onHost bool) bool {
 	is := func(prefixes string) bool {
 		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
 	}
-	if n.Repair == cluster.JoinMachine && there && is("node-reset node-not-ready kubelet-down static-pod-manifest-missing static-pod-file-missing") {
-		return false // it is bare
+	if n.Repair == cluster.JoinMachine && onHost && is("node-reset node-not-ready kubelet-down static-pod-manifest-missing static-pod-file-missing") {
+		return false // expected on a freshly installed host
 	}
 	if is("data-dir-unmounted disk-io-error disk-read-only disk-full clock-skew held-back-by-salvor node-reset etcd-restored-alone etcd-data-dir-foreign " +
 		"etcd-members-diverged etcd-corrupt-alarm etcd-versions-mixed etcd-voter- etcd-learner- kubelet-down static-pod-") {
@@ -167,11 +169,11 @@ func vetoes(x diagnose.Finding, n Need, there bool) bool {
 		n.Repair = cluster.ReplaceMember
 	}
 	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
-		return false // they stand on that member
+		return false // these depend on the broken member
 	}
 	return x.Severity == diagnose.Critical && len(x.CausedBy) == 0 && !is("backup- etcd-no-spare-member "+map[cluster.Repair]string{
 		cluster.ReplaceMember: "etcd-data-dir-lost etcd-db- etcd-wal- etcd-snap-db-missing etcd-silent-rebootstrap etcd-cluster-id-mismatch etcd-wiped-member-rejoined load-balancer-sends-to-unready",
-		cluster.ClearSpace:    "etcd-nospace-alarm etcd-quota-full-of-data", // history counts as data there
+		cluster.ClearSpace:    "etcd-nospace-alarm etcd-quota-full-of-data", // uncompacted history counts as data in that finding
 		cluster.OrderMachine:  "host-unreachable node-not-ready",
 	}[n.Repair])
 }

@@ -48,7 +48,7 @@ func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
 			s.Agreed = true
 			var streak Streak
 			var d Decision
-			for range looks {
+			for range minObservations {
 				d = streak.Decide(cluster.Heal{May: cluster.Repairs()}, s, nil)
 			}
 			if calls := d.Call.Key == notRepairable; d.Act != c.repair || calls == c.repair {

@@ -9,8 +9,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Remember keeps a look of the healer of a machine. It doubts where a volume is not mounted where
-// it was, which fstab need not know. It gives the ordered machines that serve again.
+// Remember records an observation by the healer on host me. It sets s.Doubt if a member's volume is no
+// longer mounted where it was, which fstab may not reveal. It returns the hosts with a requested
+// replacement that are serving again.
 func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Sight) (back []string) {
 	if st.Mounts == nil {
 		st.Mounts = map[string]string{}
@@ -46,8 +47,8 @@ func (s Status) repairUnfinished() bool {
 	})
 }
 
-// Joined tells whether a healer has worked on a machine since it was last ordered. If none has,
-// the one that serves may be the old one.
+// Joined reports whether a healer has worked on a host since its replacement was last requested. If none
+// has, the host that is serving may be the old one.
 func Joined(host string, repairs []Decision) bool {
 	var last Decision
 	for _, r := range repairs {

@@ -10,7 +10,7 @@ func gradeMark(g audit.Grade) Mark {
 	return map[audit.Grade]Mark{audit.Pass: MarkGood, audit.Unknown: MarkOpen, audit.Warn: MarkWarn, audit.Fail: MarkBad}[g]
 }
 
-func (o Options) auditSum(a audit.Audit) string {
+func (o Options) auditSummary(a audit.Audit) string {
 	n := map[audit.Grade]int{}
 	for _, i := range a.Items {
 		n[i.Grade]++
@@ -28,16 +28,16 @@ func Audit(w io.Writer, a audit.Audit, o Options) error {
 		}
 	}
 	s.line("")
-	s.item(gradeMark(a.Grade), o.auditSum(a))
+	s.item(gradeMark(a.Grade), o.auditSummary(a))
 	return s.err
 }
 
-// AuditPage is the same to keep.
+// AuditPage returns the checklist as a page for Markdown or HTML.
 func AuditPage(a audit.Audit, o Options) Page {
-	t, s := Table{Head: o.heads("check", "found")}, Section{ID: "checks", Title: o.say("audit.checks")}
+	t, s := Table{Head: o.columnHeads("check", "found")}, Section{ID: "checks", Title: o.say("audit.checks")}
 	for _, i := range a.Items {
-		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.sentences(o.all(i.Notes)...)}})
+		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.sentences(o.renderAll(i.Notes)...)}})
 	}
 	s.table(t)
-	return Page{o.Lang, o.say("audit.title", a.Cluster), stamp(a.At), o.auditSum(a), o.say("runbook.foot", "salvor audit", stamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
+	return Page{o.Lang, o.say("audit.title", a.Cluster), timestamp(a.At), o.auditSummary(a), o.say("runbook.foot", "salvor audit", timestamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
 }

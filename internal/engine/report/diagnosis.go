@@ -10,9 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Diagnosis writes a diagnosis on one screen: how bad it is, why, what is
-// left, what may be done and what must not, and the command to type next. The
-// facts are those that it rests on.
+// Diagnosis writes a diagnosis for a terminal: the severity, the cause, the available data, what to do and
+// what not to do, and the next command. f holds the facts that the diagnosis is based on.
 func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	s := &screen{w: w, o: o}
 	s.title(d, f)
@@ -51,11 +50,11 @@ func levelMark(d diagnose.Diagnosis) Mark {
 func (s *screen) title(d diagnose.Diagnosis, f cluster.Facts) {
 	m := levelMark(d)
 	s.line(s.paint("1;"+m.ansi(), m.sign()+" "+d.Level.String()) + "  " + s.o.word("name", string(d.Scenario)))
-	s.item(MarkNone, joined([]string{f.Config.Cluster, stamp(d.At), s.o.levelWords(d.Level)}))
+	s.item(MarkNone, joinCells([]string{f.Config.Cluster, timestamp(d.At), s.o.levelWords(d.Level)}))
 	s.item(m, s.o.labelled(s.o.say("screen.cause"), s.o.text(d.Summary)))
 }
 
-// levelWords says both axes of a level.
+// levelWords describes both axes of a level: availability and data.
 func (o Options) levelWords(l diagnose.Level) string {
 	return o.list([]string{o.word("availability", string(l.Availability)), o.word("data", string(l.Data))})
 }
@@ -67,7 +66,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 	s.head("screen.candidates")
 	shown, more := d.Candidates, 0
 	if !s.o.Verbose {
-		shown, more = few(shown, fewOnScreen)
+		shown, more = limitCandidates(shown, maxOnScreen)
 	}
 	for _, c := range shown {
 		s.item(candidateMark(c), c.ID)
@@ -78,7 +77,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		if cells[1] != "" && c.Kind != diagnose.FromQuorum {
 			cells[1] = s.o.say("screen.age", cells[1])
 		}
-		s.under(joined(cells))
+		s.under(joinCells(cells))
 		s.under(s.o.text(c.Why))
 		if c.Loss.Doubt != nil && !c.Loss.Proven && (c.Chosen || s.o.Verbose) {
 			s.under(s.o.text(*c.Loss.Doubt))
@@ -90,12 +89,12 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 	}
 }
 
-// hazards tells what a candidate's objects would do: in full of the one that is
-// chosen unless the findings told it already, by their codes else.
+// hazards writes the risks of restoring a candidate. They are shown in full for the chosen candidate,
+// unless the findings already cover them, and otherwise only as codes.
 func (s *screen) hazards(d diagnose.Diagnosis, c diagnose.Candidate) {
-	told := slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Subject == c.ID })
+	inFindings := slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Subject == c.ID })
 	switch {
-	case s.o.Verbose, c.Chosen && !told:
+	case s.o.Verbose, c.Chosen && !inFindings:
 		for _, h := range c.Hazards {
 			s.under("! " + s.o.text(h))
 		}
@@ -111,8 +110,8 @@ func (s *screen) hazards(d diagnose.Diagnosis, c diagnose.Candidate) {
 	}
 }
 
-// joined puts what is not empty side by side.
-func joined(cells []string) string {
+// joinCells joins the non-empty cells with a separator.
+func joinCells(cells []string) string {
 	var out []string
 	for _, c := range cells {
 		if c != "" {
@@ -132,7 +131,8 @@ func (s *screen) texts(head string, m Mark, texts []string) {
 	}
 }
 
-// unjudged says how many classes could not be judged, and for want of what.
+// unjudged writes how many facts could not be read, so that some failures could not be checked. With
+// Verbose it lists them.
 func (s *screen) unjudged(d diagnose.Diagnosis) {
 	if d.Unread() > 0 && len(d.Unknown) == 0 || s.o.Verbose && len(d.Unjudged) > 0 && len(d.Unknown) == 0 {
 		s.head("screen.unknown")

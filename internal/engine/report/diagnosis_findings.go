@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Gravest gives findings with what is worst first; the table's order, causes
-// before what follows from them, stays within a severity.
+// SortedBySeverity returns the findings with the most severe first. Within a severity it keeps their
+// order, in which causes come before their effects.
 func Gravest(all []diagnose.Finding) []diagnose.Finding {
 	rank := []diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info}
 	all = slices.Clone(all)
@@ -18,25 +18,24 @@ func Gravest(all []diagnose.Finding) []diagnose.Finding {
 	return all
 }
 
-// row is a finding on the screen, and the other subjects of which the same class
-// was found.
-type row struct {
+// findingRow is a finding to display, with the other subjects that have the same finding code.
+type findingRow struct {
 	diagnose.Finding
 	others []string
 }
 
-// rows are the findings that a screen has room for: no consequences, and each
-// class below critical once, a critical one a few times.
-func rows(all []diagnose.Finding) (shown []row, hidden int) {
+// findingRows condenses findings to fit a screen. It hides those caused by another finding, and shows each
+// code once, or up to maxPerCode times if it is critical.
+func findingRows(all []diagnose.Finding) (shown []findingRow, hidden int) {
 	of := map[diagnose.Code]int{}
 	for _, f := range Gravest(all) {
 		if len(f.CausedBy) > 0 {
 			hidden++
 			continue
 		}
-		i := slices.IndexFunc(shown, func(r row) bool { return r.Code == f.Code })
-		if of[f.Code]++; i < 0 || f.Severity == diagnose.Critical && of[f.Code] <= fewOfClass {
-			shown = append(shown, row{Finding: f})
+		i := slices.IndexFunc(shown, func(r findingRow) bool { return r.Code == f.Code })
+		if of[f.Code]++; i < 0 || f.Severity == diagnose.Critical && of[f.Code] <= maxPerCode {
+			shown = append(shown, findingRow{Finding: f})
 			continue
 		}
 		shown[i].others = append(shown[i].others, f.Subject)
@@ -56,11 +55,11 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 		}
 		return
 	}
-	shown, hidden := rows(d.Findings)
+	shown, hidden := findingRows(d.Findings)
 	for _, r := range shown {
 		s.finding(r.Finding)
 		if len(r.others) > 0 {
-			s.under(s.o.say("screen.same", s.o.fewNames(r.others)))
+			s.under(s.o.say("screen.same", s.o.shortList(r.others)))
 		}
 	}
 	if hidden > 0 {
@@ -76,8 +75,7 @@ func (s *screen) finding(f diagnose.Finding) {
 	s.item(severityMark(f.Severity), text)
 }
 
-// evidence tells what a finding rests on, what speaks against it, and what it
-// follows from.
+// evidence writes a finding's code, the evidence for and against it, and its causes.
 func (s *screen) evidence(f diagnose.Finding) {
 	s.under("[" + string(f.Code) + "]")
 	for _, e := range f.Evidence {

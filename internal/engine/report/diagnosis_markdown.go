@@ -10,25 +10,25 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// DiagnosisMarkdown writes a diagnosis as a page of Markdown: what Diagnosis
-// shows on a screen, with the codes and all evidence.
+// DiagnosisMarkdown writes a diagnosis as Markdown. It has the same content as Diagnosis, plus the finding
+// codes and all evidence.
 func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s %s\n\n%s\n\n**%s**\n", d.Level, o.word("name", string(d.Scenario)),
-		joined([]string{f.Config.Cluster, stamp(d.At), o.levelWords(d.Level)}), inMarkdown(o.labelled(o.say("screen.cause"), o.text(d.Summary))))
+		joinCells([]string{f.Config.Cluster, timestamp(d.At), o.levelWords(d.Level)}), escapeInline(o.labelled(o.say("screen.cause"), o.text(d.Summary))))
 	section := func(key string, lines []string) {
 		if len(lines) == 0 {
 			return
 		}
 		fmt.Fprintf(&b, "\n## %s\n\n", o.say(key))
 		for _, l := range lines {
-			b.WriteString("- " + inMarkdown(l) + "\n")
+			b.WriteString("- " + escapeInline(l) + "\n")
 		}
 	}
 	if t := o.members(d, f).pruned(); len(t.Rows) > 0 {
 		fmt.Fprintf(&b, "\n## %s\n\n| %s |\n|%s\n", o.say("screen.members"), strings.Join(t.Head, " | "), strings.Repeat("---|", len(t.Head)))
 		for _, r := range t.Rows {
-			b.WriteString("| " + inMarkdown(strings.Join(r.Cells, " | ")) + " |\n")
+			b.WriteString("| " + escapeInline(strings.Join(r.Cells, " | ")) + " |\n")
 		}
 	}
 	if len(d.Findings) > 0 {
@@ -38,16 +38,16 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 			if len(x.CausedBy) > 0 {
 				note += ", " + o.say("screen.silent", codes(x.CausedBy))
 			}
-			fmt.Fprintf(&b, "- `%s` %s %s\n", x.Code, o.bracket(note), inMarkdown(o.text(x.Text)))
+			fmt.Fprintf(&b, "- `%s` %s %s\n", x.Code, o.bracket(note), escapeInline(o.text(x.Text)))
 			for _, e := range append(append([]string{}, x.Evidence...), x.Against...) {
-				b.WriteString("  - " + inMarkdown(e) + "\n")
+				b.WriteString("  - " + escapeInline(e) + "\n")
 			}
 		}
 	}
 	var candidates []string
-	shown, more := few(d.Candidates, fewOnPage)
+	shown, more := limitCandidates(d.Candidates, maxOnPage)
 	for _, c := range shown {
-		line := joined(append([]string{c.ID}, o.candidateCells(c, d.At)...)) + " · " + o.text(c.Why)
+		line := joinCells(append([]string{c.ID}, o.candidateCells(c, d.At)...)) + " · " + o.text(c.Why)
 		candidates = append(candidates, line)
 		for _, h := range c.Hazards {
 			candidates = append(candidates, "  "+o.text(h))
@@ -72,9 +72,8 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 	return nil
 }
 
-// inMarkdown keeps a text on its line and its signs from being taken for
-// markup.
-func inMarkdown(s string) string {
+// escapeInline puts s on one line and escapes the characters that would be read as inline markup.
+func escapeInline(s string) string {
 	s = strings.NewReplacer("\n", " ", "\r", " ", "<", "&lt;", "*", `\*`, "_", `\_`).Replace(s)
 	return s
 }

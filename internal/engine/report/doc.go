@@ -1,5 +1,4 @@
-// Package report tells people what Salvor knows: a diagnosis and a plan on one
-// screen, and a case as a story in Markdown, HTML and JSON, in English and
-// Chinese. It decides nothing and changes nothing; every sentence comes from
-// package say.
+// Package report renders Salvor's results in English and Chinese: diagnoses and plans for a terminal, and
+// case reports as Markdown, HTML and JSON. It makes no decisions and changes nothing. All its messages
+// come from package i18n.
 package report

@@ -9,15 +9,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// Document is the report on a case: what a program wants to know in fields, and the whole
-// story for people in Sections, in one language.
+// Document is the report on a case. Its fields are for scripts, and Sections has the full text for
+// readers, in one language.
 type Document struct {
-	// Lang is the language of its sentences.
+	// Lang is the language of the text.
 	Lang i18n.Language `json:"lang"`
 	// Case and Cluster name the case and the control plane.
 	Case    string `json:"case"`
 	Cluster string `json:"cluster,omitempty"`
-	// Outcome is stable; Title and Headline say it in words.
+	// Outcome is a stable value. Title and Headline describe it in words.
 	Outcome  Outcome `json:"outcome"`
 	Title    string  `json:"title"`
 	Headline string  `json:"headline"`
@@ -26,17 +26,17 @@ type Document struct {
 	Scenario diagnose.Scenario `json:"scenario,omitempty"`
 	// RootCause is the diagnosis in one sentence.
 	RootCause string `json:"rootCause,omitempty"`
-	// Plan is the plan's ID, Source the candidate from which the data came.
+	// Plan is the plan's ID, and Source is the candidate that the data came from.
 	Plan   string `json:"plan,omitempty"`
 	Source string `json:"source,omitempty"`
-	// Loss is what the plan announced; absent while there is no plan.
+	// Loss is the data loss that the plan announced. It is absent if there is no plan.
 	Loss *diagnose.Loss `json:"loss,omitempty"`
-	// Accepted is what the operator agreed to.
+	// Accepted lists the operator's approvals.
 	Accepted []Acceptance `json:"accepted,omitempty"`
-	// StepsDone of Steps were carried out.
+	// StepsDone is the number of completed steps, out of Steps.
 	StepsDone int `json:"stepsDone"`
 	Steps     int `json:"steps"`
-	// Runs are the first and each that resumed it.
+	// Runs lists the first run and each resumed run.
 	Runs []Run `json:"runs,omitempty"`
 	// Passed is absent while there is no verdict.
 	Passed   *bool            `json:"passed,omitempty"`
@@ -45,15 +45,15 @@ type Document struct {
 	Sections []Section        `json:"sections"`
 }
 
-// Acceptance is one agreement of the operator.
+// Acceptance is one approval by an operator.
 type Acceptance struct {
 	At time.Time `json:"at"`
 	By string    `json:"by,omitempty"`
-	// Note is what was agreed to.
+	// Note is what was approved.
 	Note string `json:"note,omitempty"`
 }
 
-// Section is one chapter of the story.
+// Section is one section of a report.
 type Section struct {
 	// ID is stable: "short", "found", "decided", "edited", "did", "lost", "proven",
 	// "times", "next".
@@ -63,7 +63,7 @@ type Section struct {
 }
 
 // Block is a paragraph, a list or a table; exactly one of Text, Items and
-// Table is set. A text within backticks is a command or a name as typed.
+// Table is set. Text in backticks is a literal command or name.
 type Block struct {
 	Mark  Mark     `json:"mark,omitempty"`
 	Text  string   `json:"text,omitempty"`
@@ -71,11 +71,11 @@ type Block struct {
 	Table *Table   `json:"table,omitempty"`
 }
 
-// Report tells the story of a case. Half a case gives half a story, which says what is
-// missing; only Options.Lang is used. The renderers Markdown and HTML only set it; JSON is
-// the document itself.
+// Report builds the report on a case. For an incomplete case, the report says what is missing. Only
+// Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is the
+// JSON report.
 func Report(c casefile.Case, o Options) Document {
-	t := teller{c: c, o: o, outcome: OutcomeOf(c), runs: runs(c.Journal)}
+	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: runs(c.Journal)}
 	lang := o.Lang
 	if lang == "" {
 		lang = i18n.English
@@ -99,7 +99,7 @@ func Report(c casefile.Case, o Options) Document {
 	}
 	d.Title, d.Headline = o.say("report.title", name), t.headline()
 	t.doc = &d
-	for _, chapter := range []func() Section{t.short, t.found, t.decided, t.edited, t.did, t.lost, t.proven, t.times, t.next} {
+	for _, chapter := range []func() Section{t.summarySection, t.findingsSection, t.decisionSection, t.editsSection, t.runsSection, t.lossSection, t.verificationSection, t.timesSection, t.nextSection} {
 		if s := chapter(); len(s.Blocks) > 0 {
 			s.Title = o.say("section." + s.ID)
 			d.Sections = append(d.Sections, s)
@@ -108,10 +108,10 @@ func Report(c casefile.Case, o Options) Document {
 	return d
 }
 
-// mark grades the headline: a recovery that lost something is no plain success.
+// mark returns the headline's mark. A recovery that lost data gets a warning rather than a success.
 func (d Document) mark() Mark {
 	m := d.Outcome.mark()
-	if m == MarkGood && d.Outcome.carriedOut() && d.Loss != nil && !d.Loss.NoneKnown() {
+	if m == MarkGood && d.Outcome.completed() && d.Loss != nil && !d.Loss.NoneKnown() {
 		return MarkWarn
 	}
 	return m

@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// editsOnScreen is how many objects are named for one reason.
+// editsOnScreen is the maximum number of objects listed per reason.
 const editsOnScreen = 12
 
-// edits writes what a plan does to objects, by reason, with the diff.
+// edits writes a plan's object edits with their diffs, grouped by reason.
 func (s *screen) edits(p plan.Plan) {
 	var reasons []string
 	of := map[string][]edit.Edit{}
@@ -36,7 +36,7 @@ func (s *screen) edits(p plan.Plan) {
 	}
 }
 
-// diffOf leaves out status and a quarantine's own marks.
+// diffOf summarizes an edit on one line, omitting status and the quarantine's own markers.
 func diffOf(e edit.Edit) string {
 	parts := []string{map[edit.Op]string{edit.Add: "+ ", edit.Park: "- ", edit.Change: "~ "}[e.Op] + e.Object.String()}
 	if e.Op != edit.Change {
@@ -50,13 +50,13 @@ func diffOf(e edit.Edit) string {
 	return strings.Join(parts, "; ")
 }
 
-// edited lists all edits of objects.
-func (t teller) edited() Section {
+// editsSection lists all object edits.
+func (t builder) editsSection() Section {
 	s := Section{ID: "edited"}
 	if t.c.Plan == nil {
 		return s
 	}
-	tab := Table{Head: t.o.heads("edit", "why")}
+	tab := Table{Head: t.o.columnHeads("edit", "why")}
 	for _, e := range t.c.Plan.Edits() {
 		tab.Rows = append(tab.Rows, Row{Cells: []string{diffOf(e), t.o.text(e.Why)}})
 	}
@@ -64,11 +64,11 @@ func (t teller) edited() Section {
 	return s
 }
 
-// Quarantines tells a recovery that leaves one.
+// Quarantines reports whether a plan leaves the cluster in quarantine.
 func Quarantines(p plan.Plan) bool {
-	return warns(p, "warning.quarantine", "warning.quarantine-incomplete")
+	return hasWarning(p, "warning.quarantine", "warning.quarantine-incomplete")
 }
 
-func warns(p plan.Plan, keys ...string) bool {
+func hasWarning(p plan.Plan, keys ...string) bool {
 	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return slices.Contains(keys, t.Key) })
 }

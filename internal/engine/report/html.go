@@ -10,19 +10,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// page is the template of the HTML report: one file with its style in it, and
-// well-formed as XML.
+// page is the template of the HTML report. The result is a single file with inline styles, and is
+// well-formed XML.
 //
 //go:embed page.tmpl
 var page string
 
-// HTML writes it as one self-contained page: no script, nothing loaded
-// from anywhere, ready to print.
+// HTML writes the page as self-contained, printable HTML without scripts or external resources.
 func (d Page) HTML(w io.Writer) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"rich": d.rich,
 		"line": oneLine,
-		"sign": func(m Mark) string { return strings.TrimSpace(lead(m)) },
+		"sign": func(m Mark) string { return strings.TrimSpace(markPrefix(m)) },
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
 		"tag":  d.Lang.Tag,
 	}).Parse(page)
@@ -35,13 +34,13 @@ func (d Page) HTML(w io.Writer) error {
 	return nil
 }
 
-// rich escapes a text and sets what stands in backticks as code.
+// rich escapes text for HTML and formats the parts in backticks as code.
 func (d Page) rich(text string) template.HTML {
 	var b strings.Builder
-	for i, piece := range spans(text) {
+	for i, piece := range splitCode(text) {
 		safe := template.HTMLEscapeString(piece)
 		if i%2 == 1 {
-			if d.Typed { // a browser breaks behind any hyphen
+			if d.Typed { // browsers would break the line after any hyphen
 				safe = regexp.MustCompile(`\S*-\S*`).ReplaceAllString(safe, `<span style="display:inline-block">$0</span>`)
 			}
 			safe = "<code>" + safe + "</code>"

@@ -9,9 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// JSON writes a document as docs/JSON.md describes it: one indented object
-// whose first field is its kind, followed by the fields of doc, which must
-// become a JSON object and have no field "kind" of its own.
+// JSON writes a document as described in docs/JSON.md: an indented object whose first field is "kind",
+// followed by the fields of doc. doc must encode as a JSON object without a "kind" field.
 func JSON(w io.Writer, kind string, doc any) error {
 	b, err := json.Marshal(doc)
 	if err != nil {
@@ -19,10 +18,10 @@ func JSON(w io.Writer, kind string, doc any) error {
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(b, &fields); err != nil || fields == nil {
-		return i18n.Errorf("write %s: %T does not become a JSON object", kind, doc)
+		return i18n.Errorf("write %s: %T does not encode as a JSON object", kind, doc)
 	}
 	if _, twice := fields["kind"]; twice {
-		return i18n.Errorf("write %s: %T has a field kind of its own", kind, doc)
+		return i18n.Errorf("write %s: %T already has a field named kind", kind, doc)
 	}
 	head, err := json.Marshal(map[string]string{"kind": kind})
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// lossMark grades a loss.
+// lossMark returns the mark for a loss.
 func lossMark(l diagnose.Loss) Mark {
 	switch {
 	case !l.Revisions.OK:
@@ -21,7 +21,7 @@ func lossMark(l diagnose.Loss) Mark {
 	return MarkGood
 }
 
-// lossText tells a loss in whole sentences, with what is in doubt about it.
+// lossText describes a loss in full sentences, including any uncertainty about it.
 func (o Options) lossText(l diagnose.Loss) string {
 	var parts []string
 	switch {
@@ -43,7 +43,7 @@ func (o Options) lossText(l diagnose.Loss) string {
 		if l.SinceIsFileTime {
 			key = "loss.since-file-time"
 		}
-		parts = append(parts, o.say(key, stamp(l.Since)))
+		parts = append(parts, o.say(key, timestamp(l.Since)))
 		if l.Forked {
 			parts = append(parts, o.say("loss.forked"))
 		}
@@ -57,7 +57,7 @@ func (o Options) lossText(l diagnose.Loss) string {
 	return o.sentences(parts...)
 }
 
-// lossShort tells a loss in a few words, for a table.
+// lossShort describes a loss in a few words, for a table.
 func (o Options) lossShort(l diagnose.Loss) string {
 	switch {
 	case !l.Revisions.OK:
@@ -72,7 +72,7 @@ func (o Options) lossShort(l diagnose.Loss) string {
 	return o.say("loss.short.revs", l.Revisions.Value)
 }
 
-// lossSample names lost objects, under a heading; empty when none are known.
+// lossSample returns a heading and one line per lost object, or nothing if no objects are known.
 func (o Options) lossSample(l diagnose.Loss) (heading string, lines []string) {
 	for _, x := range l.Sample {
 		line := x.Key
@@ -87,12 +87,11 @@ func (o Options) lossSample(l diagnose.Loss) (heading string, lines []string) {
 	return o.say("loss.sample", len(lines), l.Objects.Value), lines
 }
 
-// lossDetail says what helps to make an object good: when it was written and which images
-// ran.
+// lossDetail returns details that help to recreate a lost object: when it was written, and its images.
 func (o Options) lossDetail(x cluster.ChangedObject) string {
 	var parts []string
 	if !x.Written.IsZero() {
-		parts = append(parts, o.say("loss.written", stamp(x.Written)))
+		parts = append(parts, o.say("loss.written", timestamp(x.Written)))
 	}
 	if len(x.Images) > 0 {
 		parts = append(parts, o.say("loss.images", strings.Join(x.Images, " ")))
@@ -103,14 +102,14 @@ func (o Options) lossDetail(x cluster.ChangedObject) string {
 	return o.bracketed(o.list(parts))
 }
 
-// podsOnScreen is how many running pods a plan names; the report has all.
+// podsOnScreen is the maximum number of running pods listed with a plan. The report lists all.
 const podsOnScreen = 10
 
-// lossRunning names, under a heading, at most so many pods that run and would be missing;
-// empty when there are none.
-func (o Options) lossRunning(l diagnose.Loss, most int) (heading string, lines []string) {
-	for _, p := range l.Running[:min(most, len(l.Running))] {
-		parts := []string{o.say("loss.started", stamp(p.Created))}
+// lossRunning returns a heading and lines for up to limit running pods that the source lacks, or nothing
+// if there are none.
+func (o Options) lossRunning(l diagnose.Loss, limit int) (heading string, lines []string) {
+	for _, p := range l.Running[:min(limit, len(l.Running))] {
+		parts := []string{o.say("loss.started", timestamp(p.Created))}
 		if len(p.Images) > 0 {
 			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
 		}

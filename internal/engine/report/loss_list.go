@@ -8,15 +8,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// lostList gives the command that lists all that was written after the source of a
-// rebuild, and the machine to run it on: where the old data dir that reaches furthest was
-// set aside, beside the image that the new one was built from. Both are empty when no
-// data dir reaches further than the source.
-func lostList(c casefile.Case) (host, command string) {
+// lossDiffCommand returns the command that lists everything written after the source of a rebuild, and the
+// host to run it on. That is the host with the most advanced old data dir, which was moved aside next to
+// the image that its replacement was built from. Both are empty if no data dir is newer than the source.
+func lossDiffCommand(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || !c.Plan.Source.Revision.OK {
 		return "", ""
 	}
-	m, ok := c.Plan.Config.Member(furthest(*c.Facts, c.Plan.Source.Revision.Value))
+	m, ok := c.Plan.Config.Member(mostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
 	if !ok {
 		return "", ""
 	}
@@ -40,13 +39,13 @@ func lostList(c casefile.Case) (host, command string) {
 	return m.Host, diffCommand(image, aside[m.DataDir], aside[m.WALDir])
 }
 
-// listBefore is lostList while nothing has been moved: of a snapshot and the data dir on
-// its own machine, if that reaches furthest.
-func listBefore(c casefile.Case) (host, command string) {
+// lossDiffCommandBeforeRun is like lossDiffCommand for a plan that has not moved anything yet. It applies
+// only if the source is a snapshot on the same host as the most advanced data dir.
+func lossDiffCommandBeforeRun(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != diagnose.FromSnapshot {
 		return "", ""
 	}
-	m, ok := c.Plan.Config.Member(furthest(*c.Facts, c.Plan.Source.Revision.Value))
+	m, ok := c.Plan.Config.Member(mostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
 	if !ok || m.Host != c.Plan.Source.Host {
 		return "", ""
 	}
@@ -61,9 +60,8 @@ func diffCommand(a, b, walB string) string {
 	return command + cmdline.QuoteShell(a) + " " + cmdline.QuoteShell(b)
 }
 
-// otherWitnesses tells what containers and newer backups know of the time since a
-// snapshot.
-func (t teller) otherWitnesses(s *Section) {
+// addLossEvidence adds what running containers and newer backups reveal about writes after a snapshot.
+func (t builder) addLossEvidence(s *Section) {
 	p := t.c.Plan
 	if p.Source.Kind != diagnose.FromSnapshot || t.c.Diagnosis == nil {
 		return
@@ -84,8 +82,8 @@ func (t teller) otherWitnesses(s *Section) {
 	}
 }
 
-// sourceName names a candidate as commands take it: by its backup, which every machine can
-// read, or else by its file.
+// sourceName returns a candidate's name for use in a command. It prefers the name of the same backup in
+// the vault, which every host can read, over a file path.
 func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
 	for _, b := range all {
 		if b.Kind == diagnose.FromVault && (b.ID == c.ID || c.SHA256 != "" && b.SHA256 == c.SHA256) {
@@ -95,9 +93,9 @@ func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
 	return c.Path
 }
 
-// furthest names the member whose files reach furthest beyond a revision; empty when
-// none does.
-func furthest(f cluster.Facts, revision int64) string {
+// mostAdvancedMember returns the member whose files have the highest revision above the given one, or ""
+// if there is none.
+func mostAdvancedMember(f cluster.Facts, revision int64) string {
 	name := ""
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {

@@ -39,7 +39,7 @@ func TestLostObjects(t *testing.T) {
 // that lists the rest, with the files of the machine where that disk is.
 func TestCommandForTheWholeList(t *testing.T) {
 	c := allLost()
-	if _, command := lostList(c); command != "" {
+	if _, command := lossDiffCommand(c); command != "" {
 		t.Errorf("no disk is left, and yet: %s", command)
 	}
 	for i, revision := range []int64{18000, 20100, 20000} {

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Markdown writes it as GitHub-flavoured Markdown, which also reads
-// well as plain text. Names and messages from outside are escaped.
+// Markdown writes the page as GitHub-flavored Markdown that is also readable as plain text. It escapes
+// names and messages from other programs.
 func (d Page) Markdown(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", escapeMarkdown(d.Title))
@@ -37,13 +37,13 @@ func (bl Block) markdown(b *strings.Builder) {
 			fmt.Fprintf(b, "- %s\n", escapeMarkdown(i))
 		}
 	default:
-		fmt.Fprintf(b, "%s%s\n", lead(bl.Mark), escapeMarkdown(bl.Text))
+		fmt.Fprintf(b, "%s%s\n", markPrefix(bl.Mark), escapeMarkdown(bl.Text))
 	}
 	b.WriteString("\n")
 }
 
-// lead is a mark before a paragraph; an unmarked one has none.
-func lead(m Mark) string {
+// markPrefix returns the symbol to put before a paragraph, or "" for MarkNone.
+func markPrefix(m Mark) string {
 	if m == MarkNone {
 		return ""
 	}
@@ -57,7 +57,7 @@ func (t Table) markdown(b *strings.Builder) {
 	}
 	b.WriteString("\n|---|" + strings.Repeat("---|", len(t.Head)) + "\n")
 	for _, r := range t.Rows {
-		b.WriteString("| " + lead(r.Mark) + "|")
+		b.WriteString("| " + markPrefix(r.Mark) + "|")
 		for _, c := range r.Cells {
 			b.WriteString(" " + escapeMarkdown(c) + " |")
 		}
@@ -65,9 +65,9 @@ func (t Table) markdown(b *strings.Builder) {
 	}
 }
 
-// spans cuts a text at its backticks: every second piece is code. A text whose
-// backticks do not pair up is one piece without code.
-func spans(text string) []string {
+// splitCode splits text at backticks, so that the pieces at odd indexes are code. If the backticks are
+// unbalanced, it returns the text as a single piece.
+func splitCode(text string) []string {
 	text = oneLine(text)
 	if strings.Count(text, "`")%2 != 0 {
 		return []string{text}
@@ -75,13 +75,13 @@ func spans(text string) []string {
 	return strings.Split(text, "`")
 }
 
-// escapeMarkdown makes a text stand for itself, except for code in backticks.
+// escapeMarkdown escapes Markdown syntax in text, but keeps code spans in backticks.
 func escapeMarkdown(text string) string {
 	var b strings.Builder
-	for i, piece := range spans(text) {
+	for i, piece := range splitCode(text) {
 		if i%2 == 0 {
 			b.WriteString(escapePiece(piece, i == 0))
-		} else if piece != "" { // a row of backticks would leave the next piece outside of any code
+		} else if piece != "" { // an empty code span would unbalance the backticks that follow
 			b.WriteString("`" + strings.ReplaceAll(piece, "|", "\\|") + "`")
 		}
 	}

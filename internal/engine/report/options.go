@@ -8,16 +8,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Options say how a text is shown.
+// Options control how text is rendered.
 type Options struct {
 	// Lang is the language; English when empty.
 	Lang i18n.Language
-	// Colour adds ANSI colours. Every mark also is a sign and a word, so that
-	// nothing is lost without them.
+	// Colour enables ANSI colors. Every mark also has a symbol and a word, so color is never needed.
 	Colour bool
 	// Width is the terminal's width in columns; 80 when it is 0 or less.
 	Width int
-	// Verbose also shows evidence, and findings that another one explains.
+	// Verbose also shows evidence, and findings that are caused by other findings.
 	Verbose bool
 }
 
@@ -32,7 +31,7 @@ func (o Options) width() int {
 
 func (o Options) chinese() bool { return o.Lang == i18n.Chinese }
 
-// text renders a sentence.
+// text renders a message.
 func (o Options) text(t i18n.Text) string {
 	if o.chinese() {
 		return t.In(i18n.Chinese)
@@ -40,11 +39,11 @@ func (o Options) text(t i18n.Text) string {
 	return t.In(i18n.English)
 }
 
-// say renders the sentence of a key.
+// say renders the message with the given ID.
 func (o Options) say(key string, args ...any) string { return o.text(i18n.New(key, args...)) }
 
-// word renders a stable word of a document ("state", "lost"). A word that the
-// catalogue lacks is shown as it is.
+// word returns the display name of an enum value, such as ("state", "lost"). A value that is not in the
+// catalog is returned unchanged.
 func (o Options) word(table, word string) string {
 	key := table + "." + word
 	if !i18n.Has(key) {
@@ -69,7 +68,7 @@ func (o Options) sentences(parts ...string) string {
 	return strings.Join(parts, " ")
 }
 
-// bracket puts a text in brackets.
+// bracket puts text in parentheses.
 func (o Options) bracket(text string) string {
 	if o.chinese() {
 		return "（" + text + "）"
@@ -77,7 +76,7 @@ func (o Options) bracket(text string) string {
 	return "(" + text + ")"
 }
 
-// bracketed is a remark in brackets behind a text.
+// bracketed is like bracket, with the leading space needed to follow other text.
 func (o Options) bracketed(text string) string {
 	if o.chinese() {
 		return o.bracket(text)
@@ -85,7 +84,7 @@ func (o Options) bracketed(text string) string {
 	return " " + o.bracket(text)
 }
 
-// clauses joins remarks.
+// clauses joins items with semicolons.
 func (o Options) clauses(items []string) string {
 	if o.chinese() {
 		return strings.Join(items, "；")
@@ -93,7 +92,7 @@ func (o Options) clauses(items []string) string {
 	return strings.Join(items, "; ")
 }
 
-// list joins items of an enumeration.
+// list joins items with commas.
 func (o Options) list(items []string) string {
 	if o.chinese() {
 		return strings.Join(items, "、")
@@ -101,12 +100,12 @@ func (o Options) list(items []string) string {
 	return strings.Join(items, ", ")
 }
 
-// span tells a duration as people do, with two units at most.
-func (o Options) span(d time.Duration) string {
+// formatDuration formats a duration with at most two units.
+func (o Options) formatDuration(d time.Duration) string {
 	n := func(v time.Duration) string { return strconv.FormatInt(int64(v), 10) }
 	switch {
 	case d < 0:
-		return "-" + o.span(-d)
+		return "-" + o.formatDuration(-d)
 	case d < time.Second:
 		return o.say("span.ms", n(d.Round(time.Millisecond)/time.Millisecond))
 	case d < 10*time.Second:
@@ -136,7 +135,7 @@ const (
 	clockForm = "15:04:05 UTC"
 )
 
-func stamp(t time.Time) string { return t.UTC().Format(stampForm) }
+func timestamp(t time.Time) string { return t.UTC().Format(stampForm) }
 
-// clock is a time of day; a step's day stands in the line of its run.
-func clock(t time.Time) string { return t.UTC().Format(clockForm) }
+// timeOfDay formats a time without its date. For a step, the date is shown with its run.
+func timeOfDay(t time.Time) string { return t.UTC().Format(clockForm) }

@@ -5,29 +5,28 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Outcome is what came of a case, in one word; it is stable.
+// Outcome is the result of a case. Its values never change.
 type Outcome string
 
 // The outcomes, in the order in which a case passes through them.
 const (
 	OutcomeEmpty      Outcome = "empty"       // there is no diagnosis
-	OutcomeHealthy    Outcome = "healthy"     // nothing had to be done
+	OutcomeHealthy    Outcome = "healthy"     // no recovery was needed
 	OutcomeDiagnosed  Outcome = "diagnosed"   // there is no plan
 	OutcomeRefused    Outcome = "refused"     // a recovery would not help
-	OutcomeUndecided  Outcome = "undecided"   // too little could be observed
-	OutcomePlanned    Outcome = "planned"     // the plan was not begun
-	OutcomeUnfinished Outcome = "unfinished"  // the run was cut off
+	OutcomeUndecided  Outcome = "undecided"   // there was not enough information
+	OutcomePlanned    Outcome = "planned"     // the plan has not started
+	OutcomeUnfinished Outcome = "unfinished"  // the run was interrupted
 	OutcomeStopped    Outcome = "stopped"     // a step failed
-	OutcomeUnverified Outcome = "unverified"  // all was done, and there is no verdict
-	OutcomeNotProven  Outcome = "not-proven"  // the verdict did not pass
-	OutcomeIncomplete Outcome = "incomplete"  // the verdict passed, but the plan omits objects that were requested
-	OutcomeRecovered  Outcome = "recovered"   // the verdict passed
-	OutcomeRolledBack Outcome = "rolled-back" // the plan took another case back
-	OutcomeCleanedUp  Outcome = "cleaned-up"  // the plan removed what another case had left
+	OutcomeUnverified Outcome = "unverified"  // all steps are done, but verification has not run
+	OutcomeNotProven  Outcome = "not-proven"  // verification failed
+	OutcomeIncomplete Outcome = "incomplete"  // verification passed, but the plan omits objects that were requested
+	OutcomeRecovered  Outcome = "recovered"   // verification passed
+	OutcomeRolledBack Outcome = "rolled-back" // the plan rolled back another case
+	OutcomeCleanedUp  Outcome = "cleaned-up"  // the plan deleted the old data that another case had kept
 )
 
-// OutcomeOf judges a case by its files. It calls nothing recovered that no
-// verdict has proved.
+// OutcomeOf derives a case's outcome from its files. It returns OutcomeRecovered only if verification passed.
 func OutcomeOf(c casefile.Case) Outcome {
 	if c.Plan == nil {
 		return withoutPlan(c)
@@ -43,7 +42,7 @@ func OutcomeOf(c casefile.Case) Outcome {
 		return OutcomeStopped
 	}
 	switch {
-	case c.Plan.Undoes != "" && deletes(*c.Plan):
+	case c.Plan.Undoes != "" && isCleanup(*c.Plan):
 		return OutcomeCleanedUp
 	case c.Plan.Undoes != "":
 		return OutcomeRolledBack
@@ -87,12 +86,12 @@ func (o Outcome) mark() Mark {
 	return MarkWarn
 }
 
-// carriedOut tells whether all steps were done.
-func (o Outcome) carriedOut() bool {
+// completed reports whether all steps of a plan were done, not counting a rollback or cleanup.
+func (o Outcome) completed() bool {
 	return o == OutcomeUnverified || o == OutcomeNotProven || o == OutcomeIncomplete || o == OutcomeRecovered
 }
 
-// begun tells whether any step may have been done.
+// begun reports whether any step may have run.
 func (o Outcome) begun() bool {
-	return o.carriedOut() || o == OutcomeUnfinished || o == OutcomeStopped || o == OutcomeRolledBack || o == OutcomeCleanedUp
+	return o.completed() || o == OutcomeUnfinished || o == OutcomeStopped || o == OutcomeRolledBack || o == OutcomeCleanedUp
 }

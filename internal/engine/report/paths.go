@@ -9,19 +9,19 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// Paths shortens the paths in the steps of a plan to what tells them apart. The whole ones
-// are in the case folder.
+// Paths abbreviates the paths in a plan's steps by omitting the parts they share. The full paths are in
+// the case directory.
 type Paths struct {
-	// Below is a long folder that all of them lie in, written as "…"; empty without one.
+	// Below is a long directory that contains all the paths, and is shown as "…". It may be empty.
 	Below string
-	// name is that of the case, of which only the end is written.
+	// name is the case's name, of which only the suffix is shown.
 	name string
 }
 
-// longFolder is the length from which a folder that all paths share is left out.
-const longFolder = 20
+// minSharedDirLength is the length from which a shared directory is abbreviated.
+const minSharedDirLength = 20
 
-// PathsOf finds out what the paths of a plan have in common.
+// PathsOf finds the parts that the paths in a plan have in common.
 func PathsOf(p plan.Plan) Paths {
 	out := Paths{name: p.Case}
 	if p.Undoes != "" {
@@ -31,22 +31,22 @@ func PathsOf(p plan.Plan) Paths {
 	first := true
 	for _, s := range p.Steps {
 		for _, m := range absolute.FindAllStringSubmatch(s.Action.Text().In(i18n.English), -1) {
-			folder := path.Dir(m[1])
+			dir := path.Dir(m[1])
 			if first {
-				out.Below, first = folder, false
+				out.Below, first = dir, false
 			}
-			for out.Below != "/" && folder != out.Below && !strings.HasPrefix(folder, out.Below+"/") {
+			for out.Below != "/" && dir != out.Below && !strings.HasPrefix(dir, out.Below+"/") {
 				out.Below = path.Dir(out.Below)
 			}
 		}
 	}
-	if len(out.Below) < longFolder {
+	if len(out.Below) < minSharedDirLength {
 		out.Below = ""
 	}
 	return out
 }
 
-// Short shortens the paths in a sentence.
+// Short abbreviates the paths in text.
 func (p Paths) Short(text string) string {
 	if p.Below != "" {
 		text = strings.ReplaceAll(text, p.Below+"/", "…/")

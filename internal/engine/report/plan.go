@@ -13,13 +13,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Plan writes a plan for the person who has to agree to it: what it loses
-// first, then what to know, every step, and what will be asked.
+// Plan writes a plan for the operator to approve: the data loss first, then the warnings, the steps, and
+// the questions that will be asked.
 func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
 	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
-	if !upToOperators(p) {
+	if !mayLoseIndirectly(p) {
 		s.item(lossMark(p.Loss), o.lossText(p.Loss))
 	}
 	s.lost(o.lossSample(p.Loss))
@@ -28,16 +28,16 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		s.item(MarkNone, o.say("screen.source", p.Source.ID))
 	}
 	switch {
-	case p.Undoes != "" && p.Basis == "": // of plan.Forget
+	case p.Undoes != "" && p.Basis == "": // a plan from plan.Forget
 		s.item(MarkNone, o.say("screen.forgets", p.Undoes))
-	case p.Undoes != "" && deletes(p):
+	case p.Undoes != "" && isCleanup(p):
 		s.item(MarkBad, o.say("screen.cleans", p.Undoes))
 	case p.Undoes != "" && p.Task != "":
 		s.item(MarkWarn, o.say("screen.undoes-task", p.Undoes))
 	case p.Undoes != "":
 		s.item(MarkWarn, o.say("screen.undoes", p.Undoes))
 	}
-	s.texts("screen.warnings", MarkWarn, o.all(warnings(p)))
+	s.texts("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
 	s.edits(p)
 	s.head("screen.steps")
 	paths := PathsOf(p)
@@ -45,14 +45,15 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		s.item(MarkNone, o.say("screen.below", paths.Below))
 	}
 	s.steps(p, paths)
-	s.texts("screen.asked", MarkNone, o.all(Asks(p)))
+	s.texts("screen.asked", MarkNone, o.renderAll(Asks(p)))
 	if s.err != nil {
 		return i18n.Errorf("write plan: %w", s.err)
 	}
 	return nil
 }
 
-// nameOf says what a plan is for. A takeover answers nothing that is wrong with the standby.
+// nameOf returns the key of a plan's display name. A takeover is not named after its scenario, because
+// nothing is wrong with the standby.
 func nameOf(p plan.Plan) string {
 	if p.TakesOver() {
 		return "takeover"
@@ -60,13 +61,13 @@ func nameOf(p plan.Plan) string {
 	return cmp.Or(string(p.Task), string(p.Scenario))
 }
 
-// upToOperators tells a plan that loses nothing itself and must not promise so: operators, or the
-// plan that follows it, may lose data because of it.
-func upToOperators(p plan.Plan) bool {
-	return warns(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace", "warning.takeover")
+// mayLoseIndirectly reports whether a plan must not promise that nothing is lost, although it loses nothing
+// itself. Kubernetes operators, or the plan that follows it, may lose data as a result of it.
+func mayLoseIndirectly(p plan.Plan) bool {
+	return hasWarning(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace", "warning.takeover")
 }
 
-// lost writes a list of what is lost, if it has anything.
+// lost writes a list of lost items under a heading, if there are any.
 func (s *screen) lost(heading string, lines []string) {
 	if heading != "" {
 		s.item(MarkBad, heading)
@@ -76,7 +77,7 @@ func (s *screen) lost(heading string, lines []string) {
 	}
 }
 
-// warnings are the plan's own without what the loss already says.
+// warnings returns the plan's warnings, except one that is already shown as the loss's doubt.
 func warnings(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	for _, t := range p.Warnings {
@@ -87,7 +88,7 @@ func warnings(p plan.Plan) []i18n.Text {
 	return out
 }
 
-func (o Options) all(ts []i18n.Text) []string {
+func (o Options) renderAll(ts []i18n.Text) []string {
 	var out []string
 	for _, t := range ts {
 		out = append(out, o.text(t))
@@ -95,8 +96,8 @@ func (o Options) all(ts []i18n.Text) []string {
 	return out
 }
 
-// Asks tells what a person is asked before the plan is carried out, and what
-// the answer covers. It is never empty.
+// Asks returns the questions that the operator is asked before a plan runs, and what the approval covers.
+// The result is never empty.
 func Asks(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
@@ -106,7 +107,7 @@ func Asks(p plan.Plan) []i18n.Text {
 		out = append(out, i18n.New("ask.loss", p.Loss.Revisions.Value))
 	case !p.Loss.Proven:
 		out = append(out, i18n.New("ask.unproven"))
-	case upToOperators(p):
+	case mayLoseIndirectly(p):
 		out = append(out, i18n.New("ask.plain"))
 	default:
 		out = append(out, i18n.New("ask.once"))
@@ -136,7 +137,7 @@ func riskMark(r action.Risk) Mark {
 	return MarkNone
 }
 
-// steps writes the numbered steps, one host's column wide.
+// steps writes the numbered steps, with the hosts aligned in a column.
 func (s *screen) steps(p plan.Plan, paths Paths) {
 	number := map[plan.StepID]int{}
 	hosts := 0
@@ -155,8 +156,7 @@ func (s *screen) steps(p plan.Plan, paths Paths) {
 	}
 }
 
-// step writes one step; the tail, which is never broken, stands behind it or
-// on a line of its own.
+// step writes one step. The tail is never wrapped: it follows the text, or goes on a line of its own.
 func (s *screen) step(lead, text, tail string, m Mark) {
 	lines := wrap(text, s.o.width()-columns(lead))
 	for _, l := range lines[:len(lines)-1] {
@@ -171,8 +171,8 @@ func (s *screen) step(lead, text, tail string, m Mark) {
 	s.line(lead + last + s.paint(m.ansi(), tail))
 }
 
-// order says when a step begins, where that is not simply after the one before
-// it: beside an earlier one, or after others.
+// order describes when a step starts, unless it simply follows the previous step: together with an earlier
+// step, or after specific ones.
 func (o Options) order(p plan.Plan, i int, number map[plan.StepID]int) string {
 	mine := needs(p.Steps[i], number)
 	for k := range i {
@@ -195,7 +195,7 @@ func needs(s plan.Step, number map[plan.StepID]int) []int {
 	return out
 }
 
-// ranges writes sorted numbers shortly: "1-3, 7".
+// ranges formats sorted numbers compactly, such as "1-3, 7".
 func ranges(ns []int) string {
 	var out []string
 	for i := 0; i < len(ns); {

@@ -337,7 +337,7 @@ func TestRuns(t *testing.T) {
 func TestSpan(t *testing.T) {
 	for d, want := range map[time.Duration]string{0: "0 ms", 1500 * time.Microsecond: "2 ms", 1200 * time.Millisecond: "1.2 s", 59600 * time.Millisecond: "1 min",
 		72 * time.Second: "1 min 12 s", time.Hour + 5*time.Second: "1 h", 125 * time.Minute: "2 h 5 min", 26 * time.Hour: "1 d 2 h", -3 * time.Second: "-3.0 s"} {
-		if got := (Options{}).span(d); got != want {
+		if got := (Options{}).formatDuration(d); got != want {
 			t.Errorf("%v is %q, want %q", d, got, want)
 		}
 	}

@@ -22,7 +22,7 @@ type Table struct {
 	Rows []Row    `json:"rows"`
 }
 
-// pruned leaves out the columns in which nothing stands.
+// pruned returns the table without its empty columns.
 func (t Table) pruned() Table {
 	out := Table{}
 	full := make([]bool, len(t.Head))
@@ -59,13 +59,13 @@ func stateMark(s diagnose.State) Mark {
 	return MarkOpen
 }
 
-// members is the table of the configured members. The cluster ID is shown only
-// for a member that has another one than the rest.
+// members returns the table of configured members. The cluster ID is shown only for a member whose ID
+// differs from the cluster's.
 func (o Options) members(d diagnose.Diagnosis, f cluster.Facts) Table {
-	t := Table{Head: o.heads("member", "host", "state", "revision", "position", "cluster")}
+	t := Table{Head: o.columnHeads("member", "host", "state", "revision", "position", "cluster")}
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
-		revision, position, id := standing(facts)
+		revision, position, id := memberPosition(facts)
 		foreign := ""
 		if id.OK && (!d.ClusterID.OK || id.Value != d.ClusterID.Value) {
 			foreign = id.Value.String()
@@ -75,7 +75,7 @@ func (o Options) members(d diagnose.Diagnosis, f cluster.Facts) Table {
 	return t
 }
 
-func (o Options) heads(names ...string) []string {
+func (o Options) columnHeads(names ...string) []string {
 	var out []string
 	for _, n := range names {
 		out = append(out, o.say("column."+n))
@@ -83,24 +83,24 @@ func (o Options) heads(names ...string) []string {
 	return out
 }
 
-// unseen stands where nobody could look.
-const unseen = "?"
+// unknownCell is shown for a value that could not be observed.
+const unknownCell = "?"
 
-// standing is how far a member has come, alive or at rest. A data dir that is
-// gone has no standing; one that could not be read has an unknown one.
-func standing(m cluster.MemberFacts) (revision, position string, id cluster.Known[cluster.ID]) {
+// memberPosition returns a member's revision, raft position and cluster ID, from its status if it is running
+// and otherwise from its files. They are empty if it has no data, and "?" if its data could not be read.
+func memberPosition(m cluster.MemberFacts) (revision, position string, id cluster.Known[cluster.ID]) {
 	if m.Live.OK {
 		l := m.Live.Value
 		return fmt.Sprint(l.Revision), fmt.Sprintf("%d/%d", l.Term, l.Index), cluster.Is(l.ClusterID)
 	}
 	if !m.Disk.OK {
-		return unseen, unseen, cluster.Unknown[cluster.ID]("%s", m.Disk.Explain())
+		return unknownCell, unknownCell, cluster.Unknown[cluster.ID]("%s", m.Disk.Explain())
 	}
 	if m.Disk.Value.State != cluster.DirData {
 		return "", "", cluster.Unknown[cluster.ID]("no data dir")
 	}
 	d := m.Disk.Value
-	revision, position = unseen, unseen
+	revision, position = unknownCell, unknownCell
 	if d.DB.OK {
 		n := d.DB.Value.Revision
 		if d.Log.OK {
@@ -125,7 +125,7 @@ func candidateMark(c diagnose.Candidate) Mark {
 	return MarkNone
 }
 
-// candidateCells is what a candidate offers: revision, age, integrity, loss.
+// candidateCells returns a candidate's revision, age, integrity and loss.
 func (o Options) candidateCells(c diagnose.Candidate, at time.Time) []string {
 	revision, age, loss := "", "", ""
 	if c.Revision.OK {
@@ -135,7 +135,7 @@ func (o Options) candidateCells(c diagnose.Candidate, at time.Time) []string {
 	case c.Kind == diagnose.FromQuorum:
 		age = o.say("screen.age-now")
 	case !c.At.IsZero():
-		age = o.span(max(0, at.Sub(c.At)))
+		age = o.formatDuration(max(0, at.Sub(c.At)))
 	}
 	if c.Integrity != diagnose.Unusable {
 		loss = o.lossShort(c.Loss)
@@ -143,11 +143,10 @@ func (o Options) candidateCells(c diagnose.Candidate, at time.Time) []string {
 	return []string{revision, age, o.word("integrity", string(c.Integrity)), loss}
 }
 
-// candidates is the table of what the data could come from; more are those that it has
-// no room for.
+// candidates returns the table of possible data sources, and the number of candidates omitted from it.
 func (o Options) candidates(d diagnose.Diagnosis) (t Table, more int) {
-	t = Table{Head: o.heads("candidate", "revision", "age", "integrity", "loss", "why")}
-	shown, more := few(d.Candidates, fewOnPage)
+	t = Table{Head: o.columnHeads("candidate", "revision", "age", "integrity", "loss", "why")}
+	shown, more := limitCandidates(d.Candidates, maxOnPage)
 	for _, c := range shown {
 		cells := append([]string{c.ID}, o.candidateCells(c, d.At)...)
 		t.Rows = append(t.Rows, Row{candidateMark(c), append(cells, o.text(c.Why))})
@@ -173,7 +172,7 @@ func codes(cs []diagnose.Code) string {
 	return strings.Join(out, ", ")
 }
 
-// unknowns are what could not be observed, each with what would tell.
+// unknowns lists what could not be observed, each with how to find out.
 func (o Options) unknowns(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, u := range d.Unknown {

@@ -12,21 +12,21 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Handbook is what a cluster's runbook is made from. It names where keys lie, and holds none.
+// Runbook is the input for a cluster's runbook. A runbook says where keys are stored, but contains none.
 type Handbook struct {
 	Config       cluster.Config
 	At           time.Time
 	Certificates []certs.Machine
 }
 
-// Page writes it in one language. Only its head and foot depend on the time.
+// Page renders the runbook in one language. Only its subtitle and footer depend on the time.
 func (h Handbook) Page(o Options) Page {
-	p := Page{Lang: o.Lang, Title: o.say("runbook.title", h.Config.Cluster), Subtitle: stamp(h.At), Headline: o.say("runbook.first"), Mark: MarkWarn, Typed: true,
-		Foot: o.say("runbook.foot", "salvor runbook", stamp(h.At))}
+	p := Page{Lang: o.Lang, Title: o.say("runbook.title", h.Config.Cluster), Subtitle: timestamp(h.At), Headline: o.say("runbook.first"), Mark: MarkWarn, Typed: true,
+		Foot: o.say("runbook.foot", "salvor runbook", timestamp(h.At))}
 	for _, c := range []struct {
 		id    string
 		write func(*Section, Options)
-	}{{"contacts", h.contacts}, {"disasters", h.disasters}, {"machines", h.machines}, {"keys", h.keys}, {"power", h.power}, {"applications", h.applications}} {
+	}{{"contacts", h.contacts}, {"disasters", h.disasters}, {"machines", h.hosts}, {"keys", h.keys}, {"power", h.power}, {"applications", h.applications}} {
 		s := Section{ID: c.id, Title: o.word("chapter", c.id)}
 		if c.write(&s, o); len(s.Blocks) > 0 {
 			p.Sections = append(p.Sections, s)
@@ -38,11 +38,11 @@ func (h Handbook) Page(o Options) Page {
 func (t *Table) add(cells ...string) { t.Rows = append(t.Rows, Row{Cells: cells}) }
 
 func (h Handbook) contacts(s *Section, o Options) {
-	t := Table{Head: o.heads("call", "name", "role", "reach")}
+	t := Table{Head: o.columnHeads("call", "name", "role", "reach")}
 	for _, c := range slices.SortedStableFunc(slices.Values(h.Config.Runbook.Contacts), func(a, b cluster.Contact) int { return cmp.Compare(a.After, b.After) }) {
 		when := o.say("runbook.at-once")
 		if c.After > 0 {
-			when = o.say("runbook.after", o.span(time.Duration(c.After)))
+			when = o.say("runbook.after", o.formatDuration(time.Duration(c.After)))
 		}
 		t.add(when, c.Name, c.Role, c.Reach)
 	}
@@ -50,50 +50,52 @@ func (h Handbook) contacts(s *Section, o Options) {
 		s.text(MarkWarn, o.say("audit.unset", "runbook.contacts"))
 	}
 	if rto := h.Config.Objectives.RTO; rto > 0 {
-		s.text(MarkNone, o.say("runbook.rto", o.span(time.Duration(rto))))
+		s.text(MarkNone, o.say("runbook.rto", o.formatDuration(time.Duration(rto))))
 	}
 }
 
-// typed quotes a word of a command. A backtick would end the code in which that is set.
-func typed(word string) string {
+// quoteArg quotes a command argument. It also encodes backticks, which would end the surrounding code span.
+func quoteArg(word string) string {
 	return strings.ReplaceAll(cmdline.QuoteShell(word), "`", `'"$(printf '\140')"'`)
 }
 
-// reach gives the flags by which init, and put-back, find the machines from another one.
-// Any control plane may have made the newest backup, whose salvor.yaml calls it local.
-func (h Handbook) reach() (hosts, at string) {
+// hostFlags returns the flags with which `salvor init` (hosts) and `salvor vault put-back` (at) reach the
+// hosts from elsewhere. Every control plane host needs --at, because any of them may have taken the newest
+// backup, whose salvor.yaml lists that host as local.
+func (h Handbook) hostFlags() (hosts, at string) {
 	var jump, sudo, state string
 	for _, m := range h.Config.Hosts {
 		address := h.address(m)
 		if m.Gone || address == "" {
 			continue
 		}
-		if hosts += " --host " + typed(address); m.Address == "" || h.Config.IsControlPlane(m.Name) {
-			at += " --at " + typed(m.Name+"="+address)
+		if hosts += " --host " + quoteArg(address); m.Address == "" || h.Config.IsControlPlane(m.Name) {
+			at += " --at " + quoteArg(m.Name+"="+address)
 		}
 		if m.Sudo {
 			sudo = " --sudo"
 		}
 		if state == "" && m.State() != cluster.DefaultStateDir {
-			state = " --state-dir " + typed(m.State())
+			state = " --state-dir " + quoteArg(m.State())
 		}
 		if jump == "" {
 			for _, j := range m.Jump {
-				jump += " --jump " + typed(j)
+				jump += " --jump " + quoteArg(j)
 			}
 		}
 	}
 	return hosts + jump + sudo + state, at
 }
 
-// vault gives the flags that find and open the backups. --identity would displace a passphrase.
-func (h Handbook) vault() (flags string) {
+// vaultFlags returns the flags that locate and decrypt the backups. It omits --identity if there is a
+// passphrase, which that flag would override.
+func (h Handbook) vaultFlags() (flags string) {
 	v := h.Config.Vault
 	if v == nil {
 		return ""
 	}
 	for _, t := range v.Targets {
-		flags += " --target " + typed(t.Argument())
+		flags += " --target " + quoteArg(t.Argument())
 	}
 	if !v.Plain && v.PassphraseFile == "" {
 		flags += " --identity KEY.txt"
@@ -102,38 +104,38 @@ func (h Handbook) vault() (flags string) {
 }
 
 func (h Handbook) disasters(s *Section, o Options) {
-	cfg, from := h.Config, h.vault()
-	hosts, at := h.reach()
-	t := Table{Head: o.heads("happened", "do")}
-	cure := func(when bool, key string, commands ...string) {
+	cfg, from := h.Config, h.vaultFlags()
+	hosts, at := h.hostFlags()
+	t := Table{Head: o.columnHeads("happened", "do")}
+	addRow := func(when bool, key string, commands ...string) {
 		if when {
 			t.add(o.word("disaster", key), "`"+strings.Join(commands, "` → `")+"`")
 		}
 	}
 	k8s, vault := len(cfg.APIServers()) > 0, cfg.Vault != nil
-	cure(true, "config", "salvor init --name "+typed(cfg.Cluster)+hosts) // its backups go by the name
-	cure(true, "etcd", "salvor diagnose", "salvor recover")
+	addRow(true, "config", "salvor init --name "+quoteArg(cfg.Cluster)+hosts) // backups are looked up by the cluster's name
+	addRow(true, "etcd", "salvor diagnose", "salvor recover")
 	for _, m := range cfg.Hosts {
 		if !m.Gone && cfg.HasMember(m.Name) {
-			t.add(o.say("runbook.gone", m.Name), code("salvor recover --gone "+typed(m.Name)))
+			t.add(o.say("runbook.gone", m.Name), code("salvor recover --gone "+quoteArg(m.Name)))
 		}
 	}
-	cure(vault, "disks", "salvor recover"+from)
-	cure(vault, "machines", "salvor vault put-back"+from+at, "salvor recover"+from)
-	cure(cfg.Standby.Of != "", "first", "salvor standby", "salvor standby takeover")
-	cure(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
-	cure(true, "certificates", "salvor certs", "salvor certs renew")
-	cure(!vault || !k8s, "ca", "salvor certs new-ca")
-	cure(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+from, "salvor verify --canary")
-	cure(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
-	cure(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+from)
-	cure(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+from, "salvor recover --at TIME"+from)
-	cure(k8s, "node", "salvor nodes", "salvor nodes release NAME")
-	cure(k8s, "volume", "salvor volumes", "salvor volumes restore NAMESPACE")
-	cure(k8s, "restored", "salvor quarantine show", "salvor quarantine lift all", "salvor verify --for 24h")
-	cure(len(cfg.Heal.May) > 0, "healer", "salvor heal", "salvor diagnose")
-	cure(true, "interrupted", "salvor cases", "salvor resume")
-	cure(k8s && vault, "none", "salvor audit", "salvor drill"+from)
+	addRow(vault, "disks", "salvor recover"+from)
+	addRow(vault, "machines", "salvor vault put-back"+from+at, "salvor recover"+from)
+	addRow(cfg.Standby.Of != "", "first", "salvor standby", "salvor standby takeover")
+	addRow(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
+	addRow(true, "certificates", "salvor certs", "salvor certs renew")
+	addRow(!vault || !k8s, "ca", "salvor certs new-ca")
+	addRow(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+from, "salvor verify --canary")
+	addRow(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
+	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+from)
+	addRow(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+from, "salvor recover --at TIME"+from)
+	addRow(k8s, "node", "salvor nodes", "salvor nodes release NAME")
+	addRow(k8s, "volume", "salvor volumes", "salvor volumes restore NAMESPACE")
+	addRow(k8s, "restored", "salvor quarantine show", "salvor quarantine lift all", "salvor verify --for 24h")
+	addRow(len(cfg.Heal.May) > 0, "healer", "salvor heal", "salvor diagnose")
+	addRow(true, "interrupted", "salvor cases", "salvor resume")
+	addRow(k8s && vault, "none", "salvor audit", "salvor drill"+from)
 	if len(cfg.Heal.May) > 0 {
 		s.text(MarkWarn, o.say("runbook.heal"))
 	}
@@ -141,7 +143,8 @@ func (h Handbook) disasters(s *Section, o Options) {
 	s.text(MarkNone, o.say("runbook.host-keys"))
 }
 
-// address is how others reach a machine, also the one on which this is written.
+// address returns the SSH address of a host. For the local host, which has none in the configuration, it
+// is derived from the host's URLs.
 func (h Handbook) address(m cluster.Host) string {
 	n, _ := h.Config.Node(m.Name)
 	own := n.API
@@ -154,7 +157,7 @@ func (h Handbook) address(m cluster.Host) string {
 	if m.Address != "" || err != nil || u.Hostname() == "" {
 		return m.Address
 	}
-	for _, other := range h.Config.Hosts { // where sudo is the way, root may not log in
+	for _, other := range h.Config.Hosts { // if the other hosts use sudo, root login may be disabled
 		if a, err := cluster.ParseSSHAddress(other.Address); err == nil && other.Sudo && a.User != "" {
 			return a.User + "@" + u.Hostname()
 		}
@@ -162,8 +165,8 @@ func (h Handbook) address(m cluster.Host) string {
 	return "root@" + u.Hostname()
 }
 
-func (h Handbook) machines(s *Section, o Options) {
-	t := Table{Head: o.heads("host", "reach", "zone", "member", "api")}
+func (h Handbook) hosts(s *Section, o Options) {
+	t := Table{Head: o.columnHeads("host", "reach", "zone", "member", "api")}
 	for _, m := range h.Config.Hosts {
 		var members []string
 		for _, e := range h.Config.Members {
@@ -192,10 +195,10 @@ func (h Handbook) keys(s *Section, o Options) {
 		s.text(MarkNone, o.say("runbook.key", h.Config.Runbook.KeyPlace))
 	}
 	s.text(MarkNone, o.say("runbook.copies"))
-	t := Table{Head: o.heads("host", "ca-keys", "first-end")}
+	t := Table{Head: o.columnHeads("host", "ca-keys", "first-end")}
 	for _, m := range h.Certificates {
 		if m.List == nil {
-			t.add(m.Host, unseen, unseen)
+			t.add(m.Host, unknownCell, unknownCell)
 		} else if len(m.Certificates) > 0 {
 			var keys []string
 			for _, c := range m.Certificates {
@@ -211,20 +214,20 @@ func (h Handbook) keys(s *Section, o Options) {
 }
 
 func (h Handbook) power(s *Section, o Options) {
-	var turns [3][]string // etcd, API servers, workers
+	var stages [3][]string // etcd, API servers, workers
 	for _, m := range h.Config.Hosts {
 		switch n, is := h.Config.Node(m.Name); {
 		case m.Gone:
 		case slices.ContainsFunc(h.Config.Members, func(e cluster.Member) bool { return e.Host == m.Name }):
-			turns[0] = append(turns[0], m.Name)
+			stages[0] = append(stages[0], m.Name)
 		case n.API != "":
-			turns[1] = append(turns[1], m.Name)
+			stages[1] = append(stages[1], m.Name)
 		case is:
-			turns[2] = append(turns[2], m.Name)
+			stages[2] = append(stages[2], m.Name)
 		}
 	}
 	var order []string
-	for _, names := range turns {
+	for _, names := range stages {
 		if len(names) > 0 {
 			order = append(order, strings.Join(names, " + "))
 		}
@@ -236,14 +239,14 @@ func (h Handbook) power(s *Section, o Options) {
 		s.text(MarkNone, o.say("runbook.power-hook"))
 	}
 	if ups := h.Config.Power.UPS; ups != "" {
-		s.text(MarkNone, o.say("runbook.ups", code("upsc "+typed(ups))))
+		s.text(MarkNone, o.say("runbook.ups", code("upsc "+quoteArg(ups))))
 	}
 }
 
 func (h Handbook) applications(s *Section, o Options) {
-	t := Table{Head: o.heads("name", "owner", "selector", "check")}
+	t := Table{Head: o.columnHeads("name", "owner", "selector", "check")}
 	for _, a := range h.Config.ByPriority() {
-		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+typed(a.Name)))
+		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+quoteArg(a.Name)))
 	}
 	s.table(t)
 }

@@ -3,53 +3,58 @@ package report
 import (
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Run is one pass over a plan: the first, or a resume.
+// Run is one execution of a plan: the first, or a resumed one.
 type Run struct {
 	By    string    `json:"by,omitempty"`
 	Began time.Time `json:"began"`
-	// Ended is empty when the journal shows no end: the process was killed.
+	// Ended is absent if the journal records no end, which means that the process was killed.
 	Ended time.Time `json:"ended,omitzero"`
-	// Last is the time of the run's last line.
-	Last     time.Time `json:"last"`
-	Error    string    `json:"error,omitempty"`
-	Attempts []Attempt `json:"attempts"`
+	// Last is the time of the run's last journal entry.
+	Last  time.Time `json:"last"`
+	Error string    `json:"error,omitempty"`
+	// ErrorText is Error as a translatable message, if the journal has one.
+	ErrorText i18n.Text `json:"-"`
+	Attempts  []Attempt `json:"attempts"`
 }
 
-// Result is how an attempt at a step ended; it is stable.
+// Result is how an attempt at a step ended. Its values never change.
 type Result string
 
 // The results.
 const (
-	// ResultDone has succeeded.
+	// ResultDone means that the step succeeded.
 	ResultDone Result = "done"
-	// ResultFound was already there when it was asked for.
+	// ResultFound means that the step's effect was already in place.
 	ResultFound Result = "found"
-	// ResultFailed reported an error.
+	// ResultFailed means that the step returned an error.
 	ResultFailed Result = "failed"
-	// ResultSkipped was not tried; the run went on without it.
+	// ResultSkipped means that the run continued without attempting the step.
 	ResultSkipped Result = "skipped"
-	// ResultInterrupted has no end in the journal.
+	// ResultInterrupted means that the journal records no end for the step.
 	ResultInterrupted Result = "interrupted"
 )
 
-// Attempt is one try of one step.
+// Attempt is one attempt to run a step.
 type Attempt struct {
 	Step plan.StepID `json:"step"`
 	Host string      `json:"host,omitempty"`
-	// Started is empty when the step was found done, or failed, before it began.
+	// Started is absent if the step was already done, or failed before it started.
 	Started time.Time `json:"started,omitzero"`
 	Ended   time.Time `json:"ended,omitzero"`
 	Result  Result    `json:"result"`
 	Error   string    `json:"error,omitempty"`
+	// ErrorText is Error as a translatable message, if the journal has one.
+	ErrorText i18n.Text `json:"-"`
 }
 
-// runs reads the journal as runs and attempts. It takes the lines as they are:
-// a step that started and has no end stays interrupted, whatever came later.
+// runs groups a journal into runs and attempts. An attempt that started and has no end stays interrupted,
+// even if a later run completed the step.
 func runs(journal []casefile.Entry) []Run {
 	var out []Run
 	for _, e := range journal {
@@ -60,15 +65,15 @@ func runs(journal []casefile.Entry) []Run {
 			out = append(out, Run{By: e.By, Began: e.At, Last: e.At})
 			continue
 		}
-		if len(out) == 0 { // a journal that lost its head
+		if len(out) == 0 { // the beginning of the journal is missing
 			out = append(out, Run{Began: e.At})
 		}
-		out[len(out)-1].note(e)
+		out[len(out)-1].apply(e)
 	}
 	return out
 }
 
-func (r *Run) note(e casefile.Entry) {
+func (r *Run) apply(e casefile.Entry) {
 	r.Last = e.At
 	switch e.Event {
 	case casefile.EventStarted:
@@ -78,11 +83,11 @@ func (r *Run) note(e casefile.Entry) {
 	case casefile.EventSkipped:
 		r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: ResultSkipped, Error: e.Note})
 	case casefile.EventEnded:
-		r.Ended, r.Error = e.At, e.Error
+		r.Ended, r.Error, r.ErrorText = e.At, e.Error, e.ErrorText
 	}
 }
 
-// close ends the newest attempt at a step, or notes one that never started.
+// close records the end of the newest attempt at a step, or adds an attempt that never started.
 func (r *Run) close(e casefile.Entry) {
 	result := ResultDone
 	if e.Event == casefile.EventFailed {
@@ -94,18 +99,18 @@ func (r *Run) close(e casefile.Entry) {
 			continue
 		}
 		if !a.Ended.IsZero() {
-			break // it was tried before, and this time never started
+			break // that attempt is an earlier one, and this one never started
 		}
-		a.Ended, a.Result, a.Error = e.At, result, e.Error
+		a.Ended, a.Result, a.Error, a.ErrorText = e.At, result, e.Error, e.ErrorText
 		return
 	}
 	if e.Found {
 		result = ResultFound
 	}
-	r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: result, Error: e.Error})
+	r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: result, Error: e.Error, ErrorText: e.ErrorText})
 }
 
-// doneSteps are the steps of a plan that the journal shows as done.
+// doneSteps returns the steps of a plan that the journal records as done.
 func doneSteps(p plan.Plan, journal []casefile.Entry) map[plan.StepID]bool {
 	out := map[plan.StepID]bool{}
 	for _, e := range journal {
@@ -116,7 +121,7 @@ func doneSteps(p plan.Plan, journal []casefile.Entry) map[plan.StepID]bool {
 	return out
 }
 
-// firstDone is when the first step of a kind was done.
+// firstDone returns when the first step of a kind was done, or the zero time if none was.
 func firstDone(p plan.Plan, journal []casefile.Entry, kind action.Kind) time.Time {
 	for _, e := range journal {
 		if s, ok := p.Step(e.Step); ok && e.Event == casefile.EventDone && s.Action.Kind() == kind {

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// Mark says how something stands. It is shown as a sign, in colour where there
-// are colours, and always beside a word.
+// Mark is a status indicator. It is shown as a symbol, colored if color is enabled, and always next to text.
 type Mark string
 
 // The marks.
@@ -18,7 +17,7 @@ const (
 	MarkOpen Mark = "open"
 )
 
-// sign is the mark without colour.
+// sign returns the mark's symbol.
 func (m Mark) sign() string {
 	switch m {
 	case MarkGood:
@@ -47,11 +46,12 @@ func (m Mark) ansi() string {
 	return ""
 }
 
-// screen writes to a terminal; the first error is kept and ends the output.
+// screen writes to a terminal. After the first error it writes nothing more.
 type screen struct {
+	// o holds the rendering options.
 	w io.Writer
 	o Options
-	// err is the first failure of w.
+	// err is the first error returned by w.
 	err error
 }
 
@@ -61,7 +61,7 @@ func (s *screen) line(text string) {
 	}
 }
 
-// paint colours a text with an ANSI code.
+// paint colors text with an ANSI code.
 func (s *screen) paint(code, text string) string {
 	if !s.o.Colour || code == "" || text == "" {
 		return text
@@ -74,7 +74,7 @@ func (s *screen) head(key string) {
 	s.line(s.paint("1", s.o.say(key)))
 }
 
-// item writes a marked text, its further lines under its first.
+// item writes a mark and a wrapped text with a hanging indent.
 func (s *screen) item(m Mark, text string) {
 	for i, l := range wrap(text, s.o.width()-4) {
 		if i == 0 {
@@ -85,7 +85,7 @@ func (s *screen) item(m Mark, text string) {
 	}
 }
 
-// under writes a text below an item.
+// under writes indented, dimmed text below an item.
 func (s *screen) under(text string) {
 	for _, l := range wrap(text, s.o.width()-4) {
 		s.line("    " + s.paint("2", l))
@@ -118,14 +118,14 @@ func aligned(cells []string, widths []int) string {
 	return strings.TrimRight(strings.Join(out, "  "), " ")
 }
 
-// Sheet writes a table alone; columns in which nothing stands are left out.
+// WriteTable writes a table without its empty columns.
 func Sheet(w io.Writer, t Table, o Options) error {
 	s := &screen{w: w, o: o}
 	s.grid(t)
 	return s.err
 }
 
-// Items writes a heading and what belongs under it, each with a mark.
+// Items writes a heading and a list of texts, each with the mark m.
 func Items(w io.Writer, head string, m Mark, texts []string, o Options) error {
 	s := &screen{w: w, o: o}
 	if head != "" {

@@ -8,23 +8,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Times are the durations of a case and the objectives that they are held
-// against. What is not known is absent, never zero.
+// Times holds the durations of a case and the objectives that they are compared with. An unknown value is
+// absent, never zero.
 type Times struct {
-	// From is when the observation began, from which everything counts: when
-	// the outage itself began, nothing tells.
+	// From is when the observation began. All durations are measured from it, because the start of the
+	// outage itself is unknown.
 	From time.Time `json:"from,omitzero"`
-	// ToQuorum, ToCanary and ToVerdict are seconds from From to the first
-	// linearizable read, to the first write that every member returned, and
-	// to the passed verdict.
+	// ToQuorum, ToCanary and ToVerdict are the seconds from From to the first linearizable read, to the
+	// first write read back from every member, and to successful verification.
 	ToQuorum  *float64 `json:"toQuorumSeconds,omitempty"`
 	ToCanary  *float64 `json:"toCanarySeconds,omitempty"`
 	ToVerdict *float64 `json:"toVerdictSeconds,omitempty"`
-	// RTO is the objective in seconds; RTOMet judges ToVerdict by it.
+	// RTO is the objective in seconds. RTOMet is true if ToVerdict is within it.
 	RTO    *float64 `json:"rtoObjectiveSeconds,omitempty"`
 	RTOMet *bool    `json:"rtoMet,omitempty"`
-	// RPOAtMost is an upper bound, in seconds, of the span whose writes are
-	// lost; RPO the objective; RPOMet judges the one by the other.
+	// RPOAtMost is an upper bound, in seconds, on the period whose writes are lost. RPO is the objective,
+	// and RPOMet is true if RPOAtMost is within it.
 	RPOAtMost *float64 `json:"rpoAtMostSeconds,omitempty"`
 	RPO       *float64 `json:"rpoObjectiveSeconds,omitempty"`
 	RPOMet    *bool    `json:"rpoMet,omitempty"`
@@ -48,9 +47,9 @@ func timesOf(c casefile.Case) Times {
 		t.ToVerdict = since(t.From, c.Verdict.At)
 	}
 	if t.RTO != nil && t.ToVerdict != nil {
-		t.RTOMet = is(*t.ToVerdict <= *t.RTO)
+		t.RTOMet = boolPtr(*t.ToVerdict <= *t.RTO)
 	}
-	if OutcomeOf(c).carriedOut() {
+	if OutcomeOf(c).completed() {
 		t.rpo(*c.Plan)
 	}
 	return t
@@ -72,9 +71,9 @@ func (t *Times) objectives(c casefile.Case) {
 	}
 }
 
-// rpo bounds the span of the lost writes. The last write is not known, so the
-// span runs to the observation; a bound above the objective decides nothing
-// unless the loss is known to be real.
+// rpo computes an upper bound on the period of lost writes. The time of the last write is unknown, so the
+// period extends to the observation. There is no bound if the loss is unproven, the source's time is
+// unreliable, or the histories forked.
 func (t *Times) rpo(p plan.Plan) {
 	switch {
 	case p.Loss.NoneKnown() && p.Loss.Proven:
@@ -85,12 +84,12 @@ func (t *Times) rpo(p plan.Plan) {
 		t.RPOAtMost = since(p.Loss.Since, t.From)
 	}
 	if t.RPO != nil && t.RPOAtMost != nil {
-		t.RPOMet = is(*t.RPOAtMost <= *t.RPO)
+		t.RPOMet = boolPtr(*t.RPOAtMost <= *t.RPO)
 	}
 }
 
-// since gives the seconds between two moments; nil when the second is missing
-// or lies before the first, as with a clock that was set.
+// since returns the seconds between two times. It returns nil if to is zero or before from, which can
+// happen after a clock change.
 func since(from, to time.Time) *float64 {
 	if to.IsZero() || to.Before(from) {
 		return nil
@@ -103,6 +102,6 @@ func seconds(d time.Duration) *float64 {
 	return &s
 }
 
-func is(b bool) *bool { return &b }
+func boolPtr(b bool) *bool { return &b }
 
 func duration(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

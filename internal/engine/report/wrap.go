@@ -16,8 +16,8 @@ func columns(s string) int {
 	return n
 }
 
-// wide are the ranges of Unicode's East Asian Width W and F (UAX #11) that
-// matter here: CJK letters, punctuation and full-width forms.
+// wide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK letters,
+// punctuation and full-width forms.
 func wide(r rune) bool {
 	return r >= 0x1100 && r <= 0x115f || r >= 0x2e80 && r <= 0x303e || r >= 0x3041 && r <= 0xa4cf ||
 		r >= 0xac00 && r <= 0xd7a3 || r >= 0xf900 && r <= 0xfaff || r >= 0xfe30 && r <= 0xfe4f ||
@@ -34,15 +34,14 @@ func runeColumns(r rune) int {
 	return 1
 }
 
-// closing must not begin a line.
+// closing is the punctuation that must not begin a line.
 const closing = "，。；：、！？）》」』”’…"
 
-// opening must not end a line.
+// opening is the punctuation that must not end a line.
 const opening = "（《「『“‘"
 
 // wrap breaks a text into lines of at most width columns, at spaces and
-// between Chinese characters. A word that is longer than a line stays whole: a
-// path that was broken cannot be copied.
+// between Chinese characters. A word that is longer than a line is not broken, so that paths can be copied.
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
@@ -50,7 +49,7 @@ func wrap(text string, width int) []string {
 		lines = append(lines, strings.TrimRight(line, " "))
 		line, used = "", 0
 	}
-	for _, a := range atoms(text) {
+	for _, a := range unbreakableParts(text) {
 		n := columns(a)
 		if used > 0 && used+columns(strings.TrimRight(a, " ")) > width {
 			flush()
@@ -68,8 +67,8 @@ func wrap(text string, width int) []string {
 	return lines
 }
 
-// atoms cuts a text into pieces that stay together.
-func atoms(text string) []string {
+// unbreakableParts splits text at every position where a line may break.
+func unbreakableParts(text string) []string {
 	var out []string
 	var piece []rune
 	for _, r := range oneLine(text) {
@@ -95,8 +94,8 @@ func mayBreak(a, b rune) bool {
 	return wide(a) || wide(b)
 }
 
-// oneLine makes control characters of foreign text (an error of etcd, a file
-// name) harmless: they can neither break a table nor steer the terminal.
+// oneLine puts untrusted text, such as an etcd error or a file name, on one line and escapes its control
+// characters, so that it cannot break a table or control the terminal.
 func oneLine(s string) string {
 	return cluster.Printable(strings.NewReplacer("\n", " ", "\t", " ", "\r", " ").Replace(s))
 }
@@ -105,8 +104,8 @@ func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-columns(s)))
 }
 
-// Pad fills a text with blanks to a width on a terminal, where a Chinese sign takes two
-// columns; a negative width puts them before it.
+// Pad pads s with spaces to a width in terminal columns, counting a Chinese character as two. A negative
+// width pads on the left.
 func Pad(s string, width int) string {
 	if width < 0 {
 		return strings.Repeat(" ", max(0, -width-columns(s))) + s

@@ -13,8 +13,8 @@ import (
 
 // journaled is a run of one action on hosts a, b, …, behind a step of another kind that
 // has failed. An outcome is a result as JSON, or the words of a failure.
-func journaled(a action.Action, outcomes ...string) view {
-	var v view
+func journaled(a action.Action, outcomes ...string) verifier {
+	var v verifier
 	v.Plan.Steps = []plan.Step{{ID: "other", Action: action.Wake{}}}
 	for i, o := range outcomes {
 		s := plan.Step{ID: plan.StepID(rune('a' + i)), Host: string(rune('a' + i)), Action: a}

@@ -7,28 +7,29 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 )
 
-// judged is what one API server answered.
-type judged struct {
+// apiResult is the result of probing one API server.
+type apiResult struct {
 	node cluster.Node
 	apiprobe.Answer
 	err error
 }
 
-// api judges what stands on etcd; nothing, when nothing does.
-func (v view) api(ctx context.Context) []casefile.Check {
+// api runs the Kubernetes checks. It returns nothing if the plan expects no API servers.
+func (v verifier) api(ctx context.Context) []casefile.Check {
 	if len(v.Plan.Expect.APIServers) == 0 {
 		return nil
 	}
-	var all []judged
+	var all []apiResult
 	for _, n := range v.Plan.Config.APIServers() {
 		for _, u := range v.Plan.Expect.APIServers {
 			if n.API == u {
-				all = append(all, judged{node: n})
+				all = append(all, apiResult{node: n})
 			}
 		}
 	}
@@ -48,7 +49,7 @@ func (v view) api(ctx context.Context) []casefile.Check {
 	return append([]casefile.Check{apiReady(all), apiIdentity(all), apiObjects(all), apiToken(all), v.apiWatch(all), podsCheck(all)}, v.service(ctx, all)...)
 }
 
-func (v view) apiRequest(host string) apiprobe.Request {
+func (v verifier) apiRequest(host string) apiprobe.Request {
 	r := apiprobe.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), Living: v.Plan.Expect.BuiltBy == "", Excused: v.Plan.Expect.Excused}
 	for _, s := range v.Plan.Steps {
 		if s.Host != host || r.Source != "" {
@@ -65,15 +66,15 @@ func (v view) apiRequest(host string) apiprobe.Request {
 	return r
 }
 
-// apiReady demands that every API server says that it is ready.
-func apiReady(all []judged) casefile.Check {
+// apiReady checks that every API server reports that it is ready.
+func apiReady(all []apiResult) casefile.Check {
 	var good []string
 	for _, j := range all {
 		switch {
 		case j.err != nil:
-			return unknown("api-ready", j.node.Host+": "+j.err.Error())
+			return unknown("api-ready", about(j.node.Host, j.err))
 		case !j.Ready.OK:
-			return unknown("api-ready", j.node.Host+": "+j.Ready.Why)
+			return unknown("api-ready", about(j.node.Host, j.Ready.Explain()))
 		case !j.Ready.Value:
 			return failed("api-ready", "api-not-ready", j.node.API, j.Ready.Explain())
 		}
@@ -82,14 +83,14 @@ func apiReady(all []judged) casefile.Check {
 	return passed("api-ready", "api-ready", strings.Join(good, ", "))
 }
 
-// apiIdentity demands that all API servers show one kube-system, and the
-// source's where it is known.
-func apiIdentity(all []judged) casefile.Check {
+// apiIdentity checks that all API servers report the same kube-system UID, and that it matches the source's
+// if that is known.
+func apiIdentity(all []apiResult) casefile.Check {
 	uids := map[string]bool{}
 	source := ""
 	for _, j := range all {
 		if !j.UID.OK {
-			return unknown("api-identity", j.node.Host+": "+j.UID.Why)
+			return unknown("api-identity", about(j.node.Host, j.UID.Explain()))
 		}
 		uids[j.UID.Value] = true
 		if j.SourceUID.OK {
@@ -102,7 +103,7 @@ func apiIdentity(all []judged) casefile.Check {
 	}
 	switch {
 	case len(all) == 0:
-		return unknown("api-identity", "no API server was asked")
+		return unknown("api-identity", noAPIServerQueried)
 	case len(uids) > 1 || source != "" && uid != source:
 		return failed("api-identity", "api-identity-differs", fmt.Sprint(len(uids)), source)
 	case source == "":
@@ -111,13 +112,13 @@ func apiIdentity(all []judged) casefile.Check {
 	return passed("api-identity", "api-identity", uid)
 }
 
-// apiObjects demands that the API has the objects of the source: exactly as many
-// of each kind, but for what was made since.
-func apiObjects(all []judged) casefile.Check {
-	why := "no API server was asked"
+// apiObjects checks that the API has the objects of the source: the same number of each kind, apart from
+// those created since.
+func apiObjects(all []apiResult) casefile.Check {
+	why := noAPIServerQueried
 	for _, j := range all {
 		if !j.Objects.OK {
-			why = j.Objects.Why
+			why = j.Objects.Explain()
 			continue
 		}
 		switch {
@@ -140,29 +141,28 @@ func orNone(list []string) string {
 	return strings.Join(list, "; ")
 }
 
-// apiToken demands that a service account's token from before is still taken;
-// without one on any machine there is nothing to try.
-func apiToken(all []judged) casefile.Check {
-	why := "no API server was asked"
-	refused := ""
+// apiToken checks that a service account token from before the recovery is still accepted. It does not
+// apply if no host has such a token.
+func apiToken(all []apiResult) casefile.Check {
+	why := noAPIServerQueried
+	var refused i18n.Text
 	for _, j := range all {
 		if j.Token.OK {
 			return passed("api-token", "api-token", j.Token.Value)
 		}
-		why = j.Token.Why
+		why = j.Token.Explain()
 		if j.Token.Reason == cluster.ReasonLogin {
 			refused = why
 		}
 	}
-	if refused != "" {
+	if !refused.IsZero() {
 		return failed("api-token", "api-token-refused", refused)
 	}
 	return casefile.Check{Name: "api-token", Result: casefile.NotApplicable, Text: unknown("", why).Text}
 }
 
-// apiWatch demands that every API server refuses a watch from before a rebuild,
-// so that its client lists again.
-func (v view) apiWatch(all []judged) casefile.Check {
+// apiWatch checks that every API server rejects a watch from before a rebuild, so that its client relists.
+func (v verifier) apiWatch(all []apiResult) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {
 		return skipped("api-watch", "old-watch-living")
@@ -170,7 +170,7 @@ func (v view) apiWatch(all []judged) casefile.Check {
 	for _, j := range all {
 		switch {
 		case !j.TooOld.OK:
-			return unknown("api-watch", j.node.Host+": "+j.TooOld.Why)
+			return unknown("api-watch", about(j.node.Host, j.TooOld.Explain()))
 		case !j.TooOld.Value:
 			return failed("api-watch", "api-watch-open", from, j.node.API)
 		}

@@ -15,17 +15,17 @@ import (
 )
 
 // served is what two API servers in good order answer.
-func served() []judged {
+func served() []apiResult {
 	one := apiprobe.Answer{Ready: cluster.Is(true), UID: cluster.Is("u-1"), SourceUID: cluster.Is("u-1"), Token: cluster.Is("system:serviceaccount:a:b"), TooOld: cluster.Is(true)}
 	one.Objects = cluster.Is(int64(30))
-	return []judged{{node: cluster.Node{Host: "a", API: "https://a"}, Answer: one}, {node: cluster.Node{Host: "b", API: "https://b"}, Answer: one}}
+	return []apiResult{{node: cluster.Node{Host: "a", API: "https://a"}, Answer: one}, {node: cluster.Node{Host: "b", API: "https://b"}, Answer: one}}
 }
 
 // TestEachAPICheckHasItsFault: whatever one API server shows wrongly fails the
 // check that is there for it, also when the other is in order.
 func TestEachAPICheckHasItsFault(t *testing.T) {
-	rebuilt := view{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
-	checks := map[string]func([]judged) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
+	rebuilt := verifier{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
+	checks := map[string]func([]apiResult) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
 	for name, check := range checks {
 		if got := check(served()); got.Name != name || got.Result != casefile.Passed {
 			t.Errorf("%s in good order: %+v", name, got)
@@ -35,39 +35,39 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 		name, check string
 		want        casefile.Outcome
 		says        string
-		wreck       func(a, b *judged)
+		wreck       func(a, b *apiResult)
 	}{
-		{"no route", "api-ready", casefile.NotKnown, "no route", func(_, b *judged) { b.err = errors.New("no route") }},
-		{"no answer", "api-ready", casefile.NotKnown, "timed out", func(_, b *judged) { b.Ready = cluster.Unknown[bool]("timed out") }},
-		{"not ready", "api-ready", casefile.Failed, "etcd failed", func(_, b *judged) { b.Ready = cluster.Known[bool]{OK: true, Why: "etcd failed"} }},
-		{"two clusters", "api-identity", casefile.Failed, "2", func(_, b *judged) { b.UID = cluster.Is("u-2") }},
-		{"another cluster than the source", "api-identity", casefile.Failed, "u-1", func(a, b *judged) { a.UID, b.UID = cluster.Is("u-2"), cluster.Is("u-2") }},
-		{"an identity that nobody could read", "api-identity", casefile.NotKnown, "forbidden", func(_, b *judged) { b.UID = cluster.Unknown[string]("forbidden") }},
-		{"no source", "api-identity", casefile.Passed, "u-1", func(a, b *judged) {
+		{"no route", "api-ready", casefile.NotKnown, "no route", func(_, b *apiResult) { b.err = errors.New("no route") }},
+		{"no answer", "api-ready", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.Ready = cluster.Unknown[bool]("timed out") }},
+		{"not ready", "api-ready", casefile.Failed, "etcd failed", func(_, b *apiResult) { b.Ready = cluster.Known[bool]{OK: true, Why: "etcd failed"} }},
+		{"two clusters", "api-identity", casefile.Failed, "2", func(_, b *apiResult) { b.UID = cluster.Is("u-2") }},
+		{"another cluster than the source", "api-identity", casefile.Failed, "u-1", func(a, b *apiResult) { a.UID, b.UID = cluster.Is("u-2"), cluster.Is("u-2") }},
+		{"an identity that nobody could read", "api-identity", casefile.NotKnown, "forbidden", func(_, b *apiResult) { b.UID = cluster.Unknown[string]("forbidden") }},
+		{"no source", "api-identity", casefile.Passed, "u-1", func(a, b *apiResult) {
 			a.SourceUID, b.SourceUID = cluster.Unknown[string](""), cluster.Unknown[string]("")
 		}},
-		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *judged) { a.Missing = []string{"secrets: 2"} }},
-		{"objects of somebody else", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *judged) { a.Strange = []string{"nodes: 1"} }},
-		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *judged) { a.More = []string{"leases: 3"} }},
-		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *judged) { a.Gone = []string{"pods: 4"} }},
-		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *judged) {
+		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *apiResult) { a.Missing = []string{"secrets: 2"} }},
+		{"objects of somebody else", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Strange = []string{"nodes: 1"} }},
+		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *apiResult) { a.More = []string{"leases: 3"} }},
+		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *apiResult) { a.Gone = []string{"pods: 4"} }},
+		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *apiResult) {
 			a.Objects = cluster.Unknown[int64]("no source")
 			b.Missing = []string{"secrets: 2"}
 		}},
-		{"nobody could count", "api-objects", casefile.NotApplicable, "no source", func(a, b *judged) {
+		{"nobody could count", "api-objects", casefile.NotApplicable, "no source", func(a, b *apiResult) {
 			a.Objects, b.Objects = cluster.Unknown[int64]("no source"), cluster.Unknown[int64]("no source")
 		}},
-		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *judged) {
+		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin), cluster.Unknown[string]("no pod")
 		}},
-		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *judged) {
+		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
 		}},
-		{"one machine has none", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *judged) {
+		{"one machine has none", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *apiResult) {
 			a.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin)
 		}},
-		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *judged) { b.TooOld = cluster.Is(false) }},
-		{"a watch that nobody could try", "api-watch", casefile.NotKnown, "timed out", func(_, b *judged) { b.TooOld = cluster.Unknown[bool]("timed out") }},
+		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *apiResult) { b.TooOld = cluster.Is(false) }},
+		{"a watch that nobody could try", "api-watch", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.TooOld = cluster.Unknown[bool]("timed out") }},
 	} {
 		all := served()
 		c.wreck(&all[0], &all[1])
@@ -75,7 +75,7 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 			t.Errorf("%s: %+v, want %s with %q", c.name, got, c.want, c.says)
 		}
 	}
-	if got := (view{}).apiWatch(served()); got.Result != casefile.NotApplicable {
+	if got := (verifier{}).apiWatch(served()); got.Result != casefile.NotApplicable {
 		t.Errorf("a cluster that lived on: %+v", got)
 	}
 	if got := apiIdentity(nil); got.Result != casefile.NotKnown {
@@ -87,7 +87,7 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 // snapshot that was taken before, and the moment at which the run first began.
 func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 	at := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
-	v := view{Subject: Subject{
+	v := verifier{Subject: Subject{
 		Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80, BuiltBy: "build"}, Steps: []plan.Step{
 			{Host: "a", Action: action.BuildMember{Image: "/a/image.db"}}, {Host: "a", Action: action.BuildMember{Image: "/a/second.db"}},
 			{Host: "b", Action: action.StopMember{}}, {Host: "b", Action: action.SaveSnapshot{Out: "/b/before.db"}},
@@ -110,7 +110,7 @@ func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
 	all := served()
 	all[0].err, all[1].Ready = errors.New("no route"), cluster.Known[bool]{OK: true, Why: "not ready"}
-	v := view{}
+	v := verifier{}
 	for _, balancer := range []string{"", "https://lb"} {
 		v.Plan.Config.Kubernetes.LoadBalancer = balancer
 		got := v.service(t.Context(), all)
@@ -139,7 +139,7 @@ func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
 	if got := v.service(t.Context(), nil); got != nil {
 		t.Errorf("nothing stands on etcd: %+v", got)
 	}
-	if got := (view{}).api(t.Context()); got != nil {
+	if got := (verifier{}).api(t.Context()); got != nil {
 		t.Errorf("nothing stands on etcd: %+v", got)
 	}
 }

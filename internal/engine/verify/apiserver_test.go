@@ -21,7 +21,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 			{Host: "a", API: dead, Kubeconfig: s.Kubeconfig, APIServer: unit}, {Host: "b", API: s.URL, Kubeconfig: s.Kubeconfig, APIServer: unit}}},
 		Applications: []cluster.Application{{Name: "shop", Namespace: "default", Selector: "app=shop"}},
 	}
-	v := view{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Expect: plan.Expect{APIServers: []string{s.URL}}}}}
+	v := verifier{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Expect: plan.Expect{APIServers: []string{s.URL}}}}}
 	named := func(all []casefile.Check, name string) casefile.Check {
 		if i := slices.IndexFunc(all, func(c casefile.Check) bool { return c.Name == name }); i >= 0 {
 			return all[i]

@@ -246,7 +246,7 @@ func TestEveryCheckHasItsBadCluster(t *testing.T) {
 	}
 	songless := w
 	songless.Plan.Steps = w.Plan.Steps[:2]
-	if got := (view{Subject: songless.Subject}).canary(t.Context()); got.Result != casefile.NotApplicable {
+	if got := (verifier{Subject: songless.Subject}).canary(t.Context()); got.Result != casefile.NotApplicable {
 		t.Errorf("a plan without a canary: %+v", got)
 	}
 	w.compacted()

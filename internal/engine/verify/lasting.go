@@ -2,25 +2,24 @@ package verify
 
 import (
 	"context"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// lasting asks every step whose effect has to last, on its machine.
-func (v view) lasting(ctx context.Context) []casefile.Check {
+// lastingEffects checks, on each step's host, that the steps with a lasting effect are still in effect.
+func (v verifier) lastingEffects(ctx context.Context) []casefile.Check {
 	var out []casefile.Check
 	for _, s := range v.Plan.Steps {
 		if s.Action.Traits().Lasts {
-			out = append(out, v.lasts(ctx, s))
+			out = append(out, v.checkLastingEffect(ctx, s))
 		}
 	}
 	return out
 }
 
-func (v view) lasts(ctx context.Context, s plan.Step) casefile.Check {
+func (v verifier) checkLastingEffect(ctx context.Context, s plan.Step) casefile.Check {
 	name := string(s.Action.Kind())
 	h, err := v.Fleet.Host(s.Host)
 	if err != nil {
@@ -29,7 +28,7 @@ func (v view) lasts(ctx context.Context, s plan.Step) casefile.Check {
 	state, _, err := h.Done(ctx, v.Plan.Config, v.Plan.Case, s.Action)
 	switch {
 	case err != nil:
-		return unknown(name, s.Host+": "+strings.TrimSpace(err.Error()))
+		return unknown(name, about(s.Host, err))
 	case state != action.Yes:
 		return failed(name, "lasts-not", s.Host)
 	}

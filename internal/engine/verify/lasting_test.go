@@ -33,10 +33,10 @@ func TestWhatHasToLastIsAskedAgain(t *testing.T) {
 		{"h", []certs.Renewal{{Path: filepath.Join(dir, "gone.crt")}}, casefile.NotKnown},
 		{"nowhere", nil, casefile.NotKnown},
 	} {
-		v := view{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Steps: []plan.Step{
+		v := verifier{Subject: Subject{Fleet: fleetOf(t, cfg), Plan: plan.Plan{Config: cfg, Steps: []plan.Step{
 			{Host: k.host, Action: action.RenewCertificates{Files: k.files}}, {Host: k.host, Action: action.AwaitAPI{}},
 		}}}}
-		if got := v.lasting(t.Context()); len(got) != 1 || got[0].Result != k.want || got[0].Name != "renew-certificates" {
+		if got := v.lastingEffects(t.Context()); len(got) != 1 || got[0].Result != k.want || got[0].Name != "renew-certificates" {
 			t.Errorf("%+v: %+v", k, got)
 		}
 	}

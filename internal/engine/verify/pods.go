@@ -7,16 +7,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// podsCheck demands that the pods that were ready before are ready again. What was
-// broken before does not count against the recovery. Without an answer the API
-// servers' own check has failed.
-func podsCheck(all []judged) casefile.Check {
+// podsCheck checks that the pods that were ready before the recovery are ready again. Pods that were
+// already broken do not count. If there is no result, the API server checks have failed too.
+func podsCheck(all []apiResult) casefile.Check {
 	if len(all) == 0 || !all[0].Pods.OK {
-		why := "no API server was asked"
+		why := noAPIServerQueried
 		if len(all) > 0 {
-			why = all[0].node.Host + ": " + all[0].Pods.Why
+			why = about(all[0].node.Host, all[0].Pods.Explain())
 			if all[0].err != nil {
-				why = all[0].node.Host + ": " + all[0].err.Error()
+				why = about(all[0].node.Host, all[0].err)
 			}
 		}
 		return unknown("pods", why)
@@ -24,17 +23,17 @@ func podsCheck(all []judged) casefile.Check {
 	p := all[0].Pods.Value
 	switch {
 	case len(p.HeldUp) > 0:
-		return failed("pods", "pods-held-up", some(p.HeldUp))
+		return failed("pods", "pods-held-up", shortList(p.HeldUp))
 	case len(p.Missing) > 0:
-		return failed("pods", "pods-missing", some(p.Missing))
+		return failed("pods", "pods-missing", shortList(p.Missing))
 	case len(p.Before) > 0:
-		return passed("pods", "pods-before", p.Ready, some(p.Before))
+		return passed("pods", "pods-before", p.Ready, shortList(p.Before))
 	}
 	return passed("pods", "pods", p.Ready)
 }
 
-// some names as many as a person reads.
-func some(list []string) string {
+// shortList joins items, truncating a long list.
+func shortList(list []string) string {
 	const enough = 8
 	if len(list) <= enough {
 		return strings.Join(list, ", ")

@@ -26,7 +26,7 @@ func TestPodsCount(t *testing.T) {
 		"more than one can read":  {apiprobe.Pods{Missing: many}, casefile.Failed, "h, … (+2)"},
 		"as many as one can read": {apiprobe.Pods{Missing: many[:8]}, casefile.Failed, "g, h."},
 	} {
-		got := podsCheck([]judged{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}})
+		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}})
 		if strings.Contains(got.Text.String(), "Not caused by the recovery") != (len(c.pods.Before) > 0) {
 			t.Errorf("%s: %s", name, got.Text)
 		}
@@ -34,7 +34,7 @@ func TestPodsCount(t *testing.T) {
 			t.Errorf("%s: %+v, want %s with %q", name, got, c.want, c.says)
 		}
 	}
-	for why, all := range map[string][]judged{
+	for why, all := range map[string][]apiResult{
 		"no route":      {{err: errors.New("no route")}},
 		"forbidden":     {{Answer: apiprobe.Answer{Pods: cluster.Unknown[apiprobe.Pods]("forbidden")}}},
 		"no API server": nil,

@@ -6,21 +6,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// service judges what the control plane does for its clients, through the first
-// API server that is ready: nodes, endpoints and load balancer. What was out of
-// service before the recovery began does not count against it.
-func (v view) service(ctx context.Context, all []judged) []casefile.Check {
+// service checks the nodes, endpoints and load balancer, through the first API server that is ready.
+// Problems that existed before the recovery began do not count.
+func (v verifier) service(ctx context.Context, all []apiResult) []casefile.Check {
 	if len(all) == 0 {
 		return nil
 	}
 	balancer := v.Plan.Config.Kubernetes.LoadBalancer
-	s, err := v.lookService(ctx, all, balancer)
-	if err != "" {
+	s, err := v.observeService(ctx, all, balancer)
+	if err != nil {
 		out := []casefile.Check{unknown("nodes", err), unknown("endpoints", err)}
 		if balancer != "" {
 			out = append(out, unknown("load-balancer", err))
@@ -34,10 +34,10 @@ func (v view) service(ctx context.Context, all []judged) []casefile.Check {
 	return out
 }
 
-func (v view) lookService(ctx context.Context, all []judged, balancer string) (s action.Service, why string) {
-	i := slices.IndexFunc(all, func(j judged) bool { return j.err == nil && j.Ready.OK && j.Ready.Value })
+func (v verifier) observeService(ctx context.Context, all []apiResult, balancer string) (s action.Service, err error) {
+	i := slices.IndexFunc(all, func(j apiResult) bool { return j.err == nil && j.Ready.OK && j.Ready.Value })
 	if i < 0 {
-		return s, "no API server is ready"
+		return s, i18n.Errorf("no API server is ready")
 	}
 	through := all[i].node.Host
 	h, err := v.Fleet.Host(through)
@@ -46,13 +46,13 @@ func (v view) lookService(ctx context.Context, all []judged, balancer string) (s
 			Balancer: balancer, Before: v.began()})
 	}
 	if err != nil {
-		return s, through + ": " + err.Error()
+		return s, about(through, err).Err()
 	}
-	return s, ""
+	return s, nil
 }
 
-// began is when the run began first.
-func (v view) began() time.Time {
+// began returns when the first run began.
+func (v verifier) began() time.Time {
 	var first time.Time
 	for _, e := range v.Journal {
 		if e.Event == casefile.EventBegan && (first.IsZero() || e.At.Before(first)) {
@@ -62,13 +62,12 @@ func (v view) began() time.Time {
 	return first
 }
 
-// nodesCheck demands that all nodes are Ready with fresh leases, but for those
-// that were not before.
+// nodesCheck checks that all nodes are Ready and renew their leases, except those that did not before.
 func nodesCheck(s action.Service) casefile.Check {
 	j := s.Nodes.Value
 	switch {
 	case !s.Nodes.OK:
-		return unknown("nodes", s.Nodes.Why)
+		return unknown("nodes", s.Nodes.Explain())
 	case len(j.Missing) > 0:
 		return failed("nodes", "nodes-missing", strings.Join(j.Missing, "; "))
 	case len(j.Before) > 0:
@@ -77,13 +76,12 @@ func nodesCheck(s action.Service) casefile.Check {
 	return passed("nodes", "nodes", strings.Join(j.Ready, ", "))
 }
 
-// endpointsCheck demands that the service "kubernetes" leads to every API server,
-// and nowhere else.
+// endpointsCheck checks that the endpoints of the service "kubernetes" are exactly the API servers.
 func endpointsCheck(s action.Service) casefile.Check {
 	e := s.Endpoints.Value
 	switch {
 	case !s.Endpoints.OK:
-		return unknown("endpoints", s.Endpoints.Why)
+		return unknown("endpoints", s.Endpoints.Explain())
 	case len(e.Missing) > 0:
 		return failed("endpoints", "endpoints-missing", strings.Join(e.Missing, ", "), strings.Join(e.Addresses, ", "))
 	case len(e.Stale) > 0:
@@ -92,7 +90,7 @@ func endpointsCheck(s action.Service) casefile.Check {
 	return passed("endpoints", "endpoints", strings.Join(e.Addresses, ", "))
 }
 
-// balancerCheck demands that the API is ready behind the load balancer.
+// balancerCheck checks that the API is ready behind the load balancer.
 func balancerCheck(s action.Service, url string) casefile.Check {
 	b := s.Balancer.Value
 	switch {
@@ -106,9 +104,9 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	return passed("load-balancer", "balancer", url, b.Of)
 }
 
-// judgedOtherwise tells that a step which only waits, or serves what is waited
-// for, has failed, and that its purpose is nevertheless seen to be there.
-func (v view) judgedOtherwise(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
+// coveredByChecks reports whether the other checks show that a step's goal was reached although the step
+// did not complete. That applies only to steps that wait for something, or that help it along.
+func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
 	good := func(names ...string) bool {
 		return !slices.ContainsFunc(names, func(name string) bool {
 			return !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result == casefile.Passed })
@@ -116,7 +114,7 @@ func (v view) judgedOtherwise(s plan.Step, last map[plan.StepID]casefile.Event, 
 	}
 	switch s.Action.Kind() {
 	case action.KindAwaitAPI:
-		// The write was proven by another API server, if not by this one.
+		// Another API server has accepted the test write, even if this one did not.
 		return good("api-ready") && slices.ContainsFunc(v.Plan.Steps, func(x plan.Step) bool {
 			return x.Action.Kind() == action.KindAwaitAPI && last[x.ID] == casefile.EventDone
 		})

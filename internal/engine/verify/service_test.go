@@ -34,7 +34,7 @@ func TestWhatIsMissingIsJudgedByWhatIsThere(t *testing.T) {
 		{"the load balancer is down", []plan.StepID{"await-balancer@x"}, all[:3], "await-balancer@x"},
 		{"a scheduler does not run", []plan.StepID{"release-component@b"}, all, "release-component@b"},
 	} {
-		v := view{Subject: Subject{Plan: p}}
+		v := verifier{Subject: Subject{Plan: p}}
 		for _, s := range p.Steps {
 			e := casefile.EventDone
 			if slices.Contains(c.failed, s.ID) {

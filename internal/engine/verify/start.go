@@ -1,16 +1,16 @@
 package verify
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// nextStart demands that no member's next start undoes what was recovered; nothing,
-// where it was not asked.
-func (v view) nextStart() []casefile.Check {
-	var wrong, why []string
+// nextStart checks that no member's next start would undo the recovery. It returns nothing if the start
+// configuration was not observed.
+func (v verifier) nextStart() []casefile.Check {
+	var wrong, why []i18n.Text
 	asked := false
 	for _, name := range v.Plan.Expect.Members {
 		m, ok := v.Facts.Member(name)
@@ -20,26 +20,26 @@ func (v view) nextStart() []casefile.Check {
 		asked = true
 		switch s := m.Start.Value; {
 		case !m.Start.OK:
-			why = append(why, name+": "+m.Start.Why)
+			why = append(why, about(name, m.Start.Explain()))
 		case len(s.Forced) > 0:
-			wrong = append(wrong, fmt.Sprintf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
+			wrong = append(wrong, i18n.Textf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Deletes) > 0:
-			wrong = append(wrong, fmt.Sprintf("each start of %s runs `%s`", name, s.Deletes[0]))
+			wrong = append(wrong, i18n.Textf("every start of %s runs `%s`", name, s.Deletes[0]))
 		case len(s.Gone) > 0:
-			wrong = append(wrong, fmt.Sprintf("nothing starts %s: %s is gone", name, s.Gone[0]))
+			wrong = append(wrong, i18n.Textf("%s cannot start because %s is missing", name, s.Gone[0]))
 		case s.Unmounted:
-			wrong = append(wrong, fmt.Sprintf("no mount carries the data dir %s of %s", s.DataDir, name))
+			wrong = append(wrong, i18n.Textf("the data dir %s of %s is not on a mounted volume", s.DataDir, name))
 		case s.WALUnmounted != "":
-			wrong = append(wrong, fmt.Sprintf("no mount carries the WAL dir %s of %s", s.WALUnmounted, name))
+			wrong = append(wrong, i18n.Textf("the WAL directory %s of %s is not on a mounted volume", s.WALUnmounted, name))
 		case s.Other != "":
-			wrong = append(wrong, fmt.Sprintf("%s would start on %s", name, s.Other))
+			wrong = append(wrong, i18n.Textf("%s would start with the directory %s", name, s.Other))
 		}
 	}
 	switch {
 	case len(wrong) > 0:
-		return []casefile.Check{failed("next-start", "next-start-wrong", strings.Join(wrong, "; "))}
+		return []casefile.Check{failed("next-start", "next-start-wrong", i18n.Join(wrong, "; "))}
 	case len(why) > 0:
-		return []casefile.Check{unknown("next-start", strings.Join(why, "; "))}
+		return []casefile.Check{unknown("next-start", i18n.Join(why, "; "))}
 	case asked:
 		return []casefile.Check{passed("next-start", "next-start")}
 	}

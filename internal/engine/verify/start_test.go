@@ -23,7 +23,7 @@ func TestNextStart(t *testing.T) {
 		"another folder":       {cluster.Is(cluster.NextStart{Other: "/elsewhere"}), casefile.Failed, "/elsewhere"},
 		"nobody could read it": {cluster.Unknown[cluster.NextStart]("permission denied"), casefile.NotKnown, "permission denied"},
 	} {
-		v := view{}
+		v := verifier{}
 		v.Plan.Expect.Members = []string{"m1"}
 		v.Facts = cluster.Facts{Hosts: []cluster.HostFacts{{Members: []cluster.MemberFacts{{Name: "m1", Start: k.start}}}}}
 		got := v.nextStart()
@@ -31,7 +31,7 @@ func TestNextStart(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
-	if got := (view{}).nextStart(); got != nil {
+	if got := (verifier{}).nextStart(); got != nil {
 		t.Errorf("nobody was asked: %+v", got)
 	}
 }

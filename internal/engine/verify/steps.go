@@ -8,10 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// steps fails when the run went on without some of the plan's steps; nothing,
-// when it did not. A step whose purpose the other checks have found there is not
-// missing.
-func (v view) steps(checks []casefile.Check) []casefile.Check {
+// steps returns a failed check if any step failed or was skipped, or if Salvor still has units disabled.
+// Otherwise it returns nothing. A step does not count if the other checks show that its goal was reached.
+func (v verifier) steps(checks []casefile.Check) []casefile.Check {
 	last := map[plan.StepID]casefile.Event{}
 	for _, e := range v.Journal {
 		switch e.Event {
@@ -22,22 +21,21 @@ func (v view) steps(checks []casefile.Check) []casefile.Check {
 	}
 	var missing []string
 	for _, s := range v.Plan.Steps {
-		if e := last[s.ID]; (e == casefile.EventFailed || e == casefile.EventSkipped) && !v.judgedOtherwise(s, last, checks) {
+		if e := last[s.ID]; (e == casefile.EventFailed || e == casefile.EventSkipped) && !v.coveredByChecks(s, last, checks) {
 			missing = append(missing, string(s.ID))
 		}
 	}
 	if len(missing) > 0 {
 		return []casefile.Check{failed("steps", "steps-missing", strings.Join(missing, ", "))}
 	}
-	if left := v.heldBack(); len(left) > 0 {
+	if left := v.disabledUnits(); len(left) > 0 {
 		return []casefile.Check{failed("steps", "held-back", strings.Join(left, ", "))}
 	}
 	return nil
 }
 
-// heldBack are the files by which units of the plan's machines are still kept
-// from being started.
-func (v view) heldBack() []string {
+// disabledUnits returns the drop-ins that still keep units from starting on the plan's hosts.
+func (v verifier) disabledUnits() []string {
 	var out []string
 	touched := v.Plan.Hosts()
 	for _, h := range v.Facts.Hosts {

@@ -25,81 +25,93 @@ type Subject struct {
 	Journal []casefile.Entry
 	// Facts were gathered after the recovery.
 	Facts cluster.Facts
-	// Before is the verdict that was found earlier; empty if there is none.
+	// Before is the verdict of an earlier verification. It is empty if there was none.
 	Before casefile.Verdict
 }
 
-// live is one member that answered.
-type live struct {
+// liveMember is a member that responded.
+type liveMember struct {
 	cluster.Member
 	cluster.LiveMember
 }
 
-// view is the subject with its living members.
-type view struct {
+// verifier is a Subject together with its responding members.
+type verifier struct {
 	Subject
-	live []live
+	live []liveMember
 }
 
-// look makes a check, or several that belong together; found are those before it.
-type look func(v view, ctx context.Context, found []casefile.Check) []casefile.Check
+// checkFunc runs one check, or several related ones. found holds the results of the earlier checks.
+type checkFunc func(v verifier, ctx context.Context, found []casefile.Check) []casefile.Check
 
-// one is a look that needs no other check and gives one.
-func one(check func(view, context.Context) casefile.Check) look {
-	return func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check {
+// single adapts a function that returns one check and does not depend on the earlier ones.
+func single(check func(verifier, context.Context) casefile.Check) checkFunc {
+	return func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check {
 		return []casefile.Check{check(v, ctx)}
 	}
 }
 
-// looks are all checks that a plan can ask for.
-func looks() map[plan.Check]look {
-	return map[plan.Check]look{
-		plan.CheckLeader:       one(view.leader),
-		plan.CheckMembers:      one(view.members),
-		plan.CheckClusterID:    one(view.clusterID),
-		plan.CheckAlarms:       one(view.alarms),
-		plan.CheckRevision:     one(view.revision),
-		plan.CheckHash:         one(view.hash),
-		plan.CheckContent:      one(view.content),
-		plan.CheckCanary:       one(view.canary),
-		plan.CheckOldWatch:     one(view.oldWatch),
-		plan.CheckDataPlane:    one(view.dataPlane),
-		plan.CheckFinished:     one(view.finished),
-		plan.CheckHooks:        one(view.hooks),
-		plan.CheckApplications: view.applications,
-		plan.CheckVelero:       view.velero,
-		plan.CheckAPI:          func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
-		plan.CheckNextStart:    func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
-		plan.CheckLasting:      func(v view, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.lasting(ctx) },
-		plan.CheckSteps:        func(v view, _ context.Context, found []casefile.Check) []casefile.Check { return v.steps(found) },
-		plan.CheckSource:       func(v view, _ context.Context, _ []casefile.Check) []casefile.Check { return v.source() },
+// checkFuncs returns every check that a plan can request.
+func checkFuncs() map[plan.Check]checkFunc {
+	return map[plan.Check]checkFunc{
+		plan.CheckLeader:       single(verifier.leader),
+		plan.CheckMembers:      single(verifier.members),
+		plan.CheckClusterID:    single(verifier.clusterID),
+		plan.CheckAlarms:       single(verifier.alarms),
+		plan.CheckRevision:     single(verifier.revision),
+		plan.CheckHash:         single(verifier.hash),
+		plan.CheckContent:      single(verifier.content),
+		plan.CheckCanary:       single(verifier.canary),
+		plan.CheckOldWatch:     single(verifier.oldWatch),
+		plan.CheckDataPlane:    single(verifier.dataPlane),
+		plan.CheckFinished:     single(verifier.finished),
+		plan.CheckHooks:        single(verifier.hooks),
+		plan.CheckApplications: verifier.applications,
+		plan.CheckVelero:       verifier.velero,
+		plan.CheckAPI:          func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
+		plan.CheckNextStart:    func(v verifier, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
+		plan.CheckLasting: func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check {
+			return v.lastingEffects(ctx)
+		},
+		plan.CheckSteps:  func(v verifier, _ context.Context, found []casefile.Check) []casefile.Check { return v.steps(found) },
+		plan.CheckSource: func(v verifier, _ context.Context, _ []casefile.Check) []casefile.Check { return v.source() },
 	}
 }
 
-// Verify makes the checks that the plan asks for. A verdict without any is not passed, and
-// neither is one of a plan that wants a check which this version does not know.
+// Verify runs the checks that the plan requests. The verdict does not pass if there are no checks, or if
+// the plan requests a check that this version does not support.
 func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
-	v := view{Subject: s}
+	v := verifier{Subject: s}
 	for _, name := range s.Plan.Expect.Members {
 		m, _ := s.Plan.Config.Member(name)
 		if f, ok := s.Facts.Member(name); ok && f.Live.OK {
-			v.live = append(v.live, live{m, f.Live.Value})
+			v.live = append(v.live, liveMember{m, f.Live.Value})
 		}
 	}
 	out := casefile.Verdict{At: now}
-	known := looks()
+	known := checkFuncs()
 	for _, name := range s.Plan.Checks() {
 		if l := known[name]; l != nil {
 			out.Checks = append(out.Checks, l(v, ctx, out.Checks)...)
 		} else {
-			out.Checks = append(out.Checks, unknown(string(name), "this version of Salvor does not know this check"))
+			out.Checks = append(out.Checks, unknown(string(name), i18n.Textf("this version of Salvor does not support this check")))
 		}
 	}
-	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, wanting)
+	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, blocksVerdict)
 	return out
 }
 
-func wanting(c casefile.Check) bool {
+// Explanations that several checks use for an unknown result.
+var (
+	noMemberResponds   = i18n.Textf("no member responds")
+	noAPIServerQueried = i18n.Textf("no API server was queried")
+)
+
+// about prefixes an explanation or error with the host or member that it concerns.
+func about(subject string, why any) i18n.Text { return i18n.Textf("%s: %v", subject, why) }
+
+// blocksVerdict reports whether a check failed or has an unknown result.
+func blocksVerdict(c casefile.Check) bool {
 	return c.Result != casefile.Passed && c.Result != casefile.NotApplicable
 }
 
@@ -119,33 +131,33 @@ func skipped(name, key string) casefile.Check {
 	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify." + key)}
 }
 
-// leader demands that all members know one and the same leader.
-func (v view) leader(context.Context) casefile.Check {
+// leader checks that all members agree on one leader.
+func (v verifier) leader(context.Context) casefile.Check {
 	leaders := map[cluster.ID]bool{}
 	for _, m := range v.live {
 		leaders[m.Leader] = true
 	}
 	if len(leaders) != 1 || leaders[0] {
-		return failed("one-leader", "no-leader", fmt.Sprintf("%d of %d answer, %d leaders are named", len(v.live), len(v.Plan.Expect.Members), len(leaders)))
+		return failed("one-leader", "no-leader", i18n.Textf("%d of %d members respond, and they report %d distinct leader IDs", len(v.live), len(v.Plan.Expect.Members), len(leaders)))
 	}
 	for _, m := range v.live {
 		if m.MemberID == m.Leader {
 			return passed("one-leader", "one-leader", m.Name)
 		}
 	}
-	return failed("one-leader", "no-leader", "the leader is not among the members")
+	return failed("one-leader", "no-leader", i18n.Textf("the leader is not one of the responding members"))
 }
 
-// members demands that every member lists exactly the planned voters.
-func (v view) members(context.Context) casefile.Check {
+// members checks that every member lists exactly the planned voting members.
+func (v verifier) members(context.Context) casefile.Check {
 	want := append([]string(nil), v.Plan.Expect.Members...)
 	sort.Strings(want)
 	if len(v.live) != len(want) {
-		return failed("members", "members-differ", strings.Join(want, ", "), fmt.Sprintf("only %d answer", len(v.live)))
+		return failed("members", "members-differ", strings.Join(want, ", "), i18n.Textf("only %d responding", len(v.live)))
 	}
 	for _, m := range v.live {
 		if !m.Members.OK {
-			return unknown("members", m.Members.Why)
+			return unknown("members", m.Members.Explain())
 		}
 		if got := voterNames(m.Members.Value); got != strings.Join(want, ", ") {
 			return failed("members", "members-differ", strings.Join(want, ", "), m.Name+": "+got)
@@ -167,8 +179,8 @@ func voterNames(list []cluster.MemberEntry) string {
 	return strings.Join(out, ", ")
 }
 
-// clusterID demands the identity that was kept, or the one that was built.
-func (v view) clusterID(context.Context) casefile.Check {
+// clusterID checks that every member has the expected cluster ID: the old one, or the one a rebuild created.
+func (v verifier) clusterID(context.Context) casefile.Check {
 	want := v.Plan.Expect.ClusterID
 	if v.Plan.Expect.BuiltBy != "" {
 		var built struct {
@@ -185,16 +197,16 @@ func (v view) clusterID(context.Context) casefile.Check {
 		}
 	}
 	if len(v.live) == 0 {
-		return unknown("cluster-id", "no member answers")
+		return unknown("cluster-id", noMemberResponds)
 	}
 	return passed("cluster-id", "cluster-id", want)
 }
 
-func (v view) alarms(context.Context) casefile.Check {
+func (v verifier) alarms(context.Context) casefile.Check {
 	var found []string
 	for _, m := range v.live {
 		if !m.Alarms.OK {
-			return unknown("alarms", m.Alarms.Why)
+			return unknown("alarms", m.Alarms.Explain())
 		}
 		for _, a := range m.Alarms.Value {
 			found = append(found, a.Type+" "+a.MemberID.String())
@@ -202,15 +214,15 @@ func (v view) alarms(context.Context) casefile.Check {
 	}
 	switch {
 	case len(v.live) == 0:
-		return unknown("alarms", "no member answers")
+		return unknown("alarms", noMemberResponds)
 	case len(found) > 0:
 		return failed("alarms", "alarms", strings.Join(found, ", "))
 	}
 	return passed("alarms", "alarms-none")
 }
 
-// revision demands that no client has ever seen a higher revision.
-func (v view) revision(context.Context) casefile.Check {
+// revision checks that no client can have seen a higher revision than the members have now.
+func (v verifier) revision(context.Context) casefile.Check {
 	low := int64(-1)
 	for _, m := range v.live {
 		if low < 0 || m.Revision < low {
@@ -219,7 +231,7 @@ func (v view) revision(context.Context) casefile.Check {
 	}
 	switch {
 	case low < 0:
-		return unknown("revision", "no member answers")
+		return unknown("revision", noMemberResponds)
 	case low < v.Plan.Expect.MinRevision:
 		return failed("revision", "revision-low", low, v.Plan.Expect.MinRevision)
 	case v.Plan.KeepsOwnCount():
@@ -228,10 +240,10 @@ func (v view) revision(context.Context) casefile.Check {
 	return passed("revision", "revision", low, v.Plan.Expect.MinRevision)
 }
 
-// hash demands equal HashKV at one revision that all members have.
-func (v view) hash(ctx context.Context) casefile.Check {
+// hash checks that all members have the same HashKV at a revision that they all have.
+func (v verifier) hash(ctx context.Context) casefile.Check {
 	if len(v.live) != len(v.Plan.Expect.Members) {
-		return unknown("hash-equal", fmt.Sprintf("%d of %d members answer", len(v.live), len(v.Plan.Expect.Members)))
+		return unknown("hash-equal", i18n.Textf("only %d of %d members respond", len(v.live), len(v.Plan.Expect.Members)))
 	}
 	at := v.live[0].Revision
 	for _, m := range v.live {
@@ -243,7 +255,7 @@ func (v view) hash(ctx context.Context) casefile.Check {
 	for i, m := range v.live {
 		h := answers[i].Hash
 		if !h.OK {
-			return unknown("hash-equal", m.Name+": "+h.Why)
+			return unknown("hash-equal", about(m.Name, h.Explain()))
 		}
 		hashes[cluster.HashKV{Revision: at, CompactRevision: h.Value.CompactRevision, Hash: h.Value.Hash}] = true
 		list = append(list, fmt.Sprintf("%s %d (compacted %d)", m.Name, h.Value.Hash, h.Value.CompactRevision))
@@ -254,8 +266,8 @@ func (v view) hash(ctx context.Context) casefile.Check {
 	return passed("hash-equal", "hash-equal", at, answers[0].Hash.Value.Hash, len(v.live))
 }
 
-// content demands that every live key of the source is there, and no other.
-func (v view) content(ctx context.Context) casefile.Check {
+// content checks that the members have exactly the live keys of the source.
+func (v verifier) content(ctx context.Context) casefile.Check {
 	from := v.Plan.Expect.ContentFrom
 	if from == "" {
 		return skipped("content", "content-living")
@@ -273,7 +285,7 @@ func (v view) content(ctx context.Context) casefile.Check {
 		return unknown("content", err)
 	}
 	if len(v.live) == 0 {
-		return unknown("content", "no member answers")
+		return unknown("content", noMemberResponds)
 	}
 	for i, a := range v.probe(ctx, rpc.ProbeRequest{ContentAt: built.Revision}) {
 		if earlier, ok := v.contentBefore(); ok && a.ContentCompacted {
@@ -281,17 +293,17 @@ func (v view) content(ctx context.Context) casefile.Check {
 		}
 		switch {
 		case !a.Content.OK:
-			return unknown("content", v.live[i].Name+": "+a.Content.Why)
+			return unknown("content", about(v.live[i].Name, a.Content.Explain()))
 		case a.Content.Value.SHA256 != image.Content.SHA256 || a.Content.Value.Keys != image.Content.Keys:
 			return failed("content", "content-differs", image.Content.Keys, fmt.Sprintf("%s: %d", v.live[i].Name, a.Content.Value.Keys))
 		}
 	}
-	return passed("content", "content-equal", image.Content.Keys, built.Revision, short(image.Content.SHA256))
+	return passed("content", "content-equal", image.Content.Keys, built.Revision, shortDigest(image.Content.SHA256))
 }
 
-// source says, where the data was collected from a broken db, how much of it is
-// proven: no check of the new cluster can tell.
-func (v view) source() []casefile.Check {
+// source reports how much of the data is verified, if it was recovered from a damaged db. No check of the
+// new cluster could determine that.
+func (v verifier) source() []casefile.Check {
 	if !v.Plan.Source.Scattered {
 		return nil
 	}
@@ -308,10 +320,9 @@ func (v view) source() []casefile.Check {
 		Text: i18n.New("verify.source", image.Proven, image.Probable, image.Missing, image.Image+".json")}}
 }
 
-// contentBefore gives the check that an earlier verdict has passed: what was
-// proven then cannot be looked at again once the cluster has compacted the
-// revision, as kube-apiserver does every five minutes.
-func (v view) contentBefore() (casefile.Check, bool) {
+// contentBefore returns the content check of an earlier verdict, if it passed. The check cannot be repeated
+// once the revision has been compacted, which kube-apiserver does every five minutes.
+func (v verifier) contentBefore() (casefile.Check, bool) {
 	for _, c := range v.Before.Checks {
 		if c.Name == "content" && c.Result == casefile.Passed {
 			return c, true
@@ -320,9 +331,9 @@ func (v view) contentBefore() (casefile.Check, bool) {
 	return casefile.Check{}, false
 }
 
-func short(s string) string { return s[:min(16, len(s))] }
+func shortDigest(s string) string { return s[:min(16, len(s))] }
 
-func (v view) canary(context.Context) casefile.Check {
+func (v verifier) canary(context.Context) casefile.Check {
 	for _, e := range v.Journal {
 		s, ok := v.Plan.Step(e.Step)
 		if !ok || e.Event != casefile.EventDone || s.Action.Kind() != action.KindCanary {
@@ -343,20 +354,20 @@ func (v view) canary(context.Context) casefile.Check {
 	return skipped("canary", "canary-none")
 }
 
-// oldWatch demands that a watch from before a rebuild is refused: one that
-// stays open would miss events for ever, in silence.
-func (v view) oldWatch(ctx context.Context) casefile.Check {
+// oldWatch checks that a watch from before a rebuild is rejected. A watch that stayed open would silently
+// miss events.
+func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {
 		return skipped("old-watch", "old-watch-living")
 	}
 	if len(v.live) == 0 {
-		return unknown("old-watch", "no member answers")
+		return unknown("old-watch", noMemberResponds)
 	}
 	for i, a := range v.probe(ctx, rpc.ProbeRequest{WatchFrom: from}) {
 		switch {
 		case !a.Compacted.OK:
-			return unknown("old-watch", v.live[i].Name+": "+a.Compacted.Why)
+			return unknown("old-watch", about(v.live[i].Name, a.Compacted.Explain()))
 		case !a.Compacted.Value:
 			return failed("old-watch", "old-watch-open", from)
 		}
@@ -364,9 +375,8 @@ func (v view) oldWatch(ctx context.Context) casefile.Check {
 	return passed("old-watch", "old-watch", from)
 }
 
-// probe asks every living member at the same time; an answer that did not
-// come is all unknown.
-func (v view) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnswer {
+// probe queries all responding members concurrently. If a request fails, every part of its answer is unknown.
+func (v verifier) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnswer {
 	out := make([]rpc.ProbeAnswer, len(v.live))
 	var wg sync.WaitGroup
 	for i, m := range v.live {
@@ -388,6 +398,6 @@ func (v view) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnswer {
 }
 
 // result decodes what a step reported.
-func (v view) result(id plan.StepID, into any) error {
+func (v verifier) result(id plan.StepID, into any) error {
 	return casefile.Result(v.Journal, id, into)
 }

@@ -17,7 +17,7 @@ func TestThePlanSaysWhatIsChecked(t *testing.T) {
 			t.Errorf("%+v has no checks", p)
 		}
 		for _, name := range p.Checks() {
-			if looks()[name] == nil {
+			if checkFuncs()[name] == nil {
 				t.Errorf("nobody makes the check %s", name)
 			}
 		}

@@ -11,33 +11,32 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Compared is what the API has of the steady objects of the source.
+// Compared is the comparison of the API with the source, for the kinds whose objects rarely change.
 type Compared struct {
-	// Objects counts them; Missing are kinds of which some are not there, with
+	// Objects is the number of such objects in the API. Missing lists the kinds with missing objects, and
 	// their names.
 	Objects cluster.Known[int64] `json:"objects"`
 	Missing []string             `json:"missing,omitempty"`
-	// More are kinds with objects that were made since the recovery began, and
-	// Gone those with objects that were removed since: from a cluster that served
-	// all the while, or by Kubernetes itself because their time had passed. Everything else is exactly as many as in the source.
+	// More lists the kinds with objects created since the recovery began. Gone lists the kinds with objects
+	// deleted since, either from a cluster that kept serving or by Kubernetes because they expired. All
+	// other kinds have the same count as in the source.
 	More []string `json:"more,omitempty"`
 	Gone []string `json:"gone,omitempty"`
-	// Strange are kinds with objects that are older than the recovery and that
-	// the source does not have.
+	// Strange lists the kinds with objects that predate the recovery but are not in the source.
 	Strange []string `json:"strange,omitempty"`
 }
 
 const (
-	// namesLimit is how many objects of one kind are compared by name where
-	// their number differs; of more only the number is compared.
+	// namesLimit is the largest number of objects of one kind that are compared by name when the counts
+	// differ. Above it, only the counts are compared.
 	namesLimit = 5000
-	// clocksApart is how much the clocks of machines may differ.
-	clocksApart = 5 * time.Minute
+	// maxClockSkew is the tolerated difference between the hosts' clocks.
+	maxClockSkew = 5 * time.Minute
 )
 
-// compareObjects holds the API against the source: as many objects of each kind,
-// and, where the numbers differ, which ones. What was made since is no fault,
-// nor what was removed since from a cluster that never ceased to serve.
+// compareObjects compares the API with the source by the count of each kind, and by name if the counts
+// differ. Objects created since the recovery began are allowed, and so are objects deleted from a cluster
+// that never stopped serving.
 func compareObjects(ctx context.Context, c *kube.Client, source map[string][]string, r Request) Compared {
 	var sum int64
 	var out Compared
@@ -58,39 +57,39 @@ func compareObjects(ctx context.Context, c *kube.Client, source map[string][]str
 			continue
 		}
 		if max(got, int64(len(want))) > namesLimit {
-			out.number(s.Stored, got, int64(len(want)), r.Living)
+			out.compareCounts(s.Stored, got, int64(len(want)), r.Living)
 			continue
 		}
 		there, err := c.Names(ctx, s.Path)
 		if err != nil {
 			return Compared{Objects: cluster.Unknown[int64]("%v", err)}
 		}
-		out.differ(s.Stored, want, there, r)
+		out.compareNames(s.Stored, want, there, r)
 	}
 	out.Objects = cluster.Is(sum)
 	return out
 }
 
-// number judges a kind of which there are too many to be named.
-func (o *Compared) number(kind string, got, want int64, living bool) {
+// compareCounts compares a kind that has too many objects to compare by name.
+func (o *Compared) compareCounts(kind string, got, want int64, keptServing bool) {
 	line := fmt.Sprintf("%s: %d of %d", kind, got, want)
 	switch {
 	case got > want:
 		o.More = append(o.More, fmt.Sprintf("%s: %d more", kind, got-want))
-	case living:
+	case keptServing:
 		o.Gone = append(o.Gone, line)
 	default:
 		o.Missing = append(o.Missing, line)
 	}
 }
 
-// differ judges a kind by the names of its objects.
-func (o *Compared) differ(kind string, want []string, there []kube.Name, r Request) {
+// compareNames compares a kind by the names of its objects.
+func (o *Compared) compareNames(kind string, want []string, there []kube.Name, r Request) {
 	has := map[string]bool{}
 	for _, n := range there {
 		has[n.Name] = true
 	}
-	var missing, more, strange []string
+	var missing, more, unexpected []string
 	for _, name := range want {
 		if !has[name] {
 			missing = append(missing, name)
@@ -103,37 +102,36 @@ func (o *Compared) differ(kind string, want []string, there []kube.Name, r Reque
 	for _, n := range there {
 		switch {
 		case expected[n.Name]:
-		case n.Created.Before(r.Before.Add(-clocksApart)):
-			strange = append(strange, n.Name)
+		case n.Created.Before(r.Before.Add(-maxClockSkew)):
+			unexpected = append(unexpected, n.Name)
 		default:
 			more = append(more, n.Name)
 		}
 	}
 	add := func(list *[]string, names []string) {
 		if len(names) > 0 {
-			*list = append(*list, kind+": "+some(names))
+			*list = append(*list, kind+": "+shortList(names))
 		}
 	}
 	if r.Living {
 		add(&o.Gone, missing)
 	} else {
-		own := func(name string) bool { return kind == "secrets" && passing(name) }
+		own := func(name string) bool { return kind == "secrets" && isExpiringSecret(name) }
 		add(&o.Gone, slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !own(name) }))
 		add(&o.Missing, slices.DeleteFunc(missing, own))
 	}
 	add(&o.More, more)
-	add(&o.Strange, strange)
+	add(&o.Strange, unexpected)
 }
 
-// passing tells of a secret that the controller manager itself removes as soon
-// as it runs and the time written in it has passed (pkg/controller/bootstrap,
-// tokencleaner): of an old backup it always has.
-func passing(name string) bool {
+// isExpiringSecret reports whether the controller manager deletes a secret once it has expired
+// (pkg/controller/bootstrap, tokencleaner). In an old backup, such a secret has always expired.
+func isExpiringSecret(name string) bool {
 	return strings.HasPrefix(name, "kube-system/bootstrap-token-") || name == "kube-system/kubeadm-certs"
 }
 
-// some names a few.
-func some(names []string) string {
+// shortList sorts and joins names, truncating a long list.
+func shortList(names []string) string {
 	const few = 5
 	slices.Sort(names)
 	if len(names) <= few {

@@ -30,19 +30,19 @@ func TestObjectsAreHeldAgainstTheSource(t *testing.T) {
 			Strange: []string{"secrets: default/foreign"}}},
 	} {
 		var got Compared
-		got.differ(c.kind, source, there, Request{Before: begin, Living: c.living})
+		got.compareNames(c.kind, source, there, Request{Before: begin, Living: c.living})
 		if d := cmp.Diff(c.want, got); d != "" {
 			t.Errorf("%s, living %v (-want +got):\n%s", c.kind, c.living, d)
 		}
 	}
 	var many Compared
-	many.number("secrets", 6000, 6001, false)
-	many.number("configmaps", 6001, 6000, false)
-	many.number("services/specs", 6000, 6001, true)
+	many.compareCounts("secrets", 6000, 6001, false)
+	many.compareCounts("configmaps", 6001, 6000, false)
+	many.compareCounts("services/specs", 6000, 6001, true)
 	if d := cmp.Diff(Compared{Missing: []string{"secrets: 6000 of 6001"}, More: []string{"configmaps: 1 more"}, Gone: []string{"services/specs: 6000 of 6001"}}, many); d != "" {
 		t.Error(d)
 	}
-	if got := some([]string{"f", "e", "d", "c", "b", "a", "g"}); !strings.HasPrefix(got, "a, b") || !strings.HasSuffix(got, "and 2 more") {
+	if got := shortList([]string{"f", "e", "d", "c", "b", "a", "g"}); !strings.HasPrefix(got, "a, b") || !strings.HasSuffix(got, "and 2 more") {
 		t.Error(got)
 	}
 }

@@ -9,22 +9,22 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Pods are pods as they were before and as they are.
+// Pods compares the readiness of pods before and after a recovery.
 type Pods struct {
-	// Ready is how many are.
+	// Ready is the number of ready pods.
 	Ready int `json:"ready"`
-	// HeldUp were ready and count as unready although their containers are ready;
-	// Missing were ready and are not, each with the reason.
+	// HeldUp lists pods that were ready and are now NotReady although their containers are ready. Missing
+	// lists the other pods that were ready and no longer are, each with the reason.
 	HeldUp  []string `json:"heldUp,omitempty"`
 	Missing []string `json:"missing,omitempty"`
-	// Before are not ready and were not before either.
+	// Before lists pods that are not ready and were not ready before either.
 	Before []string `json:"before,omitempty"`
 }
 
-// lookPods judges all pods on nodes that are Ready: what runs elsewhere is the
-// matter of its node. was are those that the source shows as ready; without a
-// source, nil, a pod was ready until its condition changed.
-func lookPods(ctx context.Context, c *kube.Client, was map[string]bool, began time.Time) (Pods, error) {
+// checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check. was is the
+// set of pods that are ready in the source. If it is nil, a pod counts as having been ready if its Ready
+// condition changed after the recovery began.
+func checkPods(ctx context.Context, c *kube.Client, was map[string]bool, began time.Time) (Pods, error) {
 	nodes, _, err := c.Nodes(ctx)
 	if err != nil {
 		return Pods{}, err
@@ -37,10 +37,10 @@ func lookPods(ctx context.Context, c *kube.Client, was map[string]bool, began ti
 	for _, n := range nodes {
 		up[n.Name] = n.Ready
 	}
-	return judgePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), was, began), nil
+	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), was, began), nil
 }
 
-func judgePods(list []kube.Pod, was map[string]bool, began time.Time) Pods {
+func comparePods(list []kube.Pod, was map[string]bool, began time.Time) Pods {
 	var j Pods
 	for _, p := range list {
 		before := was[p.ID()]

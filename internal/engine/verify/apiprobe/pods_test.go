@@ -34,12 +34,12 @@ func TestWhichPodsWereReady(t *testing.T) {
 		"/registry/pods/web/json":            `{"kind":"Pod","apiVersion":"v1","metadata":{"namespace":"web","name":"json"},"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}`,
 		"/registry/podtemplates/web/strange": `{"kind":"PodTemplate","apiVersion":"v1","metadata":{"namespace":"web","name":"strange"}}`,
 	}
-	uid, _, was, err := sourceOf(t.Context(), dbWith(t, values))
+	uid, _, was, err := readSource(t.Context(), dbWith(t, values))
 	if err != nil || uid != "u-1" || len(was) != 2 || !was["web/ready"] || !was["web/json"] {
 		t.Errorf("%q %v, %v", uid, was, err)
 	}
 	values["/registry/pods/web/secret"] = "k8s:enc:aescbc:v1:key1:xxxx"
-	if _, _, was, err = sourceOf(t.Context(), dbWith(t, values)); err != nil || was != nil {
+	if _, _, was, err = readSource(t.Context(), dbWith(t, values)); err != nil || was != nil {
 		t.Errorf("a pod that cannot be read was passed over: %v, %v", was, err)
 	}
 }
@@ -109,7 +109,7 @@ func TestWhatWasBrokenBeforeIsNotHeldAgainstTheRecovery(t *testing.T) {
 		"an empty source":  {map[string]bool{}, began, Pods{Ready: 1, Before: []string{"web/held", "web/crashes", "web/held-before", "web/crashed-before"}}},
 		"no run to be had": {nil, time.Time{}, Pods{Ready: 1, Before: []string{"web/held", "web/crashes", "web/held-before", "web/crashed-before"}}},
 	} {
-		got := judgePods(list, c.was, c.began)
+		got := comparePods(list, c.was, c.began)
 		if got.Ready != c.want.Ready || !slices.Equal(got.HeldUp, c.want.HeldUp) || !slices.Equal(got.Missing, c.want.Missing) || !slices.Equal(got.Before, c.want.Before) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

@@ -17,15 +17,16 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Stock is what a control plane is rebuilt from without a registry.
+// OfflineSet lists the binaries and images needed to rebuild a control plane host without a registry.
 type Stock struct {
-	// Programs are paths, Images names. Absent are those of both that the machine lacks.
+	// Programs lists file paths and Images lists image names. Absent lists the required binaries and
+	// images that the host lacks.
 	Programs []string `json:"programs,omitempty"`
 	Images   []string `json:"images,omitempty"`
 	Absent   []string `json:"absent,omitempty"`
 }
 
-func stockOf(ctx context.Context, cfg cluster.Config, n cluster.Node) (s Stock) {
+func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s Stock) {
 	for i, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
 		if path, err := exec.LookPath(name); err == nil {
 			s.Programs = append(s.Programs, path)
@@ -43,7 +44,8 @@ func stockOf(ctx context.Context, cfg cluster.Config, n cluster.Node) (s Stock) 
 	return s
 }
 
-// findImages takes those of the manifests, of the sandbox, and of the network that runs here.
+// findImages adds the images of the static pod manifests, the pod sandbox, and the networking pods that
+// run on this host.
 func (s *Stock) findImages(ctx context.Context, cfg cluster.Config, n cluster.Node) error {
 	c, err := cri.Dial(ctx, n.Socket())
 	if err != nil {
@@ -56,9 +58,9 @@ func (s *Stock) findImages(ctx context.Context, cfg cluster.Config, n cluster.No
 	if err = errors.Join(err, noPause, noPods); err != nil {
 		return err
 	}
-	wanted, manifests := []string{pause}, text(n.APIServer.StaticPod)+"\n"+text(n.ControllerManager.StaticPod)+"\n"+text(n.Scheduler.StaticPod)
+	wanted, manifests := []string{pause}, readTrimmed(n.APIServer.StaticPod)+"\n"+readTrimmed(n.ControllerManager.StaticPod)+"\n"+readTrimmed(n.Scheduler.StaticPod)
 	for _, m := range cfg.Members {
-		manifests += "\n" + text(m.Run.StaticPod)
+		manifests += "\n" + readTrimmed(m.Run.StaticPod)
 	}
 	for _, found := range regexp.MustCompile(`(?m)^[ -]*image: *["']?([^\s"']+)`).FindAllStringSubmatch(manifests, -1) {
 		wanted = append(wanted, found[1])
@@ -88,26 +90,26 @@ const (
 	ProgramsFile = "programs.tar"
 )
 
-// Export writes one of them from this machine's stock.
+// Export writes one file of the offline set, ImagesFile or ProgramsFile, from this host's content.
 func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Writer) (Stock, error) {
 	n, _ := cfg.Node(name)
-	s := stockOf(ctx, cfg, n)
+	s := findOfflineSet(ctx, cfg, n)
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2"} {
 		if _, err := exec.LookPath(name); err != nil {
 			s.Absent = append(s.Absent, name+" (in PATH)")
 		}
 	}
 	if len(s.Absent) > 0 {
-		return s, i18n.Errorf("%s lacks %s", name, strings.Join(s.Absent, ", "))
+		return s, i18n.Errorf("%s is missing %s", name, strings.Join(s.Absent, ", "))
 	}
 	cmd := exec.CommandContext(ctx, "tar", append([]string{"-chf", "-", "--"}, s.Programs...)...)
 	if file == ImagesFile {
 		cmd = exec.CommandContext(ctx, "ctr", append([]string{"--address", n.Socket(), "--namespace", "k8s.io", "images", "export", "-"}, s.Images...)...)
 	}
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = w, &said
+	var stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = w, &stderr
 	if err := cmd.Run(); err != nil {
-		return s, i18n.Errorf("%s on %s: %w: %s", cmd.Args[0], name, err, said.Bytes())
+		return s, i18n.Errorf("%s on %s: %w: %s", cmd.Args[0], name, err, stderr.Bytes())
 	}
 	return s, nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// The files of a case folder.
+// The files in a case directory.
 const (
 	FactsFile     = "facts.json"
 	DiagnosisFile = "diagnosis.json"
@@ -25,20 +25,20 @@ const (
 	VerdictFile   = "verdict.json"
 )
 
-// Folder is the folder of one case.
+// Directory is the directory of one case.
 type Folder struct{ Dir string }
 
-// Name gives the case's name, which is the folder's.
+// Name returns the case's name, which is the name of its directory.
 func (f Folder) Name() string { return filepath.Base(f.Dir) }
 
-// NewName makes a case name from a time, a cluster's name and a few random
-// letters: "20261121-031502-prod-k3f9".
+// NewName builds a case name from a time, a cluster name and a random suffix, such as
+// "20261121-031502-prod-k3f9".
 func NewName(at time.Time, clusterName, random string) string {
-	return fmt.Sprintf("%s-%s-%s", at.UTC().Format("20060102-150405"), plain(clusterName), random)
+	return fmt.Sprintf("%s-%s-%s", at.UTC().Format("20060102-150405"), safeFileName(clusterName), random)
 }
 
-// plain keeps what is safe in a file name on every system.
-func plain(s string) string {
+// safeFileName reduces s to at most 24 characters that are safe in a file name on every system.
+func safeFileName(s string) string {
 	out := []byte{}
 	for i := 0; i < len(s) && len(out) < 24; i++ {
 		c := s[i]
@@ -55,32 +55,32 @@ func plain(s string) string {
 	return string(out)
 }
 
-// Create makes a new case folder below parent; it must not exist.
+// Create creates a case directory in parent. It fails if the directory exists.
 func Create(parent, name string) (Folder, error) {
 	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return Folder{}, i18n.Errorf("create case folder: %w (choose another place with --cases)", err)
+		return Folder{}, i18n.Errorf("create case directory: %w (choose another location with --cases)", err)
 	}
 	dir := filepath.Join(parent, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return Folder{}, i18n.Errorf("create case folder: %w", err)
+		return Folder{}, i18n.Errorf("create case directory: %w", err)
 	}
 	if err := writeFormat(dir); err != nil {
-		return Folder{}, i18n.Errorf("create case folder: %w", err)
+		return Folder{}, i18n.Errorf("create case directory: %w", err)
 	}
 	return Folder{dir}, durable.SyncDir(parent)
 }
 
-// Open opens an existing case folder: it must hold a plan or facts.
+// Open opens an existing case directory, which must contain a plan or facts.
 func Open(dir string) (Folder, error) {
 	for _, name := range []string{PlanFile, FactsFile} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			return Folder{filepath.Clean(dir)}, checkFormat(dir)
 		}
 	}
-	return Folder{}, i18n.Errorf("open case %s: neither %s nor %s is there, so it is no case folder", dir, PlanFile, FactsFile)
+	return Folder{}, i18n.Errorf("open case %s: not a case directory: it contains neither %s nor %s", dir, PlanFile, FactsFile)
 }
 
-// Path gives a file of the folder.
+// Path returns the path of a file in the directory.
 func (f Folder) Path(name string) string { return filepath.Join(f.Dir, name) }
 
 // Write stores a document as indented JSON.
@@ -92,7 +92,7 @@ func (f Folder) Write(name string, doc any) error {
 	return f.WriteBytes(name, append(b, '\n'))
 }
 
-// WriteBytes stores a file of the folder: written beside, fsynced, renamed.
+// WriteBytes atomically and durably writes a file in the directory.
 func (f Folder) WriteBytes(name string, b []byte) error {
 	path := f.Path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -113,7 +113,7 @@ func (f Folder) Read(name string, into any) error {
 	return nil
 }
 
-// Case is everything in a case folder; what is not there is nil.
+// Case is the content of a case directory. A field is nil if its file is missing.
 type Case struct {
 	Name      string              `json:"name"`
 	Facts     *cluster.Facts      `json:"facts,omitempty"`
@@ -123,27 +123,27 @@ type Case struct {
 	Verdict   *Verdict            `json:"verdict,omitempty"`
 }
 
-// Load reads the whole folder.
+// Load reads the whole case.
 func (f Folder) Load() (Case, error) {
 	c := Case{Name: f.Name()}
 	var err error
-	if c.Facts, err = optional[cluster.Facts](f, FactsFile); err != nil {
+	if c.Facts, err = readOptional[cluster.Facts](f, FactsFile); err != nil {
 		return c, err
 	}
-	if c.Diagnosis, err = optional[diagnose.Diagnosis](f, DiagnosisFile); err != nil {
+	if c.Diagnosis, err = readOptional[diagnose.Diagnosis](f, DiagnosisFile); err != nil {
 		return c, err
 	}
-	if c.Plan, err = optional[plan.Plan](f, PlanFile); err != nil {
+	if c.Plan, err = readOptional[plan.Plan](f, PlanFile); err != nil {
 		return c, err
 	}
-	if c.Verdict, err = optional[Verdict](f, VerdictFile); err != nil {
+	if c.Verdict, err = readOptional[Verdict](f, VerdictFile); err != nil {
 		return c, err
 	}
 	c.Journal, err = ReadJournal(f.Path(JournalFile))
 	return c, err
 }
 
-func optional[T any](f Folder, name string) (*T, error) {
+func readOptional[T any](f Folder, name string) (*T, error) {
 	var v T
 	err := f.Read(name, &v)
 	switch {

@@ -1,5 +1,5 @@
-// Package apiprobe asks an API server, on its own machine, whether it is the one from before a
-// recovery: the same cluster, with the objects of the source, its tokens and its pods.
+// Package apiprobe checks, from an API server's own host, that it serves the same cluster as before a
+// recovery: the same identity, objects, tokens and pods.
 package apiprobe
 
 import (
@@ -18,41 +18,40 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Request asks an API server for proofs that it is the one from before.
+// Request specifies what to check on an API server.
 type Request struct {
-	// Source is a snapshot on this host of what was recovered; empty when
-	// there is none.
+	// Source is the path of a snapshot of the recovered data on this host. It is empty if there is none.
 	Source string `json:"source,omitempty"`
-	// Before is when the recovery began: a token from before is older.
+	// Before is when the recovery began. Only tokens older than that are tested.
 	Before time.Time `json:"before"`
-	// WatchFrom is a revision from before; 0 tries no watch.
+	// WatchFrom is a revision from before the recovery. If it is 0, no watch is tested.
 	WatchFrom int64 `json:"watchFrom,omitempty"`
-	// Living tells that the cluster served after the source was taken: what the
-	// source holds may have been removed since.
+	// Living is true if the cluster kept serving after the source was taken, so objects in the source may
+	// have been deleted since.
 	Living bool `json:"living,omitempty"`
-	// Pods asks for them too: every API server shows the same ones.
+	// Pods also requests the pod check. One API server is enough, because all report the same pods.
 	Pods bool `json:"pods,omitempty"`
-	// Excused are pods that count as if they had not been ready before.
+	// Excused lists pods that are treated as not ready before the recovery.
 	Excused []string `json:"excused,omitempty"`
 }
 
-// Answer holds the proofs.
+// Answer holds the results.
 type Answer struct {
-	// Ready is false with the failing checks in Why.
+	// Ready is false if the API server is not ready, with the failing checks in Why.
 	Ready cluster.Known[bool] `json:"ready"`
-	// UID is kube-system's, SourceUID the one in the source.
+	// UID is the UID of kube-system in the API, and SourceUID is its UID in the source.
 	UID       cluster.Known[string] `json:"uid"`
 	SourceUID cluster.Known[string] `json:"sourceUID"`
 	Compared
-	// Token is whom a service account's token from before is taken for.
+	// Token is the user that an old service account token authenticates as.
 	Token cluster.Known[string] `json:"token"`
-	// TooOld tells whether a watch from before is refused so.
+	// TooOld is true if a watch from before the recovery is rejected as too old.
 	TooOld cluster.Known[bool] `json:"tooOld"`
-	// Pods are judged where that was asked for.
+	// Pods is the result of the pod check, if it was requested.
 	Pods cluster.Known[Pods] `json:"pods"`
 }
 
-// Ask asks this machine's own API server for proofs; it changes nothing.
+// Probe runs the checks against this host's own API server. It changes nothing.
 func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {
@@ -63,28 +62,29 @@ func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	defer cancel()
 	var a Answer
 	if err := c.Ready(ctx); err != nil {
-		a.Ready = cluster.Known[bool]{OK: true, Why: err.Error()}
+		a.Ready = cluster.Known[bool]{OK: true, Why: err.Error(), WhyText: i18n.ErrorText(err)}
 		return a, nil
 	}
 	a.Ready = cluster.Is(true)
 	a.UID = cluster.From(c.SystemUID(ctx))
-	a.Token = cluster.From(oldToken(ctx, c, r.Before))
+	a.Token = cluster.From(tryOldToken(ctx, c, r.Before))
 	if r.WatchFrom > 0 {
 		a.TooOld = cluster.From(c.WatchTooOld(ctx, r.WatchFrom))
 	}
 	if r.Source == "" {
-		a.SourceUID, a.Objects = cluster.Unknown[string]("there is no source"), cluster.Unknown[int64]("there is no source")
+		a.SourceUID = cluster.Unknown[string]("there is no source to compare with")
+		a.Objects = cluster.UnknownLike[int64](a.SourceUID)
 		if r.Pods {
-			a.Pods = cluster.From(lookPods(ctx, c, nil, r.Before))
+			a.Pods = cluster.From(checkPods(ctx, c, nil, r.Before))
 		}
 		return a, nil
 	}
-	uid, names, ready, err := sourceOf(ctx, r.Source)
+	uid, names, ready, err := readSource(ctx, r.Source)
 	for _, id := range r.Excused {
 		delete(ready, id)
 	}
 	if r.Pods {
-		a.Pods = cluster.From(lookPods(ctx, c, ready, r.Before))
+		a.Pods = cluster.From(checkPods(ctx, c, ready, r.Before))
 	}
 	a.SourceUID = cluster.From(uid, err)
 	if err != nil {
@@ -95,9 +95,9 @@ func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	return a, nil
 }
 
-// sourceOf reads what a snapshot says of kube-system, the names of its steady
-// objects by resource, and which pods were ready; nil when one cannot be read.
-func sourceOf(ctx context.Context, path string) (uid string, names map[string][]string, ready map[string]bool, err error) {
+// readSource returns a snapshot's kube-system UID, the names of its rarely changing objects by resource,
+// and the set of ready pods. That set is nil if any pod cannot be decoded.
+func readSource(ctx context.Context, path string) (uid string, names map[string][]string, ready map[string]bool, err error) {
 	names, ready = map[string][]string{}, map[string]bool{}
 	steady := kube.Steady()
 	err = datadir.Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {
@@ -129,7 +129,7 @@ func sourceOf(ctx context.Context, path string) (uid string, names map[string][]
 		return nil
 	})
 	if err == nil && uid == "" {
-		err = i18n.Errorf("the source holds no namespace kube-system, or it is encrypted")
+		err = i18n.Errorf("the namespace kube-system is missing from the source, or is encrypted")
 	}
 	if err != nil {
 		ready = nil
@@ -137,9 +137,9 @@ func sourceOf(ctx context.Context, path string) (uid string, names map[string][]
 	return uid, names, ready, err
 }
 
-// oldToken shows the API server a token that a kubelet of this machine has
-// handed to a pod before. The token stays on the machine.
-func oldToken(ctx context.Context, c *kube.Client, before time.Time) (string, error) {
+// tryOldToken authenticates with a token that this host's kubelet gave to a pod before the recovery, and
+// returns the user name. The token is sent only to the host's own API server.
+func tryOldToken(ctx context.Context, c *kube.Client, before time.Time) (string, error) {
 	files, err := filepath.Glob("/var/lib/kubelet/pods/*/volumes/kubernetes.io~projected/*/token")
 	if err != nil {
 		return "", err
@@ -155,7 +155,7 @@ func oldToken(ctx context.Context, c *kube.Client, before time.Time) (string, er
 		old = append(old, f)
 	}
 	sort.Slice(old, func(i, j int) bool { return ages[old[i]].After(ages[old[j]]) })
-	last := i18n.Errorf("no pod on this machine has a token from before")
+	last := i18n.Errorf("no pod on this host has a token from before the recovery")
 	for _, f := range old[:min(3, len(old))] {
 		b, err := os.ReadFile(f)
 		if err != nil {

@@ -1,6 +1,5 @@
-// Package tempdir makes folders for copies that nobody misses, and removes
-// those that a killed process has left. A folder in use is locked; the lock
-// ends with its process.
+// Package tempdir creates temporary directories, and removes those that a killed process left behind.
+// A directory that is in use is locked, and the lock is released when its process exits.
 package tempdir
 
 import (
@@ -16,15 +15,15 @@ import (
 
 const lockName = ".salvor-scratch"
 
-// Make makes a folder in dir (empty: the temporary one), whose name begins
-// with prefix, and first removes those of the same prefix that no process uses
-// any more. Done removes it.
+// Make creates a directory whose name begins with prefix in dir, or in os.TempDir if dir is empty. It
+// first removes directories with the same prefix that no process is using. Call done to remove the
+// new directory.
 func Make(dir, prefix string) (path string, done func() error, err error) {
 	if dir == "" {
 		dir = os.TempDir()
 	}
 	sweep(dir, prefix)
-	for range 3 { // another's sweep may take an empty folder for a leftover
+	for range 3 { // another process's sweep may remove the directory before it is locked
 		path, done, err = makeLocked(dir, prefix)
 		if !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -36,20 +35,20 @@ func Make(dir, prefix string) (path string, done func() error, err error) {
 func makeLocked(dir, prefix string) (path string, done func() error, err error) {
 	path, err = os.MkdirTemp(dir, prefix)
 	if err != nil {
-		return "", nil, i18n.Errorf("make a folder for copies: %w", err)
+		return "", nil, i18n.Errorf("create temporary directory: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
 		err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	}
 	if err != nil {
-		return "", nil, errors.Join(i18n.Errorf("make a folder for copies: %w", err), os.RemoveAll(path))
+		return "", nil, errors.Join(i18n.Errorf("create temporary directory: %w", err), os.RemoveAll(path))
 	}
 	return path, func() error { return errors.Join(remove(path), lock.Close()) }, nil
 }
 
-// sweep removes what killed processes left: folders with our lock file that
-// nobody holds. What cannot be removed, or is somebody else's, stays.
+// sweep removes the directories that killed processes left behind: those with an unlocked lock file.
+// It skips directories that it cannot remove or that Make did not create.
 func sweep(dir, prefix string) {
 	old, err := filepath.Glob(filepath.Join(dir, prefix+"*"))
 	if err != nil {
@@ -59,19 +58,19 @@ func sweep(dir, prefix string) {
 		lock, err := os.OpenFile(filepath.Join(p, lockName), os.O_RDWR|syscall.O_NOFOLLOW, 0)
 		if err != nil {
 			if strings.Trim(p[len(filepath.Join(dir, prefix)):], "0123456789") == "" {
-				_ = os.Remove(p) // empty: its process was killed before it had locked it
+				_ = os.Remove(p) // only succeeds if empty: its process was killed before creating the lock
 			}
 			continue
 		}
 		if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-			_ = remove(p) // tried again next time
+			_ = remove(p) // the next sweep retries
 		}
 		_ = lock.Close() // nothing was written
 	}
 }
 
-// remove removes a folder, its lock file last: what a kill in the middle leaves,
-// or a child that still writes, can be told for ours and is swept next time.
+// remove deletes a directory, with its lock file last. If it is interrupted, or a child process is still
+// writing, the lock file then marks the remainder for the next sweep.
 func remove(path string) error {
 	entries, err := os.ReadDir(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -6,34 +6,33 @@ import (
 	"strings"
 )
 
-// FactsFormat is Facts.Format of facts whose reasons are typed.
+// FactsFormat is the current value of Facts.Format, in which unknown facts have a Reason.
 const FactsFormat = 1
 
-// UnmarshalJSON reads facts, also those of cases that were written when a reason
-// was a text alone.
+// UnmarshalJSON decodes facts, including those from older cases that have no Reason fields.
 func (f *Facts) UnmarshalJSON(b []byte) error {
 	type plain Facts
 	if err := json.Unmarshal(b, (*plain)(f)); err != nil {
 		return err
 	}
 	if f.Format == 0 {
-		f.typeReasons()
-		f.AskedLast = true // nobody said so then, and it was believed
+		f.deriveReasons()
+		f.AskedLast = true // older versions did not record this, and assumed it
 		f.Format = FactsFormat
 	}
 	return nil
 }
 
-// typeReasons reads the texts of old facts once, for all who decide by reasons.
-func (f *Facts) typeReasons() {
+// deriveReasons fills in the structured fields that old facts lack, by parsing their text.
+func (f *Facts) deriveReasons() {
 	walk(reflect.ValueOf(f).Elem(), func(v reflect.Value) {
-		if old, ok := v.Addr().Interface().(interface{ typeReason() }); ok {
-			old.typeReason()
+		if old, ok := v.Addr().Interface().(interface{ deriveReason() }); ok {
+			old.deriveReason()
 		}
 	})
 	for i := range f.Hosts {
 		h := &f.Hosts[i]
-		h.ClientReason = reasonIn(h.ClientProblem)
+		h.ClientReason = reasonFromText(h.ClientProblem)
 		for _, l := range h.Node.Logs {
 			for j := range l.Signs.Value {
 				s := &l.Signs.Value[j]
@@ -43,13 +42,13 @@ func (f *Facts) typeReasons() {
 	}
 }
 
-func (k *Known[T]) typeReason() {
+func (k *Known[T]) deriveReason() {
 	if !k.OK && k.Reason == "" {
-		k.Reason = reasonIn(k.Why)
+		k.Reason = reasonFromText(k.Why)
 	}
 }
 
-// walk visits every struct that can be reached from v without a pointer or a map.
+// walk calls visit for every struct that is reachable from v without following a pointer or a map.
 func walk(v reflect.Value, visit func(reflect.Value)) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -68,9 +67,12 @@ func walk(v reflect.Value, visit func(reflect.Value)) {
 	}
 }
 
-// reasonIn is the reason that a text of an old case stands for: the words by which
-// Salvor decided then.
-func reasonIn(why string) Reason {
+// legacyCutOff is the text of CutOff in cases that have no Reason fields. It must not change.
+const legacyCutOff = "the time of this look was over before it answered; give more with --budget"
+
+// reasonFromText returns the Reason for an explanation in an old case. It matches the same substrings
+// as the versions that wrote those cases.
+func reasonFromText(why string) Reason {
 	has := func(signs ...string) bool {
 		for _, s := range signs {
 			if strings.Contains(why, s) {
@@ -82,7 +84,7 @@ func reasonIn(why string) Reason {
 	switch {
 	case why == "":
 		return ""
-	case has(CutOff):
+	case has(legacyCutOff):
 		return ReasonCutOff
 	case has("user name is empty", "invalid auth", "status 401"):
 		return ReasonLogin

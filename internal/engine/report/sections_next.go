@@ -19,8 +19,8 @@ func checkMark(r casefile.Outcome) Mark {
 	return MarkOpen
 }
 
-// deletes tells a plan that cleans up after another.
-func deletes(p plan.Plan) bool {
+// isCleanup reports whether a plan deletes the old data of another case.
+func isCleanup(p plan.Plan) bool {
 	for _, s := range p.Steps {
 		if s.Action.Kind() == action.KindDiscard {
 			return true
@@ -29,7 +29,8 @@ func deletes(p plan.Plan) bool {
 	return false
 }
 
-func setsAside(p plan.Plan) bool {
+// keepsOldFiles reports whether a plan keeps the files that it replaces, for a rollback or cleanup.
+func keepsOldFiles(p plan.Plan) bool {
 	for _, s := range p.Steps {
 		switch s.Action.Kind() {
 		case action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates:
@@ -40,8 +41,8 @@ func setsAside(p plan.Plan) bool {
 	return false
 }
 
-// next tells what to do now, the most urgent first.
-func (t teller) next() Section {
+// nextSection lists the next steps, most urgent first.
+func (t builder) nextSection() Section {
 	s := Section{ID: "next"}
 	o := t.o
 	switch t.outcome {
@@ -69,18 +70,18 @@ func (t teller) next() Section {
 	return s
 }
 
-func (t teller) afterFailure() []string {
+func (t builder) afterFailure() []string {
 	out := []string{t.o.say("next.verify-again", t.c.Name)}
 	if t.c.Verdict.DataDiffers() {
 		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
 	}
-	if setsAside(*t.c.Plan) {
+	if keepsOldFiles(*t.c.Plan) {
 		out = append(out, t.o.say("next.failed", t.c.Name))
 	}
 	return out
 }
 
-func (t teller) afterRecovery() []string {
+func (t builder) afterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{o.say("next.backup")}
 	if Quarantines(p) {
@@ -103,7 +104,7 @@ func (t teller) afterRecovery() []string {
 			out = append(out, o.say("next.reset", w.Args[1]))
 		}
 	}
-	if setsAside(p) {
+	if keepsOldFiles(p) {
 		out = append(out, o.say("next.cleanup", t.c.Name))
 	}
 	return out

@@ -16,26 +16,27 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Machine is what only an audit asks of one.
+// HostFacts holds the facts about a host that only an audit collects.
 type Machine struct {
-	// Boot is the same for all that run on one kernel.
+	// Boot is the kernel's boot ID. Hosts that share a kernel, such as containers, have the same one.
 	Boot string `json:"boot"`
-	// Unflushed are the settings by which a write of etcd's may not reach the disk.
+	// Unflushed lists the settings that can keep etcd's writes from reaching the disk.
 	Unflushed []string `json:"unflushed,omitempty"`
-	// Backends are those of its HAProxy that lead to API servers: true where they ask /readyz.
+	// Backends maps each HAProxy backend for the API servers to whether it checks /readyz.
 	Backends map[string]bool `json:"backends,omitempty"`
-	// Dropped are the APIs that somebody has asked its API server for, with the release that drops each.
+	// Dropped maps each deprecated API that clients have requested from this API server to the release
+	// that removes it.
 	Dropped cluster.Known[map[string]string] `json:"dropped"`
 	Stock   Stock                            `json:"stock"`
 }
 
-// Look asks this machine.
+// Observe collects the audit facts of this host, whose name in the configuration is name.
 func Look(ctx context.Context, cfg cluster.Config, name string) (m Machine, err error) {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
 		return m, err
 	}
-	m.Boot, m.Backends = text("/proc/sys/kernel/random/boot_id"), backends(text(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
+	m.Boot, m.Backends = readTrimmed("/proc/sys/kernel/random/boot_id"), backends(readTrimmed(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
 	for _, member := range cfg.Members {
 		if member.Host != name {
 			continue
@@ -46,25 +47,25 @@ func Look(ctx context.Context, cfg cluster.Config, name string) (m Machine, err 
 			return m, err
 		}
 		m.Unflushed = append(m.Unflushed, unflushed(string(mounts), dir, "/sys")...)
-		started := text(fmt.Sprintf("/proc/%d/cmdline", p.PID)) + text(fmt.Sprintf("/proc/%d/environ", p.PID))
+		started := readTrimmed(fmt.Sprintf("/proc/%d/cmdline", p.PID)) + readTrimmed(fmt.Sprintf("/proc/%d/environ", p.PID))
 		if regexp.MustCompile(`(?i)unsafe.no.fsync(=true|=1)?\x00`).MatchString(started) {
 			m.Unflushed = append(m.Unflushed, "--unsafe-no-fsync")
 		}
 	}
 	if n, _ := cfg.Node(name); n.API != "" {
-		m.Dropped, m.Stock = cluster.From(dropped(ctx, n)), stockOf(ctx, cfg, n)
+		m.Dropped, m.Stock = cluster.From(deprecatedAPIsInUse(ctx, n)), findOfflineSet(ctx, cfg, n)
 	}
 	return m, nil
 }
 
-// text is empty of a file that cannot be read.
-func text(path string) string {
+// readTrimmed returns a file's content without surrounding whitespace, or "" if it cannot be read.
+func readTrimmed(path string) string {
 	b, _ := os.ReadFile(path)
 	return strings.TrimSpace(string(b))
 }
 
-// unflushed names what keeps a sync in a folder from reaching the medium. A write cache alone
-// does not: the kernel flushes it, unless it is told that there is none.
+// unflushed returns the settings that keep an fsync in dir from reaching the disk. A write cache is not a
+// problem in itself, because the kernel flushes it, unless the kernel is configured to assume there is none.
 func unflushed(mounts, dir, sys string) (out []string) {
 	on := make([]string, 4) // device, mount point, type, options
 	for line := range strings.Lines(mounts) {
@@ -79,13 +80,13 @@ func unflushed(mounts, dir, sys string) (out []string) {
 	}
 	disk := sys + "/block/" + strings.TrimRight(filepath.Base(on[0]), "0123456789")
 	own, _ := filepath.Glob(disk + "/device/scsi_disk/*/cache_type")
-	if text(disk+"/queue/write_cache") == "write through" && strings.HasPrefix(text(append(own, disk+"/cache_type")[0]), "write back") {
+	if readTrimmed(disk+"/queue/write_cache") == "write through" && strings.HasPrefix(readTrimmed(append(own, disk+"/cache_type")[0]), "write back") {
 		out = append(out, disk+"/queue/write_cache")
 	}
 	return out
 }
 
-// backends reads a configuration of HAProxy.
+// backends parses an HAProxy configuration; see HostFacts.Backends.
 func backends(conf string, cfg cluster.Config) map[string]bool {
 	type section struct{ http, readyz, checks, unchecked, api bool }
 	ports := map[string]bool{}
@@ -124,8 +125,8 @@ func portOf(address string) string {
 	return strings.TrimSuffix(address[strings.LastIndex(address, ":")+1:], "/")
 }
 
-// dropped asks the API server, which knows both what is used and what will go.
-func dropped(ctx context.Context, n cluster.Node) (map[string]string, error) {
+// deprecatedAPIsInUse reads the API server's metrics to find requested APIs that are scheduled for removal.
+func deprecatedAPIsInUse(ctx context.Context, n cluster.Node) (map[string]string, error) {
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {
 		return nil, err

@@ -16,10 +16,10 @@ func TestOldCases(t *testing.T) {
 		"ask status: read tcp 10.0.0.1:4->10.0.0.1:2379: read: connection reset by peer":             cluster.ReasonRejected,
 		"ask status: authentication handshake failed: x509: certificate signed by unknown authority": cluster.ReasonRejected,
 		"ask status: etcdserver: user name is empty":                                                 cluster.ReasonLogin,
-		cluster.CutOff: cluster.ReasonCutOff,
-		"process 7 is an etcd whose files may not be looked at: run salvor as root or as its user": cluster.ReasonDenied,
-		"GET /api/v1/nodes: status 429: Too many requests, please try again later.":                cluster.ReasonTooMany,
-		"GET /api/v1/nodes: status 429: storage is (re)initializing":                               "",
+		"the time of this look was over before it answered; give more with --budget":                 cluster.ReasonCutOff,
+		"process 7 is an etcd whose files may not be looked at: run salvor as root or as its user":   cluster.ReasonDenied,
+		"GET /api/v1/nodes: status 429: Too many requests, please try again later.":                  cluster.ReasonTooMany,
+		"GET /api/v1/nodes: status 429: storage is (re)initializing":                                 "",
 		"EOF": "",
 	} {
 		live := cluster.Unknown[cluster.LiveMember]("%s", why)

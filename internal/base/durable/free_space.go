@@ -9,9 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Room checks that the file system of a folder, or of the nearest one above it
-// that exists, has at least need bytes left for ordinary users. The error says
-// how many there are.
+// CheckFreeSpace returns an error unless the file system of dir, or of its nearest existing ancestor,
+// has at least need bytes available to unprivileged users.
 func Room(dir string, need int64) error {
 	var s syscall.Statfs_t
 	err := syscall.Statfs(dir, &s)
@@ -20,10 +19,10 @@ func Room(dir string, need int64) error {
 		err = syscall.Statfs(dir, &s)
 	}
 	if err != nil {
-		return i18n.Errorf("ask for the room in %s: %w", dir, err)
+		return i18n.Errorf("check free space in %s: %w", dir, err)
 	}
 	if free := int64(s.Bavail) * int64(s.Bsize); free < need {
-		return i18n.Errorf("%s has %d bytes free and %d are needed: free some, or choose another folder", dir, free, need)
+		return i18n.Errorf("%s has %d bytes free, but %d are needed: free up space or choose another directory", dir, free, need)
 	}
 	return nil
 }

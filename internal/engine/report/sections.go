@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// teller writes the chapters of one report.
-type teller struct {
+// builder builds the sections of one report.
+type builder struct {
 	c       casefile.Case
 	o       Options
 	outcome Outcome
@@ -30,8 +31,8 @@ func (s *Section) table(t Table) {
 	}
 }
 
-// headline is the outcome in a sentence, with what must not be overlooked.
-func (t teller) headline() string {
+// headline describes the outcome, including any data loss, omitted objects or resumed runs.
+func (t builder) headline() string {
 	o := t.o
 	text := o.say("outcome." + string(t.outcome))
 	switch {
@@ -40,7 +41,7 @@ func (t teller) headline() string {
 		text += " " + o.text(omitted)
 	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
 		text = o.say("outcome.done")
-	case !t.outcome.carriedOut() || t.c.Plan.Loss.NoneKnown():
+	case !t.outcome.completed() || t.c.Plan.Loss.NoneKnown():
 	case t.c.Plan.Loss.Revisions.OK:
 		text = o.say("outcome.with-loss", text)
 	default:
@@ -52,8 +53,8 @@ func (t teller) headline() string {
 	return text
 }
 
-// short is the table for those who read nothing else.
-func (t teller) short() Section {
+// summarySection returns the summary table at the top of the report.
+func (t builder) summarySection() Section {
 	s := Section{ID: "short"}
 	o, d := t.o, t.doc
 	tab := Table{Head: []string{"", ""}}
@@ -71,9 +72,9 @@ func (t teller) short() Section {
 	m, loss := t.lossLine()
 	row(m, "loss", loss)
 	if d.Times.ToVerdict != nil {
-		row(MarkNone, "rto", o.span(duration(*d.Times.ToVerdict)))
+		row(MarkNone, "rto", o.formatDuration(duration(*d.Times.ToVerdict)))
 	}
-	if t.outcome.carriedOut() {
+	if t.outcome.completed() {
 		m, text := t.rpoAchieved()
 		row(m, "rpo", text)
 	}
@@ -81,17 +82,17 @@ func (t teller) short() Section {
 	return s
 }
 
-// found tells what the observation saw.
-func (t teller) found() Section {
+// findingsSection describes what the observation found.
+func (t builder) findingsSection() Section {
 	s := Section{ID: "found"}
 	o, d := t.o, t.c.Diagnosis
 	if d == nil {
 		if t.c.Facts != nil {
-			s.text(MarkNone, o.say("found.began", stamp(t.c.Facts.At), t.name()))
+			s.text(MarkNone, o.say("found.began", timestamp(t.c.Facts.At), t.name()))
 		}
 		return s
 	}
-	s.text(MarkNone, o.say("found.began", stamp(d.At), t.name()))
+	s.text(MarkNone, o.say("found.began", timestamp(d.At), t.name()))
 	s.text(levelMark(*d), o.sentences(
 		o.say("found.judged", d.Level, o.levelWords(d.Level), o.word("name", string(d.Scenario))), o.text(d.Summary)))
 	id, highest := o.say("found.id-unknown"), o.say("found.id-unknown")
@@ -113,14 +114,14 @@ func (t teller) found() Section {
 	return s
 }
 
-func (t teller) findings(s *Section) {
+func (t builder) findings(s *Section) {
 	o, d := t.o, t.c.Diagnosis
 	if len(d.Findings) == 0 {
 		s.text(MarkGood, o.say("found.no-findings"))
 		return
 	}
 	s.text(MarkNone, o.say("found.findings"))
-	tab := Table{Head: o.heads("weight", "finding", "evidence")}
+	tab := Table{Head: o.columnHeads("weight", "finding", "evidence")}
 	for _, f := range Gravest(d.Findings) {
 		weight := o.word("severity", string(f.Severity))
 		if len(f.CausedBy) > 0 {
@@ -131,16 +132,16 @@ func (t teller) findings(s *Section) {
 	s.table(tab)
 }
 
-// name is what the story calls the cluster.
-func (t teller) name() string {
+// name returns the cluster's name, or "etcd" if it has none.
+func (t builder) name() string {
 	if t.doc.Cluster != "" {
 		return t.doc.Cluster
 	}
 	return "etcd"
 }
 
-// did tells every run and every attempt, with its failures.
-func (t teller) did() Section {
+// runsSection lists every run and attempt, with their errors.
+func (t builder) runsSection() Section {
 	s := Section{ID: "did"}
 	o := t.o
 	if len(t.runs) == 0 {
@@ -153,12 +154,12 @@ func (t teller) did() Section {
 			by = o.say("decided.anonymous")
 		}
 		if i == 0 {
-			s.text(MarkNone, o.say("did.run", 1, stamp(r.Began), by))
+			s.text(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
 		} else {
-			s.text(MarkNone, o.say("did.resumed", i+1, stamp(r.Began), by, o.span(r.Began.Sub(t.runs[i-1].Last))))
+			s.text(MarkNone, o.say("did.resumed", i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
 		}
 		s.table(t.attempts(r))
-		t.ending(&s, r)
+		t.runEnd(&s, r)
 	}
 	if t.doc.Steps > 0 {
 		s.text(MarkNone, o.say("did.counts", t.doc.StepsDone, t.doc.Steps))
@@ -166,27 +167,31 @@ func (t teller) did() Section {
 	return s
 }
 
-func (t teller) ending(s *Section, r Run) {
+func (t builder) runEnd(s *Section, r Run) {
 	o := t.o
 	switch {
 	case r.Ended.IsZero():
-		s.text(MarkBad, o.say("did.cut", stamp(r.Last)))
+		s.text(MarkBad, o.say("did.cut", timestamp(r.Last)))
 	case r.Error != "":
-		s.text(MarkBad, o.say("did.ended-error", stamp(r.Ended), o.span(r.Ended.Sub(r.Began)), r.Error))
+		s.text(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), o.errorText(r.Error, r.ErrorText)))
 	default:
-		s.text(MarkGood, o.say("did.ended", stamp(r.Ended), o.span(r.Ended.Sub(r.Began))))
+		s.text(MarkGood, o.say("did.ended", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
 	}
 }
 
-func (t teller) attempts(r Run) Table {
+// errorText renders an error from the journal, translated if text is the same message.
+func (o Options) errorText(english string, text i18n.Text) string {
+	return o.text(casefile.Entry{Error: english, ErrorText: text}.Explain())
+}
+func (t builder) attempts(r Run) Table {
 	o := t.o
-	tab := Table{Head: o.heads("time", "took", "host", "step", "result")}
+	tab := Table{Head: o.columnHeads("time", "took", "host", "step", "result")}
 	for _, a := range r.Attempts {
 		at, took := a.Started, ""
 		if at.IsZero() {
 			at = a.Ended
 		} else if !a.Ended.IsZero() {
-			took = o.span(a.Ended.Sub(a.Started))
+			took = o.formatDuration(a.Ended.Sub(a.Started))
 		}
 		text := string(a.Step)
 		if t.c.Plan != nil {
@@ -196,9 +201,9 @@ func (t teller) attempts(r Run) Table {
 		}
 		result := o.word("step", string(a.Result))
 		if a.Error != "" {
-			result = o.labelled(result, a.Error)
+			result = o.labelled(result, o.errorText(a.Error, a.ErrorText))
 		}
-		tab.Rows = append(tab.Rows, Row{a.Result.mark(), []string{clock(at), took, a.Host, text, result}})
+		tab.Rows = append(tab.Rows, Row{a.Result.mark(), []string{timeOfDay(at), took, a.Host, text, result}})
 	}
 	return tab
 }

@@ -254,7 +254,7 @@ func checkAllLost(t *testing.T, r run) {
 	if r.after.Newer < 200 || int64(r.after.Newer) != r.after.Revision-r.after.SnapshotRevision {
 		t.Errorf("%d acknowledged writes after the snapshot, revisions %d to %d", r.after.Newer, r.after.SnapshotRevision, r.after.Revision)
 	}
-	if at, err := dbAtRest(r.after.Snapshot); err != nil || at.Revision != r.after.SnapshotRevision {
+	if at, err := readDBState(r.after.Snapshot); err != nil || at.Revision != r.after.SnapshotRevision {
 		t.Errorf("the snapshot: %+v, %v", at, err)
 	}
 	restoreAll(t, r) // the right repair; its loss is exactly what was announced

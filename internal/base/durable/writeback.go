@@ -6,13 +6,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writeEvery is after how many bytes the kernel is told to begin writing to the
-// disk.
+// writeEvery is the number of bytes after which writeback is started.
 const writeEvery = 16 << 20
 
-// StartWriting lets the kernel write to the disk what lies in a file between two
-// places, when that is much, and gives the place up to which it does: so an
-// fsync at the end finds little left to do. It is only a hint.
+// StartWriteback asks the kernel to start writing the range from begun to at to disk, if it is large
+// enough, so that the final fsync has little left to do. It returns the offset up to which writeback
+// has been started. It is only a hint and guarantees nothing.
 func StartWriting(f *os.File, begun, at int64) int64 {
 	if at-begun < writeEvery {
 		return begun
@@ -21,14 +20,13 @@ func StartWriting(f *os.File, begun, at int64) int64 {
 	return at
 }
 
-// Early is a file that is written from its beginning to its end, and on its way
-// to the disk meanwhile.
+// WritebackWriter writes a file sequentially and starts writeback as it goes.
 type Early struct {
 	File      *os.File
 	at, begun int64
 }
 
-// Write appends.
+// Write appends b to the file.
 func (e *Early) Write(b []byte) (int, error) {
 	n, err := e.File.Write(b)
 	e.at += int64(n)

@@ -2,9 +2,9 @@ package cluster
 
 import "strings"
 
-// Named gives what a log line that names a cause names beside it, as far as
-// somebody decides by that: the webhook that could not be asked, or the control
-// plane's pods whose image is missing. It is for who reads the log; a Sign keeps it.
+// NamesInLogLine returns the names that a diagnosis needs from a log line with the given cause: the
+// webhook that failed, or the control plane pods whose image is missing. They are stored in
+// LogMatch.Names.
 func Named(c Cause, line string) []string {
 	var out []string
 	switch c {

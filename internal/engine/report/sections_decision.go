@@ -7,9 +7,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// decided tells which source was taken and why, what was refused, what was
-// announced and who agreed.
-func (t teller) decided() Section {
+// decisionSection describes which source was chosen and why, what was ruled out, what loss was announced,
+// and who approved the plan.
+func (t builder) decisionSection() Section {
 	s := Section{ID: "decided"}
 	if t.c.Plan == nil && t.c.Diagnosis == nil {
 		return s
@@ -23,14 +23,14 @@ func (t teller) decided() Section {
 			s.text(MarkNone, t.o.say("decided.more", more))
 		}
 	}
-	t.agreement(&s)
+	t.approvals(&s)
 	if d := t.c.Diagnosis; d != nil {
-		t.advised(&s, *d)
+		t.advice(&s, *d)
 	}
 	return s
 }
 
-func (t teller) source(s *Section) {
+func (t builder) source(s *Section) {
 	o := t.o
 	if t.c.Plan != nil {
 		if id := t.c.Plan.Source.ID; id != "" {
@@ -38,7 +38,7 @@ func (t teller) source(s *Section) {
 			t.otherSource(s, id)
 		}
 		s.text(MarkNone, o.say("decided.plan", code(t.c.Plan.ID), len(t.c.Plan.Steps), o.list(t.c.Plan.Hosts())))
-		s.items(o.all(warnings(*t.c.Plan)))
+		s.items(o.renderAll(warnings(*t.c.Plan)))
 		return
 	}
 	switch t.outcome {
@@ -56,7 +56,7 @@ func (t teller) source(s *Section) {
 }
 
 // otherSource notes when the operator did not follow the recommendation.
-func (t teller) otherSource(s *Section, id string) {
+func (t builder) otherSource(s *Section, id string) {
 	if t.c.Diagnosis == nil {
 		return
 	}
@@ -65,8 +65,8 @@ func (t teller) otherSource(s *Section, id string) {
 	}
 }
 
-// agreement tells what was announced and who accepted it.
-func (t teller) agreement(s *Section) {
+// approvals adds the announced loss and who approved it.
+func (t builder) approvals(s *Section) {
 	if t.c.Plan == nil {
 		return
 	}
@@ -80,14 +80,14 @@ func (t teller) agreement(s *Section) {
 		if a.Note != "" {
 			note = o.say("decided.note", a.Note)
 		}
-		s.text(MarkNone, o.say("decided.accepted", stamp(a.At), by, note))
+		s.text(MarkNone, o.say("decided.accepted", timestamp(a.At), by, note))
 	}
 	if len(t.doc.Accepted) == 0 && len(t.runs) > 0 {
 		s.text(MarkNone, o.say("decided.unaccepted"))
 	}
 }
 
-func (t teller) advised(s *Section, d diagnose.Diagnosis) {
+func (t builder) advice(s *Section, d diagnose.Diagnosis) {
 	o := t.o
 	if len(d.Allowed) > 0 && t.outcome == OutcomeDiagnosed {
 		s.text(MarkNone, o.say("decided.allowed"))
@@ -99,7 +99,7 @@ func (t teller) advised(s *Section, d diagnose.Diagnosis) {
 	}
 }
 
-// code marks a name as typed. A name with a backtick of its own stays bare.
+// code puts s in backticks, unless it is empty or contains a backtick itself.
 func code(s string) string {
 	if s == "" || strings.Contains(s, "`") {
 		return s
@@ -107,8 +107,8 @@ func code(s string) string {
 	return "`" + s + "`"
 }
 
-// lossLine is the loss as it stands now: real, announced, or none.
-func (t teller) lossLine() (Mark, string) {
+// lossLine describes the loss at this stage of the case: actual, announced, or none.
+func (t builder) lossLine() (Mark, string) {
 	o := t.o
 	switch {
 	case t.c.Plan == nil && t.outcome == OutcomeEmpty:
@@ -121,7 +121,7 @@ func (t teller) lossLine() (Mark, string) {
 	return lossMark(t.c.Plan.Loss), o.lossText(t.c.Plan.Loss)
 }
 
-func (t teller) lost() Section {
+func (t builder) lossSection() Section {
 	s := Section{ID: "lost"}
 	if m, text := t.lossLine(); text != "" {
 		s.text(m, text)
@@ -131,22 +131,22 @@ func (t teller) lost() Section {
 			s.text(MarkNone, heading)
 			s.items(lines)
 		}
-		t.otherWitnesses(&s)
+		t.addLossEvidence(&s)
 	}
-	if t.c.Plan != nil && t.outcome.begun() && setsAside(*t.c.Plan) && t.c.Plan.Undoes == "" {
+	if t.c.Plan != nil && t.outcome.begun() && keepsOldFiles(*t.c.Plan) && t.c.Plan.Undoes == "" {
 		s.text(MarkNone, t.o.say("lost.aside"))
 	}
-	if host, command := lostList(t.c); command != "" && t.outcome.carriedOut() {
+	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() {
 		s.text(MarkNone, t.o.say("lost.list", host, command))
 	}
-	if host, command := listBefore(t.c); command != "" && !t.outcome.begun() {
+	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {
 		s.text(MarkNone, t.o.say("lost.list", host, command))
 	}
 	return s
 }
 
-// proven tells every check of the verdict.
-func (t teller) proven() Section {
+// verificationSection lists every check of the verdict.
+func (t builder) verificationSection() Section {
 	s := Section{ID: "proven"}
 	o, v := t.o, t.c.Verdict
 	switch {
@@ -159,11 +159,11 @@ func (t teller) proven() Section {
 		return s
 	}
 	if v.Passed {
-		s.text(MarkGood, o.say("proven.passed", stamp(v.At)))
+		s.text(MarkGood, o.say("proven.passed", timestamp(v.At)))
 	} else {
-		s.text(MarkBad, o.say("proven.failed", stamp(v.At)))
+		s.text(MarkBad, o.say("proven.failed", timestamp(v.At)))
 	}
-	tab := Table{Head: o.heads("check", "result", "found")}
+	tab := Table{Head: o.columnHeads("check", "result", "found")}
 	for _, c := range v.Checks {
 		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.word("check", c.Name), o.word("result", string(c.Result)), o.text(c.Text)}})
 	}
@@ -171,21 +171,21 @@ func (t teller) proven() Section {
 	return s
 }
 
-// times holds the durations against the objectives.
-func (t teller) times() Section {
+// timesSection compares the durations with the objectives.
+func (t builder) timesSection() Section {
 	s := Section{ID: "times"}
 	if t.c.Plan == nil || t.c.Plan.Undoes != "" || !t.outcome.begun() {
 		return s
 	}
 	o, x := t.o, t.doc.Times
 	if !x.From.IsZero() {
-		s.text(MarkNone, o.say("times.basis", stamp(x.From)))
+		s.text(MarkNone, o.say("times.basis", timestamp(x.From)))
 	}
 	reached := func(v *float64) string {
 		if v == nil {
 			return o.say("times.never")
 		}
-		return o.span(duration(*v))
+		return o.formatDuration(duration(*v))
 	}
 	var lines []string
 	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace {
@@ -203,17 +203,17 @@ func (o Options) objective(name string, want *float64, met *bool) string {
 	case want == nil:
 		return o.text(i18n.New("times.no-" + name))
 	case met == nil:
-		return o.say("times."+name+"-open", o.span(duration(*want)))
+		return o.say("times."+name+"-open", o.formatDuration(duration(*want)))
 	case *met:
-		return o.say("times."+name+"-met", o.span(duration(*want)))
+		return o.say("times."+name+"-met", o.formatDuration(duration(*want)))
 	}
-	return o.say("times."+name+"-missed", o.span(duration(*want)))
+	return o.say("times."+name+"-missed", o.formatDuration(duration(*want)))
 }
 
-func (t teller) rpoAchieved() (Mark, string) {
+func (t builder) rpoAchieved() (Mark, string) {
 	o, x := t.o, t.doc.Times
 	switch {
-	case !t.outcome.carriedOut():
+	case !t.outcome.completed():
 		return MarkNone, o.say("times.rpo-untested")
 	case t.c.Plan.Loss.NoneKnown() && t.c.Plan.Loss.Proven:
 		return MarkGood, o.say("times.rpo-zero")
@@ -222,5 +222,5 @@ func (t teller) rpoAchieved() (Mark, string) {
 	case x.RPOAtMost == nil:
 		return MarkOpen, o.say("times.rpo-unknown")
 	}
-	return MarkWarn, o.say("times.rpo-most", o.span(duration(*x.RPOAtMost)))
+	return MarkWarn, o.say("times.rpo-most", o.formatDuration(duration(*x.RPOAtMost)))
 }

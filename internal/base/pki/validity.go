@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// State is what a clock says of a certificate.
+// State is the validity of a certificate at a given time.
 type State string
 
 // The states of a certificate.
@@ -17,9 +17,9 @@ const (
 	NotYetValid State = "not-yet-valid"
 )
 
-// Judge compares a certificate with a clock. Expiring means valid at that
-// time, but no longer when within has passed; a within of 0 never gives it.
-// The bounds belong to the validity, as in RFC 5280 section 4.1.2.5.
+// ValidityAt returns the state of a certificate at a given time. Expiring means that it is valid then,
+// but expires within the given duration, so a duration of 0 never yields Expiring. The validity period
+// includes both of its bounds, as in RFC 5280 section 4.1.2.5.
 func Judge(c cluster.Certificate, at time.Time, within time.Duration) State {
 	switch {
 	case at.After(c.NotAfter):

@@ -12,8 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Parse gives every certificate of PEM data, like Read; source is noted in
-// each.
+// Parse is like Read for PEM data in memory. It records source and use in each certificate.
 func Parse(data []byte, source, use string) ([]cluster.Certificate, error) {
 	certs, err := ParsePEM(data)
 	if err != nil {
@@ -26,12 +25,12 @@ func Parse(data []byte, source, use string) ([]cluster.Certificate, error) {
 	return out, nil
 }
 
-// Describe is the public part of a certificate that was parsed already.
+// Describe converts a parsed certificate to a cluster.Certificate.
 func Describe(c *x509.Certificate, source, use string) cluster.Certificate {
 	return describe(c, source, use)
 }
 
-// ParsePEM gives the certificates of PEM data; none is an error.
+// ParsePEM returns the certificates in PEM data. It fails if there are none.
 func ParsePEM(data []byte) ([]*x509.Certificate, error) {
 	var out []*x509.Certificate
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
@@ -45,29 +44,28 @@ func ParsePEM(data []byte) ([]*x509.Certificate, error) {
 		out = append(out, c)
 	}
 	if len(out) == 0 {
-		return nil, i18n.Errorf("no PEM certificate in it (%d bytes)", len(data))
+		return nil, i18n.Errorf("no PEM certificate found (%d bytes)", len(data))
 	}
 	return out, nil
 }
 
-// Issued tells whether one of the authorities in caPEM signed the first
-// certificate of leafPEM. Validity in time is not judged: that is another
-// fault. An error means that it could not be told.
+// Issued reports whether one of the CAs in caPEM signed the first certificate in leafPEM. It does not
+// check expiry, which is a separate problem. An error means that the answer is unknown.
 func Issued(leafPEM, caPEM []byte) (bool, error) {
 	leaf, err := ParsePEM(leafPEM)
 	if err != nil {
-		return false, i18n.Errorf("compare with the authority: %w", err)
+		return false, i18n.Errorf("compare certificate with CA: %w", err)
 	}
 	authorities, err := ParsePEM(caPEM)
 	if err != nil {
-		return false, i18n.Errorf("read the authority: %w", err)
+		return false, i18n.Errorf("read CA: %w", err)
 	}
 	return SignedBy(leaf, authorities), nil
 }
 
-// SignedBy tells whether one of the authorities signed the first certificate of a chain, or
-// one that stands between. It judges no time: a CA that was renewed with its old key may have
-// begun after all that it has ever signed had ended.
+// SignedBy reports whether one of the CAs signed the first certificate of a chain, directly or through
+// one intermediate. It ignores validity periods, because a CA that was renewed with its old key may
+// have become valid only after all its certificates expired.
 func SignedBy(chain, authorities []*x509.Certificate) bool {
 	for _, ca := range authorities {
 		if chain[0].CheckSignatureFrom(ca) == nil {
@@ -82,34 +80,34 @@ func SignedBy(chain, authorities []*x509.Certificate) bool {
 	return false
 }
 
-// MadeFor tells whether a certificate may be used in a way: one that names none may.
+// AllowsUsage reports whether a certificate permits an extended key usage. A certificate that lists
+// none permits all.
 func MadeFor(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// KeyFits tells whether a private key in PEM is that of the first certificate
-// of certPEM. Neither key nor parts of it leave this function.
+// KeyMatches reports whether the private key in keyPEM belongs to the first certificate in certPEM.
+// Its errors never contain any part of the key.
 func KeyFits(certPEM, keyPEM []byte) (bool, error) {
 	certs, err := ParsePEM(certPEM)
 	if err != nil {
-		return false, i18n.Errorf("compare with the key: %w", err)
+		return false, i18n.Errorf("compare certificate with key: %w", err)
 	}
-	own, err := publicOf(keyPEM)
+	own, err := publicKeyDER(keyPEM)
 	if err != nil {
 		return false, err
 	}
 	theirs, err := x509.MarshalPKIXPublicKey(certs[0].PublicKey)
 	if err != nil {
-		return false, i18n.Errorf("compare with the key: %w", err)
+		return false, i18n.Errorf("compare certificate with key: %w", err)
 	}
 	return string(own) == string(theirs), nil
 }
 
-// PublicDigest is the sha256 of the public key (in PKIX form) of the first
-// certificate, public key or private key of PEM data: the same for a key pair
-// and its certificate.
+// PublicDigest returns the sha256 of the PKIX public key of the first certificate, public key or
+// private key in PEM data. A key pair and its certificate have the same digest.
 func PublicDigest(data []byte) (string, error) {
-	der, err := publicOf(data)
+	der, err := publicKeyDER(data)
 	if err != nil {
 		return "", err
 	}
@@ -117,7 +115,7 @@ func PublicDigest(data []byte) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-func publicOf(data []byte) ([]byte, error) {
+func publicKeyDER(data []byte) ([]byte, error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		var pub any
 		var err error
@@ -141,7 +139,7 @@ func publicOf(data []byte) ([]byte, error) {
 			continue // EC PARAMETERS and the like
 		}
 		if err != nil {
-			return nil, i18n.Errorf("read %s: it cannot be parsed", block.Type) // err could quote the key
+			return nil, i18n.Errorf("read %s: invalid encoding", block.Type) // err could quote the key
 		}
 		der, err := x509.MarshalPKIXPublicKey(pub)
 		if err != nil {
@@ -149,7 +147,7 @@ func publicOf(data []byte) ([]byte, error) {
 		}
 		return der, nil
 	}
-	return nil, i18n.Errorf("read key: there is no PEM key in it")
+	return nil, i18n.Errorf("read key: no PEM key found")
 }
 
 func publicPart[K any](key K, err error) (any, error) {

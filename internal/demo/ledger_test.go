@@ -69,7 +69,7 @@ func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
 		{"", 3, false},
 		{"?", 3, true},
 	} {
-		lost, foreign := r.keys["k"].judge(c.found)
+		lost, foreign := r.keys["k"].compare(c.found)
 		if lost != c.lost || foreign != c.foreign {
 			t.Errorf("found %q: lost %d foreign %v, want %d %v", c.found, lost, foreign, c.lost, c.foreign)
 		}
@@ -87,10 +87,10 @@ func TestLedgerCountsWhatTheWriterFoundLostOnlyOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if l, foreign := r.keys["k"].judge("3"); l != 0 || foreign || r.Lost != 1 {
+	if l, foreign := r.keys["k"].compare("3"); l != 0 || foreign || r.Lost != 1 {
 		t.Errorf("lost %d + %d, foreign %v", r.Lost, l, foreign)
 	}
-	if _, foreign := r.keys["k"].judge("2"); !foreign {
+	if _, foreign := r.keys["k"].compare("2"); !foreign {
 		t.Error("a state that was given up as lost came back unnoticed")
 	}
 }
@@ -166,7 +166,7 @@ func TestPodsOfThePopulationAreWholePods(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := world{codec: codec, namespaces: []string{"a", "b", "c", "d", "e", "f"}, nodes: 3}
+	w := generator{codec: codec, namespaces: []string{"a", "b", "c", "d", "e", "f"}, nodes: 3}
 	value, err := codec.Encode(w.pod(4, 2))
 	if err != nil {
 		t.Fatal(err)

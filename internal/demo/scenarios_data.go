@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// tunePowerCut lets m1 flush its db at once and keeps the others' dbs behind
-// their logs: no timer, no batch limit and no snapshot flushes them.
+// tunePowerCut makes m1 commit to its db immediately. The dbs of m2 and m3 stay behind their WALs,
+// because no timer, batch limit or snapshot triggers a commit.
 func tunePowerCut(c *Cluster) error {
 	lazy := Tuning{BatchInterval: time.Hour, BatchLimit: 1 << 30, SnapshotCount: 1 << 30}
 	return errors.Join(
@@ -26,13 +26,13 @@ func tunePowerCut(c *Cluster) error {
 		c.Tune("m2", lazy), c.Tune("m3", lazy))
 }
 
-// powerCut: m1 goes first, with the largest db revision of all but a log that
-// ends early, and is damaged in the middle of its log. m2 and m3 go on and are
-// killed with dbs far behind their logs; m2's db is then damaged. m3, the last
-// to go and the leader, has the most advanced log: the right source.
+// powerCut simulates a power failure. m1 is killed first, so it has the highest db revision but the
+// shortest WAL, which is then damaged in the middle. m2 and m3 continue, and are killed with their dbs
+// far behind their WALs; m2's db is then damaged. m3 is the leader and is killed last, so it has the
+// most up-to-date WAL and is the correct source.
 func powerCut(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "power-cut", Survivor: "m3"}
-	return a.account(w, a.cutPower(ctx, c, w))
+	return a.finish(w, a.cutPower(ctx, c, w))
 }
 
 func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
@@ -49,7 +49,7 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 	if err := w.WaitAcked(ctx, 150); err != nil {
 		return err
 	}
-	if err := stillLeads(ctx, c, "m3"); err != nil {
+	if err := checkLeader(ctx, c, "m3"); err != nil {
 		return err
 	}
 	for _, name := range []string{"m2", "m3"} { // the leader last
@@ -66,12 +66,11 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 	}
 	pages, err := c.damageDB("m2", 6)
 	a.Damaged = append([]Damaged{wal}, pages...)
-	a.note("m1: damaged the log at byte %d of %s; m2: inverted %d pages of the db", wal.Offset, filepath.Base(wal.File), len(pages))
+	a.note("m1: damaged the WAL at byte %d of %s; m2: inverted %d pages of the db", wal.Offset, filepath.Base(wal.File), len(pages))
 	return err
 }
 
-// checkPowerCut proves that the largest db revision and the most advanced log
-// are on different members.
+// checkPowerCut verifies that the highest db revision and the most up-to-date WAL are on different members.
 func (a *Aftermath) checkPowerCut(c *Cluster) error {
 	at := map[string]AtRest{}
 	for _, name := range Names() {
@@ -80,27 +79,26 @@ func (a *Aftermath) checkPowerCut(c *Cluster) error {
 			return err
 		}
 		at[name] = r
-		a.note("%s: db at revision %d and index %d, log ends at term %d index %d", name, r.Revision, r.ConsistentIndex, r.LastTerm, r.LastIndex)
+		a.note("%s: db at revision %d and index %d, WAL ends at term %d index %d", name, r.Revision, r.ConsistentIndex, r.LastTerm, r.LastIndex)
 	}
 	m1, m2, m3 := at["m1"], at["m2"], at["m3"]
 	if m1.Revision <= m2.Revision || m1.Revision <= m3.Revision {
-		return i18n.Errorf("m1's db ought to be the newest: revisions %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
+		return i18n.Errorf("m1's db should be the newest, but the revisions are %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
 	}
 	newer := func(x, y AtRest) bool {
 		return x.LastTerm > y.LastTerm || (x.LastTerm == y.LastTerm && x.LastIndex > y.LastIndex)
 	}
 	if !newer(m3, m1) || newer(m2, m3) {
-		return i18n.Errorf("m3's log ought to be the most advanced: %+v, %+v, %+v", m1, m2, m3)
+		return i18n.Errorf("m3's WAL should be the most up to date: %+v, %+v, %+v", m1, m2, m3)
 	}
 	return nil
 }
 
-// allLost: a snapshot was saved, writes went on, then all data dirs were lost.
-// The writer is paused for the blow itself, so that the ledger, the witness
-// file and etcd agree on the last write.
+// allLost saves a snapshot, lets writes continue, and then deletes all data dirs. The writer is paused
+// during the failure, so that the ledger, the witness file and etcd agree on the last write.
 func allLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "all-lost"}
-	return a.account(w, a.loseAll(ctx, c, w))
+	return a.finish(w, a.loseAll(ctx, c, w))
 }
 
 func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
@@ -108,7 +106,7 @@ func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
 	if a.Snapshot, err = c.SaveSnapshot(ctx, "m1"); err != nil {
 		return err
 	}
-	at, err := dbAtRest(a.Snapshot)
+	at, err := readDBState(a.Snapshot)
 	if err != nil {
 		return err
 	}
@@ -123,7 +121,7 @@ func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
 	if err := c.KillAll(); err != nil {
 		return err
 	}
-	if err := a.lose(c, Names()...); err != nil {
+	if err := a.destroy(c, Names()...); err != nil {
 		return err
 	}
 	record, err := ReadLedger(c.LedgerPath())
@@ -135,8 +133,8 @@ func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
 	return nil
 }
 
-// SaveSnapshot saves a snapshot of one member, with the sha256 trailer that
-// etcd sends, into the cluster's snapshot folder and gives its path.
+// SaveSnapshot saves a member's snapshot, including its sha256 trailer, to the cluster's snapshot
+// directory and returns its path.
 func (c *Cluster) SaveSnapshot(ctx context.Context, name string) (string, error) {
 	client, err := c.Client(name)
 	if err != nil {
@@ -167,26 +165,26 @@ func saveFile(path string, from io.Reader) error {
 	return os.Rename(part.Name(), path)
 }
 
-// Room that the quota leaves at first, and the size of the values that eat it. The room
-// has to last for what is written during and after a repair, however slow.
+// The initial free space under the quota, and the size of the values that fill it. The free space must be
+// enough for the writes during and after a repair, even a slow one.
 const (
-	noSpaceRoom  = 12 << 20
-	runawayValue = 256 << 10
+	noSpaceHeadroom = 12 << 20
+	runawayValue    = 256 << 10
 )
 
-// noSpace: the members run with a quota just above their size, and something
-// writes until the alarm is raised.
+// noSpace restarts the members with a quota just above their db size, and writes until etcd raises the
+// NOSPACE alarm.
 func noSpace(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "no-space"}
-	return a.account(w, a.useUp(ctx, c))
+	return a.finish(w, a.fillQuota(ctx, c))
 }
 
-func (a *Aftermath) useUp(ctx context.Context, c *Cluster) error {
-	quota, err := c.dbUsed(ctx)
+func (a *Aftermath) fillQuota(ctx context.Context, c *Cluster) error {
+	quota, err := c.largestDBSize(ctx)
 	if err != nil {
 		return err
 	}
-	quota += noSpaceRoom
+	quota += noSpaceHeadroom
 	if err := c.KillAll(); err != nil {
 		return err
 	}
@@ -212,15 +210,15 @@ func (a *Aftermath) useUp(ctx context.Context, c *Cluster) error {
 	}
 	for _, alarm := range list.Alarms {
 		if alarm.Alarm == pb.AlarmType_NOSPACE {
-			a.note("alarm NOSPACE is raised by member %x; the quota is %d bytes", alarm.MemberID, quota)
+			a.note("member %x raised the NOSPACE alarm; the quota is %d bytes", alarm.MemberID, quota)
 			return nil
 		}
 	}
-	return i18n.Errorf("etcd refuses writes, but there is no NOSPACE alarm")
+	return i18n.Errorf("etcd rejects writes, but there is no NOSPACE alarm")
 }
 
-// dbUsed gives the largest db of all members, in bytes.
-func (c *Cluster) dbUsed(ctx context.Context) (int64, error) {
+// largestDBSize returns the size of the largest db among the members, in bytes.
+func (c *Cluster) largestDBSize(ctx context.Context) (int64, error) {
 	largest := int64(0)
 	for _, m := range c.members {
 		client, err := c.Client(m.name)
@@ -229,7 +227,7 @@ func (c *Cluster) dbUsed(ctx context.Context) (int64, error) {
 		}
 		s, err := client.Status(ctx, m.clientURL())
 		if err := errors.Join(err, client.Close()); err != nil {
-			return 0, i18n.Errorf("ask %s for its size: %w", m.name, err)
+			return 0, i18n.Errorf("get the db size of %s: %w", m.name, err)
 		}
 		largest = max(largest, s.DbSize)
 	}

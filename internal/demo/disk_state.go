@@ -15,30 +15,30 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// AtRest is what a wreck checks about a stopped member's files. Salvor has its
-// own, thorough reader; this one is kept apart so that the two can disagree.
+// DiskState is what a failure scenario checks in a stopped member's files. It is read independently of
+// Salvor's own, more thorough reader, so that a bug in that reader shows up as a disagreement.
 type AtRest struct {
-	// Revision and ConsistentIndex are what the db file holds.
+	// Revision and ConsistentIndex come from the db file.
 	Revision        int64
 	ConsistentIndex uint64
-	// LastTerm and LastIndex are those of the log's last entry.
+	// LastTerm and LastIndex identify the last WAL entry.
 	LastTerm, LastIndex uint64
 }
 
-// AtRest reads the undamaged files of a stopped member.
+// ReadDiskState reads the files of a stopped member, which must be undamaged.
 func (c *Cluster) AtRest(name string) (AtRest, error) {
-	a, err := dbAtRest(c.dbPath(name))
+	a, err := readDBState(c.dbPath(name))
 	if err != nil {
 		return a, err
 	}
 	log, err := wal.OpenForRead(zap.NewNop(), c.walDir(name), &walpb.Snapshot{})
 	if err != nil {
-		return a, i18n.Errorf("read log of %s: %w", name, err)
+		return a, i18n.Errorf("read WAL of %s: %w", name, err)
 	}
 	defer log.Close()
 	_, _, entries, err := log.ReadAll()
 	if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) {
-		return a, i18n.Errorf("read log of %s: %w", name, err)
+		return a, i18n.Errorf("read WAL of %s: %w", name, err)
 	}
 	if n := len(entries); n > 0 {
 		a.LastTerm, a.LastIndex = entries[n-1].GetTerm(), entries[n-1].GetIndex()
@@ -51,10 +51,10 @@ func (c *Cluster) dbPath(name string) string {
 }
 func (c *Cluster) walDir(name string) string { return filepath.Join(c.DataDir(name), "member", "wal") }
 
-// dbAtRest reads the last revision and the consistent index of a db file or
+// readDBState reads the last revision and the consistent index of a db file or
 // snapshot; the layout is that of etcd's server/storage/mvcc and
 // server/storage/schema.
-func dbAtRest(path string) (AtRest, error) {
+func readDBState(path string) (AtRest, error) {
 	var a AtRest
 	err := readDB(path, func(tx *bolt.Tx) error {
 		keys, meta := tx.Bucket([]byte("key")), tx.Bucket([]byte("meta"))
@@ -84,7 +84,7 @@ func readDB(path string, do func(tx *bolt.Tx) error) error {
 	return nil
 }
 
-// Damaged is a place that a wreck overwrote.
+// Damaged is a byte range that a failure scenario has overwritten.
 type Damaged struct {
 	File   string
 	Offset int64
@@ -110,12 +110,12 @@ func invert(path string, offset int64, n int) (Damaged, error) {
 	return Damaged{File: path, Offset: offset, Bytes: n}, nil
 }
 
-// damageWAL inverts some bytes of the record in the middle of a member's last
-// log file: its checksum fails while everything around it is whole.
+// damageWAL inverts some bytes of a record in the middle of a member's last WAL file, so that its
+// checksum fails while the records around it stay intact.
 func (c *Cluster) damageWAL(name string) (Damaged, error) {
 	files, err := filepath.Glob(filepath.Join(c.walDir(name), "*.wal"))
 	if err != nil || len(files) == 0 {
-		return Damaged{}, i18n.Errorf("damage log of %s: no log file: %w", name, err)
+		return Damaged{}, i18n.Errorf("damage WAL of %s: no WAL file: %w", name, err)
 	}
 	path := files[len(files)-1] // names sort by age
 	frames, err := walFrames(path)
@@ -133,17 +133,17 @@ func (c *Cluster) damageWAL(name string) (Damaged, error) {
 			return invert(path, f.offset+8+f.size/2, 16)
 		}
 	}
-	return Damaged{}, i18n.Errorf("damage log of %s: %s holds no record to damage", name, path)
+	return Damaged{}, i18n.Errorf("damage WAL of %s: %s has no record to damage", name, path)
 }
 
-// frame is one record of a log file: an 8-byte little-endian length field and
+// frame is one record of a WAL file: an 8-byte little-endian length field and
 // size bytes (etcd's server/storage/wal/decoder.go: decodeFrameSize).
 type frame struct{ offset, size int64 }
 
 func walFrames(path string) ([]frame, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, i18n.Errorf("read log: %w", err)
+		return nil, i18n.Errorf("read WAL: %w", err)
 	}
 	var frames []frame
 	for at := int64(0); at+8 <= int64(len(b)); {
@@ -162,8 +162,8 @@ func walFrames(path string) ([]frame, error) {
 	return frames, nil
 }
 
-// damageDB inverts up to n pages spread over a db's key bucket, headers and
-// all: pages that every reader of the bucket must pass.
+// damageDB inverts up to n pages spread over a db's key bucket, including their headers. Any full scan
+// of the bucket has to read these pages.
 func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 	var pages []uint64
 	var size int
@@ -216,7 +216,7 @@ func spreadPages(file *os.File, root uint64, size, n int) ([]uint64, error) {
 	return chosen, nil
 }
 
-// childPages gives the pages that a branch page refers to; a leaf has none.
+// childPages returns the pages that a branch page refers to; a leaf has none.
 // The layout is that of bbolt's internal/common/page.go: a header of 16 bytes
 // (id, flags, count, overflow), then elements of 16 bytes (pos, ksize, pgid).
 func childPages(file *os.File, id uint64, size int) ([]uint64, error) {

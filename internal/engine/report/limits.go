@@ -1,0 +1,50 @@
+package report
+
+import "github.com/salvor-project/salvor/internal/engine/diagnose"
+
+// Display limits: stored candidates on a screen and on a page, names in one line, and separately listed
+// findings with the same code.
+const (
+	maxOnScreen = 4
+	maxOnPage   = 20
+	maxInLine   = 6
+	maxPerCode  = 4
+)
+
+// limitCandidates returns the candidates to display, in their original order, and the number omitted. It
+// keeps the chosen candidate and all that are on members' disks. Of the snapshots, backups and copies it
+// keeps up to limit usable ones, and fills the rest with unusable ones, allowing at least one.
+func limitCandidates(all []diagnose.Candidate, limit int) (shown []diagnose.Candidate, more int) {
+	stored := func(c diagnose.Candidate) bool {
+		return !c.Chosen && (c.Kind == diagnose.FromSnapshot || c.Kind == diagnose.FromVault || c.Kind == diagnose.FromCopy)
+	}
+	left, usable := limit, 0
+	for _, c := range all {
+		if stored(c) && c.Integrity != diagnose.Unusable {
+			usable++
+		}
+	}
+	unusable := max(1, limit-usable)
+	for _, c := range all {
+		switch {
+		case !stored(c):
+		case c.Integrity == diagnose.Unusable && unusable > 0:
+			unusable--
+		case c.Integrity != diagnose.Unusable && left > 0:
+			left--
+		default:
+			more++
+			continue
+		}
+		shown = append(shown, c)
+	}
+	return shown, more
+}
+
+// shortList joins names, truncating a long list.
+func (o Options) shortList(names []string) string {
+	if more := len(names) - maxInLine; more > 1 {
+		return o.say("screen.more-names", o.list(names[:maxInLine]), more)
+	}
+	return o.list(names)
+}
