@@ -46,8 +46,8 @@ func (c *Cluster) issueMembers(from, until time.Time) error {
 	return nil
 }
 
-// RenewCertificates issues valid server and peer certificates for every member. etcd loads them without
-// a restart.
+// RenewCertificates issues valid server and peer certificates for every member. etcd loads them
+// without a restart.
 func (c *Cluster) RenewCertificates() error {
 	now := time.Now()
 	return c.issueMembers(now.Add(-time.Hour), now.AddDate(1, 0, 0))

@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Client returns a client for the named members, or for all members if none is named. It does not wait
-// for a connection, and reconnects quickly even after a long outage. The caller must close it.
+// Client returns a client for the named members, or for all members if none is named. It does not
+// wait for a connection, and reconnects quickly even after a long outage. The caller must close it.
 func (c *Cluster) Client(names ...string) (*clientv3.Client, error) {
 	security, err := c.clientTLS()
 	if err != nil {

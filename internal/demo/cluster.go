@@ -50,9 +50,10 @@ type memberPorts struct {
 func (m memberPorts) clientURL() string { return "https://127.0.0.1:" + strconv.Itoa(m.client) }
 func (m memberPorts) peerURL() string   { return "https://127.0.0.1:" + strconv.Itoa(m.peer) }
 
-// NewCluster creates a cluster's files in dir, which must be empty or missing, reserves ports and takes
-// the guard lock. It starts nothing. command is the command line that calls RunMember in a new process,
-// without RunMember's arguments, such as {"/path/to/salvor", "demo-member"}. The caller must call Close.
+// NewCluster creates a cluster's files in dir, which must be empty or missing, reserves ports and
+// takes the guard lock. It starts nothing. command is the command line that calls RunMember in a
+// new process, without RunMember's arguments, such as {"/path/to/salvor", "demo-member"}. The
+// caller must call Close.
 func NewCluster(dir string, command []string) (*Cluster, error) {
 	members, ports, err := reservePorts()
 	if err != nil {
@@ -176,8 +177,8 @@ func (c *Cluster) initialCluster() string { return cluster.InitialCluster(c.Conf
 
 // Config returns the cluster's salvor.yaml.
 //
-// The witness is on the second member's host, because that member is never the only survivor. A witness
-// that stopped together with the survivor would prove nothing about later writes.
+// The witness is on the second member's host, because that member is never the only survivor. A
+// witness that stopped together with the survivor would prove nothing about later writes.
 func (c *Cluster) Config() cluster.Config {
 	cfg := cluster.Config{
 		Cluster:   "demo",

@@ -107,8 +107,8 @@ func (w generator) roleBinding(i, step int) runtime.Object {
 	}
 }
 
-// masterLeases returns the API servers' endpoint records. They are attached to a lease and have no name
-// (see kube.MasterLeaseKey).
+// masterLeases returns the API servers' endpoint records. They are attached to a lease and have no
+// name (see kube.MasterLeaseKey).
 func (w generator) masterLeases() []storedObject {
 	var all []storedObject
 	for i := range 3 {

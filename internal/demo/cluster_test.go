@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// small starts a cluster without objects.
-func small(t *testing.T) *Cluster {
+// startEmptyCluster starts a cluster without objects.
+func startEmptyCluster(t *testing.T) *Cluster {
 	t.Helper()
 	c, err := NewCluster(filepath.Join(t.TempDir(), "demo"), selfCommand(t))
 	if err != nil {
@@ -29,21 +29,21 @@ func small(t *testing.T) *Cluster {
 			t.Error(err)
 		}
 	})
-	if err := c.Start(soon(t)); err != nil {
+	if err := c.Start(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// TestBooksOfALivingCluster plants losses behind the writer's back and checks
-// that they are found, each once, and that a watch is told of a compaction.
+// Writes that are lost without the writer's knowledge must each be counted once, and a watch must be
+// notified of a compaction.
 func TestBooksOfALivingCluster(t *testing.T) {
-	c := small(t)
-	w, err := c.StartWriter(soon(t))
+	c := startEmptyCluster(t)
+	w, err := c.StartWriter(testContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := w.WaitAcked(soon(t), 150); err != nil {
+	if err := w.WaitAcked(testContext(t), 150); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Pause(); err != nil {
@@ -54,30 +54,30 @@ func TestBooksOfALivingCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	before, err := Compare(soon(t), client, c.LedgerPath())
+	before, err := Compare(testContext(t), client, c.LedgerPath())
 	if err != nil || before.Lost != 0 || before.Mismatched != 0 || before.Acknowledged != w.Stats().Acked {
-		t.Fatalf("nothing was lost: %+v, %v", before, err)
+		t.Fatalf("got %+v, %v; want no loss", before, err)
 	}
 	checkWitness(t, c, w.Stats().MaxRevision)
 	want := plantLosses(t, c, client)
-	got, err := Compare(soon(t), client, c.LedgerPath())
+	got, err := Compare(testContext(t), client, c.LedgerPath())
 	if err != nil || got.Lost != want || got.Mismatched != 1 || len(got.Losses) != 3 {
 		t.Errorf("planted %d lost writes: %+v, %v", want, got, err)
 	}
-	w.Resume() // the writer meets the losses itself and writes on top of them
+	w.Resume() // the writer finds the losses itself and overwrites them
 	wait.For(t, "the writer to notice the lost writes", func() bool { return w.Stats().Lost >= want })
 	if err := w.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	after, err := Compare(soon(t), client, c.LedgerPath())
+	after, err := Compare(testContext(t), client, c.LedgerPath())
 	if err != nil || after.Lost != want {
-		t.Errorf("after the writer went on %d lost writes became %+v, %v", want, after, err)
+		t.Errorf("after the writer resumed: want %d lost writes, got %+v, %v", want, after, err)
 	}
 	checkCompacted(t, c, client)
 }
 
-// plantLosses deletes one key, takes one back to its first state and spoils a
-// third. It gives the number of acknowledged writes that this loses.
+// plantLosses deletes one key, reverts another to its first value and corrupts a third. It returns
+// the number of acknowledged writes lost.
 func plantLosses(t *testing.T, c *Cluster, client *clientv3.Client) int {
 	t.Helper()
 	record, err := ReadLedger(c.LedgerPath())
@@ -93,7 +93,7 @@ func plantLosses(t *testing.T, c *Cluster, client *clientv3.Client) int {
 	if len(rich) < 3 {
 		t.Fatalf("only %d keys were updated", len(rich))
 	}
-	ctx := soon(t)
+	ctx := testContext(t)
 	if _, err := client.Delete(ctx, rich[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func checkWitness(t *testing.T, c *Cluster, want int64) {
 
 func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	t.Helper()
-	watch, err := c.StartWatcher(soon(t))
+	watch, err := c.StartWatcher(testContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,37 +140,37 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	watch.Stop()
 	var revision int64
 	for range 3 {
-		resp, err := client.Put(soon(t), "/registry/x", "y")
+		resp, err := client.Put(testContext(t), "/registry/x", "y")
 		if err != nil {
 			t.Fatal(err)
 		}
 		revision = resp.Header.Revision
 	}
-	if _, err := client.Compact(soon(t), revision); err != nil {
+	if _, err := client.Compact(testContext(t), revision); err != nil {
 		t.Fatal(err)
 	}
 	watch.done = make(chan struct{})
 	ctx := wait.Context(t)
-	watch.run(ctx) // the same watch, which slept through the compaction
+	watch.run(ctx) // resume the same watch after the compaction
 	if a := watch.Account(); a.Outcome != WatchCompacted || a.CompactRevision != revision {
 		t.Errorf("after the compaction at %d: %+v", revision, a)
 	}
 }
 
 func TestMembersEndWithTheDemoAndAreFoundWhoeverStartedThem(t *testing.T) {
-	c := small(t)
+	c := startEmptyCluster(t)
 	m, _ := c.Config().Member("m2")
 	if err := c.Kill("m2"); err != nil {
 		t.Fatal(err)
 	}
 	line := m.Run.Process.Command
 	cmd := exec.Command(line[0], append(line[1:], "--initial-cluster-state", "existing")...)
-	if err := cmd.Start(); err != nil { // as somebody else would
+	if err := cmd.Start(); err != nil { // started by something other than the Cluster
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	if err := c.Ready(soon(t)); err != nil {
+	if err := c.Ready(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	if pids, err := c.PIDs("m2"); err != nil || len(pids) != 1 || pids[0] != cmd.Process.Pid {
@@ -180,7 +180,7 @@ func TestMembersEndWithTheDemoAndAreFoundWhoeverStartedThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-ended; err == nil {
-		t.Error("the killed member says that all is well")
+		t.Error("the killed member exited with status 0, want an error")
 	}
 	if err := c.Close(); err != nil { // the demo dies
 		t.Fatal(err)
@@ -197,11 +197,10 @@ func TestMembersEndWithTheDemoAndAreFoundWhoeverStartedThem(t *testing.T) {
 	}
 }
 
-// TestKillFreesThePorts kills and starts a member over and over: when Kill
-// returns, its ports can be listened on. (A dying process loses its command line
-// some time before its ports.)
+// A member's ports must be free when Kill returns, although a dying process loses its command line
+// before it closes its ports.
 func TestKillFreesThePorts(t *testing.T) {
-	c := small(t)
+	c := startEmptyCluster(t)
 	m, _ := c.member("m3")
 	for range 8 {
 		if err := c.Kill("m3"); err != nil {
@@ -210,11 +209,11 @@ func TestKillFreesThePorts(t *testing.T) {
 		for _, port := range []int{m.peer, m.client} {
 			l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
 			if err != nil {
-				t.Fatalf("the member is killed, and yet: %v", err)
+				t.Fatalf("listen on a killed member's port: %v", err)
 			}
 			_ = l.Close()
 		}
-		if err := c.Start(soon(t)); err != nil {
+		if err := c.Start(testContext(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -223,12 +222,12 @@ func TestKillFreesThePorts(t *testing.T) {
 func TestRunMemberRefusesWhatItCannotRun(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "none.json")
 	for want, args := range map[string][]string{
-		"--config-file is missing": {"--guard", "x"},
-		"unexpected argument":      {"--config-file", missing, "extra"},
-		"not defined":              {"--config-file", missing, "--quota", "1"},
-		"no such file":             {"--config-file", missing},
+		"--config-file is required": {"--guard", "x"},
+		"unexpected argument":       {"--config-file", missing, "extra"},
+		"not defined":               {"--config-file", missing, "--quota", "1"},
+		"no such file":              {"--config-file", missing},
 	} {
-		if err := RunMember(soon(t), args); err == nil || !strings.Contains(err.Error(), want) {
+		if err := RunMember(testContext(t), args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", args, err, want)
 		}
 	}
@@ -242,11 +241,11 @@ func TestLayOutRefusesWhatIsInUse(t *testing.T) {
 	}
 	defer c.Close()
 	if again, err := NewCluster(dir, []string{"x"}); err == nil {
-		t.Error("two demos in one folder")
+		t.Error("created a second cluster in the same directory, want an error")
 		_ = again.Close()
 	}
 	if again, err := holdGuard(c.path("guard")); err == nil {
-		t.Error("the guard has two holders")
+		t.Error("locked the guard twice, want an error")
 		_ = again.release()
 	}
 	for _, m := range c.Config().Members {

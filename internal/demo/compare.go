@@ -17,7 +17,8 @@ type Result struct {
 	Keys         int
 	Acknowledged int
 	// Lost counts acknowledged writes that are missing: the key is gone, has an older value, or has a
-	// value that the writer never wrote. It includes losses that the writer detected itself (Record.Lost).
+	// value that the writer never wrote. It includes losses that the writer detected itself
+	// (Record.Lost).
 	Lost int
 	// Mismatched counts keys whose content the writer never wrote.
 	Mismatched int
@@ -37,9 +38,9 @@ type Loss struct {
 	Found  string // "absent", "older" or "foreign"
 }
 
-// Compare reads every key in the ledger with a linearizable read and compares it with the acknowledged
-// writes. It compares values rather than revisions, which a restore may change. Pause or stop the
-// writer first, or concurrent writes will be reported as mismatches.
+// Compare reads every key in the ledger with a linearizable read and compares it with the
+// acknowledged writes. It compares values rather than revisions, which a restore may change. Pause
+// or stop the writer first, or concurrent writes will be reported as mismatches.
 func Compare(ctx context.Context, client *clientv3.Client, ledgerPath string) (Result, error) {
 	record, err := ReadLedger(ledgerPath)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// DiskState is what a failure scenario checks in a stopped member's files. It is read independently of
-// Salvor's own, more thorough reader, so that a bug in that reader shows up as a disagreement.
+// DiskState is what a failure scenario checks in a stopped member's files. It is read independently
+// of Salvor's own, more thorough reader, so that a bug in that reader shows up as a disagreement.
 type AtRest struct {
 	// Revision and ConsistentIndex come from the db file.
 	Revision        int64
@@ -162,8 +162,8 @@ func walFrames(path string) ([]frame, error) {
 	return frames, nil
 }
 
-// damageDB inverts up to n pages spread over a db's key bucket, including their headers. Any full scan
-// of the bucket has to read these pages.
+// damageDB inverts up to n pages spread over a db's key bucket, including their headers. Any full
+// scan of the bucket has to read these pages.
 func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 	var pages []uint64
 	var size int

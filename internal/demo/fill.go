@@ -34,9 +34,9 @@ type Filled struct {
 	Namespace string
 }
 
-// Fill writes the objects of a medium-sized Kubernetes cluster, then updates them until the total number
-// of writes reaches revisions. As in kube-apiserver, each write is a transaction that compares the
-// object's modification revision. Call it only once per cluster.
+// Fill writes the objects of a medium-sized Kubernetes cluster, then updates them until the total
+// number of writes reaches revisions. As in kube-apiserver, each write is a transaction that
+// compares the object's modification revision. Call it only once per cluster.
 func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) (Filled, error) {
 	codec, err := kube.NewCodec()
 	if err != nil {
@@ -76,7 +76,8 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	return total, nil
 }
 
-// grant creates two leases: one shared by all events, as in kube-apiserver, and one for the masterleases.
+// grant creates two leases: one shared by all events, as in kube-apiserver, and one for the
+// masterleases.
 func grant(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv3.LeaseID, error) {
 	leases := map[leaseClass]clientv3.LeaseID{}
 	for _, class := range []leaseClass{eventLease, masterLease} {

@@ -1,7 +1,7 @@
 package demo
 
-// history is the sequence of values that the writer has attempted to write to one key. Before the first,
-// the key does not exist.
+// history is the sequence of values that the writer has attempted to write to one key. Before the
+// first, the key does not exist.
 type history struct{ states []state }
 
 type state struct {
@@ -57,8 +57,9 @@ func (h *history) ackedAfter(at int) int {
 	return n
 }
 
-// fallBack discards the states after the one with the given digest, once they have been counted as lost,
-// so that the history continues from there. It does not change whether that state was acknowledged.
+// fallBack discards the states after the one with the given digest, once they have been counted as
+// lost, so that the history continues from there. It does not change whether that state was
+// acknowledged.
 func (h *history) fallBack(sha string) {
 	at := -1
 	if sha != "" {

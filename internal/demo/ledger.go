@@ -30,9 +30,9 @@ type line struct {
 	At   time.Time `json:"at"`
 }
 
-// ledger is an append-only file of JSON lines. An attempt is written to it before the request is sent,
-// and an acknowledgement is fsynced before the worker continues. One goroutine batches the fsyncs of
-// all workers.
+// ledger is an append-only file of JSON lines. An attempt is written to it before the request is
+// sent, and an acknowledgement is fsynced before the worker continues. One goroutine batches the
+// fsyncs of all workers.
 type ledger struct {
 	file *os.File
 
@@ -201,9 +201,9 @@ func (r *Record) apply(n line) error {
 	return nil
 }
 
-// AcknowledgedBetween counts the acknowledged writes with a revision in (after, upTo]. Given a snapshot's
-// revision and the last revision before a failure, that is what the snapshot lacks. Both bounds must be
-// from the same history, because a restored cluster can reuse revisions.
+// AcknowledgedBetween counts the acknowledged writes with a revision in (after, upTo]. Given a
+// snapshot's revision and the last revision before a failure, that is what the snapshot lacks. Both
+// bounds must be from the same history, because a restored cluster can reuse revisions.
 func (r Record) AcknowledgedBetween(after, upTo int64) int {
 	n := 0
 	for _, revision := range r.revisions {

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// note writes a ledger of these lines and gives its path.
-func note(t *testing.T, lines ...line) string {
+// writeLedger writes a ledger with these lines and returns its path.
+func writeLedger(t *testing.T, lines ...line) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "ledger.jsonl")
 	l, err := openLedger(path)
@@ -45,15 +45,15 @@ func ack(key, sha string, rev int64) line {
 func lost(key, sha string, count int) line {
 	return line{Op: opLost, Key: key, SHA256: sha, Lost: count}
 }
-func both(key, sha string, rev int64) []line { return []line{try(key, sha), ack(key, sha, rev)} }
+func tryAndAck(key, sha string, rev int64) []line { return []line{try(key, sha), ack(key, sha, rev)} }
 
 func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
 	var lines []line
 	for i, sha := range []string{"1", "2", "3"} {
-		lines = append(lines, both("k", sha, int64(10+i))...)
+		lines = append(lines, tryAndAck("k", sha, int64(10+i))...)
 	}
 	lines = append(lines, try("k", "4"))
-	r, err := ReadLedger(note(t, lines...))
+	r, err := ReadLedger(writeLedger(t, lines...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
 		lost    int
 		foreign bool
 	}{
-		{"4", 0, false}, // never acknowledged, landed all the same
+		{"4", 0, false}, // took effect although it was never acknowledged
 		{"3", 0, false},
 		{"2", 1, false},
 		{"1", 2, false},
@@ -80,10 +80,10 @@ func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
 }
 
 func TestLedgerCountsWhatTheWriterFoundLostOnlyOnce(t *testing.T) {
-	lines := append(both("k", "1", 1), both("k", "2", 2)...)
+	lines := append(tryAndAck("k", "1", 1), tryAndAck("k", "2", 2)...)
 	lines = append(lines, lost("k", "1", 1))
-	lines = append(lines, both("k", "3", 3)...)
-	r, err := ReadLedger(note(t, lines...))
+	lines = append(lines, tryAndAck("k", "3", 3)...)
+	r, err := ReadLedger(writeLedger(t, lines...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,12 +91,12 @@ func TestLedgerCountsWhatTheWriterFoundLostOnlyOnce(t *testing.T) {
 		t.Errorf("lost %d + %d, foreign %v", r.Lost, l, foreign)
 	}
 	if _, foreign := r.keys["k"].compare("2"); !foreign {
-		t.Error("a state that was given up as lost came back unnoticed")
+		t.Error("a state already counted as lost was not reported as foreign")
 	}
 }
 
 func TestLedgerPassesOverATornLineAndRefusesABrokenOne(t *testing.T) {
-	path := note(t, both("k", "1", 7)...)
+	path := writeLedger(t, tryAndAck("k", "1", 7)...)
 	whole, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestPopulationIsDistinctAndDecodable(t *testing.T) {
 				t.Errorf("%s holds %+v: %v", s.key, o, err)
 			}
 			if keys[s.key] {
-				t.Errorf("%s comes twice", s.key)
+				t.Errorf("duplicate key %s", s.key)
 			}
 			keys[s.key] = true
 			kinds[o.Kind]++
@@ -210,7 +210,7 @@ func TestCopyKeepsContentAndHoles(t *testing.T) {
 	if err != nil || string(got) != string(content) {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
-	if present(filepath.Join(to, "wal", "1.tmp")) {
-		t.Error("a spare file was copied")
+	if exists(filepath.Join(to, "wal", "1.tmp")) {
+		t.Error("a preallocated WAL file was copied")
 	}
 }

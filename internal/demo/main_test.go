@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMain lets this test binary be a member: the processes are real.
+// TestMain lets the test binary run as an etcd member, so that members are real processes.
 func TestMain(m *testing.M) {
 	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
@@ -33,7 +33,7 @@ func selfCommand(t *testing.T) []string {
 	return []string{exe, "demo-member"}
 }
 
-func soon(t *testing.T) context.Context {
+func testContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), wait.StallLimit)
 	t.Cleanup(cancel)

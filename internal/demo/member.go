@@ -112,8 +112,8 @@ func RunMember(ctx context.Context, args []string) error {
 // orphanGrace is how long an orphaned member may take to stop cleanly.
 const orphanGrace = 3 * time.Second
 
-// exitAfterGrace exits the process if it has not stopped within orphanGrace. An orphaned member may be
-// stuck in startup, waiting for its peers.
+// exitAfterGrace exits the process if it has not stopped within orphanGrace. An orphaned member may
+// be stuck in startup, waiting for its peers.
 func exitAfterGrace() {
 	time.Sleep(orphanGrace)
 	os.Exit(1)

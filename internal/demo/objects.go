@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// storedObject is one Kubernetes object in the demo: its key, and its value after any number of updates.
-// Step 0 is its creation.
+// storedObject is one Kubernetes object in the demo: its key, and its value after any number of
+// updates. Step 0 is its creation.
 type storedObject struct {
 	key   string
 	value func(step int) ([]byte, error)
@@ -50,8 +50,8 @@ type generator struct {
 // demoNamespace is the namespace that the Writer writes to. Fill creates it.
 const demoNamespace = "salvor-demo"
 
-// shares returns the mix of kinds in a medium-sized cluster. As in real clusters, these kinds are updated
-// far less often than node and controller leases.
+// shares returns the mix of kinds in a medium-sized cluster. As in real clusters, these kinds are
+// updated far less often than node and controller leases.
 func shares() []kindShare {
 	return []kindShare{
 		{270, 2, noLease, generator.pod},
@@ -69,8 +69,8 @@ func shares() []kindShare {
 	}
 }
 
-// population returns n objects: first those that every cluster has, then the mix from shares, and then
-// custom resources until there are n.
+// population returns n objects: first those that every cluster has, then the mix from shares, and
+// then custom resources until there are n.
 func population(codec *kube.Codec, n int) ([]storedObject, error) {
 	w := generator{codec: codec, nodes: max(3, n/80), created: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
 	w.namespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease", demoNamespace}

@@ -15,8 +15,8 @@ type Wreck struct {
 	Name string
 	// Tune configures the members before they start. It is nil if etcd's defaults are used.
 	Tune func(c *Cluster) error
-	// Do breaks the cluster while the writer is running. When it returns, the failure is complete and has
-	// been checked, and the writer is still running.
+	// Do breaks the cluster while the writer is running. When it returns, the failure is complete and
+	// has been checked, and the writer is still running.
 	Do func(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 }
 
@@ -27,7 +27,8 @@ type Aftermath struct {
 	Gone []string
 	// Damaged lists the byte ranges that were overwritten.
 	Damaged []Damaged
-	// Survivor is the member whose files are intact and have every acknowledged write, if there is only one.
+	// Survivor is the member whose files are intact and have every acknowledged write, if there is
+	// only one.
 	Survivor string
 	// Snapshot is the file that was saved before the failure, SnapshotRevision is its last revision, and
 	// Newer is the number of acknowledged writes that it lacks.
@@ -119,16 +120,17 @@ func memberLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	return a.finish(w, err)
 }
 
-// survivorBatch is how far the survivor's db may lag, so that a recovery has to replay the end of its WAL.
+// survivorBatch is how far the survivor's db may lag, so that a recovery has to replay the end of
+// its WAL.
 const survivorBatch = 10 * time.Second
 
 func tuneMajorityLost(c *Cluster) error {
 	return c.Tune("m1", Tuning{BatchInterval: survivorBatch, BatchLimit: 1 << 20})
 }
 
-// majorityLost deletes the data dirs of m2 and m3, and leaves m1 running without quorum. It first makes
-// m1 the leader, because a leader's WAL has every acknowledged write. A follower may lag, and writes
-// that only the destroyed members had could not be recovered.
+// majorityLost deletes the data dirs of m2 and m3, and leaves m1 running without quorum. It first
+// makes m1 the leader, because a leader's WAL has every acknowledged write. A follower may lag, and
+// writes that only the destroyed members had could not be recovered.
 func majorityLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "majority-lost", Survivor: "m1"}
 	err := c.MoveLeader(ctx, "m1")
@@ -153,8 +155,8 @@ func checkLeader(ctx context.Context, c *Cluster, name string) error {
 	return err
 }
 
-// impostor deletes m3's data dir and starts m3 as a new single-member cluster, as happens on the first
-// control plane node of a kubeadm cluster.
+// impostor deletes m3's data dir and starts m3 as a new single-member cluster, as happens on the
+// first control plane node of a kubeadm cluster.
 func impostor(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "impostor"}
 	err := a.destroy(c, "m3")
@@ -210,7 +212,8 @@ func certsExpired(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 	return a.finish(w, err)
 }
 
-// checkNotServing checks that all members are running but none serves, after waiting two election timeouts.
+// checkNotServing checks that all members are running but none serves, after waiting two election
+// timeouts.
 func checkNotServing(ctx context.Context, c *Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*election)
 	defer cancel()

@@ -27,9 +27,9 @@ func tunePowerCut(c *Cluster) error {
 }
 
 // powerCut simulates a power failure. m1 is killed first, so it has the highest db revision but the
-// shortest WAL, which is then damaged in the middle. m2 and m3 continue, and are killed with their dbs
-// far behind their WALs; m2's db is then damaged. m3 is the leader and is killed last, so it has the
-// most up-to-date WAL and is the correct source.
+// shortest WAL, which is then damaged in the middle. m2 and m3 continue, and are killed with their
+// dbs far behind their WALs; m2's db is then damaged. m3 is the leader and is killed last, so it
+// has the most up-to-date WAL and is the correct source.
 func powerCut(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "power-cut", Survivor: "m3"}
 	return a.finish(w, a.cutPower(ctx, c, w))
@@ -70,7 +70,8 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 	return err
 }
 
-// checkPowerCut verifies that the highest db revision and the most up-to-date WAL are on different members.
+// checkPowerCut verifies that the highest db revision and the most up-to-date WAL are on different
+// members.
 func (a *Aftermath) checkPowerCut(c *Cluster) error {
 	at := map[string]AtRest{}
 	for _, name := range Names() {
@@ -94,8 +95,8 @@ func (a *Aftermath) checkPowerCut(c *Cluster) error {
 	return nil
 }
 
-// allLost saves a snapshot, lets writes continue, and then deletes all data dirs. The writer is paused
-// during the failure, so that the ledger, the witness file and etcd agree on the last write.
+// allLost saves a snapshot, lets writes continue, and then deletes all data dirs. The writer is
+// paused during the failure, so that the ledger, the witness file and etcd agree on the last write.
 func allLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "all-lost"}
 	return a.finish(w, a.loseAll(ctx, c, w))
@@ -165,15 +166,15 @@ func saveFile(path string, from io.Reader) error {
 	return os.Rename(part.Name(), path)
 }
 
-// The initial free space under the quota, and the size of the values that fill it. The free space must be
-// enough for the writes during and after a repair, even a slow one.
+// The initial free space under the quota, and the size of the values that fill it. The free space
+// must be enough for the writes during and after a repair, even a slow one.
 const (
 	noSpaceHeadroom = 12 << 20
 	runawayValue    = 256 << 10
 )
 
-// noSpace restarts the members with a quota just above their db size, and writes until etcd raises the
-// NOSPACE alarm.
+// noSpace restarts the members with a quota just above their db size, and writes until etcd raises
+// the NOSPACE alarm.
 func noSpace(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "no-space"}
 	return a.finish(w, a.fillQuota(ctx, c))

@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// run is one wrecked cluster.
+// run is a cluster after a failure scenario.
 type run struct {
 	c     *Cluster
 	w     *Writer
@@ -28,9 +28,9 @@ type run struct {
 	after Aftermath
 }
 
-// wreck copies the template, starts it with a writer and a watcher and ruins
-// it.
-func wreck(t *testing.T, template *Template, name string) run {
+// runScenario starts a copy of the template with a writer and a watcher, and applies the named
+// scenario.
+func runScenario(t *testing.T, template *Template, name string) run {
 	t.Helper()
 	w, err := FindWreck(name)
 	if err != nil {
@@ -52,26 +52,26 @@ func wreck(t *testing.T, template *Template, name string) run {
 			t.Fatal(err)
 		}
 	}
-	if err := c.Start(soon(t)); err != nil {
+	if err := c.Start(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	started := time.Now()
 	r := run{c: c}
-	if r.w, err = c.StartWriter(soon(t)); err != nil {
+	if r.w, err = c.StartWriter(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.w.Stop() })
-	if r.watch, err = c.StartWatcher(soon(t)); err != nil {
+	if r.watch, err = c.StartWatcher(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { r.watch.Stop() })
-	if err := r.w.WaitAcked(soon(t), 40); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 40); err != nil {
 		t.Fatal(err)
 	}
-	if r.after, err = w.Do(soon(t), c, r.w); err != nil {
+	if r.after, err = w.Do(testContext(t), c, r.w); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("copy %s, start %s, wreck %s", copied.Sub(began).Round(time.Millisecond), started.Sub(copied).Round(time.Millisecond), time.Since(started).Round(time.Millisecond))
+	t.Logf("copy %s, start %s, scenario %s", copied.Sub(began).Round(time.Millisecond), started.Sub(copied).Round(time.Millisecond), time.Since(started).Round(time.Millisecond))
 	for _, n := range r.after.Notes {
 		t.Log(n)
 	}
@@ -81,7 +81,7 @@ func wreck(t *testing.T, template *Template, name string) run {
 	return r
 }
 
-// compare pauses the writer and measures what is there against the ledger.
+// compare pauses the writer and compares the cluster's data with the ledger.
 func (r run) compare(t *testing.T, members ...string) Result {
 	t.Helper()
 	if err := r.w.Pause(); err != nil {
@@ -92,7 +92,7 @@ func (r run) compare(t *testing.T, members ...string) Result {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	got, err := Compare(soon(t), client, r.c.LedgerPath())
+	got, err := Compare(testContext(t), client, r.c.LedgerPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,16 +102,16 @@ func (r run) compare(t *testing.T, members ...string) Result {
 	return got
 }
 
-func (r run) lostNothing(t *testing.T, members ...string) {
+func (r run) checkNoLoss(t *testing.T, members ...string) {
 	t.Helper()
 	if got := r.compare(t, members...); got.Lost != 0 || got.Mismatched != 0 || got.Acknowledged == 0 {
-		t.Errorf("compared: %+v", got)
+		t.Errorf("got %+v, want acknowledged writes and no loss", got)
 	}
 }
 
-func present(dir string) bool { _, err := os.Stat(dir); return err == nil }
+func exists(dir string) bool { _, err := os.Stat(dir); return err == nil }
 
-// serves tells whether a linearizable read succeeds through a member.
+// serves reports whether a linearizable read succeeds through a member.
 func (r run) serves(t *testing.T, name string) bool {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -119,24 +119,23 @@ func (r run) serves(t *testing.T, name string) bool {
 	return r.c.readyThrough(ctx, name) == nil
 }
 
-// TestIntegrationWrecks makes every wreck on a copy of one template and checks that it is
-// what it claims to be.
+// Each scenario runs on a copy of one template, and must produce the failure that it describes.
 func TestIntegrationWrecks(t *testing.T) {
 	began := time.Now()
-	template, err := NewTemplate(soon(t), filepath.Join(t.TempDir(), "template"), selfCommand(t), 800, 2500)
+	template, err := NewTemplate(testContext(t), filepath.Join(t.TempDir(), "template"), selfCommand(t), 800, 2500)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("template: %s, %+v", time.Since(began).Round(time.Millisecond), template.Filled)
 	checks := map[string]func(*testing.T, run){
 		"stopped": checkStopped, "member-lost": checkMemberLost, "majority-lost": checkMajorityLost, "power-cut": checkPowerCutFiles,
-		"all-lost": checkAllLost, "no-space": checkNoSpace, "certs-expired": checkCertsExpired, "impostor": checkOtherClusterWreck,
+		"all-lost": checkAllLost, "no-space": checkNoSpace, "certs-expired": checkCertsExpired, "impostor": checkImpostor,
 	}
 	for _, w := range Wrecks() {
-		t.Run(w.Name, func(t *testing.T) { checks[w.Name](t, wreck(t, template, w.Name)) })
+		t.Run(w.Name, func(t *testing.T) { checks[w.Name](t, runScenario(t, template, w.Name)) })
 	}
 	if _, err := FindWreck("fire"); err == nil {
-		t.Error("found a wreck that does not exist")
+		t.Error("found a scenario that does not exist")
 	}
 }
 
@@ -147,34 +146,34 @@ func checkStopped(t *testing.T, r run) {
 		}
 	}
 	r.watch.Mark()
-	if err := r.c.Start(soon(t)); err != nil { // the right repair
+	if err := r.c.Start(testContext(t)); err != nil { // the right repair
 		t.Fatal(err)
 	}
-	if err := r.w.WaitAcked(soon(t), 20); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 20); err != nil {
 		t.Fatal(err)
 	}
-	r.lostNothing(t)
+	r.checkNoLoss(t)
 	if got := r.watch.Account(); got.Outcome != WatchContinued {
-		t.Errorf("the watch: %+v", got)
+		t.Errorf("watch = %+v, want it continued", got)
 	}
 }
 
 func checkMemberLost(t *testing.T, r run) {
-	if present(r.c.DataDir("m3")) {
-		t.Error("m3's data dir is there")
+	if exists(r.c.DataDir("m3")) {
+		t.Error("m3's data dir still exists")
 	}
-	if err := r.c.readyThrough(soon(t), "m1"); err != nil {
+	if err := r.c.readyThrough(testContext(t), "m1"); err != nil {
 		t.Errorf("m1 does not serve: %v", err)
 	}
-	if err := r.w.WaitAcked(soon(t), 3); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 3); err != nil {
 		t.Errorf("the writer has stopped: %v", err)
 	}
-	r.lostNothing(t, "m1", "m2")
+	r.checkNoLoss(t, "m1", "m2")
 }
 
 func checkMajorityLost(t *testing.T, r run) {
-	if present(r.c.DataDir("m2")) || present(r.c.DataDir("m3")) || r.serves(t, "m1") {
-		t.Error("a lost data dir is there, or m1 serves alone")
+	if exists(r.c.DataDir("m2")) || exists(r.c.DataDir("m3")) || r.serves(t, "m1") {
+		t.Error("a deleted data dir still exists, or m1 serves without quorum")
 	}
 	if pids, _ := r.c.PIDs("m1"); len(pids) != 1 {
 		t.Errorf("m1 runs as %v", pids)
@@ -184,14 +183,13 @@ func checkMajorityLost(t *testing.T, r run) {
 	}
 	at, err := r.c.AtRest("m1")
 	if err != nil || at.ConsistentIndex >= at.LastIndex {
-		t.Errorf("m1's db is not behind its log: %+v, %v", at, err)
+		t.Errorf("m1's db is not behind its WAL: %+v, %v", at, err)
 	}
-	r.everyWriteInLog(t, "m1")
+	r.checkAllWritesInWAL(t, "m1")
 }
 
-// everyWriteInLog proves that a wreck left the survivor all that it claims:
-// each acknowledged write is an entry of its log.
-func (r run) everyWriteInLog(t *testing.T, name string) {
+// checkAllWritesInWAL checks that every acknowledged write is in the survivor's WAL.
+func (r run) checkAllWritesInWAL(t *testing.T, name string) {
 	t.Helper()
 	if err := r.w.Pause(); err != nil {
 		t.Fatal(err)
@@ -232,12 +230,12 @@ func checkPowerCutFiles(t *testing.T, r run) {
 		t.Fatalf("aftermath %+v", r.after)
 	}
 	if _, err := r.c.AtRest("m1"); err == nil {
-		t.Error("m1's log reads as if it were whole")
+		t.Error("m1's WAL was read without an error, want it damaged")
 	}
 	if _, err := r.c.AtRest("m3"); err != nil {
 		t.Errorf("m3 is damaged: %v", err)
 	}
-	r.everyWriteInLog(t, "m3")
+	r.checkAllWritesInWAL(t, "m3")
 	for _, d := range r.after.Damaged {
 		if info, err := os.Stat(d.File); err != nil || d.Offset <= 0 || d.Offset+int64(d.Bytes) > info.Size() {
 			t.Errorf("damage %+v: %v", d, err)
@@ -247,7 +245,7 @@ func checkPowerCutFiles(t *testing.T, r run) {
 
 func checkAllLost(t *testing.T, r run) {
 	for _, name := range Names() {
-		if present(r.c.DataDir(name)) {
+		if exists(r.c.DataDir(name)) {
 			t.Errorf("%s still has its data dir", name)
 		}
 	}
@@ -258,7 +256,7 @@ func checkAllLost(t *testing.T, r run) {
 		t.Errorf("the snapshot: %+v, %v", at, err)
 	}
 	restoreAll(t, r) // the right repair; its loss is exactly what was announced
-	if err := r.w.WaitAcked(soon(t), 50); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 50); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.compare(t); got.Lost != r.after.Newer || got.Mismatched != 0 {
@@ -269,13 +267,13 @@ func checkAllLost(t *testing.T, r run) {
 			break
 		}
 		if last {
-			t.Fatalf("the old watch was not told: %+v", r.watch.Account())
+			t.Fatalf("the old watch was not reported as compacted: %+v", r.watch.Account())
 		}
 	}
 }
 
-// restoreAll is etcdutl's restore of every member, with the revision bumped
-// and what is older marked as compacted.
+// restoreAll restores every member with etcdutl, bumping the revision and marking older ones as
+// compacted.
 func restoreAll(t *testing.T, r run) {
 	t.Helper()
 	for _, m := range r.c.Config().Members {
@@ -287,7 +285,7 @@ func restoreAll(t *testing.T, r run) {
 			t.Fatal(err)
 		}
 	}
-	if err := r.c.Start(soon(t)); err != nil {
+	if err := r.c.Start(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -298,34 +296,34 @@ func checkNoSpace(t *testing.T, r run) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if _, err := client.Put(soon(t), "/registry/x", "y"); err == nil {
+	if _, err := client.Put(testContext(t), "/registry/x", "y"); err == nil {
 		t.Error("a write succeeded")
 	}
-	if _, err := client.Get(soon(t), "/registry/x"); err != nil {
+	if _, err := client.Get(testContext(t), "/registry/x"); err != nil {
 		t.Errorf("a read failed: %v", err)
 	}
 	freeSpace(t, r, client) // the right repair is possible
-	if err := r.w.WaitAcked(soon(t), 20); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 20); err != nil {
 		t.Fatal(err)
 	}
-	r.lostNothing(t)
+	r.checkNoLoss(t)
 }
 
 func freeSpace(t *testing.T, r run, client *clientv3.Client) {
 	t.Helper()
-	at, err := client.Get(soon(t), namespaceKey)
+	at, err := client.Get(testContext(t), namespaceKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.Compact(soon(t), at.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
+	if _, err := client.Compact(testContext(t), at.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
 	for _, url := range client.Endpoints() {
-		if _, err := client.Defragment(soon(t), url); err != nil {
+		if _, err := client.Defragment(testContext(t), url); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := client.AlarmDisarm(soon(t), &clientv3.AlarmMember{}); err != nil {
+	if _, err := client.AlarmDisarm(testContext(t), &clientv3.AlarmMember{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -338,26 +336,26 @@ func checkCertsExpired(t *testing.T, r run) {
 				t.Errorf("%s: %+v, %v", path, got, err)
 			}
 		}
-		got, err := pki.Served(soon(t), m.PeerURLs[0], "peer")
+		got, err := pki.Served(testContext(t), m.PeerURLs[0], "peer")
 		if err != nil || pki.Judge(got, time.Now(), 0) != pki.Expired {
 			t.Errorf("%s serves %+v, %v", m.PeerURLs[0], got, err)
 		}
 	}
 }
 
-func checkOtherClusterWreck(t *testing.T, r run) {
+func checkImpostor(t *testing.T, r run) {
 	before := r.w.Stats().Acked
-	if err := r.w.WaitAcked(soon(t), 50); err != nil {
+	if err := r.w.WaitAcked(testContext(t), 50); err != nil {
 		t.Fatal(err)
 	}
 	s := r.w.Stats()
 	if s.Refused == 0 {
-		t.Errorf("the impostor was never asked among %d writes", s.Acked-before)
+		t.Errorf("none of %d writes reached the separate cluster", s.Acked-before)
 	}
 	if s.Lost != 0 {
-		t.Errorf("the writer took the impostor's emptiness for loss: %+v", s)
+		t.Errorf("the writer counted keys missing from the separate cluster as lost: %+v", s)
 	}
-	r.lostNothing(t, "m1", "m2")
+	r.checkNoLoss(t, "m1", "m2")
 	if got := r.compare(t, "m3"); got.Lost != got.Acknowledged {
 		t.Errorf("the impostor has %d of %d acknowledged writes", got.Acknowledged-got.Lost, got.Acknowledged)
 	}

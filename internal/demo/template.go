@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
-// Template is a filled and cleanly stopped cluster that other clusters are copied from. Copies share its
-// ports and identity, so only one of them may run at a time.
+// Template is a filled and cleanly stopped cluster that other clusters are copied from. Copies
+// share its ports and identity, so only one of them may run at a time.
 type Template struct {
 	// Filled summarizes the data in every copy.
 	Filled  Filled
@@ -21,8 +21,8 @@ type Template struct {
 	ports   *loopback.Reservation
 }
 
-// NewTemplate creates a cluster in dir (see NewCluster), fills it (see Fill) and stops it. It disables
-// fsync, because a lost template can simply be recreated.
+// NewTemplate creates a cluster in dir (see NewCluster), fills it (see Fill) and stops it. It
+// disables fsync, because a lost template can simply be recreated.
 func NewTemplate(ctx context.Context, dir string, command []string, objects, revisions int) (*Template, error) {
 	c, err := NewCluster(dir, command)
 	if err != nil {
@@ -61,8 +61,8 @@ func fillOnce(ctx context.Context, c *Cluster, objects, revisions int) (Filled, 
 	return filled, c.Stop(ctx)
 }
 
-// Copy creates a cluster in dir with the template's data, new certificates and etcd's default tuning. It
-// starts nothing.
+// Copy creates a cluster in dir with the template's data, new certificates and etcd's default
+// tuning. It starts nothing.
 func (t *Template) Copy(dir string) (*Cluster, error) {
 	c, err := createCluster(dir, t.command, t.members)
 	if err != nil {

@@ -20,16 +20,16 @@ type Watch string
 const (
 	// WatchContinued means that the watch received newer events from the same history.
 	WatchContinued Watch = "continued"
-	// WatchCompacted means that the watch's revision was compacted, so the client must relist. This is the
-	// correct response from a restored cluster.
+	// WatchCompacted means that the watch's revision was compacted, so the client must relist. This is
+	// the correct response from a restored cluster.
 	WatchCompacted Watch = "compacted"
 	// WatchSilent means that the watch received nothing. If a cluster's revision went backwards, this is
 	// how controllers miss changes.
 	WatchSilent Watch = "silent"
 )
 
-// Watcher imitates a controller's watch. It starts at a revision and resumes from the last one it saw,
-// on any member that it can reach.
+// Watcher imitates a controller's watch. It starts at a revision and resumes from the last one it
+// saw, on any member that it can reach.
 type Watcher struct {
 	cluster *Cluster
 	stop    context.CancelFunc
@@ -53,8 +53,8 @@ type Watched struct {
 	Revision int64
 	// CompactRevision is the compact revision that etcd reported, if Outcome is WatchCompacted.
 	CompactRevision int64
-	// Behind counts how often a member's revision was lower than the watcher's, which means that the member
-	// has another history.
+	// Behind counts how often a member's revision was lower than the watcher's, which means that the
+	// member has another history.
 	Behind   int
 	LastSeen time.Time
 }

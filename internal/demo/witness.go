@@ -12,8 +12,8 @@ import (
 // witnessEvery is the interval between updates of the witness file.
 const witnessEvery = 50 * time.Millisecond
 
-// keepWitness records the highest acknowledged revision outside etcd, as an API server's cache or metrics
-// would.
+// keepWitness records the highest acknowledged revision outside etcd, as an API server's cache or
+// metrics would.
 func (w *Writer) keepWitness(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := w.writeWitness(); err != nil {

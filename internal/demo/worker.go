@@ -88,8 +88,8 @@ func (k *worker) pod(name string, i, step int) runtime.Object {
 	return &corev1.Pod{ObjectMeta: meta, Spec: podSpec(i), Status: corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &meta.CreationTimestamp}}
 }
 
-// write sends an object's next state until etcd acknowledges it. Every attempt has the same content and
-// requires the last seen revision, so the write takes effect at most once.
+// write sends an object's next state until etcd acknowledges it. Every attempt has the same content
+// and requires the last seen revision, so the write takes effect at most once.
 func (k *worker) write(ctx context.Context, o *workerObject) error {
 	o.step++
 	value, err := k.w.codec.Encode(o.make(o.step))
@@ -146,9 +146,9 @@ func (k *worker) recordAck(o *workerObject, sha string, revision int64) error {
 	return nil
 }
 
-// conflict handles a failed transaction by examining the key's current value. It may be this very write,
-// whose acknowledgement was lost, or an older state, which means that acknowledged writes were lost. If
-// the namespace does not exist, the response came from another cluster.
+// conflict handles a failed transaction by examining the key's current value. It may be this very
+// write, whose acknowledgement was lost, or an older state, which means that acknowledged writes
+// were lost. If the namespace does not exist, the response came from another cluster.
 func (k *worker) conflict(o *workerObject, sha string, resp *clientv3.TxnResponse) (bool, error) {
 	if resp.Responses[0].GetResponseRange().GetCount() == 0 {
 		k.w.count(func(s *Stats) { s.Refused++ })

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// writeWorkers write concurrently, each pausing for writeInterval between writes. A few hundred writes
-// per second leave enough CPU for a recovery on two cores.
+// writeWorkers write concurrently, each pausing for writeInterval between writes. A few hundred
+// writes per second leave enough CPU for a recovery on two cores.
 const (
 	writeWorkers  = 4
 	writeInterval = 10 * time.Millisecond
@@ -21,13 +21,13 @@ const (
 	retryAfter    = 25 * time.Millisecond
 )
 
-// Writer imitates an API server. It continuously creates and updates objects through all members, and
-// records what etcd acknowledged in a ledger. During an outage it retries the same write with the same
-// content, so every write is recorded as either acknowledged or attempted.
+// Writer imitates an API server. It continuously creates and updates objects through all members,
+// and records what etcd acknowledged in a ledger. During an outage it retries the same write with
+// the same content, so every write is recorded as either acknowledged or attempted.
 //
-// As with the NamespaceLifecycle admission plugin, every write requires its namespace to exist. A member
-// that came back empty as a separate cluster therefore acknowledges nothing, and its responses are
-// counted in Stats.Refused.
+// As with the NamespaceLifecycle admission plugin, every write requires its namespace to exist. A
+// member that came back empty as a separate cluster therefore acknowledges nothing, and its
+// responses are counted in Stats.Refused.
 type Writer struct {
 	client  *clientv3.Client
 	codec   *kube.Codec
@@ -61,8 +61,8 @@ type Stats struct {
 	Lost int
 }
 
-// StartWriter creates the writer's namespace if necessary and starts writing. It uses the cluster's ledger
-// and witness file. The caller must call Stop.
+// StartWriter creates the writer's namespace if necessary and starts writing. It uses the cluster's
+// ledger and witness file. The caller must call Stop.
 func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	codec, err := kube.NewCodec()
 	if err != nil {
@@ -107,8 +107,8 @@ func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *kube.C
 
 const namespaceKey = kube.Root + "namespaces/" + demoNamespace
 
-// Pause returns once no write is in progress and the witness file is up to date. A write that etcd does
-// not answer is abandoned after its timeout, and retried after Resume.
+// Pause returns once no write is in progress and the witness file is up to date. A write that etcd
+// does not answer is abandoned after its timeout, and retried after Resume.
 func (w *Writer) Pause() error {
 	w.mu.Lock()
 	w.paused = true
@@ -185,8 +185,8 @@ func (w *Writer) fail(err error) {
 	}
 }
 
-// enter blocks while the writer is paused, and then registers a write in progress. It returns false if
-// the writer is stopping.
+// enter blocks while the writer is paused, and then registers a write in progress. It returns false
+// if the writer is stopping.
 func (w *Writer) enter(ctx context.Context) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

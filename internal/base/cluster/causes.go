@@ -3,8 +3,9 @@ package cluster
 // Cause is the cause of a failure as identified from a log line. Its values never change.
 type Cause string
 
-// The causes that can be identified from logs. Package observe has the patterns for each. A cause is
-// what a line proves, not what it suggests, so "discovery failed" and "likely from slow disk" have none.
+// The causes that can be identified from logs. Package observe has the patterns for each. A cause
+// is what a line proves, not what it suggests, so "discovery failed" and "likely from slow disk"
+// have none.
 const (
 	SaidBootstrapped     Cause = "already-bootstrapped"
 	SaidWiped            Cause = "log-wiped"

@@ -64,7 +64,8 @@ type Host struct {
 	Address string `json:"address,omitempty" yaml:"address,omitempty"`
 	// Jump lists the jump hosts in order, in the same form as Address.
 	Jump []string `json:"jump,omitempty" yaml:"jump,omitempty"`
-	// Identities lists private key files. If it is empty, the SSH agent and ssh's default files are used.
+	// Identities lists private key files. If it is empty, the SSH agent and ssh's default files are
+	// used.
 	Identities []string `json:"identities,omitempty" yaml:"identities,omitempty"`
 	// KnownHosts is the known_hosts file. If it is empty, ssh's default files are used.
 	KnownHosts string `json:"knownHosts,omitempty" yaml:"knownHosts,omitempty"`

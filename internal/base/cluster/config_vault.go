@@ -53,7 +53,8 @@ type VaultTarget struct {
 	SFTP *VaultSFTP `json:"sftp,omitempty" yaml:"sftp,omitempty"`
 	// Removable is the mount point for media that are usually disconnected.
 	Removable string `json:"removable,omitempty" yaml:"removable,omitempty"`
-	// Media is the storage medium, such as disk, object or tape. Each distinct value counts as one medium.
+	// Media is the storage medium, such as disk, object or tape. Each distinct value counts as one
+	// medium.
 	Media string `json:"media,omitempty" yaml:"media,omitempty"`
 	// Offsite is true if the target is at a different site from the cluster.
 	Offsite bool `json:"offsite,omitempty" yaml:"offsite,omitempty"`

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestTheLogOfACopy: a log that does not go on from the db beside it is not replayed.
+// A WAL that does not continue the db next to it must not be replayed.
 func TestTheLogOfACopy(t *testing.T) {
 	for kind, want := range map[cluster.DamageKind]string{
 		"":                          "/c/member/wal",
@@ -21,7 +21,7 @@ func TestTheLogOfACopy(t *testing.T) {
 		c := cluster.CopyFacts{Path: "/c", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ConsistentIndex: 9}),
 			Log: cluster.Is(cluster.Log{LastIndex: 20, ReachIndex: 20}), Damage: []cluster.Damage{{Kind: kind}}})}
 		if got := c.WAL(); got != want {
-			t.Errorf("%s: %q", kind, got)
+			t.Errorf("damage %q: WAL() = %q, want %q", kind, got, want)
 		}
 	}
 }

@@ -251,8 +251,9 @@ type SnapshotFacts struct {
 	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
 	// Stray is true if the file is outside the snapshot locations in salvor.yaml.
 	Stray bool `json:"stray,omitempty"`
-	// Packed is the archive format, such as "gzip" or "gzip + tar", or "split" for the first of several
-	// parts. It is empty for a plain file. As long as Trailer is empty, the archive may contain a snapshot.
+	// Packed is the archive format, such as "gzip" or "gzip + tar", or "split" for the first of
+	// several parts. It is empty for a plain file. As long as Trailer is empty, the archive may
+	// contain a snapshot.
 	Packed string `json:"packed,omitempty"`
 	// Unpack is the command that extracts the snapshot, if a single command can.
 	Unpack string `json:"unpack,omitempty"`
@@ -260,7 +261,8 @@ type SnapshotFacts struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
-// PackedSplit is the value of Packed for a snapshot that is split into several files. Path is the first.
+// PackedSplit is the value of Packed for a snapshot that is split into several files. Path is the
+// first.
 const PackedSplit = "split"
 
 // ReadWhole reports whether the entire file was read, rather than just its beginning or nothing.

@@ -26,8 +26,8 @@ type BackupFacts struct {
 	Salvaged bool `json:"salvaged,omitempty"`
 	// Missing lists the keys, files and hosts that its manifest reports as missing.
 	Missing []string `json:"missing,omitempty"`
-	// Here lists the reachable targets that have a complete copy. Away lists the targets that have a copy
-	// but are not connected, such as tapes in a safe.
+	// Here lists the reachable targets that have a complete copy. Away lists the targets that have a
+	// copy but are not connected, such as tapes in a safe.
 	Here []string `json:"here,omitempty"`
 	Away []string `json:"away,omitempty"`
 	// Fetch is the number of encrypted bytes to download, and Bytes is the size of the snapshot.
@@ -39,7 +39,8 @@ type BackupFacts struct {
 	// shipped after it. They, Created and Revision then describe the end of that log.
 	LastTerm  uint64 `json:"lastTerm,omitempty"`
 	LastIndex uint64 `json:"lastIndex,omitempty"`
-	// Superseded is true if the cluster has since been restored, which started a new timeline in its log.
+	// Superseded is true if the cluster has since been restored, which started a new timeline in its
+	// log.
 	Superseded bool `json:"superseded,omitempty"`
 	// Foreign is true for a backup of a rehearsal or of a second cluster with the same name.
 	Foreign bool `json:"foreign,omitempty"`

@@ -6,7 +6,8 @@ import "time"
 type DataDir struct {
 	Path   string `json:"path"`
 	WALDir string `json:"walDir"`
-	// State distinguishes a data dir from a missing directory, an empty one and one with unrelated files.
+	// State distinguishes a data dir from a missing directory, an empty one and one with unrelated
+	// files.
 	State DirState `json:"state"`
 	// ClusterID and MemberID come from the WAL's metadata record.
 	ClusterID Known[ID]  `json:"clusterID"`
@@ -68,8 +69,8 @@ type Log struct {
 	ReachIndex uint64 `json:"reachIndex"`
 	ReachTerm  uint64 `json:"reachTerm"`
 	// RevisionsBeyondDB is the number of revisions that the entries above the db's consistent index
-	// create. It is an upper bound if the files do not determine it: when the db was not read completely,
-	// or a request covers a key range.
+	// create. It is an upper bound if the files do not determine it: when the db was not read
+	// completely, or a request covers a key range.
 	RevisionsBeyondDB int64 `json:"revisionsBeyondDB"`
 	// Writes counts the WAL entries that may have changed keys.
 	Writes int64 `json:"writes,omitempty"`
@@ -77,15 +78,15 @@ type Log struct {
 	Exact bool `json:"exact,omitempty"`
 	// Whole is false if damage makes the WAL unreadable before its real end.
 	Whole bool `json:"whole"`
-	// FromBirth is true if the WAL starts at the first entry of a cluster that was bootstrapped empty, so
-	// the WAL alone can rebuild everything up to LastIndex. It is false for a restored member, whose WAL
-	// also starts at entry 1 but whose data came with the db.
+	// FromBirth is true if the WAL starts at the first entry of a cluster that was bootstrapped empty,
+	// so the WAL alone can rebuild everything up to LastIndex. It is false for a restored member,
+	// whose WAL also starts at entry 1 but whose data came with the db.
 	FromBirth bool `json:"fromBirth,omitempty"`
 	// Incomplete is true if a member that joins may be sent this log from its first entry,
 	// although the db has data that the log lacks. That happens after a WAL was deleted.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// Restored is the index of the last member-add entry that a restore wrote at the start of the WAL. It
-	// is 0 if the cluster was not restored, or the WAL no longer goes back that far.
+	// Restored is the index of the last member-add entry that a restore wrote at the start of the WAL.
+	// It is 0 if the cluster was not restored, or the WAL no longer goes back that far.
 	Restored uint64 `json:"restored,omitempty"`
 	// Forced lists the indexes of the entries with which --force-new-cluster removed the other members.
 	Forced []uint64 `json:"forced,omitempty"`
@@ -163,8 +164,8 @@ const (
 	DamageWALMissing DamageKind = "wal-missing"
 	// DamageDB is a db file with corrupt pages or contents.
 	DamageDB DamageKind = "db-damaged"
-	// DamageFreeList is a db file with a corrupt freelist. Its data is intact, but an etcd that writes to
-	// it overwrites data or panics. A copy made by Salvor does not have the defect.
+	// DamageFreeList is a db file with a corrupt freelist. Its data is intact, but an etcd that writes
+	// to it overwrites data or panics. A copy made by Salvor does not have the defect.
 	DamageFreeList DamageKind = "db-free-list"
 	// DamageDBMissing is a data dir without its db.
 	DamageDBMissing DamageKind = "db-missing"
@@ -173,8 +174,8 @@ const (
 	// DamageBehind is a WAL that ends before the last entry that the db has applied. That cannot happen
 	// in a healthy member, so WAL files were deleted.
 	DamageBehind DamageKind = "wal-behind-db"
-	// DamageOtherLog is a db next to a WAL from another history, after one of them was restored or copied
-	// there. Each may be intact on its own.
+	// DamageOtherLog is a db next to a WAL from another history, after one of them was restored or
+	// copied there. Each may be intact on its own.
 	DamageOtherLog DamageKind = "wal-of-other-life"
 	// DamageOldMembers is a db that still lists the members from before its restore. etcdctl 3.4 creates
 	// such a db, and etcd 3.6 and later do not start from it.

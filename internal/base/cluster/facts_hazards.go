@@ -116,15 +116,18 @@ type Webhook struct {
 	Hits []string `json:"hits"`
 	// Backend is false if the service is missing from the data or has no ready endpoint.
 	Backend bool `json:"backend"`
-	// Changed is when the endpoints of its service last changed. It is known only from a running API server.
+	// Changed is when the endpoints of its service last changed. It is known only from a running API
+	// server.
 	Changed time.Time `json:"changed,omitzero"`
-	// Namespaces lists the namespaces in the data that its selector matches. Pods is the number of stored
-	// pods that match both of its selectors.
+	// Namespaces lists the namespaces in the data that its selector matches. Pods is the number of
+	// stored pods that match both of its selectors.
 	Namespaces Names `json:"namespaces,omitzero"`
 	Pods       int64 `json:"pods,omitempty"`
-	// Own is true if Namespaces includes the backend's own namespace, so the backend cannot start either.
+	// Own is true if Namespaces includes the backend's own namespace, so the backend cannot start
+	// either.
 	Own bool `json:"own,omitempty"`
-	// Conditions is true if it has matchConditions. They were not evaluated, and may exempt some requests.
+	// Conditions is true if it has matchConditions. They were not evaluated, and may exempt some
+	// requests.
 	Conditions bool `json:"conditions,omitempty"`
 }
 
@@ -135,8 +138,8 @@ type EncryptedWith struct {
 	Values   int64  `json:"values"`
 	// Example is the first etcd key whose value is encrypted with it.
 	Example string `json:"example"`
-	// Configured is true if the available encryption configuration has the key. Opened is true if the key
-	// decrypted one of the values.
+	// Configured is true if the available encryption configuration has the key. Opened is true if the
+	// key decrypted one of the values.
 	Configured Known[bool] `json:"configured"`
 	Opened     Known[bool] `json:"opened"`
 }

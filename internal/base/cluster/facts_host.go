@@ -36,8 +36,9 @@ type NodeFacts struct {
 	Places []BackupPlace `json:"places,omitempty"`
 	// Pressure is the host's CPU, I/O and memory pressure.
 	Pressure Known[PressureFacts] `json:"pressure,omitzero"`
-	// Units lists the control plane's systemd services on this host (etcd, kubelet, the runtime, haproxy,
-	// keepalived). Containers lists the containers of its static pods, including those that have exited.
+	// Units lists the control plane's systemd services on this host (etcd, kubelet, the runtime,
+	// haproxy, keepalived). Containers lists the containers of its static pods, including those that
+	// have exited.
 	Units      Known[[]Run] `json:"units,omitzero"`
 	Containers Known[[]Run] `json:"containers,omitzero"`
 	// Neighbours lists the MAC addresses that the cluster's IP addresses resolve to on this host, read
@@ -48,7 +49,8 @@ type NodeFacts struct {
 
 // ClockFacts describes the state of a host's clock. The time itself is in HostInfo.Clock.
 type ClockFacts struct {
-	// Synchronized is true if the kernel reports the clock as synchronized (adjtimex without STA_UNSYNC).
+	// Synchronized is true if the kernel reports the clock as synchronized (adjtimex without
+	// STA_UNSYNC).
 	Synchronized Known[bool] `json:"synchronized"`
 	// Booted is when the kernel started.
 	Booted time.Time `json:"booted,omitzero"`
@@ -75,7 +77,8 @@ type FileSystem struct {
 	// ExpectedBy is the file that configures it.
 	Expected   string `json:"expected,omitempty"`
 	ExpectedBy string `json:"expectedBy,omitempty"`
-	// ExpectedFor is set to a member's WAL directory if the missing mount belongs to it rather than to For.
+	// ExpectedFor is set to a member's WAL directory if the missing mount belongs to it rather than to
+	// For.
 	ExpectedFor string `json:"expectedFor,omitempty"`
 }
 
@@ -117,27 +120,29 @@ type Sign struct {
 	Last time.Time `json:"last,omitzero"`
 }
 
-// KubernetesFacts describes the Kubernetes files and processes on one host. It contains no private keys.
+// KubernetesFacts describes the Kubernetes files and processes on one host. It contains no private
+// keys.
 type KubernetesFacts struct {
 	// Present is false if no sign of Kubernetes was found.
 	Present bool `json:"present"`
 	// Manifests lists the files in the kubelet's static pod directory.
 	Manifests Known[[]Manifest] `json:"manifests"`
-	// DisabledManifests lists the manifests that Salvor has moved out of the static pod directory to stop
-	// their pods. ManifestsDisabledBy is the case that disabled one of them and did not re-enable it,
-	// according to the journals mirrored on this host. It is empty if no journal records that.
+	// DisabledManifests lists the manifests that Salvor has moved out of the static pod directory to
+	// stop their pods. ManifestsDisabledBy is the case that disabled one of them and did not re-enable
+	// it, according to the journals mirrored on this host. It is empty if no journal records that.
 	DisabledManifests   Known[[]Manifest] `json:"parked,omitzero"`
 	ManifestsDisabledBy string            `json:"parkedBy,omitempty"`
 	// Certs lists the certificates on disk.
 	Certs []KubeCertificate `json:"certificates,omitempty"`
-	// Served lists the certificates that the kubelet, the controller manager and the scheduler present on
-	// their ports. After a renewal they can differ from those on disk.
+	// Served lists the certificates that the kubelet, the controller manager and the scheduler present
+	// on their ports. After a renewal they can differ from those on disk.
 	Served []KubeCertificate `json:"served,omitempty"`
 	// Identity lists the fingerprints that must be the same on every control plane host.
 	Identity []Fingerprint       `json:"identity,omitempty"`
 	Kubelet  Known[ServiceFacts] `json:"kubelet"`
 	Runtime  Known[ServiceFacts] `json:"runtime"`
-	// Images lists the images needed by the manifests and the pod sandbox, and whether the runtime has them.
+	// Images lists the images needed by the manifests and the pod sandbox, and whether the runtime has
+	// them.
 	Images  Known[[]Image]         `json:"images,omitzero"`
 	Configs []KubeConfig           `json:"kubeconfigs,omitempty"`
 	Encrypt Known[EncryptionFacts] `json:"encryption"`
@@ -172,7 +177,8 @@ type StaticPod struct {
 	Image     string `json:"image,omitempty"`
 	// Command is the first container's command and arguments.
 	Command []string `json:"command,omitempty"`
-	// Missing lists files that a flag refers to and a hostPath mounts, but that do not exist on the host.
+	// Missing lists files that a flag refers to and a hostPath mounts, but that do not exist on the
+	// host.
 	Missing []string `json:"missing,omitempty"`
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestOldCases: cases that were written when a reason was a text alone are read with
-// the reasons that those texts stood for; the texts of new ones stand for nothing.
+// Old cases have no Reason fields, so reasons are derived from their text. In new cases the text must
+// have no effect.
 func TestOldCases(t *testing.T) {
 	for why, want := range map[string]cluster.Reason{
 		"ask status: dial tcp 10.0.0.1:2379: connect: connection refused":                            cluster.ReasonRefused,
@@ -25,17 +25,17 @@ func TestOldCases(t *testing.T) {
 		live := cluster.Unknown[cluster.LiveMember]("%s", why)
 		f := cluster.Facts{Hosts: []cluster.HostFacts{{ClientProblem: why, Members: []cluster.MemberFacts{{Live: live}}}}}
 		if got := reread(t, f); got.Hosts[0].Members[0].Live.Reason != want || got.Hosts[0].ClientReason != want || got.Format != cluster.FactsFormat {
-			t.Errorf("%q is %q, want %q", why, got.Hosts[0].Members[0].Live.Reason, want)
+			t.Errorf("reason for %q = %q, want %q", why, got.Hosts[0].Members[0].Live.Reason, want)
 		}
 		f.Format = cluster.FactsFormat
 		if got := reread(t, f); got.Hosts[0].Members[0].Live.Reason != "" || got.Hosts[0].ClientReason != "" {
-			t.Errorf("%q decides in a new case", why)
+			t.Errorf("got a reason for %q in a new case, want none", why)
 		}
 	}
 	hook := cluster.Sign{Cause: cluster.SaidWebhook, Sample: `failed calling webhook \"mpod.kb.io\": Post …`}
 	f := cluster.Facts{Hosts: []cluster.HostFacts{{Node: cluster.NodeFacts{Logs: []cluster.LogFacts{{Signs: cluster.Is([]cluster.Sign{hook})}}}}}}
 	if got := reread(t, f).Hosts[0].Node.Logs[0].Signs.Value[0].Names; len(got) != 1 || got[0] != "mpod.kb.io" {
-		t.Errorf("the webhook is %q", got)
+		t.Errorf("got webhook names %q, want mpod.kb.io", got)
 	}
 }
 

@@ -6,7 +6,8 @@ type PressureFacts struct {
 	CPU    Known[Pressure] `json:"cpu"`
 	IO     Known[Pressure] `json:"io"`
 	Memory Known[Pressure] `json:"memory"`
-	// Steal is the percentage of CPU time that the hypervisor gave to other guests during the observation.
+	// Steal is the percentage of CPU time that the hypervisor gave to other guests during the
+	// observation.
 	Steal Known[float64] `json:"steal"`
 	// Throttled is the percentage of scheduling periods in which etcd's cgroup was throttled by its CPU
 	// quota, since the cgroup was created. It is 0 without a quota, and not OK if etcd is not running.

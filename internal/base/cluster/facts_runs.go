@@ -36,8 +36,8 @@ type RunEnd struct {
 	// Reason is systemd's Result ("exit-code", "signal", "oom-kill", "watchdog")
 	// or the runtime's ("Error", "OOMKilled", "Completed").
 	Reason string `json:"reason,omitempty"`
-	// Started and Ended are by the host's clock. Seconds is how long the process ran; under systemd it is
-	// not affected by clock changes.
+	// Started and Ended are by the host's clock. Seconds is how long the process ran; under systemd it
+	// is not affected by clock changes.
 	Started time.Time `json:"started,omitzero"`
 	Ended   time.Time `json:"ended,omitzero"`
 	Seconds float64   `json:"seconds"`

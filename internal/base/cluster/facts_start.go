@@ -3,7 +3,8 @@ package cluster
 import "time"
 
 // NextStart is the configuration that a member would next start with, according to its unit or
-// manifest. A change to those files has no effect while the member runs, but can break its next start.
+// manifest. A change to those files has no effect while the member runs, but can break its next
+// start.
 type NextStart struct {
 	// DataDir is the host path of the data dir that etcd would use. It is empty if unknown.
 	DataDir string `json:"dataDir,omitempty"`
@@ -13,14 +14,15 @@ type NextStart struct {
 	PeerURLs []string `json:"peerURLs,omitempty"`
 	// ListenURLs are the client and peer URLs that it would listen on, client URLs first.
 	ListenURLs []string `json:"listenURLs,omitempty"`
-	// Unmounted is true if no volume of its static pod covers the data dir, so the data would be lost with
-	// the container.
+	// Unmounted is true if no volume of its static pod covers the data dir, so the data would be lost
+	// with the container.
 	Unmounted bool `json:"unmounted,omitempty"`
 	// WALUnmounted is its separate WAL directory, if no volume covers that.
 	WALUnmounted string `json:"walUnmounted,omitempty"`
 	// Uses lists other paths inside the data dir that etcd needs in order to start.
 	Uses []string `json:"uses,omitempty"`
-	// Forced lists the files that start it with --force-new-cluster, which would remove all other members.
+	// Forced lists the files that start it with --force-new-cluster, which would remove all other
+	// members.
 	Forced []string `json:"forced,omitempty"`
 	// Deletes lists commands that run whenever etcd starts or stops, and that delete or move its data.
 	Deletes []string `json:"deletes,omitempty"`

@@ -5,8 +5,8 @@ package cluster
 type TermStart struct {
 	Term uint64 `json:"term"`
 	From uint64 `json:"from"`
-	// Sum is a checksum of the term's first request, once that is committed. Requests have unique IDs, so
-	// equal checksums mean the same request.
+	// Sum is a checksum of the term's first request, once that is committed. Requests have unique IDs,
+	// so equal checksums mean the same request.
 	Sum uint32 `json:"sum,omitempty"`
 }
 

@@ -39,9 +39,9 @@ func (id ID) decimalError() error {
 	return i18n.Errorf("it is decimal, but IDs are hexadecimal: %s", id)
 }
 
-// ReadDecimalID parses an ID written in decimal, as in etcdctl's JSON output. It returns false for any
-// other text. It also returns an error if the number ends in three zeros, because it was then almost
-// certainly rounded to a float64; only one exact ID in a thousand ends that way.
+// ReadDecimalID parses an ID written in decimal, as in etcdctl's JSON output. It returns false for
+// any other text. It also returns an error if the number ends in three zeros, because it was then
+// almost certainly rounded to a float64; only one exact ID in a thousand ends that way.
 func ReadDecimalID(text string) (ID, bool, error) {
 	v, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || v < 1<<53 {
@@ -53,9 +53,9 @@ func ReadDecimalID(text string) (ID, bool, error) {
 	return ID(v), true, nil
 }
 
-// Unrounded returns the known ID that a float64 parser (jq, JavaScript) would round to id, as it rounds
-// 18051144144060470833 to 18051144144060471000. It returns false if id itself is known, or unless
-// exactly one ID matches.
+// Unrounded returns the known ID that a float64 parser (jq, JavaScript) would round to id, as it
+// rounds 18051144144060470833 to 18051144144060471000. It returns false if id itself is known, or
+// unless exactly one ID matches.
 func (id ID) Unrounded(known []ID) (ID, bool) {
 	var found []ID
 	for _, k := range known {

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestIDsStayWhole: an ID near the end of 64 bits comes back exactly from JSON,
-// through readers that know only floating point, too: it is a string there.
+// IDs are JSON strings, so even a large one survives a parser that reads numbers as float64.
 func TestIDsStayWhole(t *testing.T) {
 	const real = ID(18051144144060470833)
 	for _, id := range []ID{0, 1, real, math.MaxUint64} {
@@ -18,7 +17,7 @@ func TestIDsStayWhole(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var loose any // as jq reads and writes it
+		var loose any // round-trip through float64 numbers, as jq does
 		if err := json.Unmarshal(b, &loose); err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +31,7 @@ func TestIDsStayWhole(t *testing.T) {
 	}
 }
 
-// TestIDsAreIDs: no field of the facts holds an ID as a mere number.
+// No field of the facts may store an etcd ID as a plain number.
 func TestIDsAreIDs(t *testing.T) {
 	seen, ids := map[reflect.Type]bool{}, 0
 	var walk func(reflect.Type, string)
@@ -67,34 +66,34 @@ func TestIDsAreIDs(t *testing.T) {
 	}
 }
 
-// TestRoundedIDs: what jq makes of an ID is known for what it is.
+// An ID that jq has rounded must be recognized as rounded.
 func TestRoundedIDs(t *testing.T) {
 	const real, rounded = ID(18051144144060470833), "18051144144060471000"
 	id, ok, err := ReadDecimalID(rounded)
 	if !ok || err == nil {
-		t.Errorf("%s: %t, %v", rounded, ok, err)
+		t.Errorf("ReadDecimalID(%s) = %t, %v; want true and an error", rounded, ok, err)
 	}
 	if found, ok := id.Unrounded([]ID{7, real, 1 << 60}); !ok || found != real {
-		t.Errorf("%s is not %s", rounded, found)
+		t.Errorf("Unrounded(%s) = %s, want %s", rounded, found, real)
 	}
 	for name, known := range map[string][]ID{"itself": {real, id}, "two": {real, real + 1}, "none": {7}} {
 		if found, ok := id.Unrounded(known); ok {
-			t.Errorf("%s: %s", name, found)
+			t.Errorf("%s: got %s, want no match", name, found)
 		}
 	}
 	if id, ok, err := ReadDecimalID("18051144144060470833"); !ok || err != nil || id != real {
-		t.Errorf("the exact one: %s, %t, %v", id, ok, err)
+		t.Errorf("exact ID: got %s, %t, %v", id, ok, err)
 	}
 	for _, text := range []string{"etcd-wal-damaged", "8e9e05c52164694d", "137", ""} {
 		if _, ok, _ := ReadDecimalID(text); ok {
-			t.Errorf("%q counts as a decimal ID", text)
+			t.Errorf("%q was accepted as a decimal ID", text)
 		}
 	}
 	var none ID
 	if err := none.UnmarshalText([]byte(rounded)); err == nil || !strings.Contains(err.Error(), "jq") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that mentions jq", err)
 	}
 	if err := none.UnmarshalText([]byte("18051144144060470833")); err == nil || !strings.Contains(err.Error(), real.String()) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error with the hexadecimal ID", err)
 	}
 }

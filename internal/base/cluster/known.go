@@ -22,8 +22,8 @@ type Known[T any] struct {
 // Is returns a known fact with the value v.
 func Is[T any](v T) Known[T] { return Known[T]{Value: v, OK: true} }
 
-// Unknown returns a fact that could not be read. The format gives the cause as a short phrase, such as
-// "connection refused". An error among the arguments sets the Reason.
+// Unknown returns a fact that could not be read. The format gives the cause as a short phrase, such
+// as "connection refused". An error among the arguments sets the Reason.
 func Unknown[T any](format string, args ...any) Known[T] {
 	k := Known[T]{}.withWhy(i18n.Textf(format, args...))
 	for _, a := range args {

@@ -25,7 +25,8 @@ type Node struct {
 	Kubelet string `json:"kubelet,omitempty" yaml:"kubelet,omitempty"`
 	// CRI is the path of the container runtime's socket. It defaults to /run/containerd/containerd.sock.
 	CRI string `json:"cri,omitempty" yaml:"cri,omitempty"`
-	// Kubeconfig is a kubeconfig that Salvor can use with any API server. Only control plane nodes have one.
+	// Kubeconfig is a kubeconfig that Salvor can use with any API server. Only control plane nodes
+	// have one.
 	Kubeconfig string `json:"kubeconfig,omitempty" yaml:"kubeconfig,omitempty"`
 	// API is the URL of this node's own API server, not of the load balancer. It is empty on a node
 	// without an API server.

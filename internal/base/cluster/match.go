@@ -1,8 +1,9 @@
 package cluster
 
-// FindEntry returns a configured member's entry in a member list. It matches by the ID in the member's
-// data, then by peer URL, and last by name, provided that no other configured member has that entry's
-// URLs. The name comes last because names can be mixed up in a configuration file, but IDs cannot.
+// FindEntry returns a configured member's entry in a member list. It matches by the ID in the
+// member's data, then by peer URL, and last by name, provided that no other configured member has
+// that entry's URLs. The name comes last because names can be mixed up in a configuration file, but
+// IDs cannot.
 func FindEntry(list []MemberEntry, m Member, id Known[ID], all []Member) (MemberEntry, bool) {
 	if id.OK {
 		for _, e := range list {
@@ -46,9 +47,9 @@ func SharesURL(a, b []string) bool {
 	return false
 }
 
-// OtherOwner returns the name of the configured member other than m that the entry belongs to, by name
-// and peer URL. It returns "" if the entry may be m's own. A data dir that was copied from another
-// member has that member's ID, so the ID alone does not identify m.
+// OtherOwner returns the name of the configured member other than m that the entry belongs to, by
+// name and peer URL. It returns "" if the entry may be m's own. A data dir that was copied from
+// another member has that member's ID, so the ID alone does not identify m.
 func Owner(e MemberEntry, m Member, all []Member) string {
 	for _, o := range all {
 		if o.Name != m.Name && o.Name == e.Name && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {

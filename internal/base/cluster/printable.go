@@ -34,8 +34,8 @@ func isUnsafeForTerminal(r rune) bool {
 	return r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029')
 }
 
-// PrintableJSON is like Printable for a JSON document. It uses JSON escapes, so the document's meaning
-// does not change: such characters can only occur inside strings.
+// PrintableJSON is like Printable for a JSON document. It uses JSON escapes, so the document's
+// meaning does not change: such characters can only occur inside strings.
 func PrintableJSON(b []byte) []byte {
 	if !bytes.ContainsFunc(b, isUnsafeForTerminal) {
 		return b

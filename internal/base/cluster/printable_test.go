@@ -7,8 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestPrintable: nothing reaches a terminal that moves its cursor, and what is
-// harmless stays as it is.
+// Control characters must be escaped, and harmless text must be unchanged.
 func TestPrintable(t *testing.T) {
 	for in, want := range map[string]string{
 		"/registry/pods/default/a": "/registry/pods/default/a",
@@ -32,12 +31,12 @@ func TestPrintable(t *testing.T) {
 	b = cluster.PrintableJSON(b)
 	var again string
 	if err := json.Unmarshal(b, &again); err != nil || again != said || string(b) != `"a\u009b2J\u007f\u202e\n\u2028恢复"` {
-		t.Errorf("%s %q %v", b, again, err)
+		t.Errorf("got %s, which decodes to %q, %v; want escaped JSON with the same value", b, again, err)
 	}
 	if got := cluster.PrintableLine("a\nDAMAGE none\x1b"); got != `a\nDAMAGE none\x1b` {
-		t.Errorf("%q", got)
+		t.Errorf("PrintableLine = %q, want newline and escape character escaped", got)
 	}
 	if got := cluster.PrintableKey("a\x00b"); got != `"a\x00b"` || cluster.PrintableKey("a/b") != "a/b" {
-		t.Errorf("%q", got)
+		t.Errorf("PrintableKey = %q, want only an unprintable key quoted", got)
 	}
 }

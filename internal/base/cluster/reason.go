@@ -45,8 +45,8 @@ const (
 // classification cannot be recovered from the error text.
 type reasonError interface{ Reason() Reason }
 
-// httpError is implemented by errors that represent an HTTP response. Answered returns the status code
-// and the reason in the response's Status object, which is empty if there was no such object.
+// httpError is implemented by errors that represent an HTTP response. Answered returns the status
+// code and the reason in the response's Status object, which is empty if there was no such object.
 type httpError interface {
 	Answered() (status int, reason string)
 }
@@ -94,8 +94,8 @@ func reasonOfStatus(status int, reason string) Reason {
 	return ""
 }
 
-// isTLSError reports whether err is from a TLS handshake that either side rejected. crypto/tls returns
-// an alert as a net.OpError whose Op is "remote error" or "local error" (see its conn.go).
+// isTLSError reports whether err is from a TLS handshake that either side rejected. crypto/tls
+// returns an alert as a net.OpError whose Op is "remote error" or "local error" (see its conn.go).
 func isTLSError(err error) bool {
 	var verification *tls.CertificateVerificationError
 	var record tls.RecordHeaderError

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Minor returns the major and minor part of a version, such as "3.5" for "3.5.21", "v3.5.21" or "3.5".
-// It returns "" for an invalid version.
+// Minor returns the major and minor part of a version, such as "3.5" for "3.5.21", "v3.5.21" or
+// "3.5". It returns "" for an invalid version.
 func Minor(version string) string {
 	parts := strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3)
 	if len(parts) < 2 {

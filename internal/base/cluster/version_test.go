@@ -18,9 +18,9 @@ func TestMinor(t *testing.T) {
 		t.Errorf("the oldest is %q, want 3.9: minors are numbers", got)
 	}
 	if got := cluster.OldestMinor(""); got != "" {
-		t.Errorf("the oldest of nothing is %q", got)
+		t.Errorf("OldestMinor of no valid version = %q, want it empty", got)
 	}
 	if got := (cluster.DB{ClusterVersion: "3.6.0", StorageVersion: "3.5.0"}).RecordedBy(); got != "3.5" {
-		t.Errorf("a db in the middle of a downgrade was recorded by %q, want 3.5", got)
+		t.Errorf("version of a db during a downgrade = %q, want 3.5", got)
 	}
 }

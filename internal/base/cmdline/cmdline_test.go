@@ -36,8 +36,7 @@ func TestWordsOfUnits(t *testing.T) {
 	}
 }
 
-// TestQuoteIsUndone: whatever a name or a path holds, systemd reads it as it was:
-// quotes, specifiers and variables mean nothing in it.
+// systemd must read a quoted word literally, even if it contains quotes, specifiers or variables.
 func TestQuoteIsUndone(t *testing.T) {
 	for _, word := range []string{"", "a b", `it's "so"`, `\x20`, "50%", "%i%%", "$HOME", "${A}", "a$$b", "\xff\xfe", "two\nlines\x01", "é"} {
 		spec := Specifiers("etcd@x.service", "host")
@@ -70,7 +69,7 @@ func TestEtcdInsideShells(t *testing.T) {
 	}
 }
 
-// TestFlagsBehindAnotherProgram: numactl, nice or tini start etcd, and "--" ends their own.
+// A launcher such as numactl, nice or tini may start etcd, with "--" ending its own flags.
 func TestFlagsBehindAnotherProgram(t *testing.T) {
 	got := Flags([]string{"--interleave=all", "--", "/usr/bin/etcd", "--data-dir", "/x", "--force-new-cluster"})
 	want := map[string]string{"interleave": "all", "data-dir": "/x", ForceNewCluster: "true"}
@@ -79,7 +78,7 @@ func TestFlagsBehindAnotherProgram(t *testing.T) {
 	}
 }
 
-// TestFlagsReachEtcd holds the place where flags are added against a real shell.
+// A real shell must pass the flags that EditShell adds to etcd.
 func TestFlagsReachEtcd(t *testing.T) {
 	for _, script := range []string{
 		"exec etcd $ARGS", "etcd $ARGS 2>&1 | cat", "etcd $ARGS; true", "if true; then etcd $ARGS # why\nfi", "(etcd $ARGS)", "etcd $ARGS &\nwait", "etcd \\\n $ARGS \\\n --x \\\n --z", "etcd --x 5 --z", "etcd -x=\"a b\"; true",
@@ -92,7 +91,7 @@ func TestFlagsReachEtcd(t *testing.T) {
 		}
 		out, err := exec.Command("/bin/sh", "-c", "etcd() { printf '<%s>' \"$@\"; }\n"+strings.Replace(next, "exec ", "", 1), "x", "--y").CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "<--name=it's><--list=a b>") || strings.Contains(string(out), "--x") {
-			t.Errorf("%q became %q, which gives %s, %v", script, next, out, err)
+			t.Errorf("%q became %q, which prints %s, %v", script, next, out, err)
 		}
 	}
 }

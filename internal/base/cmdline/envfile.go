@@ -29,8 +29,8 @@ func EnvFile(text string) []string {
 	return out
 }
 
-// envValue parses the value at the start of s. It also returns the number of bytes consumed, up to the
-// end of the value's last line.
+// envValue parses the value at the start of s. It also returns the number of bytes consumed, up to
+// the end of the value's last line.
 func envValue(s string) (value string, size int) {
 	var b strings.Builder
 	quote, plain := byte(0), false

@@ -25,8 +25,8 @@ func indexAfterLaunchers(argv []string, wanted func(string) bool) int {
 	return -1
 }
 
-// takesName reports whether the next word is a user or group name. That name is often "etcd", and must
-// not be mistaken for the program.
+// takesName reports whether the next word is a user or group name. That name is often "etcd", and
+// must not be mistaken for the program.
 func takesName(word string) bool {
 	return slices.Contains([]string{"-u", "--user", "-g", "--group", "gosu", "su-exec"}, filepath.Base(word))
 }

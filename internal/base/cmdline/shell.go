@@ -62,8 +62,8 @@ func Always(script string, env []string) [][]string {
 	return out
 }
 
-// mayPrecedeProgram reports whether a word can come before a command's program: an assignment, a shell
-// keyword, or a launcher that starts the program given to it.
+// mayPrecedeProgram reports whether a word can come before a command's program: an assignment, a
+// shell keyword, or a launcher that starts the program given to it.
 func mayPrecedeProgram(word string) bool {
 	if Assigns(word) {
 		return true
@@ -204,9 +204,9 @@ func Flag(word string) (name, value string, has bool) {
 	return strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-"), "=")
 }
 
-// Flags parses a program's arguments into a map, accepting --f v, --f=v, -f v and -f=v. A flag without
-// a value maps to "true". Other words, including "--", are skipped, because they may belong to a
-// launcher.
+// Flags parses a program's arguments into a map, accepting --f v, --f=v, -f v and -f=v. A flag
+// without a value maps to "true". Other words, including "--", are skipped, because they may belong
+// to a launcher.
 func Flags(args []string) map[string]string {
 	out := map[string]string{}
 	for i := 0; i < len(args); i++ {

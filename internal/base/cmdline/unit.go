@@ -179,8 +179,8 @@ func unescape(to *strings.Builder, s string) int {
 	return 1
 }
 
-// Quote quotes a word for a unit file so that systemd reads it literally, without expanding specifiers
-// or variables.
+// Quote quotes a word for a unit file so that systemd reads it literally, without expanding
+// specifiers or variables.
 func Quote(word string) string {
 	var b strings.Builder
 	b.WriteByte('"')

@@ -25,7 +25,7 @@ func TestNextAndLast(t *testing.T) {
 		{"0 0 29 2 *", "2026-01-01 00:00:00", "2028-02-29 00:00:00", ""},
 		{"0 3 * * sun", "2026-03-02 00:00:00", "2026-03-08 03:00:00", "2026-03-01 03:00:00"},
 		{"0 3 * * 7", "2026-03-02 00:00:00", "2026-03-08 03:00:00", "2026-03-01 03:00:00"},
-		{"0 3 13 * fri", "2026-03-01 00:00:00", "2026-03-06 03:00:00", "2026-02-27 03:00:00"}, // either is enough
+		{"0 3 13 * fri", "2026-03-01 00:00:00", "2026-03-06 03:00:00", "2026-02-27 03:00:00"}, // day or weekday may match
 		{"5,10-12 1 1 jan,Jul *", "2026-03-01 00:00:00", "2026-07-01 01:05:00", "2026-01-01 01:12:00"},
 		{"@daily", "2026-12-31 23:59:59", "2027-01-01 00:00:00", "2026-12-31 00:00:00"},
 		{"10/20 * * * *", "2026-03-01 10:31:00", "2026-03-01 10:50:00", "2026-03-01 10:30:00"},
@@ -50,8 +50,8 @@ func TestNextAndLast(t *testing.T) {
 
 func TestWhatIsNoSchedule(t *testing.T) {
 	for text, want := range map[string]string{
-		"": "five are needed", "* * * *": "five are needed", "60 * * * *": "minute: 60", "* 24 * * *": "hour: 24", "* * 0 * *": "day: 0",
-		"x * * * *": "no number", "*/0 * * * *": "no step", "5-1 * * * *": "backwards", "0 0 30 2 *": "no such day", "@never": "five are needed",
+		"": "want five", "* * * *": "want five", "60 * * * *": "minute: 60", "* 24 * * *": "hour: 24", "* * 0 * *": "day: 0",
+		"x * * * *": "not a number", "*/0 * * * *": "invalid step", "5-1 * * * *": "starts after it ends", "0 0 30 2 *": "matches no date", "@never": "want five",
 	} {
 		if _, err := cron.Parse(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error about %q", text, err, want)

@@ -17,8 +17,8 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, os.Rename)
 }
 
-// NewFile is like WriteFile, but fails with fs.ErrExist if path exists and leaves that file unchanged.
-// It needs a file system with hard links.
+// NewFile is like WriteFile, but fails with fs.ErrExist if path exists and leaves that file
+// unchanged. It needs a file system with hard links.
 func NewFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, func(from, to string) error {
 		if err := os.Link(from, to); err != nil {

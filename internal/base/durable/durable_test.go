@@ -26,7 +26,7 @@ func TestWriteFileReplacesWhole(t *testing.T) {
 	}
 }
 
-// TestNewFileReplacesNothing: what is there stays, and nothing lies beside it.
+// NewFile must keep an existing file, and leave no temporary file behind.
 func TestNewFileReplacesNothing(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
@@ -34,18 +34,18 @@ func TestNewFileReplacesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := NewFile(path, []byte("second"), 0o600); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("over a file: %v", err)
+		t.Errorf("NewFile on an existing file = %v, want fs.ErrExist", err)
 	}
 	b, err := os.ReadFile(path)
 	entries, _ := os.ReadDir(dir)
 	if err != nil || string(b) != "first" || len(entries) != 1 {
-		t.Errorf("read %q, %v, beside %v", b, err, entries)
+		t.Errorf("read %q, %v, with directory entries %v; want only the first file", b, err, entries)
 	}
 }
 
 func TestWriteFileLeavesNothingBehind(t *testing.T) {
 	dir := t.TempDir()
-	target := filepath.Join(dir, "folder") // a folder with a child cannot be replaced by a file
+	target := filepath.Join(dir, "dir") // a non-empty directory cannot be replaced by a file
 	if err := os.MkdirAll(filepath.Join(target, "child"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -65,6 +65,6 @@ func TestMakeDirOverAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := MakeDir(filepath.Join(path, "d")); err == nil {
-		t.Fatal("made a folder below a file")
+		t.Fatal("MakeDir below a file succeeded, want an error")
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// TestWhatTheKernelIsAsked: only a power cut would show that an fsync is missing or late, so the
-// system calls themselves are read.
+// Only a power failure would reveal a missing or late fsync, so this test traces the system calls.
 func TestWhatTheKernelIsAsked(t *testing.T) {
 	const childEnv = "SALVOR_TEST_DURABLE"
 	if dir := os.Getenv(childEnv); dir != "" {
@@ -38,7 +37,7 @@ func TestWhatTheKernelIsAsked(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got []string // each call with the last path that it names
+	var got []string // each call with its last path argument
 	for _, m := range regexp.MustCompile(`(fsync|mkdir|link|rename)\w*\(.*`+regexp.QuoteMeta(dir)+`([a-z/.]*)`).FindAllStringSubmatch(string(said), -1) {
 		got = append(got, m[1]+" ."+m[2])
 	}
@@ -47,6 +46,6 @@ func TestWhatTheKernelIsAsked(t *testing.T) {
 		"fsync ./a/b/.new., link ./a/b/new, fsync ./a/b, " +
 		"rename ./a/b/moved, fsync ./a, fsync ./a/b"
 	if got := strings.Join(got, ", "); got != want {
-		t.Errorf("asked: %s\nwant:  %s", got, want)
+		t.Errorf("got:  %s\nwant: %s", got, want)
 	}
 }

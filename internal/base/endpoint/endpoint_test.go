@@ -26,7 +26,7 @@ func TestWhereURLsLead(t *testing.T) {
 	}
 	for _, raw := range []string{"", "10.0.0.1:2379", "etcd-1:2379", "https://", "https://:2379", "ssh://cp-1", "http://%"} {
 		if got, err := Parse(raw); err == nil {
-			t.Errorf("%q was taken for %+v", raw, got)
+			t.Errorf("Parse(%q) = %+v, want an error", raw, got)
 		}
 	}
 }
@@ -44,12 +44,12 @@ func TestAccepting(t *testing.T) {
 	defer own.Close()
 	address := l.Addr().String()
 	if got := Accepting(t.Context(), []string{"nothing", "https://" + address, "unix://" + socket}, time.Second); got != address {
-		t.Errorf("%q accepts, want %s", got, address)
+		t.Errorf("Accepting = %q, want %s", got, address)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if got := Accepting(t.Context(), []string{"https://" + address, "unix://" + socket}, time.Second); !strings.HasSuffix(got, "/s") {
-		t.Errorf("%q accepts, want the socket alone", got)
+		t.Errorf("Accepting = %q, want the unix socket", got)
 	}
 }

@@ -16,9 +16,8 @@ func tables() map[string]map[string]entry {
 		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "logs": logs, "pageWords": pageWords, "addresses": addresses}
 }
 
-// highest gives the number of the last argument that a form wants, and every
-// verb that fill does not know.
-func highest(form string) (last int, strange []string) {
+// scanFormat returns the number of arguments that a format needs, and any verbs other than %s.
+func scanFormat(form string) (last int, strange []string) {
 	rest := form
 	for v := range verbs(form) {
 		last = max(last, v.arg+1)
@@ -32,7 +31,7 @@ func highest(form string) (last int, strange []string) {
 	return last, strange
 }
 
-// sameInBoth are words that Chinese operators write as in English.
+// sameInBoth lists the messages that are the same in Chinese, where the English term is used.
 var sameInBoth = map[string]bool{"state.learner": true, "check.revision": true, "column.revision": true,
 	"column.position": true, "decided.note": true, "screen.revision": true, "screen.case": true, "report.case": true, "need.log": true, "need.db": true}
 
@@ -41,7 +40,7 @@ func TestBothLanguages(t *testing.T) {
 	for table, entries := range tables() {
 		for key, e := range entries {
 			if other, twice := seen[key]; twice {
-				t.Errorf("%s stands in %s and in %s", key, other, table)
+				t.Errorf("%s is defined in both %s and %s", key, other, table)
 			}
 			seen[key] = table
 			if e.en == "" || e.zh == "" {
@@ -54,8 +53,8 @@ func TestBothLanguages(t *testing.T) {
 				t.Errorf("%s: no Chinese in %q", key, e.zh)
 			}
 			for _, form := range []string{e.en, e.zh} {
-				if _, strange := highest(form); len(strange) > 0 {
-					t.Errorf("%s: verbs that nothing fills: %q", key, strange)
+				if _, strange := scanFormat(form); len(strange) > 0 {
+					t.Errorf("%s: unsupported verbs: %q", key, strange)
 				}
 			}
 			if _, ok := find(key); !ok {
@@ -69,8 +68,8 @@ func han(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
-// check holds one sentence, as said somewhere, against the catalogue.
-func check(t *testing.T, key string, args int, where string) {
+// checkMessage checks that a message exists, and needs no more arguments than its caller passes.
+func checkMessage(t *testing.T, key string, args int, where string) {
 	t.Helper()
 	e, ok := find(key)
 	if !ok {
@@ -78,13 +77,13 @@ func check(t *testing.T, key string, args int, where string) {
 		return
 	}
 	for lang, form := range map[Language]string{English: e.en, Chinese: e.zh} {
-		if last, _ := highest(form); args >= 0 && last > args {
+		if last, _ := scanFormat(form); args >= 0 && last > args {
 			t.Errorf("%s: %s in %s wants argument %d and is given %d: %q", where, key, lang, last, args, form)
 		}
 	}
 }
 
-// TestEverySentenceExists reads the module's sources for all that is said.
+// Every message ID that the module's source uses must be in the catalog.
 func TestEverySentenceExists(t *testing.T) {
 	total := 0
 	for dir, src := range readSources(t) {
@@ -95,27 +94,27 @@ func TestEverySentenceExists(t *testing.T) {
 			total++
 			switch {
 			case u.whole:
-				check(t, u.key, u.args, u.where)
+				checkMessage(t, u.key, u.args, u.where)
 			case u.key == "":
-				continue // a helper that passes keys on, as Options.say
-			case ofClass(u.key):
-				continue // diagnose holds the classes' own
-			case !anyWith(u.key):
-				t.Errorf("%s: no sentence begins with %q", u.where, u.key)
+				continue // a wrapper that forwards its key, such as Options.say
+			case isFailureClassKey(u.key):
+				continue // registered by package diagnose
+			case !anyKeyHasPrefix(u.key):
+				t.Errorf("%s: no message ID begins with %q", u.where, u.key)
 			}
 		}
 	}
 	if total < 100 {
-		t.Errorf("only %d sentences were found in the sources: the search is broken", total)
+		t.Errorf("only %d messages were found in the sources: the search is broken", total)
 	}
 }
 
-// ofClass tells a text of a class of failure.
-func ofClass(key string) bool {
+// isFailureClassKey reports whether key belongs to a class of failure.
+func isFailureClassKey(key string) bool {
 	return slices.ContainsFunc([]string{"title.", "finding.", "repair.", "wrong."}, func(part string) bool { return strings.HasPrefix(key, part) })
 }
 
-func anyWith(prefix string) bool {
+func anyKeyHasPrefix(prefix string) bool {
 	for _, entries := range tables() {
 		for key := range entries {
 			if strings.HasPrefix(key, prefix) {
@@ -126,7 +125,7 @@ func anyWith(prefix string) bool {
 	return false
 }
 
-// TestActions holds every action against its sentence.
+// Every action must have a message that matches its arguments.
 func TestActions(t *testing.T) {
 	src := readSources(t)[filepath.Join("..", "..", "..", "internal", "engine", "run", "action")]
 	kinds, args := map[string]string{}, map[string]int{}
@@ -152,14 +151,13 @@ func TestActions(t *testing.T) {
 	for receiver, kind := range kinds {
 		n, ok := args[receiver]
 		if !ok {
-			t.Errorf("action %s says nothing", kind)
+			t.Errorf("action %s has no message", kind)
 		}
-		check(t, "action."+kind, n, "action "+kind)
+		checkMessage(t, "action."+kind, n, "action "+kind)
 	}
 }
 
-// TestConstants wants a sentence for every constant that becomes one at run
-// time.
+// Every enum value from which a message ID is built at run time must have a message.
 func TestConstants(t *testing.T) {
 	src := readSources(t)[filepath.Join("..", "..", "..", "internal", "engine", "diagnose")]
 	given := map[string]int{"stopped": 2, "no-space": 0, "certs-expired": 0, "blocked": 0, "degraded": 0}
@@ -168,8 +166,8 @@ func TestConstants(t *testing.T) {
 		if !ok {
 			n = 1
 		}
-		check(t, "scenario."+s, n, "scenario "+s)
-		check(t, "name."+s, 0, "scenario "+s)
+		checkMessage(t, "scenario."+s, n, "scenario "+s)
+		checkMessage(t, "name."+s, 0, "scenario "+s)
 	}
 	for typ, prefix := range map[string]string{"CandidateKind": "candidate.chosen.", "Availability": "availability.", "Data": "data.",
 		"State": "state.", "Severity": "severity.", "Integrity": "integrity."} {
@@ -177,11 +175,11 @@ func TestConstants(t *testing.T) {
 			t.Errorf("diagnose has no constants of type %s", typ)
 		}
 		for _, v := range sorted(src.typed[typ]) {
-			check(t, prefix+v, 0, typ+" "+v)
+			checkMessage(t, prefix+v, 0, typ+" "+v)
 		}
 	}
 	for _, v := range sorted(src.typed["State"]) {
-		check(t, "became."+v, 1, "State "+v)
+		checkMessage(t, "became."+v, 1, "State "+v)
 	}
 }
 

@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// source is one package of the module as text: what it says, and its string
-// constants by type.
+// source is the syntax of one package, with its string constants indexed by name and by type.
 type source struct {
 	dir    string
 	fset   *token.FileSet
@@ -142,8 +141,8 @@ func typeName(e ast.Expr) string {
 	return ""
 }
 
-// use is one place that speaks: the key, or its beginning when the rest is
-// only known at run time, and the number of arguments, -1 when not known.
+// use is one use of a message ID. key is only a prefix if the rest is computed at run time, and
+// args is -1 if the number of arguments is unknown.
 type use struct {
 	key   string
 	whole bool
@@ -151,26 +150,25 @@ type use struct {
 	where string
 }
 
-// part is a piece of a key: text, a parameter of the function around it, or
-// something that only run time knows.
+// part is a piece of a key: literal text, a parameter of the enclosing function, or a value that is
+// known only at run time.
 type part struct {
 	text  string
 	param int // -1: text
 	open  bool
 }
 
-// speaker is a function that makes a Text of its parameters: say.New itself,
-// and everything that wraps it.
-type speaker struct {
+// constructor is a function that builds a Text from its parameters: i18n.New, or any wrapper of it.
+type constructor struct {
 	name  string
 	key   []part
-	first int // index of the first argument of the sentence
-	fixed int // its number of arguments, -1 when they are those from first on
+	first int // index of the message's first argument
+	fixed int // number of message arguments, or -1 for all from first on
 }
 
-// uses finds every sentence that a package says, through its wrappers.
+// uses returns every use of a message ID in the package, including those through wrappers.
 func (s *source) uses() []use {
-	speakers := []speaker{{name: "New", key: []part{{param: 0}}, first: 1, fixed: -1}}
+	speakers := []constructor{{name: "New", key: []part{{param: 0}}, first: 1, fixed: -1}}
 	known := map[string]bool{}
 	fns := s.functions()
 	for {
@@ -201,8 +199,7 @@ func (s *source) uses() []use {
 	}
 }
 
-// calls visits the calls in a function's own body; those in named functions
-// inside it belong to these.
+// calls visits the calls in a function's body, except those inside nested named functions.
 func (s *source) calls(f function, visit func(*ast.CallExpr, string)) {
 	ast.Inspect(f.body, func(n ast.Node) bool {
 		if a, ok := n.(*ast.AssignStmt); ok && len(a.Rhs) == 1 {
@@ -227,7 +224,7 @@ func (s *source) calls(f function, visit func(*ast.CallExpr, string)) {
 	})
 }
 
-func (s *source) resolve(f function, call *ast.CallExpr, sp speaker) (use, speaker, bool) {
+func (s *source) resolve(f function, call *ast.CallExpr, sp constructor) (use, constructor, bool) {
 	var key []part
 	for _, p := range sp.key {
 		if p.open || p.param < 0 {
@@ -249,7 +246,7 @@ func (s *source) resolve(f function, call *ast.CallExpr, sp speaker) (use, speak
 	}
 	for _, p := range key {
 		if p.param >= 0 {
-			w := speaker{name: f.name, key: key, first: len(f.params) - 1, fixed: args}
+			w := constructor{name: f.name, key: key, first: len(f.params) - 1, fixed: args}
 			return use{}, w, true
 		}
 	}
@@ -261,10 +258,10 @@ func (s *source) resolve(f function, call *ast.CallExpr, sp speaker) (use, speak
 		}
 		u.key += p.text
 	}
-	return u, speaker{}, false
+	return u, constructor{}, false
 }
 
-// parts takes an expression apart that makes a key.
+// parts splits an expression that builds a key into its parts.
 func (s *source) parts(f function, e ast.Expr) []part {
 	switch e := e.(type) {
 	case *ast.BasicLit:

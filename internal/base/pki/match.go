@@ -63,9 +63,9 @@ func Issued(leafPEM, caPEM []byte) (bool, error) {
 	return SignedBy(leaf, authorities), nil
 }
 
-// SignedBy reports whether one of the CAs signed the first certificate of a chain, directly or through
-// one intermediate. It ignores validity periods, because a CA that was renewed with its old key may
-// have become valid only after all its certificates expired.
+// SignedBy reports whether one of the CAs signed the first certificate of a chain, directly or
+// through one intermediate. It ignores validity periods, because a CA that was renewed with its old
+// key may have become valid only after all its certificates expired.
 func SignedBy(chain, authorities []*x509.Certificate) bool {
 	for _, ca := range authorities {
 		if chain[0].CheckSignatureFrom(ca) == nil {

@@ -79,7 +79,7 @@ func TestReadRefusesWhatIsNoCertificate(t *testing.T) {
 		}
 	}
 	if _, err := Read(dir, "server"); err == nil {
-		t.Error("a folder was read as a certificate")
+		t.Error("Read of a directory succeeded, want an error")
 	}
 	if _, err := Read(filepath.Join(dir, "none"), "server"); !os.IsNotExist(unwrap(err)) {
 		t.Errorf("missing file: %v", err)
@@ -120,7 +120,7 @@ func TestJudgeComparesWithTheClock(t *testing.T) {
 	}
 }
 
-// serve answers TLS handshakes with a pair and demands a client certificate.
+// serve starts a TLS server that presents p and requires a client certificate.
 func serve(t *testing.T, a *Authority, p Pair, max uint16) string {
 	t.Helper()
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
@@ -185,7 +185,7 @@ func TestServedGivesUpOnASilentServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	if _, err := Served(ctx, "https://"+l.Addr().String(), "server"); err == nil {
-		t.Error("a certificate from a server that says nothing")
+		t.Error("got a certificate from a server that never responds, want an error")
 	}
 }
 

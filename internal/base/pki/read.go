@@ -18,9 +18,9 @@ import (
 // against a path that points to something like a disk image.
 const maxPEM = 4 << 20
 
-// Read returns the certificates in a PEM file in order, and records use in each. Other PEM blocks, such
-// as keys, are skipped. A file without certificates is an error, so that an emptied file is not
-// mistaken for one in which nothing has expired.
+// Read returns the certificates in a PEM file in order, and records use in each. Other PEM blocks,
+// such as keys, are skipped. A file without certificates is an error, so that an emptied file is
+// not mistaken for one in which nothing has expired.
 func Read(path, use string) ([]cluster.Certificate, error) {
 	data, err := readBounded(path)
 	if err != nil {

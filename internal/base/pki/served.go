@@ -15,9 +15,9 @@ import (
 // servedTimeout limits a handshake if ctx has no earlier deadline.
 const servedTimeout = 5 * time.Second
 
-// Served returns the leaf certificate that the TLS server at rawURL presents, with Source "served:URL".
-// It verifies nothing and sends nothing after the handshake, so it also works for expired certificates
-// and for servers that require a client certificate.
+// Served returns the leaf certificate that the TLS server at rawURL presents, with Source
+// "served:URL". It verifies nothing and sends nothing after the handshake, so it also works for
+// expired certificates and for servers that require a client certificate.
 func Served(ctx context.Context, rawURL, use string) (cluster.Certificate, error) {
 	e, err := endpoint.Parse(rawURL)
 	if err != nil || e.Network != "tcp" || !e.TLS {

@@ -72,8 +72,8 @@ func TokenSigned(token string, keyPEM []byte) error {
 	return nil
 }
 
-// curveHash returns the JWT algorithm for the key's curve, and the matching digest of signed (RFC 7518,
-// 3.4; k8s.io/kubernetes pkg/serviceaccount/jwt.go, signerFromECDSAPrivateKey).
+// curveHash returns the JWT algorithm for the key's curve, and the matching digest of signed (RFC
+// 7518, 3.4; k8s.io/kubernetes pkg/serviceaccount/jwt.go, signerFromECDSAPrivateKey).
 func curveHash(k *ecdsa.PublicKey, signed []byte) (alg string, sum []byte) {
 	switch k.Curve {
 	case elliptic.P256():

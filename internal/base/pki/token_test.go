@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// TestTokensOfEveryCurve: kubeadm makes such keys with encryptionAlgorithm, and each
-// curve signs in its own way.
+// kubeadm generates ECDSA keys if encryptionAlgorithm is set, and each curve has its own JWT
+// algorithm.
 func TestTokensOfEveryCurve(t *testing.T) {
 	for alg, c := range map[string]struct {
 		curve elliptic.Curve

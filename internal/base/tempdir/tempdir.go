@@ -69,8 +69,8 @@ func sweep(dir, prefix string) {
 	}
 }
 
-// remove deletes a directory, with its lock file last. If it is interrupted, or a child process is still
-// writing, the lock file then marks the remainder for the next sweep.
+// remove deletes a directory, with its lock file last. If it is interrupted, or a child process is
+// still writing, the lock file then marks the remainder for the next sweep.
 func remove(path string) error {
 	entries, err := os.ReadDir(path)
 	if errors.Is(err, fs.ErrNotExist) {

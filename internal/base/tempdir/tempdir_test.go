@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/tempdir"
 )
 
-// TestMain makes the test binary the process that is killed.
+// TestMain lets the test binary act as the process that gets killed.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv("SALVOR_SCRATCH_DIR"); dir != "" {
 		path, _, err := tempdir.Make(dir, "copy-")
@@ -60,10 +60,10 @@ func TestLeftoversAreSweptAndNothingElse(t *testing.T) {
 	}
 	there := func(p string) bool { _, err := os.Stat(p); return err == nil }
 	if there(early) {
-		t.Error("an empty leftover stays")
+		t.Error("an empty leftover directory was not removed")
 	}
 	if !there(theirs) || !there(users) || !there(ours) {
-		t.Fatal("a folder in use, or somebody else's, was removed")
+		t.Fatal("a directory that is in use or unrelated was removed")
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestLeftoversAreSweptAndNothingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	if there(theirs) || !there(users) || !there(ours) {
-		t.Errorf("killed one's %v, user's %v, ours %v", there(theirs), there(users), there(ours))
+		t.Errorf("directory exists: killed process's %v, user's %v, ours %v; want false, true, true", there(theirs), there(users), there(ours))
 	}
 	for _, d := range []func() error{done, done2} {
 		if err := d(); err != nil {

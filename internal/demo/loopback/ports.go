@@ -1,5 +1,5 @@
-// Package loopback reserves ports on 127.0.0.1 for demo and test servers that are stopped and restarted.
-// It makes no outgoing connections.
+// Package loopback reserves ports on 127.0.0.1 for demo and test servers that are stopped and
+// restarted. It makes no outgoing connections.
 package loopback
 
 import (

@@ -1,5 +1,5 @@
-// Package audit grades how well a cluster is prepared for a disaster. A check whose input could not be
-// observed is graded unknown and never passes.
+// Package audit grades how well a cluster is prepared for a disaster. A check whose input could not
+// be observed is graded unknown and never passes.
 package audit
 
 import (

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-func ready() Seen {
+func passingInput() Seen {
 	s := Seen{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[Machine]{},
 		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]i18n.Text{})})}
 	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
@@ -77,7 +77,7 @@ func TestGrades(t *testing.T) {
 		{"warn volumes", func(s *Seen) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
 		{"unknown write-caches load-balancer rebuild api-versions", func(s *Seen) { s.Machines["hm1"] = cluster.Unknown[Machine]("away") }},
 	} {
-		s := ready()
+		s := passingInput()
 		x.spoil(&s)
 		a := Judge(s)
 		got := string(a.Grade)
@@ -87,7 +87,7 @@ func TestGrades(t *testing.T) {
 			}
 		}
 		if got != x.want {
-			t.Errorf("%q, want %q", got, x.want)
+			t.Errorf("got %q, want %q", got, x.want)
 		}
 	}
 }
@@ -112,9 +112,9 @@ backend inherited
   server a 10.0.0.1:6443 check
 backend healthz
   server a 10.0.0.1:6443 check
-  option httpchk GET /healthz`, ready().Facts.Config)
+  option httpchk GET /healthz`, passingInput().Facts.Config)
 	if fmt.Sprint(got) != "map[healthz:false inherited:true kubeadm:true never:false tcp:false]" {
-		t.Error(got)
+		t.Errorf("got %v, want true only for the backends that check /readyz", got)
 	}
 }
 
@@ -128,13 +128,13 @@ func TestUnflushed(t *testing.T) {
 	}
 	for dir, want := range map[string]string{"/etcd/wal": "[/etcd (nobarrier)]", "/etcd2": "[]", "/hidden": "[" + sys + "/block/vdc/queue/write_cache]"} {
 		if got := unflushed("/dev/vdb /etcd ext4 rw,nobarrier 0 0\n/dev/vda1 / ext4 rw 0 0\n/dev/vdc1 /hidden xfs rw 0 0\n", dir, sys); fmt.Sprint(got) != want {
-			t.Errorf("%s: %v", dir, got)
+			t.Errorf("%s: got %v, want %s", dir, got, want)
 		}
 	}
 }
 
 func TestHAProxyInTheFileThatIsConfigured(t *testing.T) {
-	cfg := ready().Facts.Config
+	cfg := passingInput().Facts.Config
 	cfg.Balancer.File = t.TempDir() + "/api.cfg"
 	err := os.WriteFile(cfg.Balancer.File, []byte("backend api\n  server a 10.0.0.1:6443\n"), 0o600)
 	m, failed := Look(t.Context(), cfg, "lb")

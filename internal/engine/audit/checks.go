@@ -16,8 +16,8 @@ import (
 
 func isClockFinding(c diagnose.Code) bool { return strings.Contains(string(c), "clock") }
 
-// findings adds the selected findings of the diagnosis to the item. It skips findings that are caused by
-// another one, unless they raise an alert.
+// findings adds the selected findings of the diagnosis to the item. It skips findings that are
+// caused by another one, unless they raise an alert.
 func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
 		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a diagnose.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })

@@ -64,8 +64,9 @@ func readTrimmed(path string) string {
 	return strings.TrimSpace(string(b))
 }
 
-// unflushed returns the settings that keep an fsync in dir from reaching the disk. A write cache is not a
-// problem in itself, because the kernel flushes it, unless the kernel is configured to assume there is none.
+// unflushed returns the settings that keep an fsync in dir from reaching the disk. A write cache is
+// not a problem in itself, because the kernel flushes it, unless the kernel is configured to assume
+// there is none.
 func unflushed(mounts, dir, sys string) (out []string) {
 	on := make([]string, 4) // device, mount point, type, options
 	for line := range strings.Lines(mounts) {
@@ -125,7 +126,8 @@ func portOf(address string) string {
 	return strings.TrimSuffix(address[strings.LastIndex(address, ":")+1:], "/")
 }
 
-// deprecatedAPIsInUse reads the API server's metrics to find requested APIs that are scheduled for removal.
+// deprecatedAPIsInUse reads the API server's metrics to find requested APIs that are scheduled for
+// removal.
 func deprecatedAPIsInUse(ctx context.Context, n cluster.Node) (map[string]string, error) {
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {

@@ -44,8 +44,8 @@ func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s 
 	return s
 }
 
-// findImages adds the images of the static pod manifests, the pod sandbox, and the networking pods that
-// run on this host.
+// findImages adds the images of the static pod manifests, the pod sandbox, and the networking pods
+// that run on this host.
 func (s *Stock) findImages(ctx context.Context, cfg cluster.Config, n cluster.Node) error {
 	c, err := cri.Dial(ctx, n.Socket())
 	if err != nil {

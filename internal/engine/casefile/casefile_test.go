@@ -52,7 +52,7 @@ func TestJournalWithABrokenLineInside(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := ReadJournal(path); err == nil {
-		t.Fatal("a broken line was read over in silence")
+		t.Fatal("ReadJournal ignored a corrupt line, want an error")
 	}
 }
 
@@ -60,17 +60,17 @@ func TestFolder(t *testing.T) {
 	parent := filepath.Join(t.TempDir(), "cases")
 	name := NewName(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), "Prod / 北京", "ab12")
 	if name != "20260102-030405-prod-ab12" {
-		t.Fatalf("named %q", name)
+		t.Fatalf("NewName = %q, want 20260102-030405-prod-ab12", name)
 	}
 	f, err := Create(parent, name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Create(parent, name); err == nil {
-		t.Fatal("the same case was made twice")
+		t.Fatal("the same case was created twice")
 	}
 	if _, err := Open(f.Dir); err == nil {
-		t.Fatal("an empty folder was opened as a case")
+		t.Fatal("an empty directory was opened as a case")
 	}
 	want := Verdict{Passed: true, Checks: []Check{{Name: "members", Result: Passed}}}
 	if err := f.Write(VerdictFile, want); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Format is the version of the case directories that this Salvor writes. Increment it only if an older
-// Salvor would misread a directory, not when adding a field.
+// Format is the version of the case directories that this Salvor writes. Increment it only if an
+// older Salvor would misread a directory, not when adding a field.
 const Format = 1
 
 // FormatFile records a directory's format version. Directories from the first release do not have it,
@@ -35,8 +35,8 @@ func writeFormat(dir string) error {
 	return durable.WriteFile(filepath.Join(dir, FormatFile), append(b, '\n'), 0o600)
 }
 
-// checkFormat rejects a directory that only a newer Salvor can read. Guessing at its content could repeat
-// a step that has already run.
+// checkFormat rejects a directory that only a newer Salvor can read. Guessing at its content could
+// repeat a step that has already run.
 func checkFormat(dir string) error {
 	path := filepath.Join(dir, FormatFile)
 	b, err := os.ReadFile(path)

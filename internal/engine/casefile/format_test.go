@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A folder says its format, one of the first version says nothing, and one that
-// is newer, or says nonsense, is not guessed at.
+// A new directory records its format, and one without the file is version 1. A newer or invalid
+// version is rejected.
 func TestFormat(t *testing.T) {
 	f, err := Create(t.TempDir(), "case")
 	if err != nil {
@@ -18,13 +18,13 @@ func TestFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, err := os.ReadFile(f.Path(FormatFile)); err != nil || string(b) != "{\"format\":1}\n" {
-		t.Fatalf("a new folder says %q, %v; want format 1", b, err)
+		t.Fatalf("a new directory has %q, %v; want format 1", b, err)
 	}
 	for content, want := range map[string]string{
 		`{"format":1}`:  "",
-		`{"format":2}`:  "a newer Salvor wrote it (format 2, this one reads up to 1)",
-		`{"format":0}`:  "does not say which one",
-		`{"format":"1"`: "does not say which one",
+		`{"format":2}`:  "a newer Salvor wrote it (format 2; this version reads up to 1)",
+		`{"format":0}`:  "has no valid version",
+		`{"format":"1"`: "has no valid version",
 	} {
 		if err := os.WriteFile(f.Path(FormatFile), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

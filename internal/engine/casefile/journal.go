@@ -37,8 +37,8 @@ const (
 	EventEnded Event = "ended"
 )
 
-// Entry is one line of the journal. A run without an "ended" entry was killed. If a step was started but
-// has no result, a resume checks whether it took effect.
+// Entry is one line of the journal. A run without an "ended" entry was killed. If a step was
+// started but has no result, a resume checks whether it took effect.
 type Entry struct {
 	// Seq counts from 1, without gaps.
 	Seq int64 `json:"seq"`
@@ -78,8 +78,8 @@ type Journal struct {
 	size int64
 }
 
-// OpenJournal opens a journal for appending, and returns its entries. It removes a last line that a crash
-// truncated. That is safe because an action runs only after its line is complete.
+// OpenJournal opens a journal for appending, and returns its entries. It removes a last line that a
+// crash truncated. That is safe because an action runs only after its line is complete.
 func OpenJournal(path string) (*Journal, []Entry, error) {
 	entries, size, err := readJournal(path)
 	if err != nil {
@@ -102,8 +102,8 @@ func OpenJournal(path string) (*Journal, []Entry, error) {
 	return j, entries, nil
 }
 
-// Append assigns the entry's sequence number, writes it and fsyncs it. It also returns the encoded line,
-// for the mirrors on other hosts.
+// Append assigns the entry's sequence number, writes it and fsyncs it. It also returns the encoded
+// line, for the mirrors on other hosts.
 func (j *Journal) Append(e Entry) (Entry, []byte, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

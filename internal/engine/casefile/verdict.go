@@ -18,10 +18,10 @@ type Verdict struct {
 // Check is the result of comparing one expectation with what was observed.
 type Check struct {
 	// Name is the check's stable, kebab-case name: "one-leader", "members", "cluster-id", "alarms",
-	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With Kubernetes
-	// there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch", "nodes", "pods",
-	// "endpoints" and "load-balancer". "steps" appears only if some steps did not complete, and "source"
-	// only if the data was recovered from a damaged db.
+	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With
+	// Kubernetes there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch",
+	// "nodes", "pods", "endpoints" and "load-balancer". "steps" appears only if some steps did not
+	// complete, and "source" only if the data was recovered from a damaged db.
 	Name   string  `json:"name"`
 	Result Outcome `json:"result"`
 	// Text describes what was found, or why the check could not be made.

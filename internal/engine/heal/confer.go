@@ -10,8 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Confer updates the observation with the status of the healers on all hosts, including this one. It sets
-// Agreed if another healer sees the same need, and Doubt if any status rules out an unattended repair.
+// Confer updates the observation with the status of the healers on all hosts, including this one.
+// It sets Agreed if another healer sees the same need, and Doubt if any status rules out an
+// unattended repair.
 func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
 	ordered := false
 	for _, host := range slices.Sorted(maps.Keys(all)) {
@@ -20,8 +21,9 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 		switch {
 		case other.Abandoned():
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
-			// The remaining checks matter only for a repair. A host that is being replaced is expected not to respond.
 		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
+			// The remaining checks matter only for a repair. A host that is being replaced is expected not
+			// to respond.
 		case !all[host].OK:
 			s.Doubt = i18n.New("heal.unasked", host)
 		case other.Off != "":
@@ -45,8 +47,8 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 	}
 }
 
-// OtherRepairInProgress reports whether the observed problem may be caused by a repair that a healer is
-// running right now. That healer notifies an operator if necessary.
+// OtherRepairInProgress reports whether the observed problem may be caused by a repair that a
+// healer is running right now. That healer notifies an operator if necessary.
 func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
 	for _, other := range all {
 		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {

@@ -14,7 +14,8 @@ import (
 // minObservations is the number of consecutive observations that must show the same problem.
 const minObservations = 3
 
-// MaxObservationGap returns the longest time between two observations that still count as consecutive.
+// MaxObservationGap returns the longest time between two observations that still count as
+// consecutive.
 func Gap(c cluster.Heal) time.Duration { return 2*c.Every.Or(time.Minute) + time.Minute }
 
 // Streak counts consecutive observations with the same result and no leader election in between.
@@ -53,8 +54,9 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 		d.Call = s.Doubt
 	case k.same < minObservations && k.troubled >= 4*minObservations:
 		d.Call = i18n.New("heal.unsteady")
-		// Keep waiting until the problem is stable, and until an unreachable host has had time to come back.
 	case k.same < minObservations, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
+		// Keep waiting until the problem is stable, and until an unreachable host has had time to come
+		// back.
 	case !slices.Contains(c.May, s.Repair):
 		d.Call = i18n.New("heal.unapproved", s.Repair, s.Host)
 	case len(today) >= cmp.Or(c.PerDay, 1) && s.Repair == cluster.RenewCertificates: // not urgent, so it can wait until tomorrow
@@ -70,8 +72,8 @@ func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
 
 func goneAfter(c cluster.Heal) time.Duration { return c.GoneAfter.Or(30 * time.Minute) }
 
-// awaitsReplacement reports whether a requested replacement host is still within its time to arrive and be
-// installed. It gets as long as the old host was given to come back.
+// awaitsReplacement reports whether a requested replacement host is still within its time to arrive
+// and be installed. It gets as long as the old host was given to come back.
 func awaitsReplacement(c cluster.Heal, s Sight, repairs []Decision) bool {
 	return (s.Doubt.Key == notThereYet || s.Doubt.Key == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
 		return r.Repair == cluster.OrderMachine && r.Host == s.Down && s.At.Sub(r.At) < goneAfter(c)
@@ -81,8 +83,8 @@ func awaitsReplacement(c cluster.Heal, s Sight, repairs []Decision) bool {
 // Healthy reports whether there is nothing for a healer to do.
 func (s Sight) Well() bool { return s.Repair == "" && s.Doubt.Key == "" }
 
-// Replay returns the decisions that healers would have made for these observations, assuming that every
-// repair succeeds.
+// Replay returns the decisions that healers would have made for these observations, assuming that
+// every repair succeeds.
 func Replay(c cluster.Heal, all []Sight) []Decision {
 	out := []Decision{}
 	var k Streak
@@ -102,7 +104,8 @@ func Replay(c cluster.Heal, all []Sight) []Decision {
 	return out
 }
 
-// CheckPlan returns an error if a plan could lose data, or does more on another host than a peer allows.
+// CheckPlan returns an error if a plan could lose data, or does more on another host than a peer
+// allows.
 func Permits(c cluster.Heal, p plan.Plan, me string) error {
 	if !p.Loss.None() || !p.Loss.Proven {
 		return i18n.Errorf("the plan is not proven to be free of data loss")

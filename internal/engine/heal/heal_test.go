@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestWhatIsRepaired goes through every known failure: all but these are left to a person.
+// Of all known failures, only those listed here are repaired unattended.
 func TestWhatIsRepaired(t *testing.T) {
 	worlds := map[string]*stories.World{}
 	for name, s := range stories.All() {
@@ -58,7 +58,7 @@ node-reset: join-machine hm2 by hm2
 	}
 }
 
-func sights(story string) (all []Sight) {
+func observations(story string) (all []Sight) {
 	at, term := time.Unix(0, 0), uint64(1)
 	for _, c := range story {
 		s := Sight{Need: Need{cluster.ReplaceMember, "b", "b"}, Agreed: c != 'a'}
@@ -86,8 +86,9 @@ func sights(story string) (all []Sight) {
 	return all
 }
 
-// TestDecide has a letter for each look: - well, x a lost member; the same after an election
-// (e), a day later (z), seen alone (a), in doubt (d); no space (s); a machine gone (g).
+// Each letter is one observation: - is healthy, and x is a lost member. The same member is lost
+// after an election (e), a day later (z), without a second healer (a), or with a doubt (d). s is
+// NOSPACE, and g is an unreachable host.
 func TestDecide(t *testing.T) {
 	c := cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember, cluster.OrderMachine}, GoneAfter: cluster.Duration(5 * time.Minute)}
 	for story, want := range map[string]string{
@@ -96,17 +97,17 @@ func TestDecide(t *testing.T) {
 		"xxx-xxxzxx": "3 7heal.limit 1510 ", "ggggg-gggggg": "12 ",
 	} {
 		got := ""
-		for _, d := range Replay(c, sights(story)) {
+		for _, d := range Replay(c, observations(story)) {
 			got += fmt.Sprint(d.At.Unix()/60, d.Call.Key, " ")
 		}
 		if got != want {
-			t.Errorf("%s: %q, want %q", story, got, want)
+			t.Errorf("%s: got %q, want %q", story, got, want)
 		}
 	}
 }
 
 func TestConfer(t *testing.T) {
-	last := func(story string) State { return State{Last: sights(story)[0]} }
+	last := func(story string) State { return State{Last: observations(story)[0]} }
 	for i, c := range []struct {
 		mine  string
 		other cluster.Known[Status]
@@ -125,7 +126,7 @@ func TestConfer(t *testing.T) {
 		s.Agreed = false
 		s.Confer(cluster.Heal{}, "a", map[string]cluster.Known[Status]{"a": cluster.Is(Status{State: last(c.mine)}), "b": c.other})
 		if got := fmt.Sprint(s.Agreed, s.Doubt.Key); got != c.want {
-			t.Errorf("%d: %s, want %s", i, got, c.want)
+			t.Errorf("case %d: got %s, want %s", i, got, c.want)
 		}
 	}
 }
@@ -137,7 +138,7 @@ func TestPermits(t *testing.T) {
 		t.Errorf("only its own healer may stop a member: %v", err)
 	}
 	if p.Loss.Proven = false; Permits(c, p, "hm1") == nil {
-		t.Error("a loss that is not proven to be none is permitted")
+		t.Error("a plan that is not proven lossless was allowed")
 	}
 }
 
@@ -147,20 +148,21 @@ func TestTheKillSwitchHolds(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := f.Begin(); err == nil {
-		t.Error("a repair begins against it")
+		t.Error("Begin succeeded although the kill switch is set")
 	}
 	s.Recall(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
 	for range 2 {
 		away := map[string]cluster.Known[Status]{"b": {}}
 		if s.Recall(away); away["b"].Value.Off != "Li" {
-			t.Errorf("of a machine that is away: %+v", away)
+			t.Errorf("got %+v, want the unreachable host's kill switch to stay set", away)
 		}
 	}
 }
 
-// TestOnlyALivingRepairIsAwaited: after one that has failed or was killed, somebody has to call.
+// Healers wait only for a running repair. After one that failed or was killed, they must notify an
+// operator.
 func TestOnlyALivingRepairIsAwaited(t *testing.T) {
-	f, s := Folder(t.TempDir()), sights("x")[0]
+	f, s := Folder(t.TempDir()), observations("x")[0]
 	awaits := func(s Sight) bool { return s.Awaits(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())}) }
 	end, err := f.Begin()
 	if err = errors.Join(err, f.Keep(State{Repairs: []Decision{{At: s.At}}})); err != nil {
@@ -171,18 +173,18 @@ func TestOnlyALivingRepairIsAwaited(t *testing.T) {
 	}
 	end()
 	if status, _ := f.Status(); awaits(s) || status.Off != Repairing {
-		t.Errorf("after its end: %+v", status)
+		t.Errorf("after the repair ended: got %+v, want no waiting and the kill switch still set", status)
 	}
 }
 
-// TestAJoinEndsAtASecondFault: a machine with the files of a backup is held against the others.
+// A host whose files were restored from a backup is compared with the other hosts before it joins.
 func TestAJoinEndsAtASecondFault(t *testing.T) {
 	need := Need{cluster.JoinMachine, "hm2", "hm2"}
 	for codes, want := range map[string]string{
 		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": tooFew,
 		"etcd-data-dir-lost encryption-config-differs": "heal.also", "etcd-data-dir-lost service-account-key-differs": "heal.also",
 	} {
-		w := broken(codes)
+		w := worldWithFailures(codes)
 		if got := StillJoins(w.Facts, diagnose.Diagnose(w.Facts), need); got.Key != want {
 			t.Errorf("%s: %q (%s), want %q", codes, got.Key, got, want)
 		}
@@ -199,13 +201,13 @@ func TestAnOrderedMachineHasItsTime(t *testing.T) {
 			minute++
 		}
 		if minute != want {
-			t.Errorf("%v: a person is called after %d minutes, want %d", look, minute, want)
+			t.Errorf("%v: an operator is notified after %d minutes, want %d", look, minute, want)
 		}
 	}
 }
 
-// broken is the healthy world with some failures, by their codes.
-func broken(codes string) *stories.World {
+// worldWithFailures returns a healthy cluster with the failures that have the given codes.
+func worldWithFailures(codes string) *stories.World {
 	w := stories.Control()
 	for _, f := range stories.Fixtures() {
 		if slices.Contains(strings.Fields(codes), string(f.Code)) {
@@ -215,10 +217,10 @@ func broken(codes string) *stories.World {
 	return w
 }
 
-// TestAMachineThatIsInstalledHidesNoSecondFault: it answers, and Salvor is not there yet.
+// A host that is being installed responds, but does not have Salvor yet.
 func TestAMachineThatIsInstalledHidesNoSecondFault(t *testing.T) {
 	for host, want := range map[string]string{"hm2": notRepairable, "hm1": "heal.also"} {
-		w := broken("host-unreachable")
+		w := worldWithFailures("host-unreachable")
 		w.Facts.Hosts[1].Heard = []string{"sshd"}
 		d := diagnose.Diagnose(w.Facts)
 		d.Findings = append(d.Findings, diagnose.Finding{Code: "kubelet-down", Subject: host})
@@ -231,32 +233,32 @@ func TestAMachineThatIsInstalledHidesNoSecondFault(t *testing.T) {
 func TestRemember(t *testing.T) {
 	st := State{Ordered: []string{"hm2"}}
 	look := func(codes, mount string) (s Sight, back []string) {
-		f := broken(codes).Facts
+		f := worldWithFailures(codes).Facts
 		f.Hosts[1].Members[0].Mount = cluster.Is(cluster.FileSystem{MountPoint: mount})
 		back = st.Remember(f, diagnose.Diagnose(f), "hm1", &s)
 		return s, back
 	}
 	if _, back := look("etcd-data-dir-lost", "/data"); len(back) > 0 {
-		t.Errorf("%v are back without a member", back)
+		t.Errorf("got %v as back, want none while the member is lost", back)
 	}
 	if _, back := look("", "/data"); !slices.Equal(back, []string{"hm2"}) || len(st.Ordered) > 0 {
-		t.Errorf("back are %v, ordered %v", back, st.Ordered)
+		t.Errorf("got back %v and ordered %v, want hm2 and none", back, st.Ordered)
 	}
 	for mount, want := range map[string]string{"/data": "", "/": "heal.mount"} {
 		if s, _ := look("etcd-data-dir-lost", mount); s.Doubt.Key != want {
-			t.Errorf("another machine's member is lost on %s: %q, want %q", mount, s.Doubt.Key, want)
+			t.Errorf("member lost on another host, with mount %s: got %q, want %q", mount, s.Doubt.Key, want)
 		}
 	}
 	order, join := Decision{At: time.Unix(1, 0), Need: Need{cluster.OrderMachine, "b", "a"}}, Decision{At: time.Unix(2, 0), Need: Need{cluster.JoinMachine, "b", "b"}}
 	if Joined("b", []Decision{order}) || !Joined("b", []Decision{join, order}) {
-		t.Error("only a repair after the order joins a machine")
+		t.Error("want Joined to be true only after a repair that follows the order")
 	}
 }
 
-// TestMembersThatDisagreeAreNotWell: a wiped member can come back by itself, with other data.
+// A wiped member can rejoin on its own with different data, which must not count as healthy.
 func TestMembersThatDisagreeAreNotWell(t *testing.T) {
-	f := broken("etcd-members-disagree").Facts
+	f := worldWithFailures("etcd-members-disagree").Facts
 	if s := See(f, diagnose.Diagnose(f), ""); s.Repair != "" || s.Doubt.Key != "heal.disagree" {
-		t.Errorf("got %+v", s)
+		t.Errorf("got %+v, want the doubt heal.disagree and no repair", s)
 	}
 }

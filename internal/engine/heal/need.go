@@ -45,8 +45,8 @@ const (
 	notRepairable = "heal.state"
 )
 
-// Assess identifies the single repair that the cluster needs, or the reason to leave it to an operator.
-// expiring is the first host with certificates that are due for renewal, if any.
+// Assess identifies the single repair that the cluster needs, or the reason to leave it to an
+// operator. expiring is the first host with certificates that are due for renewal, if any.
 func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 	s := assessMembers(f, d, expiring)
 	need := s.Need
@@ -104,7 +104,8 @@ func removed(f cluster.Facts, name string, serving []diagnose.MemberState) bool 
 	})
 }
 
-// secondFault returns a doubt if any finding is unrelated to the needed repair, and otherwise the zero Text.
+// secondFault returns a doubt if any finding is unrelated to the needed repair, and otherwise the
+// zero Text.
 func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) i18n.Text {
 	for _, x := range d.Findings {
 		if vetoes(x, n, concernsHost(cfg, x, n.Host)) {
@@ -120,8 +121,8 @@ func concernsHost(cfg cluster.Config, x diagnose.Finding, host string) bool {
 	return x.Subject == host || m.Host == host
 }
 
-// RecheckJoin returns the reason why a host whose files were just restored must not have its member added,
-// or the zero Text if the join can continue.
+// RecheckJoin returns the reason why a host whose files were just restored must not have its member
+// added, or the zero Text if the join can continue.
 func StillJoins(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	s := assessMembers(f, d, "")
 	if s.Doubt.Key == "" && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
@@ -151,9 +152,9 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 	return Need{cluster.ReplaceMember, m.Host, m.Host}, i18n.Text{}
 }
 
-// vetoes reports whether a finding is a second fault that rules out the repair. A critical finding is,
-// unless it is a known symptom of the fault being repaired. onHost is true if the finding is about the
-// host that needs the repair.
+// vetoes reports whether a finding is a second fault that rules out the repair. A critical finding
+// is, unless it is a known symptom of the fault being repaired. onHost is true if the finding is
+// about the host that needs the repair.
 func vetoes(x diagnose.Finding, n Need, onHost bool) bool {
 	is := func(prefixes string) bool {
 		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })

@@ -10,7 +10,7 @@ import (
 
 // withoutM2 returns the facts of a failure of m2, with its member list entry replaced by others.
 func withoutM2(code string, others ...cluster.MemberEntry) cluster.Facts {
-	w := broken(code)
+	w := worldWithFailures(code)
 	for _, name := range []string{"m1", "m3"} {
 		list := &w.M(name).Live.Value.Members.Value
 		*list = append([]cluster.MemberEntry{(*list)[0], (*list)[2]}, others...)
@@ -19,7 +19,7 @@ func withoutM2(code string, others ...cluster.MemberEntry) cluster.Facts {
 }
 
 func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
-	healthy := broken("").Facts
+	healthy := worldWithFailures("").Facts
 	began := func(repair cluster.Repair) State {
 		return State{Repairs: []Decision{{At: healthy.At.Add(-time.Hour), Need: Need{repair, "hm2", "hm2"}}}}
 	}
@@ -27,17 +27,17 @@ func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
 	finished.Remember(healthy, diagnose.Diagnose(healthy), "hm2", &Sight{})
 	for _, c := range []struct {
 		name, code string
-		// own is the state of the healer on the member's machine, other that of another healer.
+		// own is the state of the healer on the member's host, other that of another healer.
 		own, other State
 		repair     bool
 	}{
 		{name: "data dir deleted", code: "etcd-data-dir-lost"},
-		{name: "machine shut down", code: "host-unreachable"},
+		{name: "host shut down", code: "host-unreachable"},
 		{name: "after a finished repair", code: "etcd-data-dir-lost", own: finished},
 		{name: "after another kind of repair", code: "etcd-data-dir-lost", own: began(cluster.ClearSpace)},
 		{name: "interrupted replacement", code: "etcd-data-dir-lost", own: began(cluster.ReplaceMember), repair: true},
 		{name: "interrupted join", code: "etcd-data-dir-lost", own: began(cluster.JoinMachine), repair: true},
-		{name: "ordered machine", code: "node-reset", other: State{Ordered: []string{"hm2"}}, repair: true},
+		{name: "replacement host", code: "node-reset", other: State{Ordered: []string{"hm2"}}, repair: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := withoutM2(c.code)
@@ -61,6 +61,6 @@ func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
 func TestUnstartedMemberIsNotRemoved(t *testing.T) {
 	f := withoutM2("etcd-data-dir-lost", cluster.MemberEntry{ID: 99, PeerURLs: []string{"https://m2:2380"}})
 	if s := See(f, diagnose.Diagnose(f), ""); s.Down != "hm2" || s.Removed != "" {
-		t.Errorf("got %+v", s)
+		t.Errorf("got %+v, want hm2 down but not removed", s)
 	}
 }

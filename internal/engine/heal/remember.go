@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Remember records an observation by the healer on host me. It sets s.Doubt if a member's volume is no
-// longer mounted where it was, which fstab may not reveal. It returns the hosts with a requested
+// Remember records an observation by the healer on host me. It sets s.Doubt if a member's volume is
+// no longer mounted where it was, which fstab may not reveal. It returns the hosts with a requested
 // replacement that are serving again.
 func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Sight) (back []string) {
 	if st.Mounts == nil {
@@ -47,8 +47,8 @@ func (s Status) repairUnfinished() bool {
 	})
 }
 
-// Joined reports whether a healer has worked on a host since its replacement was last requested. If none
-// has, the host that is serving may be the old one.
+// Joined reports whether a healer has worked on a host since its replacement was last requested. If
+// none has, the host that is serving may be the old one.
 func Joined(host string, repairs []Decision) bool {
 	var last Decision
 	for _, r := range repairs {

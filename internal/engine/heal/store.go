@@ -38,7 +38,8 @@ type State struct {
 	Switches map[string]string `json:"switches,omitempty"`
 	// Mount is the mount point of its member's volume when that member was last serving.
 	Mount string `json:"mount,omitempty"`
-	// Mounts is the same for the other hosts, because a replacement host does not know its predecessor's.
+	// Mounts is the same for the other hosts, because a replacement host does not know its
+	// predecessor's.
 	Mounts map[string]string `json:"mounts,omitempty"`
 }
 
@@ -102,8 +103,8 @@ func (f Folder) Off(why string) error { return f.write("off", []byte(why+"\n")) 
 // repair fails or is killed. The text is stored on disk and compared, so it must not change.
 const Repairing = "a repair has not ended well, or not yet"
 
-// Begin sets the kill switch to Repairing, and fails if it is already set. The healer is Busy until it
-// calls end or exits.
+// Begin sets the kill switch to Repairing, and fails if it is already set. The healer is Busy until
+// it calls end or exits.
 func (f Folder) Begin() (end func(), err error) {
 	if end, err = f.lock(syscall.LOCK_EX); err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// night is when all the cases happen.
-func night(d time.Duration) time.Time {
+// caseTime returns a time relative to the start of all test cases.
+func caseTime(d time.Duration) time.Time {
 	return time.Date(2026, 11, 21, 3, 15, 2, 0, time.UTC).Add(d)
 }
 
@@ -29,9 +29,9 @@ func prodConfig() cluster.Config {
 	return c
 }
 
-// prodFacts has cp-1 alone and alive, and the data dirs of the others gone.
+// prodFacts returns facts in which only cp-1 is running, and the other data dirs are missing.
 func prodFacts() cluster.Facts {
-	f := cluster.Facts{At: night(0), Config: prodConfig()}
+	f := cluster.Facts{At: caseTime(0), Config: prodConfig()}
 	for _, n := range []string{"cp-1", "cp-2", "cp-3"} {
 		m := cluster.MemberFacts{Name: n, Process: cluster.Is(cluster.ProcessFacts{}),
 			Disk: cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirAbsent}),
@@ -63,7 +63,7 @@ func majorityDiagnosis() diagnose.Diagnosis {
 	unproven := noLoss()
 	unproven.Proven, unproven.Doubt = false, &doubt
 	lost := []diagnose.Code{diagnose.DataDirLost}
-	return diagnose.Diagnosis{At: night(0), Level: diagnose.Level{Availability: diagnose.T2, Data: diagnose.D1}, Scenario: diagnose.MajorityLost,
+	return diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.T2, Data: diagnose.D1}, Scenario: diagnose.MajorityLost,
 		Summary: i18n.New("scenario.majority-lost", "cp-2, cp-3"), ClusterID: cluster.Is(prodID), HighestRevision: cluster.Is(int64(20431)), Next: "salvor recover",
 		Members: []diagnose.MemberState{{Name: "cp-1", Host: "cp-1", State: diagnose.StateNoQuorum},
 			{Name: "cp-2", Host: "cp-2", State: diagnose.StateLost}, {Name: "cp-3", Host: "cp-3", State: diagnose.StateLost}},
@@ -74,13 +74,13 @@ func majorityDiagnosis() diagnose.Diagnosis {
 		},
 		Candidates: []diagnose.Candidate{
 			{ID: "survivor:cp-1", Kind: diagnose.FromSurvivor, Host: "cp-1", Member: "cp-1", Path: "/var/lib/etcd", Revision: cluster.Is(int64(20431)),
-				LastTerm: 7, LastIndex: 24518, At: night(-3 * time.Second), Integrity: diagnose.Sound, Loss: unproven, Chosen: true,
+				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: diagnose.Sound, Loss: unproven, Chosen: true,
 				Why: i18n.New("candidate.chosen.survivor"), Log: "cp-1", DB: "cp-1"},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0300.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0300.db",
-				Revision: cluster.Is(int64(19000)), At: night(-15 * time.Minute), Integrity: diagnose.Sound, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
-				Loss: diagnose.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: night(-15 * time.Minute)}},
+				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: diagnose.Sound, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
+				Loss: diagnose.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: caseTime(-15 * time.Minute)}},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0200.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0200.db",
-				Revision: cluster.Is(int64(17200)), At: night(-75 * time.Minute), Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")},
+				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")},
 		},
 		Allowed: []diagnose.Advice{advice(diagnose.ActRebuild, "allow.rebuild-from-survivor", "cp-1", 7, 24518)},
 		Forbidden: []diagnose.Advice{advice(diagnose.ActRestore, "forbid.restore-snapshot.survivor"),
@@ -88,7 +88,7 @@ func majorityDiagnosis() diagnose.Diagnosis {
 	}
 }
 
-// rebuildPlan is a rebuild of three members, shortened to one folder each.
+// rebuildPlan returns a simplified rebuild of three members, with one directory each.
 func rebuildPlan(d diagnose.Diagnosis, name string) plan.Plan {
 	c, _ := d.Chosen()
 	image := "/var/lib/salvor/cases/" + name + "/image.db"
@@ -154,7 +154,7 @@ func (j *journal) start(s plan.Step) {
 	j.add(casefile.Entry{Event: casefile.EventStarted, Step: s.ID, Host: s.Host})
 }
 
-// steps carries steps out, from the first index to before the last.
+// steps records the steps from index from up to, but not including, to.
 func (j *journal) steps(from, to int) {
 	for _, s := range j.plan.Steps[from:to] {
 		j.start(s)
@@ -185,7 +185,7 @@ func passedVerdict(at time.Time) *casefile.Verdict {
 func majorityPassed() casefile.Case {
 	f, d := prodFacts(), majorityDiagnosis()
 	p := rebuildPlan(d, "20261121-031502-prod-k3f9")
-	j := journal{plan: p, at: night(40 * time.Second)}
+	j := journal{plan: p, at: caseTime(40 * time.Second)}
 	j.accept("accepted at the terminal: loss 0")
 	j.begin("maria@bastion")
 	j.steps(0, len(p.Steps))
@@ -207,7 +207,7 @@ func allLost() casefile.Case {
 	d.Allowed = []diagnose.Advice{advice(diagnose.ActRestore, "allow.restore-snapshot", "/var/backups/etcd-0300.db")}
 	d.Forbidden = nil
 	p := rebuildPlan(d, "20261121-031502-prod-w7qd")
-	j := journal{plan: p, at: night(4 * time.Minute)}
+	j := journal{plan: p, at: caseTime(4 * time.Minute)}
 	j.accept("accepted at the terminal: loss 1431")
 	j.begin("maria@bastion")
 	j.steps(0, len(p.Steps))
@@ -217,7 +217,7 @@ func allLost() casefile.Case {
 
 func certsExpired() casefile.Case {
 	f := prodFacts()
-	d := diagnose.Diagnosis{At: night(0), Level: diagnose.Level{Availability: diagnose.T3, Data: diagnose.D0}, Scenario: diagnose.CertsExpired,
+	d := diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.T3, Data: diagnose.D0}, Scenario: diagnose.CertsExpired,
 		Summary: i18n.New("scenario.certs-expired"), ClusterID: cluster.Is(prodID), HighestRevision: cluster.Is(int64(20431)), Next: "salvor diagnose -o json",
 		Allowed: []diagnose.Advice{advice(diagnose.ActRenewCerts, "allow.renew-certificates")},
 		Forbidden: []diagnose.Advice{advice(diagnose.ActRestore, "forbid.restore-snapshot.certs"),
@@ -234,7 +234,7 @@ func certsExpired() casefile.Case {
 	}
 	d.Findings = append(d.Findings, finding(diagnose.QuorumLost, diagnose.Critical, "etcd", "0 of 3 members answer", []diagnose.Code{diagnose.CertExpired}, 0, 3, 2))
 	d.Candidates = []diagnose.Candidate{{ID: "disks", Kind: diagnose.FromDisks, Member: "cp-1", Host: "cp-1", Revision: cluster.Is(int64(20431)), LastTerm: 7, LastIndex: 24518,
-		At: night(-10 * time.Minute), Integrity: diagnose.Sound, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
+		At: caseTime(-10 * time.Minute), Integrity: diagnose.Sound, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
 	return casefile.Case{Name: "20261121-031502-prod-c2aa", Facts: &f, Diagnosis: &d}
 }
 
@@ -242,7 +242,7 @@ func certsExpired() casefile.Case {
 func resumed() casefile.Case {
 	c := majorityPassed()
 	p := *c.Plan
-	j := journal{plan: p, at: night(40 * time.Second)}
+	j := journal{plan: p, at: caseTime(40 * time.Second)}
 	j.accept("accepted by flag: loss 0")
 	j.begin("maria@bastion")
 	j.steps(0, 4)

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Diagnosis writes a diagnosis for a terminal: the severity, the cause, the available data, what to do and
-// what not to do, and the next command. f holds the facts that the diagnosis is based on.
+// Diagnosis writes a diagnosis for a terminal: the severity, the cause, the available data, what to
+// do and what not to do, and the next command. f holds the facts that the diagnosis is based on.
 func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	s := &screen{w: w, o: o}
 	s.title(d, f)

@@ -24,8 +24,8 @@ type findingRow struct {
 	others []string
 }
 
-// findingRows condenses findings to fit a screen. It hides those caused by another finding, and shows each
-// code once, or up to maxPerCode times if it is critical.
+// findingRows condenses findings to fit a screen. It hides those caused by another finding, and
+// shows each code once, or up to maxPerCode times if it is critical.
 func findingRows(all []diagnose.Finding) (shown []findingRow, hidden int) {
 	of := map[diagnose.Code]int{}
 	for _, f := range Gravest(all) {

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// DiagnosisMarkdown writes a diagnosis as Markdown. It has the same content as Diagnosis, plus the finding
-// codes and all evidence.
+// DiagnosisMarkdown writes a diagnosis as Markdown. It has the same content as Diagnosis, plus the
+// finding codes and all evidence.
 func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s %s\n\n%s\n\n**%s**\n", d.Level, o.word("name", string(d.Scenario)),

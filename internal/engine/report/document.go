@@ -72,8 +72,8 @@ type Block struct {
 }
 
 // Report builds the report on a case. For an incomplete case, the report says what is missing. Only
-// Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is the
-// JSON report.
+// Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
+// the JSON report.
 func Report(c casefile.Case, o Options) Document {
 	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: runs(c.Journal)}
 	lang := o.Lang

@@ -11,9 +11,8 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// TestWorstFirst: on the screen of a real machine whose kubelet is down, what is
-// critical comes before what is only to be known, and a class below critical
-// takes one line however many machines it was found on.
+// With facts captured from a cluster whose kubelet is down, critical findings come first. A less
+// severe finding takes one line, however many hosts have it.
 func TestWorstFirst(t *testing.T) {
 	all, err := captured.Read("../diagnose/testdata/captured")
 	if err != nil {
@@ -30,17 +29,18 @@ func TestWorstFirst(t *testing.T) {
 		t.Errorf("critical is not first:\n%s", found)
 	}
 	if n := strings.Count(found, "clock is not synchronized"); n != 1 || !strings.Contains(found, "same on cp-2, cp-3, worker-1") {
-		t.Errorf("the clock is told %d times:\n%s", n, found)
+		t.Errorf("the clock finding appears %d times, want once with the other hosts:\n%s", n, found)
 	}
 	if err := Diagnosis(&verbose, d, f, Options{Width: 400, Verbose: true}); err != nil {
 		t.Fatal(err)
 	}
 	if n := strings.Count(verbose.String(), "clock is not synchronized"); n != 4 {
-		t.Errorf("with --verbose the clock is told of %d of 4 machines", n)
+		t.Errorf("with --verbose the clock finding appears %d times, want 4", n)
 	}
 }
 
-// TestThousandsOfBackupsOnOneScreen, with the newest of them and the next command.
+// A diagnosis with thousands of backups still fits a screen, and shows the newest and the next
+// command.
 func TestThousandsOfBackupsOnOneScreen(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	for i := range 5000 {

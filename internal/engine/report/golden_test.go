@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
@@ -34,11 +34,11 @@ func golden(t *testing.T, name string, got []byte) {
 		t.Fatalf("%v (write it with -update)", err)
 	}
 	if d := cmp.Diff(string(want), string(got)); d != "" {
-		t.Errorf("%s differs (-want +got); if that is right, -update\n%s", name, d)
+		t.Errorf("%s differs (-want +got); if that is intended, run with -update\n%s", name, d)
 	}
 }
 
-func written(t *testing.T, write func(io.Writer) error) []byte {
+func render(t *testing.T, write func(io.Writer) error) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := write(&b); err != nil {
@@ -54,17 +54,17 @@ func TestGoldenReports(t *testing.T) {
 		for _, lang := range languages() {
 			t.Run(name+"."+string(lang), func(t *testing.T) {
 				d := Report(c, Options{Lang: lang})
-				golden(t, name+"."+string(lang)+".md", written(t, d.Markdown))
+				golden(t, name+"."+string(lang)+".md", render(t, d.Markdown))
 			})
 		}
 	}
 }
 
-// TestGoldenForms holds the other renderings of one case.
+// The HTML and JSON renderings are compared for one case only.
 func TestGoldenForms(t *testing.T) {
 	d := Report(majorityPassed(), Options{Lang: i18n.English})
-	golden(t, "majority-lost.en.html", written(t, d.HTML))
-	golden(t, "majority-lost.en.json", written(t, func(w io.Writer) error { return JSON(w, "Report", d) }))
+	golden(t, "majority-lost.en.html", render(t, d.HTML))
+	golden(t, "majority-lost.en.json", render(t, func(w io.Writer) error { return JSON(w, "Report", d) }))
 }
 
 func TestGoldenScreens(t *testing.T) {
@@ -75,18 +75,18 @@ func TestGoldenScreens(t *testing.T) {
 		for _, lang := range languages() {
 			t.Run(name+"."+string(lang), func(t *testing.T) {
 				o := Options{Lang: lang}
-				golden(t, name+"."+string(lang)+".diagnosis.txt", written(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) }))
+				golden(t, name+"."+string(lang)+".diagnosis.txt", render(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) }))
 				if c.Plan != nil {
-					golden(t, name+"."+string(lang)+".plan.txt", written(t, func(w io.Writer) error { return Plan(w, *c.Plan, o) }))
+					golden(t, name+"."+string(lang)+".plan.txt", render(t, func(w io.Writer) error { return Plan(w, *c.Plan, o) }))
 				}
 			})
 		}
 	}
 	c := majorityPassed()
 	o := Options{Verbose: true, Colour: true, Width: 100}
-	golden(t, "verbose-colour.diagnosis.txt", written(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) }))
-	golden(t, "nothing-seen.diagnosis.txt", written(t, func(w io.Writer) error {
-		d := diagnose.Diagnosis{At: night(0), Level: diagnose.Level{Availability: diagnose.TUnknown, Data: diagnose.DUnknown}, Scenario: diagnose.Unreachable,
+	golden(t, "verbose-colour.diagnosis.txt", render(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) }))
+	golden(t, "nothing-seen.diagnosis.txt", render(t, func(w io.Writer) error {
+		d := diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.TUnknown, Data: diagnose.DUnknown}, Scenario: diagnose.Unreachable,
 			Summary: i18n.New("scenario.unreachable", "cp-1, cp-2, cp-3"), Unknown: []i18n.Text{i18n.New("unknown.host", "cp-1", "no route to host")},
 			ClusterID: cluster.Unknown[cluster.ID]("nobody answered"), HighestRevision: cluster.Unknown[int64]("nobody answered")}
 		return Diagnosis(w, d, cluster.Facts{}, Options{})

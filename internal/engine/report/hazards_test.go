@@ -12,9 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// TestHazardsOfEveryCandidate: what data would do stands with every candidate
-// that could be put back, in text, Markdown and JSON; what could not be read
-// says why.
+// Every restorable candidate shows its hazards in text, Markdown and JSON, or why they are unknown.
 func TestHazardsOfEveryCandidate(t *testing.T) {
 	w := stories.Control()
 	w.Restore().GitOps = cluster.Names{Count: 1, First: []string{"argo"}}
@@ -39,12 +37,12 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 			if verbose && strings.HasPrefix(want, "hazard-") {
 				want = "They may overwrite what was restored"
 			}
-			if got := after(text.String(), "\n  ✓ "+id+"\n", "\n  · "+id+"\n"); !strings.Contains(got, want) {
+			if got := textBelow(text.String(), "\n  ✓ "+id+"\n", "\n  · "+id+"\n"); !strings.Contains(got, want) {
 				t.Errorf("verbose %v: %s lacks %q:\n%s", verbose, id, want, got)
 			}
 		}
 		if n := strings.Count(md.String(), "They may overwrite what was restored"); n < 3 || !strings.Contains(md.String(), "no time was left") {
-			t.Errorf("Markdown tells it %d times", n)
+			t.Errorf("Markdown shows the hazard %d times, want at least 3 and the unknown reason", n)
 		}
 	}
 	for _, c := range d.Candidates {
@@ -53,7 +51,7 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(string(b), `"hazards":[`) && !strings.Contains(string(b), `"hazardsUnknown":{`) {
-			t.Errorf("%s says nothing of its objects: %s", c.ID, b)
+			t.Errorf("%s has neither hazards nor hazardsUnknown: %s", c.ID, b)
 		}
 		if c.HazardsUnknown != nil && !i18n.Has(c.HazardsUnknown.Key) {
 			t.Errorf("%s: %s", c.ID, c.HazardsUnknown.Key)
@@ -61,8 +59,8 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 	}
 }
 
-// after gives what stands below a candidate's line, up to the next one.
-func after(text string, heads ...string) string {
+// textBelow returns the text below a candidate's line, up to the next candidate.
+func textBelow(text string, heads ...string) string {
 	for _, h := range heads {
 		if _, rest, ok := strings.Cut(text, h); ok {
 			for _, end := range []string{"\n  · ", "\n  ✓ ", "\n\n"} {

@@ -2,8 +2,8 @@ package report
 
 import "github.com/salvor-project/salvor/internal/engine/diagnose"
 
-// Display limits: stored candidates on a screen and on a page, names in one line, and separately listed
-// findings with the same code.
+// Display limits: stored candidates on a screen and on a page, names in one line, and separately
+// listed findings with the same code.
 const (
 	maxOnScreen = 4
 	maxOnPage   = 20
@@ -11,9 +11,10 @@ const (
 	maxPerCode  = 4
 )
 
-// limitCandidates returns the candidates to display, in their original order, and the number omitted. It
-// keeps the chosen candidate and all that are on members' disks. Of the snapshots, backups and copies it
-// keeps up to limit usable ones, and fills the rest with unusable ones, allowing at least one.
+// limitCandidates returns the candidates to display, in their original order, and the number
+// omitted. It keeps the chosen candidate and all that are on members' disks. Of the snapshots,
+// backups and copies it keeps up to limit usable ones, and fills the rest with unusable ones,
+// allowing at least one.
 func limitCandidates(all []diagnose.Candidate, limit int) (shown []diagnose.Candidate, more int) {
 	stored := func(c diagnose.Candidate) bool {
 		return !c.Chosen && (c.Kind == diagnose.FromSnapshot || c.Kind == diagnose.FromVault || c.Kind == diagnose.FromCopy)

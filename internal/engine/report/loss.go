@@ -87,7 +87,8 @@ func (o Options) lossSample(l diagnose.Loss) (heading string, lines []string) {
 	return o.say("loss.sample", len(lines), l.Objects.Value), lines
 }
 
-// lossDetail returns details that help to recreate a lost object: when it was written, and its images.
+// lossDetail returns details that help to recreate a lost object: when it was written, and its
+// images.
 func (o Options) lossDetail(x cluster.ChangedObject) string {
 	var parts []string
 	if !x.Written.IsZero() {
@@ -105,8 +106,8 @@ func (o Options) lossDetail(x cluster.ChangedObject) string {
 // podsOnScreen is the maximum number of running pods listed with a plan. The report lists all.
 const podsOnScreen = 10
 
-// lossRunning returns a heading and lines for up to limit running pods that the source lacks, or nothing
-// if there are none.
+// lossRunning returns a heading and lines for up to limit running pods that the source lacks, or
+// nothing if there are none.
 func (o Options) lossRunning(l diagnose.Loss, limit int) (heading string, lines []string) {
 	for _, p := range l.Running[:min(limit, len(l.Running))] {
 		parts := []string{o.say("loss.started", timestamp(p.Created))}

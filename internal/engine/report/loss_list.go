@@ -8,9 +8,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// lossDiffCommand returns the command that lists everything written after the source of a rebuild, and the
-// host to run it on. That is the host with the most advanced old data dir, which was moved aside next to
-// the image that its replacement was built from. Both are empty if no data dir is newer than the source.
+// lossDiffCommand returns the command that lists everything written after the source of a rebuild,
+// and the host to run it on. That is the host with the most advanced old data dir, which was moved
+// aside next to the image that its replacement was built from. Both are empty if no data dir is
+// newer than the source.
 func lossDiffCommand(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || !c.Plan.Source.Revision.OK {
 		return "", ""
@@ -39,8 +40,8 @@ func lossDiffCommand(c casefile.Case) (host, command string) {
 	return m.Host, diffCommand(image, aside[m.DataDir], aside[m.WALDir])
 }
 
-// lossDiffCommandBeforeRun is like lossDiffCommand for a plan that has not moved anything yet. It applies
-// only if the source is a snapshot on the same host as the most advanced data dir.
+// lossDiffCommandBeforeRun is like lossDiffCommand for a plan that has not moved anything yet. It
+// applies only if the source is a snapshot on the same host as the most advanced data dir.
 func lossDiffCommandBeforeRun(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != diagnose.FromSnapshot {
 		return "", ""
@@ -60,7 +61,8 @@ func diffCommand(a, b, walB string) string {
 	return command + cmdline.QuoteShell(a) + " " + cmdline.QuoteShell(b)
 }
 
-// addLossEvidence adds what running containers and newer backups reveal about writes after a snapshot.
+// addLossEvidence adds what running containers and newer backups reveal about writes after a
+// snapshot.
 func (t builder) addLossEvidence(s *Section) {
 	p := t.c.Plan
 	if p.Source.Kind != diagnose.FromSnapshot || t.c.Diagnosis == nil {
@@ -82,8 +84,8 @@ func (t builder) addLossEvidence(s *Section) {
 	}
 }
 
-// sourceName returns a candidate's name for use in a command. It prefers the name of the same backup in
-// the vault, which every host can read, over a file path.
+// sourceName returns a candidate's name for use in a command. It prefers the name of the same
+// backup in the vault, which every host can read, over a file path.
 func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
 	for _, b := range all {
 		if b.Kind == diagnose.FromVault && (b.ID == c.ID || c.SHA256 != "" && b.SHA256 == c.SHA256) {
@@ -93,8 +95,8 @@ func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
 	return c.Path
 }
 
-// mostAdvancedMember returns the member whose files have the highest revision above the given one, or ""
-// if there is none.
+// mostAdvancedMember returns the member whose files have the highest revision above the given one,
+// or "" if there is none.
 func mostAdvancedMember(f cluster.Facts, revision int64) string {
 	name := ""
 	for _, h := range f.Hosts {

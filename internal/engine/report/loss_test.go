@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// Whoever has to agree to a loss, or to make it good, sees of each object which version
-// ran and when it was written.
+// An operator who must accept a loss, or recreate the objects, sees each object's images and write
+// time.
 func TestLostObjects(t *testing.T) {
 	l := diagnose.Loss{Objects: cluster.Is(int64(312)), Sample: []cluster.ChangedObject{
 		{Key: "/registry/configmaps/shop/a", Change: "deleted"},
@@ -35,35 +35,35 @@ func TestLostObjects(t *testing.T) {
 	}
 }
 
-// After a snapshot was restored although a disk had more, the report names the command
-// that lists the rest, with the files of the machine where that disk is.
+// If a snapshot was restored although a disk had newer data, the report gives the command that
+// lists the difference, with the paths on that disk's host.
 func TestCommandForTheWholeList(t *testing.T) {
 	c := allLost()
 	if _, command := lossDiffCommand(c); command != "" {
-		t.Errorf("no disk is left, and yet: %s", command)
+		t.Errorf("got command %s, want none when no disk is left", command)
 	}
 	for i, revision := range []int64{18000, 20100, 20000} {
 		c.Facts.Hosts[i].Members[0].Disk = cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirData, DB: cluster.Is(cluster.DB{Revision: revision}),
 			Log: cluster.Is(cluster.Log{RevisionsBeyondDB: 10})})
 	}
-	want := "On cp-2, this lists every object that was created, changed or deleted since, as a table: " +
+	want := "To list every object that was created, changed or deleted since, run this on cp-2: " +
 		"`salvor snapshot diff -o csv /var/lib/salvor/cases/20261121-031502-prod-w7qd/image.db /var/lib/etcd.salvor-20261121-031502-prod-w7qd`"
-	if text := string(written(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
+	if text := string(render(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
 		t.Errorf("no %s in\n%s", want, text)
 	}
-	c.Journal = nil // planned, not carried out: the files are not there yet
-	if text := string(written(t, Report(c, Options{}).Markdown)); strings.Contains(text, "snapshot diff") {
-		t.Errorf("before anything was set aside:\n%s", text)
+	c.Journal = nil // the plan has not run, so the files do not exist yet
+	if text := string(render(t, Report(c, Options{}).Markdown)); strings.Contains(text, "snapshot diff") {
+		t.Errorf("got a diff command before anything was moved aside:\n%s", text)
 	}
 	c.Plan.Source.Host = "cp-2"
 	want = "`salvor snapshot diff -o csv " + c.Plan.Source.Path + " /var/lib/etcd`"
-	if text := string(written(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
-		t.Errorf("snapshot and disk are on one machine, and no %s in\n%s", want, text)
+	if text := string(render(t, Report(c, Options{}).Markdown)); !strings.Contains(text, want) {
+		t.Errorf("snapshot and disk are on the same host; want %s in\n%s", want, text)
 	}
 }
 
-// Where no disk is left, plan and report name the pods that run and that the snapshot
-// lacks, and the report a backup that knows more.
+// If no disk is left, the plan and the report list the running pods that the snapshot lacks. The
+// report also names a newer backup.
 func TestOtherWitnesses(t *testing.T) {
 	w := stories.Control()
 	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}, {Host: "hm3"}}
@@ -78,7 +78,7 @@ func TestOtherWitnesses(t *testing.T) {
 	if err := Plan(&screen, *c.Plan, Options{}); err != nil || !strings.Contains(screen.String(), pod) {
 		t.Errorf("no %s in the plan: %v\n%s", pod, err, &screen)
 	}
-	text := string(written(t, Report(c, Options{}).Markdown))
+	text := string(render(t, Report(c, Options{}).Markdown))
 	for _, want := range []string{pod, "(1 of 1)", c.Plan.Source.Path + " containers:" + c.Name, c.Plan.Source.Path + " vault:later"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in\n%s", want, text)

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Markdown writes the page as GitHub-flavored Markdown that is also readable as plain text. It escapes
-// names and messages from other programs.
+// Markdown writes the page as GitHub-flavored Markdown that is also readable as plain text. It
+// escapes names and messages from other programs.
 func (d Page) Markdown(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", escapeMarkdown(d.Title))
@@ -65,8 +65,8 @@ func (t Table) markdown(b *strings.Builder) {
 	}
 }
 
-// splitCode splits text at backticks, so that the pieces at odd indexes are code. If the backticks are
-// unbalanced, it returns the text as a single piece.
+// splitCode splits text at backticks, so that the pieces at odd indexes are code. If the backticks
+// are unbalanced, it returns the text as a single piece.
 func splitCode(text string) []string {
 	text = oneLine(text)
 	if strings.Count(text, "`")%2 != 0 {

@@ -42,8 +42,8 @@ func (o Options) text(t i18n.Text) string {
 // say renders the message with the given ID.
 func (o Options) say(key string, args ...any) string { return o.text(i18n.New(key, args...)) }
 
-// word returns the display name of an enum value, such as ("state", "lost"). A value that is not in the
-// catalog is returned unchanged.
+// word returns the display name of an enum value, such as ("state", "lost"). A value that is not in
+// the catalog is returned unchanged.
 func (o Options) word(table, word string) string {
 	key := table + "." + word
 	if !i18n.Has(key) {

@@ -26,7 +26,8 @@ const (
 	OutcomeCleanedUp  Outcome = "cleaned-up"  // the plan deleted the old data that another case had kept
 )
 
-// OutcomeOf derives a case's outcome from its files. It returns OutcomeRecovered only if verification passed.
+// OutcomeOf derives a case's outcome from its files. It returns OutcomeRecovered only if
+// verification passed.
 func OutcomeOf(c casefile.Case) Outcome {
 	if c.Plan == nil {
 		return withoutPlan(c)

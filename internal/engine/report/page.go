@@ -13,7 +13,8 @@ type Page struct {
 	// Mark is the headline's mark.
 	Mark     Mark
 	Sections []Section
-	// Typed is true if readers may type its commands from a printout, so lines must not break inside a word.
+	// Typed is true if readers may type its commands from a printout, so lines must not break inside a
+	// word.
 	Typed bool
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// Paths abbreviates the paths in a plan's steps by omitting the parts they share. The full paths are in
-// the case directory.
+// Paths abbreviates the paths in a plan's steps by omitting the parts they share. The full paths
+// are in the case directory.
 type Paths struct {
 	// Below is a long directory that contains all the paths, and is shown as "…". It may be empty.
 	Below string

@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestPathsAreShort: of a path stays what tells it from the others of its plan.
+// An abbreviated path keeps the part that distinguishes it from the plan's other paths.
 func TestPathsAreShort(t *testing.T) {
 	const name = "20261121-031502-prod-k3f9"
 	move := func(from string) plan.Step {

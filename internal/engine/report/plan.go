@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Plan writes a plan for the operator to approve: the data loss first, then the warnings, the steps, and
-// the questions that will be asked.
+// Plan writes a plan for the operator to approve: the data loss first, then the warnings, the
+// steps, and the questions that will be asked.
 func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
 	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
@@ -52,8 +52,8 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	return nil
 }
 
-// nameOf returns the key of a plan's display name. A takeover is not named after its scenario, because
-// nothing is wrong with the standby.
+// nameOf returns the key of a plan's display name. A takeover is not named after its scenario,
+// because nothing is wrong with the standby.
 func nameOf(p plan.Plan) string {
 	if p.TakesOver() {
 		return "takeover"
@@ -61,8 +61,9 @@ func nameOf(p plan.Plan) string {
 	return cmp.Or(string(p.Task), string(p.Scenario))
 }
 
-// mayLoseIndirectly reports whether a plan must not promise that nothing is lost, although it loses nothing
-// itself. Kubernetes operators, or the plan that follows it, may lose data as a result of it.
+// mayLoseIndirectly reports whether a plan must not promise that nothing is lost, although it loses
+// nothing itself. Kubernetes operators, or the plan that follows it, may lose data as a result of
+// it.
 func mayLoseIndirectly(p plan.Plan) bool {
 	return hasWarning(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace", "warning.takeover")
 }
@@ -96,8 +97,8 @@ func (o Options) renderAll(ts []i18n.Text) []string {
 	return out
 }
 
-// Asks returns the questions that the operator is asked before a plan runs, and what the approval covers.
-// The result is never empty.
+// Asks returns the questions that the operator is asked before a plan runs, and what the approval
+// covers. The result is never empty.
 func Asks(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
@@ -171,8 +172,8 @@ func (s *screen) step(lead, text, tail string, m Mark) {
 	s.line(lead + last + s.paint(m.ansi(), tail))
 }
 
-// order describes when a step starts, unless it simply follows the previous step: together with an earlier
-// step, or after specific ones.
+// order describes when a step starts, unless it simply follows the previous step: together with an
+// earlier step, or after specific ones.
 func (o Options) order(p plan.Plan, i int, number map[plan.StepID]int) string {
 	mine := needs(p.Steps[i], number)
 	for k := range i {

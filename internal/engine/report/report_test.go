@@ -22,8 +22,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// unfinished finds sentences that were not filled: a key without an entry, a
-// verb that is left, an argument that is missing.
+// unfinished matches incompletely rendered messages: an unknown key, a leftover verb or a missing
+// argument.
 var unfinished = regexp.MustCompile(`%!|%\[|%s|\b(finding|scenario|candidate|allow|forbid|action|warning|verify|unknown|outcome|state|risk)\.[a-z]+[ .]*\[|（\?）|\(\?\)`)
 
 // TestEveryStory renders every failure that diagnose knows, with its plan.
@@ -36,24 +36,24 @@ func TestEveryStory(t *testing.T) {
 				c := casefile.Case{Name: "a-case", Facts: &f, Diagnosis: &d}
 				o := Options{Lang: lang, Verbose: true}
 				var out bytes.Buffer
-				out.Write(written(t, func(w io.Writer) error { return Diagnosis(w, d, f, o) }))
+				out.Write(render(t, func(w io.Writer) error { return Diagnosis(w, d, f, o) }))
 				if p, err := plan.Build(f, d, plan.Choices{Case: "a-case", Token: "t"}); err == nil {
 					c.Plan = &p
-					out.Write(written(t, func(w io.Writer) error { return Plan(w, p, o) }))
+					out.Write(render(t, func(w io.Writer) error { return Plan(w, p, o) }))
 				}
-				out.Write(written(t, Report(c, o).Markdown))
+				out.Write(render(t, Report(c, o).Markdown))
 				if m := unfinished.FindString(out.String()); m != "" {
-					t.Errorf("an unfinished sentence (%s) in\n%s", m, out.String())
+					t.Errorf("incompletely rendered message (%s) in\n%s", m, out.String())
 				}
 				if !strings.Contains(out.String(), o.text(d.Summary)) && lang == i18n.Chinese {
-					t.Error("the root cause is not told in one piece")
+					t.Error("the output does not contain the whole summary")
 				}
 			})
 		}
 	}
 }
 
-// TestHalfCases renders what is left when parts of a case are missing.
+// Reports must render when parts of a case are missing.
 func TestHalfCases(t *testing.T) {
 	whole := majorityPassed()
 	bad := *whole.Verdict
@@ -84,15 +84,15 @@ func TestHalfCases(t *testing.T) {
 			t.Run(string(name)+"."+string(lang), func(t *testing.T) {
 				d := Report(c, Options{Lang: lang})
 				if d.Outcome != name {
-					t.Errorf("the outcome is %s", d.Outcome)
+					t.Errorf("outcome = %s, want %s", d.Outcome, name)
 				}
-				md := string(written(t, d.Markdown))
+				md := string(render(t, d.Markdown))
 				if m := unfinished.FindString(md); m != "" {
-					t.Errorf("an unfinished sentence (%s) in\n%s", m, md)
+					t.Errorf("incompletely rendered message (%s) in\n%s", m, md)
 				}
-				wellFormed(t, written(t, d.HTML))
+				wellFormed(t, render(t, d.HTML))
 				if d.Headline == "" || len(d.Sections) == 0 && name != OutcomeEmpty {
-					t.Errorf("nothing is told:\n%s", md)
+					t.Errorf("the report has no headline or no sections:\n%s", md)
 				}
 			})
 		}
@@ -143,18 +143,18 @@ func TestHostileNames(t *testing.T) {
 	c.Journal[1].By, c.Journal[0].Note = evil, evil
 	c.Verdict.Checks[0].Text = i18n.New("verify.one-leader", evil)
 	d := Report(c, Options{})
-	page := written(t, d.HTML)
+	page := render(t, d.HTML)
 	wellFormed(t, page)
 	if bytes.Contains(page, []byte("<script")) || bytes.Contains(page, []byte("url(")) || bytes.Contains(page, []byte("@import")) {
 		t.Error("the page lets markup through")
 	}
-	md := written(t, d.Markdown)
+	md := render(t, d.Markdown)
 	var screens bytes.Buffer
 	for _, write := range []func(io.Writer) error{
 		func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, Options{Verbose: true}) },
 		func(w io.Writer) error { return Plan(w, *c.Plan, Options{}) },
 	} {
-		screens.Write(written(t, write))
+		screens.Write(render(t, write))
 	}
 	for name, text := range map[string][]byte{"markdown": md, "html": page, "screens": screens.Bytes()} {
 		if bytes.ContainsAny(text, "\x1b\u202e") {
@@ -164,14 +164,13 @@ func TestHostileNames(t *testing.T) {
 			t.Errorf("%s lets a name begin a line", name)
 		}
 	}
-	md = regexp.MustCompile("`[^`\n]*`").ReplaceAll(md, nil) // within code a name stands for itself
+	md = regexp.MustCompile("`[^`\n]*`").ReplaceAll(md, nil) // markup inside a code span is harmless
 	if regexp.MustCompile(`(^|[^\\])<script`).Match(md) {
 		t.Errorf("markdown lets markup through:\n%s", md)
 	}
 }
 
-// TestColourCarriesNothing takes the colours away: what is left is the text
-// without colours.
+// Colored output with its escape codes removed must equal the plain output.
 func TestColourCarriesNothing(t *testing.T) {
 	c := allLost()
 	ansi := regexp.MustCompile("\x1b\\[[0-9;]*m")
@@ -179,8 +178,8 @@ func TestColourCarriesNothing(t *testing.T) {
 		"diagnosis": func(w io.Writer, o Options) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) },
 		"plan":      func(w io.Writer, o Options) error { return Plan(w, *c.Plan, o) },
 	} {
-		plain := written(t, func(w io.Writer) error { return write(w, Options{}) })
-		colour := written(t, func(w io.Writer) error { return write(w, Options{Colour: true}) })
+		plain := render(t, func(w io.Writer) error { return write(w, Options{}) })
+		colour := render(t, func(w io.Writer) error { return write(w, Options{Colour: true}) })
 		if bytes.Equal(plain, colour) {
 			t.Errorf("%s: no colours", name)
 		}
@@ -190,14 +189,14 @@ func TestColourCarriesNothing(t *testing.T) {
 	}
 }
 
-// TestWidth holds every line to the width, but for words that are longer.
+// No line may exceed the width, except for words that are longer than a line.
 func TestWidth(t *testing.T) {
 	c := allLost()
 	for _, lang := range languages() {
 		for _, width := range []int{60, 80, 120} {
 			o := Options{Lang: lang, Width: width, Verbose: true}
-			out := written(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) })
-			out = append(out, written(t, func(w io.Writer) error { return Plan(w, *c.Plan, o) })...)
+			out := render(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) })
+			out = append(out, render(t, func(w io.Writer) error { return Plan(w, *c.Plan, o) })...)
 			for line := range strings.SplitSeq(string(out), "\n") {
 				if columns(line) > width && !strings.Contains(line, "salvor-") && !strings.Contains(line, "salvor/cases") {
 					t.Errorf("%s, width %d: %d columns: %s", lang, width, columns(line), line)
@@ -218,7 +217,7 @@ func TestJSON(t *testing.T) {
 		{struct{}{}, "{\n  \"kind\": \"K\"\n}\n"},
 		{map[string]cluster.ID{"id": 0xffffffffffffffff}, "{\n  \"kind\": \"K\",\n  \"id\": \"ffffffffffffffff\"\n}\n"},
 	} {
-		if got := string(written(t, func(w io.Writer) error { return JSON(w, "K", c.doc) })); got != c.want {
+		if got := string(render(t, func(w io.Writer) error { return JSON(w, "K", c.doc) })); got != c.want {
 			t.Errorf("%#v is written as %s", c.doc, got)
 		}
 	}
@@ -233,7 +232,7 @@ func TestJSON(t *testing.T) {
 // TestPlanJSON reads a plan's document back, and finds its kind first.
 func TestPlanJSON(t *testing.T) {
 	p := majorityPassed().Plan
-	b := written(t, func(w io.Writer) error { return JSON(w, "Plan", p) })
+	b := render(t, func(w io.Writer) error { return JSON(w, "Plan", p) })
 	if !bytes.HasPrefix(b, []byte("{\n  \"kind\": \"Plan\",\n  \"id\": \"5be1c09a77d2e314\"")) {
 		t.Errorf("the document begins with %s", b[:80])
 	}
@@ -275,18 +274,18 @@ func TestAsks(t *testing.T) {
 func TestTimes(t *testing.T) {
 	got := Report(resumed(), Options{}).Times
 	if got.ToVerdict == nil || *got.ToVerdict <= *got.ToCanary || got.RTOMet == nil || *got.RTOMet {
-		t.Errorf("19 minutes against an objective of 15: %+v", got)
+		t.Errorf("got %+v, want 19 minutes to miss an RTO of 15", got)
 	}
 	if got.RPOAtMost != nil || got.RPOMet != nil {
 		t.Errorf("a loss that is not proven has an RPO: %v, %v", got.RPOAtMost, got.RPOMet)
 	}
 	got = Report(failedCase(), Options{}).Times
 	if got.ToVerdict != nil || got.ToCanary != nil || got.RTOMet != nil || got.RPOAtMost != nil {
-		t.Errorf("a failed run has times of success: %+v", got)
+		t.Errorf("got %+v, want no completion times for a failed run", got)
 	}
 	got = Report(allLost(), Options{}).Times
 	if got.RPOAtMost == nil || *got.RPOAtMost != 900 || got.RPOMet == nil || *got.RPOMet {
-		t.Errorf("a snapshot of 15 minutes ago: %+v", got)
+		t.Errorf("got %+v, want a missed RPO of 900 s", got)
 	}
 	undated := allLost()
 	undated.Plan.Loss.SinceIsFileTime = true
@@ -309,7 +308,7 @@ func TestLossOfAForkedSourceIsNotLimitedByItsTime(t *testing.T) {
 // TestRuns reads a journal in which a connection breaks (a), a step fails
 // before it starts (b), and one is found done after it seemed to fail (c).
 func TestRuns(t *testing.T) {
-	at := func(s int) time.Time { return night(time.Duration(s) * time.Second) }
+	at := func(s int) time.Time { return caseTime(time.Duration(s) * time.Second) }
 	e := func(s int, ev casefile.Event, step plan.StepID) casefile.Entry {
 		return casefile.Entry{At: at(s), Event: ev, Step: step, Error: map[bool]string{true: "broken"}[ev == casefile.EventFailed]}
 	}
@@ -327,7 +326,7 @@ func TestRuns(t *testing.T) {
 		t.Error(d)
 	}
 	if got := runs([]casefile.Entry{e(2, casefile.EventDone, "a")}); len(got) != 1 || len(got[0].Attempts) != 1 {
-		t.Errorf("a journal without its head: %+v", got)
+		t.Errorf("journal without its first entries: got %+v, want one run with one attempt", got)
 	}
 	if got := runs(nil); got != nil {
 		t.Errorf("an empty journal has runs: %+v", got)

@@ -86,8 +86,9 @@ func (o Options) columnHeads(names ...string) []string {
 // unknownCell is shown for a value that could not be observed.
 const unknownCell = "?"
 
-// memberPosition returns a member's revision, raft position and cluster ID, from its status if it is running
-// and otherwise from its files. They are empty if it has no data, and "?" if its data could not be read.
+// memberPosition returns a member's revision, raft position and cluster ID, from its status if it
+// is running and otherwise from its files. They are empty if it has no data, and "?" if its data
+// could not be read.
 func memberPosition(m cluster.MemberFacts) (revision, position string, id cluster.Known[cluster.ID]) {
 	if m.Live.OK {
 		l := m.Live.Value
@@ -143,7 +144,8 @@ func (o Options) candidateCells(c diagnose.Candidate, at time.Time) []string {
 	return []string{revision, age, o.word("integrity", string(c.Integrity)), loss}
 }
 
-// candidates returns the table of possible data sources, and the number of candidates omitted from it.
+// candidates returns the table of possible data sources, and the number of candidates omitted from
+// it.
 func (o Options) candidates(d diagnose.Diagnosis) (t Table, more int) {
 	t = Table{Head: o.columnHeads("candidate", "revision", "age", "integrity", "loss", "why")}
 	shown, more := limitCandidates(d.Candidates, maxOnPage)

@@ -12,7 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Runbook is the input for a cluster's runbook. A runbook says where keys are stored, but contains none.
+// Runbook is the input for a cluster's runbook. A runbook says where keys are stored, but contains
+// none.
 type Handbook struct {
 	Config       cluster.Config
 	At           time.Time
@@ -54,14 +55,15 @@ func (h Handbook) contacts(s *Section, o Options) {
 	}
 }
 
-// quoteArg quotes a command argument. It also encodes backticks, which would end the surrounding code span.
+// quoteArg quotes a command argument. It also encodes backticks, which would end the surrounding
+// code span.
 func quoteArg(word string) string {
 	return strings.ReplaceAll(cmdline.QuoteShell(word), "`", `'"$(printf '\140')"'`)
 }
 
-// hostFlags returns the flags with which `salvor init` (hosts) and `salvor vault put-back` (at) reach the
-// hosts from elsewhere. Every control plane host needs --at, because any of them may have taken the newest
-// backup, whose salvor.yaml lists that host as local.
+// hostFlags returns the flags with which `salvor init` (hosts) and `salvor vault put-back` (at)
+// reach the hosts from elsewhere. Every control plane host needs --at, because any of them may have
+// taken the newest backup, whose salvor.yaml lists that host as local.
 func (h Handbook) hostFlags() (hosts, at string) {
 	var jump, sudo, state string
 	for _, m := range h.Config.Hosts {
@@ -143,8 +145,8 @@ func (h Handbook) disasters(s *Section, o Options) {
 	s.text(MarkNone, o.say("runbook.host-keys"))
 }
 
-// address returns the SSH address of a host. For the local host, which has none in the configuration, it
-// is derived from the host's URLs.
+// address returns the SSH address of a host. For the local host, which has none in the
+// configuration, it is derived from the host's URLs.
 func (h Handbook) address(m cluster.Host) string {
 	n, _ := h.Config.Node(m.Name)
 	own := n.API

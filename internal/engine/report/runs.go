@@ -53,8 +53,8 @@ type Attempt struct {
 	ErrorText i18n.Text `json:"-"`
 }
 
-// runs groups a journal into runs and attempts. An attempt that started and has no end stays interrupted,
-// even if a later run completed the step.
+// runs groups a journal into runs and attempts. An attempt that started and has no end stays
+// interrupted, even if a later run completed the step.
 func runs(journal []casefile.Entry) []Run {
 	var out []Run
 	for _, e := range journal {

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Mark is a status indicator. It is shown as a symbol, colored if color is enabled, and always next to text.
+// Mark is a status indicator. It is shown as a symbol, colored if color is enabled, and always next
+// to text.
 type Mark string
 
 // The marks.

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// decisionSection describes which source was chosen and why, what was ruled out, what loss was announced,
-// and who approved the plan.
+// decisionSection describes which source was chosen and why, what was ruled out, what loss was
+// announced, and who approved the plan.
 func (t builder) decisionSection() Section {
 	s := Section{ID: "decided"}
 	if t.c.Plan == nil && t.c.Diagnosis == nil {

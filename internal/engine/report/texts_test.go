@@ -15,12 +15,12 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// TestNoTextHasAHole: whatever is wrong, and whatever could not be seen of it, no
-// sentence has an empty name, an unfilled place or a double blank, in no language.
+// For every failure, with any fact missing, no message in any language may have an empty name, an
+// unfilled placeholder or a double space.
 func TestNoTextHasAHole(t *testing.T) {
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	texts := 0
-	look := func(name string, w *stories.World) {
+	checkWorld := func(name string, w *stories.World) {
 		d := diagnose.Diagnose(w.Facts)
 		all := textsOf(reflect.ValueOf(d))
 		p, err := plan.Build(w.Facts, d, plan.Choices{Case: "c", Token: "t"})
@@ -32,16 +32,16 @@ func TestNoTextHasAHole(t *testing.T) {
 		}
 		texts += len(all)
 		for _, x := range all {
-			why := holeIn(x)
-			if why == "" || told[x.Key+why] {
+			why := findGap(x)
+			if why == "" || reported[x.Key+why] {
 				continue
 			}
-			told[x.Key+why] = true
+			reported[x.Key+why] = true
 			t.Errorf("%s: %s %q: %s\n%s\n%s", name, x.Key, x.Args, why, x.In(i18n.English), x.In(i18n.Chinese))
 		}
 		for _, f := range d.Findings {
 			if f.Subject == "" {
-				t.Errorf("%s: %s was found of nobody", name, f.Code)
+				t.Errorf("%s: %s has no subject", name, f.Code)
 			}
 		}
 	}
@@ -50,13 +50,13 @@ func TestNoTextHasAHole(t *testing.T) {
 	for _, list := range [][]cluster.MemberEntry{ghost.M("m1").Live.Value.Members.Value, ghost.M("m1").Disk.Value.DB.Value.Members} {
 		list[2].Name = ""
 	}
-	look("ghost", ghost)
+	checkWorld("ghost", ghost)
 	for name := range stories.All() {
-		look(name, stories.Named(name).World)
+		checkWorld(name, stories.Named(name).World)
 		for _, n := range stories.Needs() {
 			for host := range 3 {
 				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.Take(n, host) {
-					look(fmt.Sprintf("%s without %s of %d", name, n, host), w)
+					checkWorld(fmt.Sprintf("%s without %s of %d", name, n, host), w)
 				}
 			}
 		}
@@ -64,21 +64,21 @@ func TestNoTextHasAHole(t *testing.T) {
 	for i, f := range stories.Fixtures() {
 		w := stories.Control()
 		f.Break(w)
-		look(fmt.Sprintf("%s (%d)", f.Code, i), w)
+		checkWorld(fmt.Sprintf("%s (%d)", f.Code, i), w)
 	}
 	real, err := captured.Read("../diagnose/testdata/captured")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, f := range real {
-		look(name, &stories.World{Facts: f.Facts})
+		checkWorld(name, &stories.World{Facts: f.Facts})
 	}
 	if texts < 10_000 {
-		t.Errorf("only %d texts were looked at", texts)
+		t.Errorf("checked only %d messages, want at least 10000", texts)
 	}
 }
 
-// textsOf finds all sentences in a value.
+// textsOf returns all messages in a value.
 func textsOf(v reflect.Value) []i18n.Text {
 	var out []i18n.Text
 	switch v.Kind() {
@@ -110,11 +110,12 @@ func textsOf(v reflect.Value) []i18n.Text {
 	return out
 }
 
-// holeIn says what is missing in a sentence. What a component or a file is quoted
-// with may look like anything, so every argument but the empty ones is one letter.
-func holeIn(x i18n.Text) string {
-	if !i18n.Has(x.Key) {
-		return "no such sentence"
+// findGap describes what is missing from a message, or returns "". Arguments can contain arbitrary
+// output from other programs, so it replaces each non-empty one with a single letter.
+func findGap(x i18n.Text) string {
+	isFormat := strings.ContainsAny(x.Key, " %") // the key is the English text rather than an ID
+	if !isFormat && !i18n.Has(x.Key) {
+		return "unknown message ID"
 	}
 	plain := i18n.Text{Key: x.Key}
 	for _, a := range x.Args {
@@ -129,7 +130,7 @@ func holeIn(x i18n.Text) string {
 	more := i18n.Text{Key: x.Key, Args: append(slices.Clone(plain.Args), slices.Repeat([]string{"\x01"}, 12)...)}
 	for _, l := range []i18n.Language{i18n.English, i18n.Chinese} {
 		if strings.Contains(more.In(l), "\x01") {
-			return "an unfilled place"
+			return "an unfilled placeholder"
 		}
 		text := plain.In(l)
 		for _, s := range []string{"  ", "%[", "%s", "{", "}", " :", " ,", " ;", " .", "()", "（）", " ：", "：；", "：。", "： "} {
@@ -138,7 +139,7 @@ func holeIn(x i18n.Text) string {
 			}
 		}
 		if text != strings.TrimSpace(text) || text == "" {
-			return "blanks around it"
+			return "leading or trailing space"
 		}
 	}
 	return ""

@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Times holds the durations of a case and the objectives that they are compared with. An unknown value is
-// absent, never zero.
+// Times holds the durations of a case and the objectives that they are compared with. An unknown
+// value is absent, never zero.
 type Times struct {
 	// From is when the observation began. All durations are measured from it, because the start of the
 	// outage itself is unknown.
@@ -22,8 +22,8 @@ type Times struct {
 	// RTO is the objective in seconds. RTOMet is true if ToVerdict is within it.
 	RTO    *float64 `json:"rtoObjectiveSeconds,omitempty"`
 	RTOMet *bool    `json:"rtoMet,omitempty"`
-	// RPOAtMost is an upper bound, in seconds, on the period whose writes are lost. RPO is the objective,
-	// and RPOMet is true if RPOAtMost is within it.
+	// RPOAtMost is an upper bound, in seconds, on the period whose writes are lost. RPO is the
+	// objective, and RPOMet is true if RPOAtMost is within it.
 	RPOAtMost *float64 `json:"rpoAtMostSeconds,omitempty"`
 	RPO       *float64 `json:"rpoObjectiveSeconds,omitempty"`
 	RPOMet    *bool    `json:"rpoMet,omitempty"`
@@ -71,9 +71,9 @@ func (t *Times) objectives(c casefile.Case) {
 	}
 }
 
-// rpo computes an upper bound on the period of lost writes. The time of the last write is unknown, so the
-// period extends to the observation. There is no bound if the loss is unproven, the source's time is
-// unreliable, or the histories forked.
+// rpo computes an upper bound on the period of lost writes. The time of the last write is unknown,
+// so the period extends to the observation. There is no bound if the loss is unproven, the source's
+// time is unreliable, or the histories forked.
 func (t *Times) rpo(p plan.Plan) {
 	switch {
 	case p.Loss.NoneKnown() && p.Loss.Proven:

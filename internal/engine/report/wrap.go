@@ -16,8 +16,8 @@ func columns(s string) int {
 	return n
 }
 
-// wide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK letters,
-// punctuation and full-width forms.
+// wide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK
+// letters, punctuation and full-width forms.
 func wide(r rune) bool {
 	return r >= 0x1100 && r <= 0x115f || r >= 0x2e80 && r <= 0x303e || r >= 0x3041 && r <= 0xa4cf ||
 		r >= 0xac00 && r <= 0xd7a3 || r >= 0xf900 && r <= 0xfaff || r >= 0xfe30 && r <= 0xfe4f ||
@@ -40,8 +40,8 @@ const closing = "，。；：、！？）》」』”’…"
 // opening is the punctuation that must not end a line.
 const opening = "（《「『“‘"
 
-// wrap breaks a text into lines of at most width columns, at spaces and
-// between Chinese characters. A word that is longer than a line is not broken, so that paths can be copied.
+// wrap breaks a text into lines of at most width columns, at spaces and between Chinese characters.
+// A word that is longer than a line is not broken, so that paths can be copied.
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
@@ -94,8 +94,8 @@ func mayBreak(a, b rune) bool {
 	return wide(a) || wide(b)
 }
 
-// oneLine puts untrusted text, such as an etcd error or a file name, on one line and escapes its control
-// characters, so that it cannot break a table or control the terminal.
+// oneLine puts untrusted text, such as an etcd error or a file name, on one line and escapes its
+// control characters, so that it cannot break a table or control the terminal.
 func oneLine(s string) string {
 	return cluster.Printable(strings.NewReplacer("\n", " ", "\t", " ", "\r", " ").Replace(s))
 }
@@ -104,8 +104,8 @@ func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-columns(s)))
 }
 
-// Pad pads s with spaces to a width in terminal columns, counting a Chinese character as two. A negative
-// width pads on the left.
+// Pad pads s with spaces to a width in terminal columns, counting a Chinese character as two. A
+// negative width pads on the left.
 func Pad(s string, width int) string {
 	if width < 0 {
 		return strings.Repeat(" ", max(0, -width-columns(s))) + s

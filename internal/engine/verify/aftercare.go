@@ -67,7 +67,8 @@ func (v verifier) hooks(context.Context) casefile.Check {
 	return passed(name, "hooks")
 }
 
-// applications runs the application checks, but only if all earlier checks passed, because they can be slow.
+// applications runs the application checks, but only if all earlier checks passed, because they can
+// be slow.
 func (v verifier) applications(ctx context.Context, found []casefile.Check) []casefile.Check {
 	const name = string(plan.CheckApplications)
 	if slices.ContainsFunc(found, blocksVerdict) {
@@ -92,8 +93,8 @@ func OfApplications(all []appcheck.Result) (out []casefile.Check) {
 	return out
 }
 
-// velero lists Velero's newest backups for information only. It ignores errors, because the API checks
-// already fail if the API does not respond.
+// velero lists Velero's newest backups for information only. It ignores errors, because the API
+// checks already fail if the API does not respond.
 func (v verifier) velero(ctx context.Context, _ []casefile.Check) (out []casefile.Check) {
 	all, _ := v.Fleet.Velero(ctx)
 	for _, b := range all {

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
 )
 
-// journaled is a run of one action on hosts a, b, …, behind a step of another kind that
-// has failed. An outcome is a result as JSON, or the words of a failure.
-func journaled(a action.Action, outcomes ...string) verifier {
+// verifierAfterRun returns a verifier for a run of one action on hosts a, b, …, plus an unrelated
+// failed step. Each outcome is either a JSON result or an error message.
+func verifierAfterRun(a action.Action, outcomes ...string) verifier {
 	var v verifier
 	v.Plan.Steps = []plan.Step{{ID: "other", Action: action.Wake{}}}
 	for i, o := range outcomes {
@@ -30,7 +30,7 @@ func journaled(a action.Action, outcomes ...string) verifier {
 	return v
 }
 
-func is(t *testing.T, got casefile.Check, want casefile.Outcome, says string) {
+func wantCheck(t *testing.T, got casefile.Check, want casefile.Outcome, says string) {
 	t.Helper()
 	if got.Result != want || !strings.Contains(got.Text.String(), says) {
 		t.Errorf("%s is %s: %s\nwant %s with %q", got.Name, got.Result, got.Text, want, says)
@@ -47,33 +47,33 @@ func TestHowFarTheCanaryHasCome(t *testing.T) {
 	}{
 		{"", []string{whole, whole}, casefile.Passed, "Service → DNS → Ingress works from a, b."},
 		{"", []string{`{"dns":"10.96.0.10"}`}, casefile.Passed, "Service → DNS works from a."},
-		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, casefile.Passed, "Service works from a. Restarted for it: kube-proxy. Not tried: b: it has no image."},
+		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, casefile.Passed, "Service works from a. Restarted: kube-proxy. Not tested: b: it has no image."},
 		{"", []string{whole, "stuck at proxy"}, casefile.Failed, "on b: stuck at proxy"},
 		{"", []string{untried}, casefile.NotApplicable, "a: it has no image"},
-		{plan.TaskCanary, []string{untried}, casefile.NotKnown, "a: it has no image"}, // it was all that was asked for
+		{plan.TaskCanary, []string{untried}, casefile.NotKnown, "a: it has no image"}, // the canary was the whole task
 	} {
-		v := journaled(action.WalkCanary{}, c.outcomes...)
+		v := verifierAfterRun(action.WalkCanary{}, c.outcomes...)
 		v.Plan.Task = c.task
-		is(t, v.dataPlane(t.Context()), c.want, c.says)
+		wantCheck(t, v.dataPlane(t.Context()), c.want, c.says)
 	}
 }
 
 func TestAHookThatFailedIsNamed(t *testing.T) {
-	is(t, journaled(action.RunHook{}, "{}", "{}").hooks(t.Context()), casefile.Passed, "")
-	is(t, journaled(action.RunHook{}, "{}", "exit status 3").hooks(t.Context()), casefile.NotKnown, "exit status 3")
+	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "{}").hooks(t.Context()), casefile.Passed, "")
+	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "exit status 3").hooks(t.Context()), casefile.NotKnown, "exit status 3")
 }
 
 func TestFinishedIsEveryStep(t *testing.T) {
-	v := journaled(action.Wake{}, "{}", "no route")
-	is(t, v.finished(t.Context()), casefile.NotKnown, "something else")
+	v := verifierAfterRun(action.Wake{}, "{}", "no route")
+	wantCheck(t, v.finished(t.Context()), casefile.NotKnown, "something else")
 	v.Plan.Steps = v.Plan.Steps[1:]
-	is(t, v.finished(t.Context()), casefile.NotKnown, "no route")
+	wantCheck(t, v.finished(t.Context()), casefile.NotKnown, "no route")
 	v.Plan.Steps = v.Plan.Steps[:1]
-	is(t, v.finished(t.Context()), casefile.Passed, "")
+	wantCheck(t, v.finished(t.Context()), casefile.Passed, "")
 }
 
 func TestEachApplicationHasItsCheck(t *testing.T) {
 	got := OfApplications([]appcheck.Result{{Name: "shop", Well: true}, {Name: "ledger", Said: []string{"db-0: refused"}}})
-	is(t, got[0], casefile.Passed, "shop")
-	is(t, got[1], casefile.Failed, "db-0: refused")
+	wantCheck(t, got[0], casefile.Passed, "shop")
+	wantCheck(t, got[1], casefile.Failed, "db-0: refused")
 }

@@ -83,8 +83,8 @@ func apiReady(all []apiResult) casefile.Check {
 	return passed("api-ready", "api-ready", strings.Join(good, ", "))
 }
 
-// apiIdentity checks that all API servers report the same kube-system UID, and that it matches the source's
-// if that is known.
+// apiIdentity checks that all API servers report the same kube-system UID, and that it matches the
+// source's if that is known.
 func apiIdentity(all []apiResult) casefile.Check {
 	uids := map[string]bool{}
 	source := ""
@@ -112,8 +112,8 @@ func apiIdentity(all []apiResult) casefile.Check {
 	return passed("api-identity", "api-identity", uid)
 }
 
-// apiObjects checks that the API has the objects of the source: the same number of each kind, apart from
-// those created since.
+// apiObjects checks that the API has the objects of the source: the same number of each kind, apart
+// from those created since.
 func apiObjects(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
 	for _, j := range all {
@@ -141,8 +141,8 @@ func orNone(list []string) string {
 	return strings.Join(list, "; ")
 }
 
-// apiToken checks that a service account token from before the recovery is still accepted. It does not
-// apply if no host has such a token.
+// apiToken checks that a service account token from before the recovery is still accepted. It does
+// not apply if no host has such a token.
 func apiToken(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
 	var refused i18n.Text
@@ -161,7 +161,8 @@ func apiToken(all []apiResult) casefile.Check {
 	return casefile.Check{Name: "api-token", Result: casefile.NotApplicable, Text: unknown("", why).Text}
 }
 
-// apiWatch checks that every API server rejects a watch from before a rebuild, so that its client relists.
+// apiWatch checks that every API server rejects a watch from before a rebuild, so that its client
+// relists.
 func (v verifier) apiWatch(all []apiResult) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {

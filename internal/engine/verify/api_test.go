@@ -14,47 +14,46 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 )
 
-// served is what two API servers in good order answer.
-func served() []apiResult {
+// healthyAPIResults returns the results of two healthy API servers.
+func healthyAPIResults() []apiResult {
 	one := apiprobe.Answer{Ready: cluster.Is(true), UID: cluster.Is("u-1"), SourceUID: cluster.Is("u-1"), Token: cluster.Is("system:serviceaccount:a:b"), TooOld: cluster.Is(true)}
 	one.Objects = cluster.Is(int64(30))
 	return []apiResult{{node: cluster.Node{Host: "a", API: "https://a"}, Answer: one}, {node: cluster.Node{Host: "b", API: "https://b"}, Answer: one}}
 }
 
-// TestEachAPICheckHasItsFault: whatever one API server shows wrongly fails the
-// check that is there for it, also when the other is in order.
+// A fault on one API server must fail the corresponding check, even if the other server is healthy.
 func TestEachAPICheckHasItsFault(t *testing.T) {
 	rebuilt := verifier{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
 	checks := map[string]func([]apiResult) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
 	for name, check := range checks {
-		if got := check(served()); got.Name != name || got.Result != casefile.Passed {
-			t.Errorf("%s in good order: %+v", name, got)
+		if got := check(healthyAPIResults()); got.Name != name || got.Result != casefile.Passed {
+			t.Errorf("%s on healthy servers: got %+v, want passed", name, got)
 		}
 	}
 	for _, c := range []struct {
 		name, check string
 		want        casefile.Outcome
 		says        string
-		wreck       func(a, b *apiResult)
+		inject      func(a, b *apiResult)
 	}{
 		{"no route", "api-ready", casefile.NotKnown, "no route", func(_, b *apiResult) { b.err = errors.New("no route") }},
 		{"no answer", "api-ready", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.Ready = cluster.Unknown[bool]("timed out") }},
 		{"not ready", "api-ready", casefile.Failed, "etcd failed", func(_, b *apiResult) { b.Ready = cluster.Known[bool]{OK: true, Why: "etcd failed"} }},
 		{"two clusters", "api-identity", casefile.Failed, "2", func(_, b *apiResult) { b.UID = cluster.Is("u-2") }},
 		{"another cluster than the source", "api-identity", casefile.Failed, "u-1", func(a, b *apiResult) { a.UID, b.UID = cluster.Is("u-2"), cluster.Is("u-2") }},
-		{"an identity that nobody could read", "api-identity", casefile.NotKnown, "forbidden", func(_, b *apiResult) { b.UID = cluster.Unknown[string]("forbidden") }},
+		{"unreadable identity", "api-identity", casefile.NotKnown, "forbidden", func(_, b *apiResult) { b.UID = cluster.Unknown[string]("forbidden") }},
 		{"no source", "api-identity", casefile.Passed, "u-1", func(a, b *apiResult) {
 			a.SourceUID, b.SourceUID = cluster.Unknown[string](""), cluster.Unknown[string]("")
 		}},
 		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *apiResult) { a.Missing = []string{"secrets: 2"} }},
-		{"objects of somebody else", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Strange = []string{"nodes: 1"} }},
+		{"objects from other data", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Strange = []string{"nodes: 1"} }},
 		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *apiResult) { a.More = []string{"leases: 3"} }},
 		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *apiResult) { a.Gone = []string{"pods: 4"} }},
 		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *apiResult) {
 			a.Objects = cluster.Unknown[int64]("no source")
 			b.Missing = []string{"secrets: 2"}
 		}},
-		{"nobody could count", "api-objects", casefile.NotApplicable, "no source", func(a, b *apiResult) {
+		{"neither could count", "api-objects", casefile.NotApplicable, "no source", func(a, b *apiResult) {
 			a.Objects, b.Objects = cluster.Unknown[int64]("no source"), cluster.Unknown[int64]("no source")
 		}},
 		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *apiResult) {
@@ -63,28 +62,28 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
 		}},
-		{"one machine has none", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *apiResult) {
+		{"one host has no valid token", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *apiResult) {
 			a.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin)
 		}},
 		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *apiResult) { b.TooOld = cluster.Is(false) }},
-		{"a watch that nobody could try", "api-watch", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.TooOld = cluster.Unknown[bool]("timed out") }},
+		{"the watch could not be tested", "api-watch", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.TooOld = cluster.Unknown[bool]("timed out") }},
 	} {
-		all := served()
-		c.wreck(&all[0], &all[1])
+		all := healthyAPIResults()
+		c.inject(&all[0], &all[1])
 		if got := checks[c.check](all); got.Result != c.want || !strings.Contains(got.Text.String(), c.says) {
 			t.Errorf("%s: %+v, want %s with %q", c.name, got, c.want, c.says)
 		}
 	}
-	if got := (verifier{}).apiWatch(served()); got.Result != casefile.NotApplicable {
-		t.Errorf("a cluster that lived on: %+v", got)
+	if got := (verifier{}).apiWatch(healthyAPIResults()); got.Result != casefile.NotApplicable {
+		t.Errorf("cluster that was not rebuilt: got %+v, want not applicable", got)
 	}
 	if got := apiIdentity(nil); got.Result != casefile.NotKnown {
-		t.Errorf("nobody was asked: %+v", got)
+		t.Errorf("no API servers: got %+v, want unknown", got)
 	}
 }
 
-// TestWhatTheAPIIsHeldAgainst: the image on the API server's own machine, else the
-// snapshot that was taken before, and the moment at which the run first began.
+// The API is compared with the image on its own host, or else with the snapshot taken beforehand.
+// The cutoff is when the first run began.
 func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 	at := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
 	v := verifier{Subject: Subject{
@@ -102,13 +101,13 @@ func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 	}
 	v.Plan.Expect.BuiltBy = ""
 	if !v.apiRequest("a").Living {
-		t.Error("a cluster that lived on may have removed objects")
+		t.Error("Living = false for a cluster that was not rebuilt, want true")
 	}
 }
 
-// TestWithoutAnAPIServerThatIsReady nobody can say how nodes and endpoints are.
+// Without a ready API server, the node, endpoint and load balancer checks are unknown.
 func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
-	all := served()
+	all := healthyAPIResults()
 	all[0].err, all[1].Ready = errors.New("no route"), cluster.Known[bool]{OK: true, Why: "not ready"}
 	v := verifier{}
 	for _, balancer := range []string{"", "https://lb"} {
@@ -123,10 +122,10 @@ func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
 			}
 		}
 	}
-	// One that says that it is ready, and cannot be asked more.
+	// An API server that reports ready, but cannot be queried further.
 	v.Plan.Config = cluster.Config{Hosts: []cluster.Host{{Name: "a", Via: cluster.ViaLocal, StateDir: t.TempDir()}}}
 	v.Fleet = fleetOf(t, v.Plan.Config)
-	all[0] = served()[0]
+	all[0] = healthyAPIResults()[0]
 	for _, c := range v.service(t.Context(), all) {
 		if c.Result != casefile.NotKnown || !strings.Contains(c.Text.String(), "a: ") || strings.Contains(c.Text.String(), "no API server") {
 			t.Errorf("%+v", c)
@@ -137,9 +136,9 @@ func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if got := v.service(t.Context(), nil); got != nil {
-		t.Errorf("nothing stands on etcd: %+v", got)
+		t.Errorf("without API servers: got %+v, want no checks", got)
 	}
 	if got := (verifier{}).api(t.Context()); got != nil {
-		t.Errorf("nothing stands on etcd: %+v", got)
+		t.Errorf("without API servers: got %+v, want no checks", got)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-// TestIntegrationThroughARealAPIServer on host b; that of a is dead.
+// Host b has a real API server, and the one on host a is down.
 func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	t.Parallel()
 	const dead = "https://127.0.0.1:1"
@@ -29,22 +29,22 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 		return casefile.Check{Name: name}
 	}
 
-	got := v.api(t.Context()) // the plan has left a out
-	is(t, named(got, "api-ready"), casefile.Passed, "b")
-	is(t, named(got, "pods"), casefile.Passed, "0")
-	is(t, named(got, "endpoints"), casefile.Failed, s.URL) // nothing keeps them here
+	got := v.api(t.Context()) // the plan excludes host a
+	wantCheck(t, named(got, "api-ready"), casefile.Passed, "b")
+	wantCheck(t, named(got, "pods"), casefile.Passed, "0")
+	wantCheck(t, named(got, "endpoints"), casefile.Failed, s.URL) // nothing reconciles the endpoints in this test
 	if c := named(got, "load-balancer"); c.Result != "" {
 		t.Errorf("there is no load balancer: %+v", c)
 	}
 
 	v.Plan.Expect.APIServers, v.Plan.Config.Kubernetes.LoadBalancer = []string{dead, s.URL}, s.URL
 	got = v.api(t.Context())
-	is(t, named(got, "api-ready"), casefile.Failed, dead)
-	is(t, named(got, "load-balancer"), casefile.Passed, s.URL)
+	wantCheck(t, named(got, "api-ready"), casefile.Failed, dead)
+	wantCheck(t, named(got, "load-balancer"), casefile.Passed, s.URL)
 
-	is(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
-	is(t, v.applications(t.Context(), nil)[0], casefile.Failed, "no pod with app=shop")
+	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
+	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "no pod with app=shop")
 	cfg.Kubernetes.Nodes = cfg.Kubernetes.Nodes[:1]
 	v.Fleet = fleetOf(t, cfg)
-	is(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API servers")
+	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API servers")
 }

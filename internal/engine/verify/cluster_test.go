@@ -25,19 +25,19 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// compactedAt is the revision up to which the members have forgotten.
+// compactedAt is the members' compact revision.
 const compactedAt = 8
 
-// world is a cluster of two as its verification sees it. Each member is a real
-// etcd of its own, so that a test can make them differ as members never should.
+// world is a two-member cluster as verification sees it. Each member is a separate real etcd, so
+// that a test can make them differ in ways that real members never should.
 type world struct {
 	*testing.T
 	Subject
 	clients map[string]*clientv3.Client
 }
 
-// recovered starts two etcds with the same content, compacted as a rebuild leaves
-// it, and the plan, journal and facts that fit.
+// recovered starts two etcds with the same content, compacted as after a rebuild, and builds a
+// matching plan, journal and facts.
 func recovered(t *testing.T) world {
 	t.Helper()
 	w := world{T: t, clients: map[string]*clientv3.Client{}}
@@ -62,10 +62,10 @@ func recovered(t *testing.T) world {
 	w.Plan = plan.Plan{Config: cfg, Steps: []plan.Step{
 		{ID: "salvage@m1", Host: "h", Action: action.Salvage{}}, {ID: "build-member@m1", Host: "h", Action: action.BuildMember{}}, {ID: "canary@m1", Host: "h", Action: action.Canary{}},
 	}, Expect: plan.Expect{Members: []string{"m1", "m2"}, BuiltBy: "build-member@m1", ContentFrom: "salvage@m1", MinRevision: 10, WatchRefusedFrom: 5}}
-	w.reports("salvage@m1", map[string]any{"content": w.content("m1")})
-	w.reports("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 10})
-	w.reports("canary@m1", map[string]any{"revision": 10})
-	w.look()
+	w.setResult("salvage@m1", map[string]any{"content": w.content("m1")})
+	w.setResult("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 10})
+	w.setResult("canary@m1", map[string]any{"revision": 10})
+	w.observe()
 	return w
 }
 
@@ -126,8 +126,8 @@ func (w *world) content(member string) cluster.Content {
 	return got
 }
 
-// reports journals what a step has said, in the place of what it said before.
-func (w *world) reports(step plan.StepID, result any) {
+// setResult records a step's result in the journal, replacing any earlier one.
+func (w *world) setResult(step plan.StepID, result any) {
 	w.Helper()
 	b, err := json.Marshal(result)
 	if err != nil {
@@ -142,8 +142,8 @@ func (w *world) reports(step plan.StepID, result any) {
 	w.Journal = append(kept, casefile.Entry{Step: step, Event: casefile.EventDone, Result: b})
 }
 
-// look takes the facts: what etcd says of itself, and one identity for both.
-func (w *world) look() {
+// observe builds the facts from each etcd's revision, with the same cluster ID for both.
+func (w *world) observe() {
 	w.Helper()
 	list := []cluster.MemberEntry{{ID: 1, Name: "m1"}, {ID: 2, Name: "m2"}}
 	f := cluster.HostFacts{Name: "h"}
@@ -158,73 +158,73 @@ func (w *world) look() {
 	w.Facts = cluster.Facts{Config: w.Plan.Config, Hosts: []cluster.HostFacts{f}}
 }
 
-// is changes what a member says of itself.
-func (w *world) is(member int, change func(*cluster.LiveMember)) {
+// editMember changes the status that a member reports.
+func (w *world) editMember(member int, change func(*cluster.LiveMember)) {
 	change(&w.Facts.Hosts[0].Members[member-1].Live.Value)
 }
 
-// TestEveryCheckHasItsBadCluster: a sound cluster passes every check, and each
-// fault fails the one check that is there for it, and with it the verdict.
+// A healthy cluster passes every check. Each fault fails the corresponding check, and with it the
+// verdict.
 func TestEveryCheckHasItsBadCluster(t *testing.T) {
 	w := recovered(t)
 	if v := Verify(t.Context(), w.Subject, time.Now()); !v.Passed {
-		t.Fatalf("a sound cluster did not pass: %+v", v.Checks)
+		t.Fatalf("a healthy cluster did not pass: %+v", v.Checks)
 	}
 	for _, c := range []struct {
 		name, check string
 		want        casefile.Outcome
 		says        string
-		wreck       func(*world)
+		inject      func(*world)
 	}{
-		{"two leaders", "one-leader", casefile.Failed, "2 leaders", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.Leader = 2 }) }},
+		{"two leaders", "one-leader", casefile.Failed, "2 distinct leader IDs", func(w *world) { w.editMember(2, func(m *cluster.LiveMember) { m.Leader = 2 }) }},
 		{"no leader", "one-leader", casefile.Failed, "", func(w *world) {
-			w.is(1, func(m *cluster.LiveMember) { m.Leader = 0 })
-			w.is(2, func(m *cluster.LiveMember) { m.Leader = 0 })
+			w.editMember(1, func(m *cluster.LiveMember) { m.Leader = 0 })
+			w.editMember(2, func(m *cluster.LiveMember) { m.Leader = 0 })
 		}},
-		{"a leader from elsewhere", "one-leader", casefile.Failed, "not among", func(w *world) {
-			w.is(1, func(m *cluster.LiveMember) { m.Leader = 9 })
-			w.is(2, func(m *cluster.LiveMember) { m.Leader = 9 })
+		{"a leader from elsewhere", "one-leader", casefile.Failed, "not one of", func(w *world) {
+			w.editMember(1, func(m *cluster.LiveMember) { m.Leader = 9 })
+			w.editMember(2, func(m *cluster.LiveMember) { m.Leader = 9 })
 		}},
 		{"a member that does not answer", "members", casefile.Failed, "only 1", func(w *world) {
 			w.Facts.Hosts[0].Members[1].Live = cluster.Unknown[cluster.LiveMember]("no answer")
 		}},
 		{"a learner", "members", casefile.Failed, "m2 (learner)", func(w *world) {
-			w.is(2, func(m *cluster.LiveMember) {
+			w.editMember(2, func(m *cluster.LiveMember) {
 				m.Members = cluster.Is([]cluster.MemberEntry{{Name: "m1"}, {Name: "m2", Learner: true}})
 			})
 		}},
-		{"a list that nobody could read", "members", casefile.NotKnown, "timed out", func(w *world) {
-			w.is(2, func(m *cluster.LiveMember) { m.Members = cluster.Unknown[[]cluster.MemberEntry]("timed out") })
+		{"an unreadable member list", "members", casefile.NotKnown, "timed out", func(w *world) {
+			w.editMember(2, func(m *cluster.LiveMember) { m.Members = cluster.Unknown[[]cluster.MemberEntry]("timed out") })
 		}},
-		{"a member of another cluster", "cluster-id", casefile.Failed, "m2", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.ClusterID = 8 }) }},
-		{"a member that was built and says nothing of itself", "cluster-id", casefile.NotKnown, "no result", func(w *world) { w.Plan.Expect.BuiltBy = "build-member@m9" }},
+		{"a member of another cluster", "cluster-id", casefile.Failed, "m2", func(w *world) { w.editMember(2, func(m *cluster.LiveMember) { m.ClusterID = 8 }) }},
+		{"a build step without a result", "cluster-id", casefile.NotKnown, "no result", func(w *world) { w.Plan.Expect.BuiltBy = "build-member@m9" }},
 		{"another cluster than the one that was kept", "cluster-id", casefile.Failed, "m1", func(w *world) { w.Plan.Expect.BuiltBy, w.Plan.Expect.ClusterID = "", 9 }},
-		{"nobody answers", "revision", casefile.NotKnown, "no member answers", func(w *world) {
+		{"no member responds", "revision", casefile.NotKnown, "no member responds", func(w *world) {
 			for i := range w.Facts.Hosts[0].Members {
 				w.Facts.Hosts[0].Members[i].Live = cluster.Unknown[cluster.LiveMember]("no answer")
 			}
 		}},
 		{"an alarm", "alarms", casefile.Failed, "NOSPACE", func(w *world) {
-			w.is(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 2, Type: "NOSPACE"}}) })
+			w.editMember(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 2, Type: "NOSPACE"}}) })
 		}},
-		{"alarms that nobody could read", "alarms", casefile.NotKnown, "timed out", func(w *world) {
-			w.is(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Unknown[[]cluster.Alarm]("timed out") })
+		{"unreadable alarms", "alarms", casefile.NotKnown, "timed out", func(w *world) {
+			w.editMember(2, func(m *cluster.LiveMember) { m.Alarms = cluster.Unknown[[]cluster.Alarm]("timed out") })
 		}},
 		{"a revision that clients have passed", "revision", casefile.Failed, "11", func(w *world) { w.Plan.Expect.MinRevision = 11 }},
-		{"one member behind", "revision", casefile.Failed, "9", func(w *world) { w.is(2, func(m *cluster.LiveMember) { m.Revision = 9 }) }},
+		{"one member behind", "revision", casefile.Failed, "9", func(w *world) { w.editMember(2, func(m *cluster.LiveMember) { m.Revision = 9 }) }},
 		{"content with another digest", "content", casefile.Failed, "9", func(w *world) {
 			c := w.content("m1")
 			c.SHA256 = strings.Repeat("0", 64)
-			w.reports("salvage@m1", map[string]any{"content": c})
+			w.setResult("salvage@m1", map[string]any{"content": c})
 		}},
 		{"content with a key more", "content", casefile.Failed, "10", func(w *world) {
 			c := w.content("m1")
 			c.Keys++
-			w.reports("salvage@m1", map[string]any{"content": c})
+			w.setResult("salvage@m1", map[string]any{"content": c})
 		}},
-		{"a source that nobody has read", "content", casefile.NotKnown, "salvage@m9", func(w *world) { w.Plan.Expect.ContentFrom = "salvage@m9" }},
+		{"a source step without a result", "content", casefile.NotKnown, "salvage@m9", func(w *world) { w.Plan.Expect.ContentFrom = "salvage@m9" }},
 		{"a watch from before that stays open", "old-watch", casefile.Failed, "10", func(w *world) { w.Plan.Expect.WatchRefusedFrom = 10 }},
-		{"a canary that nobody heard", "canary", casefile.Failed, "", func(w *world) { w.reports("canary@m1", map[string]any{}) }},
+		{"a canary without a revision", "canary", casefile.Failed, "", func(w *world) { w.setResult("canary@m1", map[string]any{}) }},
 		{"a canary that the run left out", "canary", casefile.Failed, "", func(w *world) {
 			w.Journal = slices.DeleteFunc(w.Journal, func(e casefile.Entry) bool { return e.Step == "canary@m1" })
 		}},
@@ -232,57 +232,57 @@ func TestEveryCheckHasItsBadCluster(t *testing.T) {
 			w.Plan.Steps = append(w.Plan.Steps[:3:3], plan.Step{ID: "start-member@m2", Host: "h", Action: action.StartMember{}})
 			w.Journal = append(w.Journal, casefile.Entry{Step: "start-member@m2", Event: casefile.EventFailed})
 		}},
-		{"a unit that is still held back", "steps", casefile.Failed, "etcd.service.d", func(w *world) {
+		{"a unit that is still disabled", "steps", casefile.Failed, "etcd.service.d", func(w *world) {
 			w.Facts.Hosts[0].Node.DisabledUnits = cluster.Is([]string{"/etc/systemd/system/etcd.service.d/salvor.conf"})
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bad := w
 			bad.T, bad.Journal = t, append([]casefile.Entry(nil), w.Journal...)
-			bad.look()
-			c.wreck(&bad)
-			bad.fails(c.check, c.want, c.says)
+			bad.observe()
+			c.inject(&bad)
+			bad.wantFailure(c.check, c.want, c.says)
 		})
 	}
-	songless := w
-	songless.Plan.Steps = w.Plan.Steps[:2]
-	if got := (verifier{Subject: songless.Subject}).canary(t.Context()); got.Result != casefile.NotApplicable {
+	noCanary := w
+	noCanary.Plan.Steps = w.Plan.Steps[:2]
+	if got := (verifier{Subject: noCanary.Subject}).canary(t.Context()); got.Result != casefile.NotApplicable {
 		t.Errorf("a plan without a canary: %+v", got)
 	}
-	w.compacted()
-	w.scattered()
-	// Last, since it cannot be undone: the two hold different data from here on.
+	w.checkCompacted()
+	w.checkDamagedSource()
+	// This must be last, because the members' data differs from here on.
 	w.put("m1", "/registry/new", "this")
 	w.put("m2", "/registry/new", "that")
-	w.look()
-	w.fails("hash-equal", casefile.Failed, "m2")
+	w.observe()
+	w.wantFailure("hash-equal", casefile.Failed, "m2")
 }
 
-// compacted: what an earlier verdict has proven stays proven when the cluster has
-// given up that revision since, and nothing else does.
-func (w *world) compacted() {
+// checkCompacted checks that an earlier content check still counts after its revision is compacted,
+// but only if it passed.
+func (w *world) checkCompacted() {
 	w.Helper()
 	old := w.Subject
 	defer func() { w.Subject = old }()
-	w.reports("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
-	w.fails("content", casefile.NotKnown, "compacted")
+	w.setResult("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
+	w.wantFailure("content", casefile.NotKnown, "compacted")
 	earlier := casefile.Check{Name: "content", Result: casefile.Failed}
 	w.Before = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
-	w.fails("content", casefile.NotKnown, "compacted")
+	w.wantFailure("content", casefile.NotKnown, "compacted")
 	w.Before.Checks[1].Result = casefile.Passed
 	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
-		w.Errorf("what was proven before is held against the cluster: %+v", v.Checks)
+		w.Errorf("verdict failed although the content check passed earlier: %+v", v.Checks)
 	}
 }
 
-// scattered: of data that was collected page by page, the verdict says how much is
-// proven; it passes, since the operator has accepted that.
-func (w *world) scattered() {
+// checkDamagedSource checks that for data recovered page by page, the verdict says how much is
+// verified. It still passes, because the operator accepted that.
+func (w *world) checkDamagedSource() {
 	w.Helper()
 	old := w.Subject
 	defer func() { w.Subject = old }()
 	w.Plan.Source.Scattered = true
-	w.reports("salvage@m1", map[string]any{"content": w.content("m1"), "image": "/x/image.db", "proven": 7, "probable": 1, "missing": 4})
+	w.setResult("salvage@m1", map[string]any{"content": w.content("m1"), "image": "/x/image.db", "proven": 7, "probable": 1, "missing": 4})
 	v := Verify(w.Context(), w.Subject, time.Now())
 	last := v.Checks[len(v.Checks)-1]
 	if !v.Passed || last.Name != "source" || !strings.Contains(last.Text.String(), "/x/image.db.json") || !strings.Contains(last.Text.String(), "7") {
@@ -290,8 +290,8 @@ func (w *world) scattered() {
 	}
 }
 
-// fails wants the verdict failed, by one check and its words.
-func (w *world) fails(check string, want casefile.Outcome, says string) {
+// wantFailure checks that the verdict fails, and that the named check has the given result and text.
+func (w *world) wantFailure(check string, want casefile.Outcome, says string) {
 	w.Helper()
 	v := Verify(w.Context(), w.Subject, time.Now())
 	found := false

@@ -8,7 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// lastingEffects checks, on each step's host, that the steps with a lasting effect are still in effect.
+// lastingEffects checks, on each step's host, that the steps with a lasting effect are still in
+// effect.
 func (v verifier) lastingEffects(ctx context.Context) []casefile.Check {
 	var out []casefile.Check
 	for _, s := range v.Plan.Steps {

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// TestWhatHasToLastIsAskedAgain on its own machine: it is there, it is not, or nobody can say.
+// A lasting effect is rechecked on its host, and is either present, absent or unknown.
 func TestWhatHasToLastIsAskedAgain(t *testing.T) {
 	dir := t.TempDir()
 	old := filepath.Join(dir, "old.crt")

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 )
 
-// TestPodsCount: what was ready before has to be so again, what was broken before
-// is named and passes, and what nobody could ask is unknown.
+// Pods that were ready must be ready again. Pods that were already broken are listed but pass, and
+// a failed query is unknown.
 func TestPodsCount(t *testing.T) {
 	many := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
 	for name, c := range map[string]struct {
@@ -27,7 +27,7 @@ func TestPodsCount(t *testing.T) {
 		"as many as one can read": {apiprobe.Pods{Missing: many[:8]}, casefile.Failed, "g, h."},
 	} {
 		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}})
-		if strings.Contains(got.Text.String(), "Not caused by the recovery") != (len(c.pods.Before) > 0) {
+		if strings.Contains(got.Text.String(), "already not ready before the recovery") != (len(c.pods.Before) > 0) {
 			t.Errorf("%s: %s", name, got.Text)
 		}
 		if got.Name != "pods" || got.Result != c.want || !strings.Contains(got.Text.String(), c.says) {

@@ -62,7 +62,8 @@ func (v verifier) began() time.Time {
 	return first
 }
 
-// nodesCheck checks that all nodes are Ready and renew their leases, except those that did not before.
+// nodesCheck checks that all nodes are Ready and renew their leases, except those that did not
+// before.
 func nodesCheck(s action.Service) casefile.Check {
 	j := s.Nodes.Value
 	switch {
@@ -104,8 +105,8 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	return passed("load-balancer", "balancer", url, b.Of)
 }
 
-// coveredByChecks reports whether the other checks show that a step's goal was reached although the step
-// did not complete. That applies only to steps that wait for something, or that help it along.
+// coveredByChecks reports whether the other checks show that a step's goal was reached although the
+// step did not complete. That applies only to steps that wait for something, or that help it along.
 func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
 	good := func(names ...string) bool {
 		return !slices.ContainsFunc(names, func(name string) bool {

@@ -11,8 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestWhatIsMissingIsJudgedByWhatIsThere: a wait that ended too early is no
-// fault when what it waited for is there in the end.
+// A wait step that timed out does not fail verification if its condition holds in the end.
 func TestWhatIsMissingIsJudgedByWhatIsThere(t *testing.T) {
 	p := plan.Plan{Steps: []plan.Step{
 		{ID: "await-api@a", Action: action.AwaitAPI{Canary: "c"}}, {ID: "await-api@b", Action: action.AwaitAPI{}},
@@ -56,8 +55,7 @@ func TestWhatIsMissingIsJudgedByWhatIsThere(t *testing.T) {
 	}
 }
 
-// TestServiceChecks: what was broken before passes with words, what is not back
-// fails.
+// Problems from before the recovery are reported but pass. Anything else that is not back fails.
 func TestServiceChecks(t *testing.T) {
 	nodes := func(j action.JudgedNodes) casefile.Check { return nodesCheck(action.Service{Nodes: cluster.Is(j)}) }
 	ends := func(e action.JudgedEndpoints) casefile.Check {
@@ -80,7 +78,7 @@ func TestServiceChecks(t *testing.T) {
 		{ends(action.JudgedEndpoints{Missing: []string{"https://b"}}), casefile.Failed, "https://b"},
 		{lb(action.Balanced{Seen: 3, Of: 3}), casefile.Passed, "all 3"},
 		{lb(action.Balanced{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
-		{lb(action.Balanced{EndsTLS: true, Of: 3}), casefile.Passed, "its own certificate"},
+		{lb(action.Balanced{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
 		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.Balanced]("status 503")}, "https://lb"), casefile.Failed, "503"},
 	} {
 		if c.got.Result != c.want || !strings.Contains(c.got.Text.String(), c.says) {

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// nextStart checks that no member's next start would undo the recovery. It returns nothing if the start
-// configuration was not observed.
+// nextStart checks that no member's next start would undo the recovery. It returns nothing if the
+// start configuration was not observed.
 func (v verifier) nextStart() []casefile.Check {
 	var wrong, why []i18n.Text
 	asked := false

@@ -8,20 +8,20 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// TestNextStart: whatever would undo the recovery at a member's next start fails the check.
+// Anything that would undo the recovery at a member's next start fails the check.
 func TestNextStart(t *testing.T) {
 	for name, k := range map[string]struct {
 		start cluster.Known[cluster.NextStart]
 		want  casefile.Outcome
 		says  string
 	}{
-		"as it is":             {cluster.Is(cluster.NextStart{DataDir: "/d"}), casefile.Passed, ""},
-		"a new cluster":        {cluster.Is(cluster.NextStart{Forced: []string{"/m/etcd.yaml"}}), casefile.Failed, "/m/etcd.yaml"},
-		"an emptied data dir":  {cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d"}}), casefile.Failed, "rm -rf /d"},
-		"nothing to start":     {cluster.Is(cluster.NextStart{Gone: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
-		"no mount":             {cluster.Is(cluster.NextStart{DataDir: "/d", Unmounted: true}), casefile.Failed, "no mount"},
-		"another folder":       {cluster.Is(cluster.NextStart{Other: "/elsewhere"}), casefile.Failed, "/elsewhere"},
-		"nobody could read it": {cluster.Unknown[cluster.NextStart]("permission denied"), casefile.NotKnown, "permission denied"},
+		"as it is":            {cluster.Is(cluster.NextStart{DataDir: "/d"}), casefile.Passed, ""},
+		"a new cluster":       {cluster.Is(cluster.NextStart{Forced: []string{"/m/etcd.yaml"}}), casefile.Failed, "/m/etcd.yaml"},
+		"an emptied data dir": {cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d"}}), casefile.Failed, "rm -rf /d"},
+		"nothing to start":    {cluster.Is(cluster.NextStart{Gone: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
+		"no mount":            {cluster.Is(cluster.NextStart{DataDir: "/d", Unmounted: true}), casefile.Failed, "not on a mounted volume"},
+		"another directory":   {cluster.Is(cluster.NextStart{Other: "/elsewhere"}), casefile.Failed, "/elsewhere"},
+		"unreadable":          {cluster.Unknown[cluster.NextStart]("permission denied"), casefile.NotKnown, "permission denied"},
 	} {
 		v := verifier{}
 		v.Plan.Expect.Members = []string{"m1"}
@@ -32,6 +32,6 @@ func TestNextStart(t *testing.T) {
 		}
 	}
 	if got := (verifier{}).nextStart(); got != nil {
-		t.Errorf("nobody was asked: %+v", got)
+		t.Errorf("without start facts: got %+v, want no check", got)
 	}
 }

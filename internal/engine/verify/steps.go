@@ -8,8 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// steps returns a failed check if any step failed or was skipped, or if Salvor still has units disabled.
-// Otherwise it returns nothing. A step does not count if the other checks show that its goal was reached.
+// steps returns a failed check if any step failed or was skipped, or if Salvor still has units
+// disabled. Otherwise it returns nothing. A step does not count if the other checks show that its
+// goal was reached.
 func (v verifier) steps(checks []casefile.Check) []casefile.Check {
 	last := map[plan.StepID]casefile.Event{}
 	for _, e := range v.Journal {

@@ -78,8 +78,8 @@ func checkFuncs() map[plan.Check]checkFunc {
 	}
 }
 
-// Verify runs the checks that the plan requests. The verdict does not pass if there are no checks, or if
-// the plan requests a check that this version does not support.
+// Verify runs the checks that the plan requests. The verdict does not pass if there are no checks,
+// or if the plan requests a check that this version does not support.
 func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 	v := verifier{Subject: s}
 	for _, name := range s.Plan.Expect.Members {
@@ -179,7 +179,8 @@ func voterNames(list []cluster.MemberEntry) string {
 	return strings.Join(out, ", ")
 }
 
-// clusterID checks that every member has the expected cluster ID: the old one, or the one a rebuild created.
+// clusterID checks that every member has the expected cluster ID: the old one, or the one a rebuild
+// created.
 func (v verifier) clusterID(context.Context) casefile.Check {
 	want := v.Plan.Expect.ClusterID
 	if v.Plan.Expect.BuiltBy != "" {
@@ -301,8 +302,8 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 	return passed("content", "content-equal", image.Content.Keys, built.Revision, shortDigest(image.Content.SHA256))
 }
 
-// source reports how much of the data is verified, if it was recovered from a damaged db. No check of the
-// new cluster could determine that.
+// source reports how much of the data is verified, if it was recovered from a damaged db. No check
+// of the new cluster could determine that.
 func (v verifier) source() []casefile.Check {
 	if !v.Plan.Source.Scattered {
 		return nil
@@ -320,8 +321,8 @@ func (v verifier) source() []casefile.Check {
 		Text: i18n.New("verify.source", image.Proven, image.Probable, image.Missing, image.Image+".json")}}
 }
 
-// contentBefore returns the content check of an earlier verdict, if it passed. The check cannot be repeated
-// once the revision has been compacted, which kube-apiserver does every five minutes.
+// contentBefore returns the content check of an earlier verdict, if it passed. The check cannot be
+// repeated once the revision has been compacted, which kube-apiserver does every five minutes.
 func (v verifier) contentBefore() (casefile.Check, bool) {
 	for _, c := range v.Before.Checks {
 		if c.Name == "content" && c.Result == casefile.Passed {
@@ -354,8 +355,8 @@ func (v verifier) canary(context.Context) casefile.Check {
 	return skipped("canary", "canary-none")
 }
 
-// oldWatch checks that a watch from before a rebuild is rejected. A watch that stayed open would silently
-// miss events.
+// oldWatch checks that a watch from before a rebuild is rejected. A watch that stayed open would
+// silently miss events.
 func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {
@@ -375,7 +376,8 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	return passed("old-watch", "old-watch", from)
 }
 
-// probe queries all responding members concurrently. If a request fails, every part of its answer is unknown.
+// probe queries all responding members concurrently. If a request fails, every part of its answer
+// is unknown.
 func (v verifier) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnswer {
 	out := make([]rpc.ProbeAnswer, len(v.live))
 	var wg sync.WaitGroup

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestThePlanSaysWhatIsChecked: plans of earlier versions name no checks and have those of
-// their kind; a check that nobody here knows passes no verdict, and neither does none.
+// Plans from older versions list no checks and get the defaults for their kind. A verdict with an
+// unknown check, or with no checks, does not pass.
 func TestThePlanSaysWhatIsChecked(t *testing.T) {
 	for _, p := range []plan.Plan{{}, {Task: plan.TaskPutBack}} {
 		if len(p.Checks()) == 0 {
@@ -18,7 +18,7 @@ func TestThePlanSaysWhatIsChecked(t *testing.T) {
 		}
 		for _, name := range p.Checks() {
 			if checkFuncs()[name] == nil {
-				t.Errorf("nobody makes the check %s", name)
+				t.Errorf("check %s is not implemented", name)
 			}
 		}
 	}
@@ -26,12 +26,12 @@ func TestThePlanSaysWhatIsChecked(t *testing.T) {
 		return Verify(t.Context(), Subject{Plan: plan.Plan{Task: "x", Expect: plan.Expect{Checks: list}}}, time.Now())
 	}
 	if v := asked(plan.CheckOldWatch); !v.Passed || len(v.Checks) != 1 || v.Checks[0].Name != "old-watch" {
-		t.Errorf("one check was asked for: %+v", v)
+		t.Errorf("got %+v, want only the requested check", v)
 	}
-	if v := asked(plan.CheckOldWatch, "of-tomorrow"); v.Passed || !strings.Contains(v.Checks[1].Text.String(), "does not know") {
-		t.Errorf("a check that nobody knows: %+v", v)
+	if v := asked(plan.CheckOldWatch, "of-tomorrow"); v.Passed || !strings.Contains(v.Checks[1].Text.String(), "does not support") {
+		t.Errorf("unknown check: got %+v, want a failed verdict", v)
 	}
 	if v := asked(plan.CheckSource); v.Passed {
-		t.Errorf("nothing was checked: %+v", v)
+		t.Errorf("no checks: got %+v, want a failed verdict", v)
 	}
 }

@@ -13,13 +13,13 @@ import (
 
 // Compared is the comparison of the API with the source, for the kinds whose objects rarely change.
 type Compared struct {
-	// Objects is the number of such objects in the API. Missing lists the kinds with missing objects, and
-	// their names.
+	// Objects is the number of such objects in the API. Missing lists the kinds with missing objects,
+	// and their names.
 	Objects cluster.Known[int64] `json:"objects"`
 	Missing []string             `json:"missing,omitempty"`
-	// More lists the kinds with objects created since the recovery began. Gone lists the kinds with objects
-	// deleted since, either from a cluster that kept serving or by Kubernetes because they expired. All
-	// other kinds have the same count as in the source.
+	// More lists the kinds with objects created since the recovery began. Gone lists the kinds with
+	// objects deleted since, either from a cluster that kept serving or by Kubernetes because they
+	// expired. All other kinds have the same count as in the source.
 	More []string `json:"more,omitempty"`
 	Gone []string `json:"gone,omitempty"`
 	// Strange lists the kinds with objects that predate the recovery but are not in the source.
@@ -34,9 +34,9 @@ const (
 	maxClockSkew = 5 * time.Minute
 )
 
-// compareObjects compares the API with the source by the count of each kind, and by name if the counts
-// differ. Objects created since the recovery began are allowed, and so are objects deleted from a cluster
-// that never stopped serving.
+// compareObjects compares the API with the source by the count of each kind, and by name if the
+// counts differ. Objects created since the recovery began are allowed, and so are objects deleted
+// from a cluster that never stopped serving.
 func compareObjects(ctx context.Context, c *kube.Client, source map[string][]string, r Request) Compared {
 	var sum int64
 	var out Compared

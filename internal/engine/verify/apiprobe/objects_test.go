@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// TestObjectsAreHeldAgainstTheSource by name: what was made or removed since is
-// told apart from what is missing and from what comes from elsewhere.
+// Comparing by name distinguishes objects that were created or deleted since from those that are
+// missing or unexpected.
 func TestObjectsAreHeldAgainstTheSource(t *testing.T) {
 	begin := time.Now()
 	since, before := begin.Add(time.Minute), begin.Add(-time.Hour)

@@ -13,17 +13,17 @@ import (
 type Pods struct {
 	// Ready is the number of ready pods.
 	Ready int `json:"ready"`
-	// HeldUp lists pods that were ready and are now NotReady although their containers are ready. Missing
-	// lists the other pods that were ready and no longer are, each with the reason.
+	// HeldUp lists pods that were ready and are now NotReady although their containers are ready.
+	// Missing lists the other pods that were ready and no longer are, each with the reason.
 	HeldUp  []string `json:"heldUp,omitempty"`
 	Missing []string `json:"missing,omitempty"`
 	// Before lists pods that are not ready and were not ready before either.
 	Before []string `json:"before,omitempty"`
 }
 
-// checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check. was is the
-// set of pods that are ready in the source. If it is nil, a pod counts as having been ready if its Ready
-// condition changed after the recovery began.
+// checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check.
+// was is the set of pods that are ready in the source. If it is nil, a pod counts as having been
+// ready if its Ready condition changed after the recovery began.
 func checkPods(ctx context.Context, c *kube.Client, was map[string]bool, began time.Time) (Pods, error) {
 	nodes, _, err := c.Nodes(ctx)
 	if err != nil {

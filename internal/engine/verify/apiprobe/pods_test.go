@@ -19,8 +19,8 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestWhichPodsWereReady reads it from the db of a real etcd, in both forms in
-// which API servers have stored pods. One that cannot be read leaves all unknown.
+// Pod readiness is read from a real etcd db, in both protobuf and JSON encoding. One undecodable
+// pod makes the whole set unknown.
 func TestWhichPodsWereReady(t *testing.T) {
 	pod := func(name string, ready corev1.ConditionStatus) corev1.Pod {
 		return corev1.Pod{TypeMeta: metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"}, ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: name},
@@ -40,7 +40,7 @@ func TestWhichPodsWereReady(t *testing.T) {
 	}
 	values["/registry/pods/web/secret"] = "k8s:enc:aescbc:v1:key1:xxxx"
 	if _, _, was, err = readSource(t.Context(), dbWith(t, values)); err != nil || was != nil {
-		t.Errorf("a pod that cannot be read was passed over: %v, %v", was, err)
+		t.Errorf("with an undecodable pod: got %v, %v; want nil", was, err)
 	}
 }
 
@@ -58,7 +58,7 @@ func stored(t *testing.T, pod *corev1.Pod) string {
 	return "k8s\x00" + string(b)
 }
 
-// dbWith gives the db of an etcd that was told these values.
+// dbWith returns the db of an etcd that has stored these values.
 func dbWith(t *testing.T, values map[string]string) string {
 	t.Helper()
 	at := func() []url.URL {
@@ -88,8 +88,8 @@ func dbWith(t *testing.T, values map[string]string) string {
 	return filepath.Join(c.Dir, "member", "snap", "db")
 }
 
-// TestWhatWasBrokenBeforeIsNotHeldAgainstTheRecovery: by the source where there is
-// one, else by when the pod changed.
+// Pods that were already broken do not count. The source shows which those are, or else the time at
+// which their condition changed.
 func TestWhatWasBrokenBeforeIsNotHeldAgainstTheRecovery(t *testing.T) {
 	began := time.Now()
 	pod := func(name string, ready, well bool, changed time.Duration) kube.Pod {
@@ -107,7 +107,7 @@ func TestWhatWasBrokenBeforeIsNotHeldAgainstTheRecovery(t *testing.T) {
 		"a source": {map[string]bool{"web/good": true, "web/held-before": true, "web/crashes": true}, began,
 			Pods{Ready: 1, HeldUp: []string{"web/held-before on n1"}, Missing: []string{"web/crashes on n1 (CrashLoopBackOff)"}, Before: []string{"web/held", "web/crashed-before"}}},
 		"an empty source":  {map[string]bool{}, began, Pods{Ready: 1, Before: []string{"web/held", "web/crashes", "web/held-before", "web/crashed-before"}}},
-		"no run to be had": {nil, time.Time{}, Pods{Ready: 1, Before: []string{"web/held", "web/crashes", "web/held-before", "web/crashed-before"}}},
+		"no run has begun": {nil, time.Time{}, Pods{Ready: 1, Before: []string{"web/held", "web/crashes", "web/held-before", "web/crashed-before"}}},
 	} {
 		got := comparePods(list, c.was, c.began)
 		if got.Ready != c.want.Ready || !slices.Equal(got.HeldUp, c.want.HeldUp) || !slices.Equal(got.Missing, c.want.Missing) || !slices.Equal(got.Before, c.want.Before) {

@@ -26,8 +26,8 @@ type Request struct {
 	Before time.Time `json:"before"`
 	// WatchFrom is a revision from before the recovery. If it is 0, no watch is tested.
 	WatchFrom int64 `json:"watchFrom,omitempty"`
-	// Living is true if the cluster kept serving after the source was taken, so objects in the source may
-	// have been deleted since.
+	// Living is true if the cluster kept serving after the source was taken, so objects in the source
+	// may have been deleted since.
 	Living bool `json:"living,omitempty"`
 	// Pods also requests the pod check. One API server is enough, because all report the same pods.
 	Pods bool `json:"pods,omitempty"`
@@ -95,8 +95,8 @@ func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	return a, nil
 }
 
-// readSource returns a snapshot's kube-system UID, the names of its rarely changing objects by resource,
-// and the set of ready pods. That set is nil if any pod cannot be decoded.
+// readSource returns a snapshot's kube-system UID, the names of its rarely changing objects by
+// resource, and the set of ready pods. That set is nil if any pod cannot be decoded.
 func readSource(ctx context.Context, path string) (uid string, names map[string][]string, ready map[string]bool, err error) {
 	names, ready = map[string][]string{}, map[string]bool{}
 	steady := kube.Steady()
@@ -137,8 +137,8 @@ func readSource(ctx context.Context, path string) (uid string, names map[string]
 	return uid, names, ready, err
 }
 
-// tryOldToken authenticates with a token that this host's kubelet gave to a pod before the recovery, and
-// returns the user name. The token is sent only to the host's own API server.
+// tryOldToken authenticates with a token that this host's kubelet gave to a pod before the
+// recovery, and returns the user name. The token is sent only to the host's own API server.
 func tryOldToken(ctx context.Context, c *kube.Client, before time.Time) (string, error) {
 	files, err := filepath.Glob("/var/lib/kubelet/pods/*/volumes/kubernetes.io~projected/*/token")
 	if err != nil {
