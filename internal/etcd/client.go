@@ -27,10 +27,9 @@ type Client struct {
 	user        *session
 }
 
-// Dial makes a client of one member; endpoints are all client URLs of that
-// same member. It reads the TLS files but connects to nothing: the first call
-// does, and fails at once, with the cause, when the member cannot be reached.
-// The caller closes the client.
+// Dial returns a client for one member. All endpoints must be client URLs of that member. Dial reads
+// the TLS files but does not connect. The first call does, and fails immediately with the cause if
+// the member is unreachable. The caller must close the client.
 func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, error) {
 	if len(endpoints) == 0 {
 		return nil, i18n.Errorf("dial etcd: no client URL is configured")
@@ -43,17 +42,17 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 	if err != nil {
 		return nil, i18n.Errorf("dial etcd: %w", err)
 	}
-	heard, user := &heard{}, &session{user: files.User, password: password}
+	recorder, user := &connErrorRecorder{}, &session{user: files.User, password: password}
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints:            endpoints,
 		TLS:                  conf,
 		Logger:               zap.NewNop(),
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 5 * time.Second,
-		// One attempt: a Salvor call says what it retries, and why.
+		// No retries here: each method decides what to retry.
 		MaxUnaryRetries: 1,
-		DialOptions: append(append(heard.listen(endpoints[0], conf), user.options()...),
-			grpc.WithChainUnaryInterceptor(failFastUnary, heard.unary),
+		DialOptions: append(append(recorder.dialOptions(endpoints[0], conf), user.options()...),
+			grpc.WithChainUnaryInterceptor(failFastUnary, recorder.unary),
 			grpc.WithChainStreamInterceptor(failFastStream)),
 	})
 	if err != nil {
@@ -62,14 +61,14 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 	return &Client{c: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection()), user: user}, nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() error { return c.c.Close() }
 
-// Endpoints lists the member's client URLs.
+// Endpoints returns the member's client URLs.
 func (c *Client) Endpoints() []string { return c.c.Endpoints() }
 
-// failFastUnary undoes the etcd client's WaitForReady(true), which hides
-// "connection refused" and certificate errors behind a timeout.
+// failFastUnary overrides the etcd client's WaitForReady(true), which would turn "connection refused"
+// and certificate errors into a timeout.
 func failFastUnary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	return invoke(ctx, method, req, reply, cc, append(opts, grpc.WaitForReady(false))...)
 }
@@ -78,8 +77,8 @@ func failFastStream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientC
 	return stream(ctx, desc, cc, method, append(opts, grpc.WaitForReady(false))...)
 }
 
-// tlsConfig reads the files; no file at all means plain text, and the system's
-// authorities for an https URL.
+// tlsConfig loads the TLS files. It returns nil if none are configured, which means plain text, or the
+// system's CAs for an https URL.
 func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 	if files.Files() == (cluster.TLS{}) {
 		return nil, nil
@@ -88,11 +87,11 @@ func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 	if files.CA != "" {
 		pem, err := os.ReadFile(files.CA)
 		if err != nil {
-			return nil, i18n.Errorf("read certificate authority: %w", err)
+			return nil, i18n.Errorf("read CA certificate: %w", err)
 		}
 		conf.RootCAs = x509.NewCertPool()
 		if !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, i18n.Errorf("read certificate authority %s: it holds no PEM certificate", files.CA)
+			return nil, i18n.Errorf("read CA certificate %s: no PEM certificate found", files.CA)
 		}
 	}
 	if files.Cert == "" && files.Key == "" {
@@ -106,17 +105,17 @@ func tlsConfig(files cluster.TLS) (*tls.Config, error) {
 	return conf, nil
 }
 
-// short gives an error as a phrase for Known.Why: gRPC's wrapping is noise.
-func short(err error) string {
+// errorSummary returns the message of err without gRPC's wrapping.
+func errorSummary(err error) i18n.Text {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return "no answer in time"
+		return i18n.Textf("no answer in time")
 	}
 	s, ok := status.FromError(err)
 	if !ok {
-		return err.Error()
+		return i18n.ErrorText(err)
 	}
 	if s.Code() == codes.DeadlineExceeded {
-		return "no answer in time"
+		return i18n.Textf("no answer in time")
 	}
 	msg := s.Message()
 	for _, prefix := range []string{"last connection error: ", "connection error: desc = ", "transport: "} {
@@ -124,19 +123,22 @@ func short(err error) string {
 			msg = after
 		}
 	}
-	return strings.Trim(msg, `"`)
+	return i18n.Verbatim(strings.Trim(msg, `"`))
 }
 
-// plain makes an error readable without losing what errors.Is can find.
-type plain struct{ err error }
+// clientError gives an error from the etcd client a readable message, and keeps it available to
+// errors.Is.
+type clientError struct{ err error }
 
-func (p plain) Error() string { return short(p.err) }
-func (p plain) Unwrap() error { return p.err }
+func (p clientError) Error() string   { return p.Text().String() }
+func (p clientError) Text() i18n.Text { return errorSummary(p.err) }
+func (p clientError) Unwrap() error   { return p.err }
 
-// failed wraps an error of the etcd client; nil stays nil.
-func failed(what string, err error) error {
+// wrapError prefixes an error from the etcd client with the operation that failed. It returns nil
+// if err is nil.
+func wrapError(what i18n.Text, err error) error {
 	if err == nil {
 		return nil
 	}
-	return i18n.Errorf("%s: %w", what, plain{err})
+	return i18n.Errorf("%s: %w", what, clientError{err})
 }

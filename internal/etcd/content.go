@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"fmt"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -12,26 +11,24 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
-// page is the number of keys that one Range asks for: some megabytes of
-// Kubernetes objects.
-const page = 500
+// contentPageSize is the number of keys in each Range request, a few megabytes of Kubernetes objects.
+const contentPageSize = 500
 
-// Content is the fingerprint of all live keys at rev as this member holds
-// them, without asking a quorum; 0 means its newest revision. It is
-// ErrCompacted when that history is gone. The empty key that a revision bump
-// leaves behind lies before the first key that etcd's API can name, and is
-// not counted.
+// Content returns the fingerprint of all live keys at rev, or at the latest revision if rev is 0.
+// It reads the member's local data and needs no quorum. It returns ErrCompacted if rev has been
+// compacted. The empty key left by a revision bump sorts before any key that the API can request,
+// so it is not included.
 func (c *Client) Content(ctx context.Context, rev int64) (cluster.Content, error) {
 	hasher := content.NewHasher()
 	from := "\x00"
 	for {
-		r, err := c.c.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(page),
+		r, err := c.c.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(contentPageSize),
 			clientv3.WithRev(rev), clientv3.WithSerializable())
-		if is(err, rpctypes.ErrGRPCCompacted) {
+		if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
 			return cluster.Content{}, i18n.Errorf("read content at revision %d: %w", rev, ErrCompacted)
 		}
 		if err != nil {
-			return cluster.Content{}, failed(fmt.Sprintf("read content at revision %d", rev), err)
+			return cluster.Content{}, wrapError(i18n.Textf("read content at revision %d", rev), err)
 		}
 		if rev == 0 {
 			rev = r.Header.Revision

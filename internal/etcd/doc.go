@@ -1,4 +1,4 @@
-// Package etcd speaks with live etcd members over their client port. A Client
-// is one member: whatever it answers is that member's view, never a mixture of
-// several. The etcd client library stops at this package.
+// Package etcd is the client for running etcd members. A [Client] talks to exactly one member, so
+// every response is that member's view and never a mix of several. It hides the etcd client library
+// from the rest of Salvor.
 package etcd

@@ -12,35 +12,35 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Errors that callers have to tell apart, whatever wraps them.
+// Errors that callers can test for with errors.Is.
 var (
-	// ErrCompacted: the revision is below the compacted one.
+	// ErrCompacted means that the requested revision has been compacted.
 	ErrCompacted = i18n.Errorf("the revision is compacted")
-	// ErrNotFound: the cluster has no such member.
+	// ErrNotFound means that the cluster has no member with the given ID.
 	ErrNotFound = i18n.Errorf("the cluster has no such member")
-	// ErrRounded: the ID is a member's, rounded to a floating-point number.
+	// ErrRounded means that the given ID is a member's ID after rounding to a floating-point number.
 	ErrRounded = i18n.Errorf("the ID was rounded to a floating-point number, as jq does")
 )
 
-// is tells whether err is one of etcd's own errors, by its text: a client call
-// may hand it over as a gRPC status or as an rpctypes.EtcdError.
-func is(err, want error) bool {
+// isEtcdError reports whether err is the etcd error want. It compares descriptions, because a
+// client call may return either a gRPC status or an rpctypes.EtcdError.
+func isEtcdError(err, want error) bool {
 	return err != nil && rpctypes.ErrorDesc(toStatus(err)) == rpctypes.ErrorDesc(want)
 }
 
-// login tells that etcd wants a user, or another one.
-func login(err error) bool {
+// isAuthError reports whether etcd rejected the user's credentials or permissions, or requires a user.
+func isAuthError(err error) bool {
 	for _, e := range []error{
 		rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCAuthFailed, rpctypes.ErrGRPCInvalidAuthToken, rpctypes.ErrGRPCAuthOldRevision, rpctypes.ErrGRPCPermissionDenied,
 	} {
-		if is(err, e) {
+		if isEtcdError(err, e) {
 			return true
 		}
 	}
 	return false
 }
 
-// toStatus looks through wrapping for something that carries etcd's text.
+// toStatus unwraps err to a gRPC status error with etcd's message. It returns other errors unchanged.
 func toStatus(err error) error {
 	var e rpctypes.EtcdError
 	if errors.As(err, &e) {
@@ -52,17 +52,17 @@ func toStatus(err error) error {
 	return err
 }
 
-// passing tells whether an error of a membership change goes away by itself:
-// etcd refuses changes for some 5 s after peers have connected (HealthInterval
-// in server/etcdserver/server.go), and while there is no leader.
-func passing(err error) bool {
+// isTransient reports whether err is likely to go away without intervention. etcd rejects membership
+// changes while there is no leader, and for about 5 s after peers connect (HealthInterval in
+// server/etcdserver/server.go).
+func isTransient(err error) bool {
 	for _, e := range []error{
 		rpctypes.ErrGRPCUnhealthy, rpctypes.ErrGRPCMemberNotEnoughStarted, rpctypes.ErrGRPCNoLeader,
 		rpctypes.ErrGRPCNotLeader, rpctypes.ErrGRPCLeaderChanged, rpctypes.ErrGRPCTimeout,
 		rpctypes.ErrGRPCTimeoutDueToLeaderFail, rpctypes.ErrGRPCTimeoutDueToConnectionLost,
 		rpctypes.ErrGRPCTimeoutWaitAppliedIndex, rpctypes.ErrGRPCRequestTooManyRequests,
 	} {
-		if is(err, e) {
+		if isEtcdError(err, e) {
 			return true
 		}
 	}
@@ -78,16 +78,16 @@ func Expired(ctx context.Context) bool {
 	return ctx.Err() != nil || ok && !time.Now().Before(deadline)
 }
 
-// retry calls try until it succeeds, fails for good, or limit has passed. Each
-// attempt is given 5 s; an attempt that ran out of time is repeated.
-func retry(ctx context.Context, limit time.Duration, again func(error) bool, try func(context.Context) error) error {
+// retry calls try until it succeeds, returns an error that is not retryable, or limit has passed. Each
+// attempt has a timeout of 5 s, and one that times out is always retried.
+func retry(ctx context.Context, limit time.Duration, retryable func(error) bool, try func(context.Context) error) error {
 	end := time.Now().Add(limit)
 	for {
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err := try(one)
 		late := Expired(one)
 		cancel()
-		if err == nil || ctx.Err() != nil || time.Now().After(end) || (!late && !again(err)) {
+		if err == nil || ctx.Err() != nil || time.Now().After(end) || (!late && !retryable(err)) {
 			return err
 		}
 		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {

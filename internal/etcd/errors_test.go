@@ -27,7 +27,7 @@ func TestRetry(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				// An attempt inherits this earlier deadline. It passes, but ctx.Err() stays nil.
 				ctx, attempts := pendingTimer{t.Context(), time.Now().Add(time.Second)}, 0
-				err := retry(ctx, time.Minute, passing, func(ctx context.Context) error {
+				err := retry(ctx, time.Minute, isTransient, func(ctx context.Context) error {
 					if attempts++; attempts > 1 {
 						return nil
 					}

@@ -16,31 +16,31 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// heard keeps the last error of a client's connections: gRPC hands on its text
-// alone, and whether a member is stopped must not depend on a text.
-type heard struct {
+// connErrorRecorder records the last network error on a client's connections. gRPC passes on only the
+// error's text, and deciding whether a member is stopped must not depend on parsing that.
+type connErrorRecorder struct {
 	mu  sync.Mutex
 	err error
 }
 
-func (h *heard) note(err error) {
+func (h *connErrorRecorder) record(err error) {
 	if err == nil || errors.Is(err, net.ErrClosed) {
-		return // closed by this side, for what was noted before
+		return // we closed it ourselves, after the error that is already recorded
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.err = err
 }
 
-func (h *heard) last() error {
+func (h *connErrorRecorder) last() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.err
 }
 
-// listen gives the options with which a client's connections are heard. They go to
-// the member itself, through no proxy.
-func (h *heard) listen(endpoint string, conf *tls.Config) []grpc.DialOption {
+// dialOptions returns the options that make a client's connections report their errors to h. The
+// connections go directly to the member and ignore any proxy settings.
+func (h *connErrorRecorder) dialOptions(endpoint string, conf *tls.Config) []grpc.DialOption {
 	secure := conf != nil
 	if scheme, _, ok := strings.Cut(endpoint, "://"); ok {
 		secure = scheme == "https" || scheme == "unixs"
@@ -52,13 +52,13 @@ func (h *heard) listen(endpoint string, conf *tls.Config) []grpc.DialOption {
 		}
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 		if err != nil {
-			h.note(err)
+			h.record(err)
 			return nil, err
 		}
 		if secure {
-			return conn, nil // heard above TLS
+			return conn, nil // recordingCredentials wraps the TLS connection instead
 		}
-		return hearing{conn, h}, nil
+		return recordingConn{conn, h}, nil
 	})}
 	if !secure {
 		return out
@@ -66,73 +66,72 @@ func (h *heard) listen(endpoint string, conf *tls.Config) []grpc.DialOption {
 	if conf == nil {
 		conf = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
-	return append(out, grpc.WithTransportCredentials(shaken{credentials.NewTLS(conf), h}))
+	return append(out, grpc.WithTransportCredentials(recordingCredentials{credentials.NewTLS(conf), h}))
 }
 
-// hearing is a connection whose errors are noted.
-type hearing struct {
+// recordingConn is a connection that records its errors.
+type recordingConn struct {
 	net.Conn
-	h *heard
+	h *connErrorRecorder
 }
 
-func (c hearing) Read(b []byte) (int, error) {
+func (c recordingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.h.note(err)
+	c.h.record(err)
 	return n, err
 }
 
-func (c hearing) Write(b []byte) (int, error) {
+func (c recordingConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
-	c.h.note(err)
+	c.h.record(err)
 	return n, err
 }
 
-// shaken are credentials whose failed handshakes are noted. With TLS 1.3 a server
-// refuses a client's certificate only after that, in the first answer.
-type shaken struct {
+// recordingCredentials records TLS handshake errors, and later errors on the connection. With TLS
+// 1.3, a server rejects a client certificate only after the handshake, on the first read.
+type recordingCredentials struct {
 	credentials.TransportCredentials
-	h *heard
+	h *connErrorRecorder
 }
 
-func (s shaken) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (s recordingCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, info, err := s.TransportCredentials.ClientHandshake(ctx, authority, raw)
 	if err != nil {
-		s.h.note(err)
+		s.h.record(err)
 		return nil, nil, err
 	}
-	return hearing{conn, s.h}, info, nil
+	return recordingConn{conn, s.h}, info, nil
 }
 
-func (s shaken) Clone() credentials.TransportCredentials {
-	return shaken{s.TransportCredentials.Clone(), s.h}
+func (s recordingCredentials) Clone() credentials.TransportCredentials {
+	return recordingCredentials{s.TransportCredentials.Clone(), s.h}
 }
 
-// unary gives a call that found no connection the error of the connection.
-func (h *heard) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+// unary is an interceptor that adds the recorded connection error to an Unavailable error.
+func (h *connErrorRecorder) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	err := invoke(ctx, method, req, reply, cc, opts...)
 	if cause := h.last(); cause != nil && status.Code(err) == codes.Unavailable {
-		return unreached{err, cause}
+		return unreachableError{err, cause}
 	}
 	return err
 }
 
-// unreached is gRPC's error with the one that caused it.
-type unreached struct{ err, cause error }
+// unreachableError is a gRPC error together with the connection error that caused it.
+type unreachableError struct{ err, cause error }
 
-func (u unreached) Error() string              { return u.err.Error() }
-func (u unreached) Unwrap() []error            { return []error{u.err, u.cause} }
-func (u unreached) GRPCStatus() *status.Status { return status.Convert(u.err) }
+func (u unreachableError) Error() string              { return u.err.Error() }
+func (u unreachableError) Unwrap() []error            { return []error{u.err, u.cause} }
+func (u unreachableError) GRPCStatus() *status.Status { return status.Convert(u.err) }
 
-// Reason says of which kind the error is, by gRPC's code, etcd's own error, or the
-// error of the connection.
-func (p plain) Reason() cluster.Reason {
+// Reason classifies the error by its gRPC code, its etcd error, or the underlying connection error.
+func (p clientError) Reason() cluster.Reason {
 	if errors.Is(p.err, context.DeadlineExceeded) {
 		return cluster.ReasonSilent
 	}
-	if login(p.err) {
+	if isAuthError(p.err) {
 		return cluster.ReasonLogin
 	}
-	var u unreached
+	var u unreachableError
 	switch status.Code(toStatus(p.err)) {
 	case codes.DeadlineExceeded:
 		return cluster.ReasonSilent

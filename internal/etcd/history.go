@@ -12,20 +12,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Change is one write as a member's history shows it.
+// Change is one write in a member's revision history.
 type Change struct {
 	Key string
-	// Revision is that of the write, Deleted tells that it removed the key.
+	// Revision is the revision of the write. Deleted is true if it deleted the key.
 	Revision int64
 	Deleted  bool
-	// Value is what was written, with the revisions that created and last changed the key.
-	// They are empty for a deletion: At returns what the key held before.
+	// Value is the new value, and Created and Modified are the key's create and mod revisions. They
+	// are zero for a deletion; use At to get the previous value.
 	Value             []byte
 	Created, Modified int64
 }
 
-// Reach is the part of the history that was read: all from the one revision to the
-// other.
+// RevisionRange is the inclusive range of revisions that History read.
 type Reach struct {
 	From, To int64
 }
@@ -63,17 +62,17 @@ func (c *Client) History(ctx context.Context, since int64, fn func(Change) error
 func (c *Client) replay(ctx context.Context, r Reach, useProgress bool, fn func(Change) error) (compacted int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	what := fmt.Sprintf("read the history from revision %d", r.From)
-	answers := c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
+	what := i18n.Textf("read the history from revision %d", r.From)
+	responses := c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
 	if useProgress {
 		go c.requestProgress(ctx)
 	}
-	for a := range answers {
+	for a := range responses {
 		if a.CompactRevision != 0 {
 			return a.CompactRevision, nil
 		}
 		if a.Err() != nil {
-			return 0, failed(what, a.Err())
+			return 0, wrapError(what, a.Err())
 		}
 		if useProgress && a.IsProgressNotify() && a.Header.Revision >= r.To {
 			return 0, nil
@@ -137,15 +136,15 @@ func (c *Client) compacted(ctx context.Context, rev int64) (bool, error) {
 	return false, err
 }
 
-// At gives a key as it was at a revision: what wrote it last until then, and whether it
-// was there. It is ErrCompacted where the history does not reach back so far.
+// At returns the last write of key at or before rev, and whether the key existed then. It returns
+// ErrCompacted if rev has been compacted.
 func (c *Client) At(ctx context.Context, key string, rev int64) (Change, bool, error) {
 	r, err := c.c.Get(ctx, key, clientv3.WithRev(rev), clientv3.WithSerializable())
 	switch {
-	case is(err, rpctypes.ErrGRPCCompacted):
+	case isEtcdError(err, rpctypes.ErrGRPCCompacted):
 		return Change{}, false, i18n.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)
 	case err != nil:
-		return Change{}, false, failed(fmt.Sprintf("read %s at revision %d", key, rev), err)
+		return Change{}, false, wrapError(i18n.Textf("read %s at revision %d", key, rev), err)
 	case len(r.Kvs) == 0:
 		return Change{}, false, nil
 	}

@@ -10,15 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ErrTaken says that another holds a turn.
-var ErrTaken = i18n.Errorf("another has the turn")
+// ErrTaken means that another owner holds the lease.
+var ErrTaken = i18n.Errorf("the lease is held by another owner")
 
-// ErrLost says that a turn was lost: it expired, or another has it now.
-var ErrLost = i18n.Errorf("the turn was lost")
+// ErrLost means that a lease has expired or another owner holds it now.
+var ErrLost = i18n.Errorf("the lease was lost")
 
-// Turn is the exclusive right to do something, held by a lease: it ends by
-// itself when its holder dies or stands still. Who holds it asks Fence right
-// before what must not be done twice.
+// Lease is an exclusive lock on a key, backed by an etcd lease. It expires if its holder dies or
+// stalls. The holder must call Fence immediately before any action that must not happen twice.
 type Turn struct {
 	c       *Client
 	key     string
@@ -31,13 +30,13 @@ type Turn struct {
 	done chan struct{}
 }
 
-// Take takes the turn that a key stands for, or ErrTaken with the holder's
-// name. The turn is kept until End, or until this process stands still for ttl.
-// It writes one key to etcd, and needs a quorum.
+// AcquireLease acquires the lease on key, or returns ErrTaken with the name of its holder. The
+// lease is renewed until Release is called, and expires if this process stalls for ttl. It writes
+// one key to etcd and needs a quorum.
 func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration) (*Turn, error) {
 	granted, err := c.c.Grant(ctx, int64(ttl/time.Second))
 	if err != nil {
-		return nil, failed("take the turn", err)
+		return nil, wrapError(i18n.Textf("acquire the lease"), err)
 	}
 	r, err := c.c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0)).
 		Then(clientv3.OpPut(key, owner, clientv3.WithLease(granted.ID))).Else(clientv3.OpGet(key)).Commit()
@@ -46,23 +45,23 @@ func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration)
 		defer cancel()
 		_, revokeErr := c.c.Revoke(end, granted.ID)
 		if err != nil {
-			return nil, errors.Join(failed("take the turn", err), failed("give the lease back", revokeErr))
+			return nil, errors.Join(wrapError(i18n.Textf("acquire the lease"), err), wrapError(i18n.Textf("revoke the unused lease"), revokeErr))
 		}
-		holder := "nobody any more"
+		holder := i18n.Textf("it has since been released")
 		if kvs := r.Responses[0].GetResponseRange().Kvs; len(kvs) > 0 {
-			holder = string(kvs[0].Value)
+			holder = i18n.Verbatim(string(kvs[0].Value))
 		}
 		return nil, i18n.Errorf("%w: %s", ErrTaken, holder)
 	}
 	t := &Turn{c: c, key: key, owner: owner, lease: granted.ID, created: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
-	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	renewCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	t.stop = stop
-	go t.keep(life)
+	go t.keepAlive(renewCtx)
 	return t, nil
 }
 
-// keep renews the lease, until the turn ends or is lost.
-func (t *Turn) keep(ctx context.Context) {
+// keepAlive renews the lease until ctx is canceled.
+func (t *Turn) keepAlive(ctx context.Context) {
 	defer close(t.done)
 	tick := time.NewTicker(t.ttl / 4)
 	defer tick.Stop()
@@ -73,21 +72,21 @@ func (t *Turn) keep(ctx context.Context) {
 		case <-tick.C:
 		}
 		once, cancel := context.WithTimeout(ctx, t.ttl/4)
-		_, _ = t.c.c.KeepAliveOnce(once, t.lease) // Fence finds out
+		_, _ = t.c.c.KeepAliveOnce(once, t.lease) // Fence detects a lost lease
 		cancel()
 	}
 }
 
-// Fence asks etcd whether the turn is still held, and gives until when it is
-// safe to act on that; ErrLost if it is not.
+// Fence renews the lease and confirms that it is still held. It returns the time until which it is
+// safe to rely on that, or ErrLost.
 func (t *Turn) Fence(ctx context.Context) (time.Time, error) {
 	begin := time.Now()
 	if _, err := t.c.c.KeepAliveOnce(ctx, t.lease); err != nil {
-		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, failed("renew the lease", err))
+		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, wrapError(i18n.Textf("renew the lease"), err))
 	}
 	r, err := t.c.c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(t.key), "=", t.created)).Commit()
 	if err != nil {
-		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, failed("ask for the turn", err))
+		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, wrapError(i18n.Textf("check the lease"), err))
 	}
 	if !r.Succeeded {
 		return time.Time{}, ErrLost
@@ -95,25 +94,26 @@ func (t *Turn) Fence(ctx context.Context) (time.Time, error) {
 	return begin.Add(t.ttl / 2), nil
 }
 
-// End gives the turn back, so that the next need not wait for its expiry.
+// Release gives up the lease, so that the next owner does not have to wait for it to expire.
 func (t *Turn) End(ctx context.Context) error {
 	t.stop()
 	<-t.done
 	_, err := t.c.c.Revoke(ctx, t.lease)
-	return failed("give the turn back", err)
+	return wrapError(i18n.Textf("release the lease"), err)
 }
 
-// Put writes one small key of Salvor's own; it needs a quorum.
+// Put writes one of Salvor's own small keys. It needs a quorum.
 func (c *Client) Put(ctx context.Context, key, value string) error {
 	_, err := c.c.Put(ctx, key, value)
-	return failed("write key "+key, err)
+	return wrapError(i18n.Textf("write key %s", key), err)
 }
 
-// ReadAll gives the few keys of Salvor's own below a prefix; it needs a quorum.
+// ReadAll returns all keys with the prefix in one request, so it is meant for Salvor's own few
+// keys. It needs a quorum.
 func (c *Client) ReadAll(ctx context.Context, prefix string) (map[string]string, error) {
 	r, err := c.c.Get(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {
-		return nil, failed("read keys below "+prefix, err)
+		return nil, wrapError(i18n.Textf("read keys under %s", prefix), err)
 	}
 	all := map[string]string{}
 	for _, kv := range r.Kvs {

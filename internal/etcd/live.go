@@ -18,40 +18,42 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// readLimit bounds the one linearizable read that tells a quorum from none:
-// longer than an election (1 s by default), shorter than a person's patience.
-const readLimit = 2 * time.Second
+// readTimeout is the timeout of the linearizable read that tests for quorum. It is longer than an
+// election (1 s by default), but short enough for interactive use.
+const readTimeout = 2 * time.Second
 
-// Live asks a running member what it knows. Nothing is written, not even to
-// raft's log: alarms are taken from the member's own status, because etcd
-// sends even their listing through raft. No hash is asked for: see HashKV for
-// what it costs. Each part that cannot be had is
-// unknown with its reason; ctx bounds the whole. A member that does not answer
-// at all is one unknown.
+// Live returns the status of a running member. Each part that cannot be read is unknown, with its
+// reason. If the member does not respond at all, the whole result is unknown. ctx limits the total
+// time.
 //
-// One of all members takes the login for a learner, where etcd has passwords.
+// Live writes nothing, not even to the raft log: it takes the alarms from the member's status, because
+// listing them goes through raft. It does not call HashKV, which is expensive.
+//
+// A learner cannot authenticate users, so if auth is enabled, Live logs in at one of the members in
+// all.
 func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
-	live := askLive(ctx, m, files, all)
+	live := queryLive(ctx, m, files, all)
 	closed := slices.ContainsFunc([]error{syscall.ECONNRESET, syscall.EPIPE, io.EOF}, func(err error) bool { return strings.Contains(live.Why, err.Error()) })
 	if closed && ctx.Err() == nil {
 		// A member that crashes closes its connections, and so does one that rejects our TLS
 		// settings. Only the second does so again.
-		return askLive(ctx, m, files, all)
+		return queryLive(ctx, m, files, all)
 	}
 	return live
 }
 
-func askLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []cluster.Member) cluster.Known[cluster.LiveMember] {
+func queryLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []cluster.Member) cluster.Known[cluster.LiveMember] {
 	c, err := Dial(ctx, m.ClientURLs, files)
 	if err != nil {
 		return cluster.Unknown[cluster.LiveMember]("%v", err)
 	}
 	defer c.Close()
 	live, err := c.Status(ctx)
-	if said := (plain{}); errors.As(err, &said) && is(said.err, rpctypes.ErrGRPCNotSupportedForLearner) && c.loginElsewhere(ctx, files, all) {
+	if clientErr := (clientError{}); errors.As(err, &clientErr) && isEtcdError(clientErr.err, rpctypes.ErrGRPCNotSupportedForLearner) && c.loginElsewhere(ctx, files, all) {
 		live, err = c.Status(ctx)
 	}
 	if err != nil {
@@ -64,8 +66,8 @@ func askLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []clu
 	wait.Go(func() { members = cluster.From(c.Members(ctx)) })
 	wait.Wait()
 	if quorum.Value {
-		// A follower may have been behind what was acknowledged before it was asked,
-		// and cannot be after a linearizable read.
+		// A follower's first status may have lagged behind acknowledged writes. After a linearizable
+		// read it cannot, so query it again.
 		if later, err := c.Status(ctx); err == nil {
 			// After it has received a snapshot, a member reports an old applied index.
 			later.Idle = later.AppliedIndex == later.Index && later.AppliedIndex == live.AppliedIndex && later.Revision == live.Revision
@@ -83,7 +85,7 @@ func askLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []clu
 // kubeSystem reads the UID and the creation time of the namespace kube-system from the member's
 // own data. The UID is absent if the value cannot be read or is encrypted.
 func (c *Client) kubeSystem(ctx context.Context) (uid cluster.Known[string], created time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, readLimit/4)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout/4)
 	defer cancel()
 	const key = kube.Root + "namespaces/kube-system"
 	value, found, err := c.Get(ctx, key)
@@ -97,13 +99,12 @@ func (c *Client) kubeSystem(ctx context.Context) (uid cluster.Known[string], cre
 	return cluster.Known[string]{Value: o.UID, OK: err == nil && o.UID != ""}, o.Created
 }
 
-// Status is what the member says of itself. Linearizable and Members are
-// unknown: they take calls of their own. It works without quorum and on a
-// learner.
+// Status returns the member's own status. It leaves Linearizable and Members unknown, because they
+// need separate calls. It works without quorum and on a learner.
 func (c *Client) Status(ctx context.Context) (cluster.LiveMember, error) {
 	s, err := c.maintenance.Status(ctx, &pb.StatusRequest{})
 	if err != nil {
-		return cluster.LiveMember{}, failed("ask status", err)
+		return cluster.LiveMember{}, wrapError(i18n.Textf("get status"), err)
 	}
 	h := s.GetHeader()
 	live := cluster.LiveMember{
@@ -120,8 +121,8 @@ func (c *Client) Status(ctx context.Context) (cluster.LiveMember, error) {
 	return live, nil
 }
 
-// alarmText is etcd's text form of an AlarmMember in Status.Errors, written by
-// the protobuf libraries with one or two blanks (maintenance.go, Status).
+// alarmText matches an AlarmMember as etcd prints it in Status.Errors (maintenance.go, Status). The
+// protobuf libraries separate the fields with one or two spaces.
 var alarmText = regexp.MustCompile(`^(?:memberID:(\d+))?\s*alarm:([A-Z]+)\s*$`)
 
 func alarmsIn(errs []string) cluster.Known[[]cluster.Alarm] {
@@ -132,13 +133,13 @@ func alarmsIn(errs []string) cluster.Known[[]cluster.Alarm] {
 		}
 		m := alarmText.FindStringSubmatch(e)
 		if m == nil {
-			return cluster.Unknown[[]cluster.Alarm]("the member names an alarm in words that are not understood: %q", e)
+			return cluster.Unknown[[]cluster.Alarm]("cannot parse the member's alarm: %q", e)
 		}
 		id := uint64(0)
 		if m[1] != "" {
 			v, err := strconv.ParseUint(m[1], 10, 64)
 			if err != nil {
-				return cluster.Unknown[[]cluster.Alarm]("the member names an alarm in words that are not understood: %q", e)
+				return cluster.Unknown[[]cluster.Alarm]("cannot parse the member's alarm: %q", e)
 			}
 			id = v
 		}
@@ -147,32 +148,41 @@ func alarmsIn(errs []string) cluster.Known[[]cluster.Alarm] {
 	return cluster.Is(alarms)
 }
 
-// Linearizable tells whether the member reaches a quorum, by one linearizable
-// read of a key that need not exist, within 2 s. It is unknown when the answer
-// proves nothing: a learner must not answer, and an alarm may refuse reads.
+// Linearizable reports whether the member can reach a quorum, by making a linearizable read with a 2 s
+// timeout. The result is unknown if the response proves nothing, for example because the member is a
+// learner or an alarm rejects reads.
 func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	_, err := c.c.Get(ctx, "/salvor/health", clientv3.WithCountOnly())
 	switch {
 	case err == nil:
 		return cluster.Is(true)
-	case is(err, rpctypes.ErrGRPCPermissionDenied):
-		// Permission is judged after the quorum has answered.
-		return cluster.Known[bool]{OK: true, Value: true, Why: short(err), Reason: cluster.ReasonLogin}
-	case is(err, rpctypes.ErrGRPCNotSupportedForLearner), is(err, rpctypes.ErrGRPCCorrupt), login(err):
-		return cluster.Unknown[bool]("%v", plain{err})
+	case isEtcdError(err, rpctypes.ErrGRPCPermissionDenied):
+		// etcd checks permissions only after the quorum has responded.
+		return knownWithCause(true, err).For(cluster.ReasonLogin)
+	case isEtcdError(err, rpctypes.ErrGRPCNotSupportedForLearner), isEtcdError(err, rpctypes.ErrGRPCCorrupt), isAuthError(err):
+		return cluster.Unknown[bool]("%v", clientError{err})
 	}
-	return cluster.Known[bool]{OK: true, Value: false, Why: short(err)}
+	return knownWithCause(false, err)
 }
 
-// Members is the member list as this member sees it, without asking a quorum,
-// ordered by ID.
+// knownWithCause returns a known value that also records the error from which it was concluded.
+func knownWithCause(value bool, err error) cluster.Known[bool] {
+	why := errorSummary(err)
+	k := cluster.Known[bool]{OK: true, Value: value, Why: why.String()}
+	if why.IsTranslatable() {
+		k.WhyText = why
+	}
+	return k
+}
+
+// Members returns this member's local view of the member list, ordered by ID. It needs no quorum.
 func (c *Client) Members(ctx context.Context) ([]cluster.MemberEntry, error) {
 	return c.members(ctx, clientv3.WithSerializable())
 }
 
-// MemberList is the member list as the quorum sees it, ordered by ID.
+// MemberList returns the member list from a linearizable read, ordered by ID. It needs a quorum.
 func (c *Client) MemberList(ctx context.Context) ([]cluster.MemberEntry, error) {
 	return c.members(ctx)
 }
@@ -180,12 +190,12 @@ func (c *Client) MemberList(ctx context.Context) ([]cluster.MemberEntry, error) 
 func (c *Client) members(ctx context.Context, opts ...clientv3.OpOption) ([]cluster.MemberEntry, error) {
 	r, err := c.c.MemberList(ctx, opts...)
 	if err != nil {
-		return nil, failed("list members", err)
+		return nil, wrapError(i18n.Textf("list members"), err)
 	}
-	return entries(r.Members), nil
+	return memberEntries(r.Members), nil
 }
 
-func entries(members []*pb.Member) []cluster.MemberEntry {
+func memberEntries(members []*pb.Member) []cluster.MemberEntry {
 	out := []cluster.MemberEntry{}
 	for _, m := range members {
 		out = append(out, cluster.MemberEntry{
@@ -198,19 +208,19 @@ func entries(members []*pb.Member) []cluster.MemberEntry {
 	return out
 }
 
-// HashKV is the member's hash of its key bucket at rev; 0 means its newest
-// revision. Hashes compare only at equal revision and compact revision.
-// DANGER: the member scans its whole key bucket for it and holds the lock of
-// its backend all the while (mvcc/kvstore.go, hashByRev): writes stall, for
-// seconds where the db has gigabytes, and giving up the question does not end
-// the scan. Ask one member after the other.
+// HashKV returns the member's hash of its key bucket at rev, or at the latest revision if rev is 0.
+// Two hashes are comparable only if their revisions and their compact revisions are equal.
+//
+// Warning: the member holds its backend lock while it scans the whole bucket (mvcc/kvstore.go,
+// hashByRev). Writes stall, for seconds with a db of several gigabytes, and canceling the request does
+// not stop the scan. Query one member at a time.
 func (c *Client) HashKV(ctx context.Context, rev int64) (cluster.HashKV, error) {
 	h, err := c.maintenance.HashKV(ctx, &pb.HashKVRequest{Revision: rev})
 	if err != nil {
-		return cluster.HashKV{}, failed("ask hash", err)
+		return cluster.HashKV{}, wrapError(i18n.Textf("get KV hash"), err)
 	}
 	out := cluster.HashKV{Revision: h.HashRevision, CompactRevision: h.CompactRevision, Hash: h.Hash}
-	if out.Revision == 0 { // etcd before 3.5.8 does not say
+	if out.Revision == 0 { // etcd before 3.5.8 does not report it
 		out.Revision = h.GetHeader().GetRevision()
 		if rev != 0 {
 			out.Revision = rev

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,34 +11,33 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// changeLimit is how long a membership change is retried while the cluster
-// refuses it for a reason that passes: twice etcd's 5 s and some.
-const changeLimit = 15 * time.Second
+// changeTimeout is how long a membership change is retried after transient errors. It is well over
+// twice etcd's health interval of 5 s.
+const changeTimeout = 15 * time.Second
 
-// RemoveMember takes a member out of the cluster. A removed ID can never come
-// back. It is ErrNotFound when the cluster has no such member; refusals that
-// pass are retried for 15 s.
+// RemoveMember removes a member from the cluster. A removed ID can never rejoin. It returns
+// ErrNotFound if there is no such member. Transient errors are retried for 15 s.
 func (c *Client) RemoveMember(ctx context.Context, id cluster.ID) error {
-	err := retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+	err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
 		_, err := c.c.MemberRemove(ctx, uint64(id))
 		return err
 	})
-	if is(err, rpctypes.ErrGRPCMemberNotFound) {
+	if isEtcdError(err, rpctypes.ErrGRPCMemberNotFound) {
 		return i18n.Errorf("remove member %s: %w", id, c.notFound(ctx, id))
 	}
-	return failed(fmt.Sprintf("remove member %s", id), err)
+	return wrapError(i18n.Textf("remove member %s", id), err)
 }
 
-// UpdateMember changes the peer URLs of a member. Refusals that pass are retried for 15 s.
+// UpdateMember changes a member's peer URLs. Transient errors are retried for 15 s.
 func (c *Client) UpdateMember(ctx context.Context, id cluster.ID, peerURLs []string) error {
-	return failed(fmt.Sprintf("update member %s", id), retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+	return wrapError(i18n.Textf("update member %s", id), retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
 		_, err := c.c.MemberUpdate(ctx, uint64(id), peerURLs)
 		return err
 	}))
 }
 
-// notFound is ErrNotFound, or ErrRounded where a member has the ID that a reader of
-// floating-point numbers would make this one of: that member is still there.
+// notFound returns ErrNotFound, or ErrRounded if id is an existing member's ID after rounding to a
+// floating-point number. In that case the member is still in the cluster.
 func (c *Client) notFound(ctx context.Context, id cluster.ID) error {
 	list, err := c.MemberList(ctx)
 	if err != nil {
@@ -50,26 +48,26 @@ func (c *Client) notFound(ctx context.Context, id cluster.ID) error {
 		known = append(known, m.ID)
 	}
 	if real, ok := id.Unrounded(known); ok {
-		return i18n.Errorf("%w: member %s has the exact one", ErrRounded, real)
+		return i18n.Errorf("%w: the exact ID is %s", ErrRounded, real)
 	}
 	return ErrNotFound
 }
 
-// AddLearner announces a member without a vote and gives its entry, which has
-// no name until the member starts. A learner with these peer URLs that is
-// there already is an error of etcd's ("Peer URLs already exists"); refusals
-// that pass are retried for 15 s.
+// AddLearner adds a non-voting member and returns its entry, which has no name until the member
+// starts. If a learner with these peer URLs exists and has not started yet, it returns that one.
+// Any other member with these URLs causes etcd's error "Peer URLs already exists". Transient errors
+// are retried for 15 s.
 func (c *Client) AddLearner(ctx context.Context, peerURLs []string) (cluster.MemberEntry, error) {
 	var entry cluster.MemberEntry
-	err := retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+	err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
 		r, err := c.c.MemberAddAsLearner(ctx, peerURLs)
 		if err == nil {
 			entry = cluster.MemberEntry{ID: cluster.ID(r.Member.ID), PeerURLs: r.Member.PeerURLs, Learner: true}
 		}
 		return err
 	})
-	if err != nil && is(err, rpctypes.ErrGRPCPeerURLExist) {
-		// An attempt that timed out may have succeeded all the same.
+	if err != nil && isEtcdError(err, rpctypes.ErrGRPCPeerURLExist) {
+		// An attempt that timed out may have succeeded anyway.
 		list, lerr := c.MemberList(ctx)
 		if lerr == nil {
 			if m, ok := ByPeerURLs(list, peerURLs); ok && m.Learner && m.Name == "" {
@@ -77,7 +75,7 @@ func (c *Client) AddLearner(ctx context.Context, peerURLs []string) (cluster.Mem
 			}
 		}
 	}
-	return entry, failed("add learner", err)
+	return entry, wrapError(i18n.Textf("add learner"), err)
 }
 
 // ByPeerURLs finds the member with these peer URLs, in any order.
@@ -91,43 +89,42 @@ func ByPeerURLs(list []cluster.MemberEntry, urls []string) (cluster.MemberEntry,
 	return cluster.MemberEntry{}, false
 }
 
-// promoteStall is how long a learner may stand still before Promote gives up.
+// promoteStall is how long a learner may make no progress before Promote gives up.
 const promoteStall = 60 * time.Second
 
-// ErrLearnerStuck says that a learner did not catch up.
-var ErrLearnerStuck = i18n.Errorf("the learner does not catch up")
+// ErrLearnerStuck means that a learner stopped catching up with the leader.
+var ErrLearnerStuck = i18n.Errorf("the learner is not catching up")
 
-// Promote gives a learner its vote and waits for that as long as the learner
-// makes progress. caught, which may be nil, tells the learner's applied index,
-// 0 when it is not known; Promote gives up when that has stood still for 60 s
-// while etcd says that the learner is not in sync.
-func (c *Client) Promote(ctx context.Context, id cluster.ID, caught func(context.Context) uint64) error {
+// Promote makes a learner a voting member, waiting for as long as the learner makes progress.
+// appliedIndex, which may be nil, returns the learner's applied index, or 0 if it is unknown. Promote
+// gives up if that has not advanced for 60 s and etcd still reports the learner as not in sync.
+func (c *Client) Promote(ctx context.Context, id cluster.ID, appliedIndex func(context.Context) uint64) error {
 	var seen uint64
 	moved := time.Now()
 	for {
-		err := retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+		err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
 			_, err := c.c.MemberPromote(ctx, uint64(id))
 			return err
 		})
 		switch {
-		case err == nil, is(err, rpctypes.ErrGRPCMemberNotLearner):
+		case err == nil, isEtcdError(err, rpctypes.ErrGRPCMemberNotLearner):
 			return nil
-		case is(err, rpctypes.ErrGRPCMemberNotFound):
+		case isEtcdError(err, rpctypes.ErrGRPCMemberNotFound):
 			return i18n.Errorf("promote learner %s: %w", id, c.notFound(ctx, id))
-		case !is(err, rpctypes.ErrGRPCLearnerNotReady):
-			return failed(fmt.Sprintf("promote learner %s", id), err)
+		case !isEtcdError(err, rpctypes.ErrGRPCLearnerNotReady):
+			return wrapError(i18n.Textf("promote learner %s", id), err)
 		}
-		if caught != nil {
-			if at := caught(ctx); at > seen {
+		if appliedIndex != nil {
+			if at := appliedIndex(ctx); at > seen {
 				seen, moved = at, time.Now()
 			}
 		}
 		if time.Since(moved) > promoteStall {
-			return i18n.Errorf("promote learner %s: %w: it stands at raft index %d for %s; look at its log and its way to the leader",
+			return i18n.Errorf("promote learner %s: %w: it has been at raft index %d for %s; check its logs and its network connection to the leader",
 				id, ErrLearnerStuck, seen, promoteStall)
 		}
 		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {
-			return failed(fmt.Sprintf("promote learner %s", id), err)
+			return wrapError(i18n.Textf("promote learner %s", id), err)
 		}
 	}
 }
@@ -138,9 +135,9 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, caught func(context
 // Raft silently abandons a transfer that takes longer than one election timeout,
 // and etcd then waits forever. The request is therefore repeated for 15 s.
 func (c *Client) MoveLeader(ctx context.Context, to cluster.ID) error {
-	return failed(fmt.Sprintf("move leadership to %s", to), retry(ctx, changeLimit, passing, func(ctx context.Context) error {
+	return wrapError(i18n.Textf("move leadership to %s", to), retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
 		_, err := c.c.MoveLeader(ctx, uint64(to))
-		if is(err, rpctypes.ErrGRPCNotLeader) {
+		if isEtcdError(err, rpctypes.ErrGRPCNotLeader) {
 			return nil
 		}
 		return err

@@ -21,50 +21,50 @@ import (
 )
 
 const (
-	// loginLimit bounds a login. It takes a quorum, since etcd writes it into raft's
-	// log, and a tenth of a second of a CPU, which a starved machine gives late.
-	loginLimit = 5 * time.Second
-	// tokenAge is how long a token is used: etcd forgets an idle one after five
-	// minutes (--auth-token-ttl).
+	// loginTimeout limits a login. Logging in needs a quorum, because it goes through raft, and about
+	// 0.1 s of CPU time, which can take much longer on an overloaded host.
+	loginTimeout = 5 * time.Second
+	// tokenAge is how long a token is used. etcd expires an idle one after five minutes
+	// (--auth-token-ttl).
 	tokenAge = 4 * time.Minute
-	// refusalAge is how long a failed login stands for the next ones.
-	refusalAge = 5 * time.Second
+	// failureAge is how long a failed login is remembered instead of retried.
+	failureAge = 5 * time.Second
 )
 
-// session is the user as whom a client asks, where etcd has users with passwords. It
-// logs in with the first call that needs it. etcd's own client would do so before it
-// has said whether the member is there at all, and wait for a quorum for ever.
+// session authenticates a client with a user name and password. It logs in lazily, on the first call.
+// etcd's own client would log in up front, before reporting whether the member is even reachable, and
+// would wait forever for a quorum.
 type session struct {
 	user, password string
 
 	mu    sync.Mutex
 	token string
 	since time.Time
-	// open is true when this etcd wants no user.
-	open bool
-	// refused is why the last login failed, which is believed for a while.
-	refused error
+	// authDisabled is true if this etcd does not have auth enabled.
+	authDisabled bool
+	// loginErr is the error of the last login. It is reused for failureAge.
+	loginErr error
 }
 
-// Password reads the password of the user whom files name; empty when they name none.
+// Password reads the configured user's password file. It returns "" if no user is configured.
 func Password(files cluster.TLS) (string, error) {
 	if files.User == "" {
 		return "", nil
 	}
 	b, err := os.ReadFile(files.PasswordFile)
 	if err != nil {
-		return "", i18n.Errorf("read the password of etcd's user %s: %w", files.User, err)
+		return "", i18n.Errorf("read the password of etcd user %s: %w", files.User, err)
 	}
-	password := strings.TrimRight(withoutMark(b), "\r\n")
+	password := strings.TrimRight(decodeBOM(b), "\r\n")
 	if password == "" {
-		return "", i18n.Errorf("read the password of etcd's user %s: %s is empty", files.User, files.PasswordFile)
+		return "", i18n.Errorf("read the password of etcd user %s: %s is empty", files.User, files.PasswordFile)
 	}
 	return password, nil
 }
 
-// withoutMark reads a text that may begin with a byte order mark: Notepad writes one before
-// UTF-8, and PowerShell's > writes UTF-16.
-func withoutMark(b []byte) string {
+// decodeBOM decodes text that may start with a byte order mark. Notepad writes one for UTF-8, and
+// PowerShell's > operator writes UTF-16.
+func decodeBOM(b []byte) string {
 	rest, wide := bytes.CutPrefix(b, []byte{0xff, 0xfe})
 	if !wide || len(rest)%2 != 0 {
 		return strings.TrimPrefix(string(b), "\ufeff")
@@ -76,7 +76,7 @@ func withoutMark(b []byte) string {
 	return string(utf16.Decode(units))
 }
 
-// options give every call the user's token; none where no user is configured.
+// options returns the dial options that add the user's token to every call, or nil without a user.
 func (s *session) options() []grpc.DialOption {
 	if s.user == "" {
 		return nil
@@ -89,13 +89,13 @@ func (s *session) unary(ctx context.Context, method string, req, reply any, cc *
 		return invoke(ctx, method, req, reply, cc, opts...)
 	}
 	token, refused := s.login(ctx, cc)
-	err := invoke(with(ctx, token), method, req, reply, cc, opts...)
-	if token != "" && (is(err, rpctypes.ErrGRPCInvalidAuthToken) || is(err, rpctypes.ErrGRPCAuthOldRevision)) {
+	err := invoke(withToken(ctx, token), method, req, reply, cc, opts...)
+	if token != "" && (isEtcdError(err, rpctypes.ErrGRPCInvalidAuthToken) || isEtcdError(err, rpctypes.ErrGRPCAuthOldRevision)) {
 		s.forget(token)
 		token, refused = s.login(ctx, cc)
-		err = invoke(with(ctx, token), method, req, reply, cc, opts...)
+		err = invoke(withToken(ctx, token), method, req, reply, cc, opts...)
 	}
-	if refused != nil && is(err, rpctypes.ErrGRPCUserEmpty) {
+	if refused != nil && isEtcdError(err, rpctypes.ErrGRPCUserEmpty) {
 		return refused
 	}
 	return err
@@ -103,59 +103,59 @@ func (s *session) unary(ctx context.Context, method string, req, reply any, cc *
 
 func (s *session) stream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, stream grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	token, _ := s.login(ctx, cc)
-	return stream(with(ctx, token), desc, cc, method, opts...)
+	return stream(withToken(ctx, token), desc, cc, method, opts...)
 }
 
-func with(ctx context.Context, token string) context.Context {
+func withToken(ctx context.Context, token string) context.Context {
 	if token == "" {
 		return ctx
 	}
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
 }
 
-// login gives the token, or none and why. Without one a call is made all the same:
-// older etcds tell a stranger how they are.
+// login returns a token, or "" and the reason. Callers make their request even without a token,
+// because older etcd versions report their status to unauthenticated clients.
 func (s *session) login(ctx context.Context, cc *grpc.ClientConn) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch age := time.Since(s.since); {
-	case s.open, s.token != "" && age < tokenAge:
+	case s.authDisabled, s.token != "" && age < tokenAge:
 		return s.token, nil
-	case s.refused != nil && age < refusalAge:
-		return "", s.refused
+	case s.loginErr != nil && age < failureAge:
+		return "", s.loginErr
 	}
-	ctx, cancel := context.WithTimeout(ctx, loginLimit)
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	r, err := pb.NewAuthClient(cc).Authenticate(ctx, &pb.AuthenticateRequest{Name: s.user, Password: s.password})
-	s.token, s.since, s.refused = r.GetToken(), time.Now(), nil
+	s.token, s.since, s.loginErr = r.GetToken(), time.Now(), nil
 	switch {
 	case err == nil:
-	case is(err, rpctypes.ErrGRPCAuthNotEnabled):
-		s.open = true
-	case passing(err) && !isUnreached(err):
-		s.refused = errors.Join(context.DeadlineExceeded, err) // nobody leads who could take it
+	case isEtcdError(err, rpctypes.ErrGRPCAuthNotEnabled):
+		s.authDisabled = true
+	case isTransient(err) && !isUnreachable(err):
+		s.loginErr = errors.Join(context.DeadlineExceeded, err) // there is no leader to process the login
 	default:
-		s.refused = err
+		s.loginErr = err
 	}
-	return s.token, s.refused
+	return s.token, s.loginErr
 }
 
-// loginElsewhere gets the token from the first member that gives one:
-// a learner takes no login, and knows those of all others through raft's log.
+// loginElsewhere obtains a token from the first member that issues one. A learner rejects logins, but
+// accepts other members' tokens, which it receives through raft.
 func (c *Client) loginElsewhere(ctx context.Context, files cluster.TLS, all []cluster.Member) bool {
 	for _, m := range all {
 		other, err := Dial(ctx, m.ClientURLs, files)
 		if err != nil {
 			continue
 		}
-		soon, cancel := context.WithTimeout(ctx, readLimit)
+		soon, cancel := context.WithTimeout(ctx, readTimeout)
 		token, _ := other.user.login(soon, other.c.ActiveConnection())
 		cancel()
 		_ = other.Close()
 		if token != "" {
 			c.user.mu.Lock()
 			defer c.user.mu.Unlock()
-			c.user.token, c.user.since, c.user.refused = token, time.Now(), nil
+			c.user.token, c.user.since, c.user.loginErr = token, time.Now(), nil
 			return true
 		}
 	}
@@ -170,7 +170,7 @@ func (s *session) forget(token string) {
 	}
 }
 
-func isUnreached(err error) bool {
-	var u unreached
+func isUnreachable(err error) bool {
+	var u unreachableError
 	return errors.As(err, &u)
 }

@@ -18,31 +18,30 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Snapshot describes a snapshot file that was checked against its trailer.
+// Snapshot describes a snapshot file whose checksum trailer has been verified.
 type Snapshot struct {
 	Path string `json:"path"`
 	// Bytes is the size of the whole file.
 	Bytes int64 `json:"bytes"`
-	// SHA256 is the digest of the whole file.
+	// SHA256 is the checksum of the whole file.
 	SHA256 string `json:"sha256"`
-	// Version is the db's storage version, when the server said it.
+	// Version is the db's storage version, if the server reported it.
 	Version string `json:"version,omitempty"`
 }
 
-// ErrNoTrailer says that a file does not end in the digest that etcd appends.
-var ErrNoTrailer = i18n.Errorf("the file does not end in the right sha256 digest")
+// ErrNoTrailer means that a file does not end with the checksum that etcd appends to a snapshot.
+var ErrNoTrailer = i18n.Errorf("the file does not end with a valid sha256 checksum")
 
-// streamStall is how long a snapshot's stream may be silent.
+// streamStall is how long a snapshot stream may go without data.
 const streamStall = 60 * time.Second
 
-// SaveSnapshot streams the member's db into out, checks it against the digest
-// that ends the stream, and only then gives it its name. It works without a
-// quorum; what comes is this member's own state. A file that is there already
-// is never overwritten. progress counts bytes and may be nil.
+// SaveSnapshot streams the member's db to a temporary file, verifies its checksum trailer, and then
+// renames it to out. It fails if out exists. It works without a quorum, and saves this member's
+// local state. progress counts bytes and may be nil.
 func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(done, total int64)) (Snapshot, error) {
 	switch _, err := os.Lstat(out); {
 	case err == nil:
-		return Snapshot{}, i18n.Errorf("save snapshot: %s exists: choose another name", out)
+		return Snapshot{}, i18n.Errorf("save snapshot: %s already exists: choose another name", out)
 	case !errors.Is(err, os.ErrNotExist):
 		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
@@ -53,14 +52,14 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 	defer part.Close()
 	version, err := c.stream(ctx, part, progress)
 	if err != nil {
-		return Snapshot{}, failed("save snapshot "+out, err)
+		return Snapshot{}, wrapError(i18n.Textf("save snapshot %s", out), err)
 	}
 	if err := part.Sync(); err != nil {
 		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	s, err := CheckTrailer(ctx, part.Name())
 	if err != nil {
-		return Snapshot{}, i18n.Errorf("save snapshot: what the member sent is not whole (a learner sends no digest): %w", err)
+		return Snapshot{}, i18n.Errorf("save snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %w", err)
 	}
 	if err := os.Rename(part.Name(), out); err != nil {
 		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
@@ -69,11 +68,12 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 	return s, durable.SyncDir(filepath.Dir(out))
 }
 
-// stream writes what the member sends; it fails when nothing comes for 60 s.
+// stream copies the member's snapshot to a writer and returns its storage version. It fails if no data
+// arrives for 60 s.
 func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, total int64)) (string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(streamStall, func() { cancel(i18n.Errorf("nothing came for %s", streamStall)) })
+	watchdog := time.AfterFunc(streamStall, func() { cancel(i18n.Errorf("no data received for %s", streamStall)) })
 	defer watchdog.Stop()
 	in, err := c.maintenance.Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, t
 		if err != nil {
 			return "", errors.Join(err, context.Cause(ctx))
 		}
-		watchdog.Stop() // the writer may take its time
+		watchdog.Stop() // a slow writer is not a stall
 		version = r.Version
 		n, err := to.Write(r.Blob)
 		done += int64(n)
@@ -102,10 +102,9 @@ func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, t
 	}
 }
 
-// CheckTrailer reads a snapshot file and holds its content against the sha256
-// digest in its last 32 bytes (etcdutl/snapshot/v3_snapshot.go, checkSnapshot:
-// a db is a whole number of 512-byte blocks, so that 32 bytes over betray the
-// digest). A file that fails is ErrNoTrailer.
+// CheckTrailer verifies a snapshot file against the SHA-256 checksum in its last 32 bytes, and
+// returns ErrNoTrailer if that is missing or wrong. A db is a multiple of 512 bytes long, so 32
+// extra bytes indicate a checksum (etcdutl/snapshot/v3_snapshot.go, checkSnapshot).
 func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -131,7 +130,7 @@ func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	if !bytes.Equal(sum.Sum(nil), want) {
 		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
 	}
-	sum.Write(want) // Sum above left the state as it was
+	sum.Write(want) // Sum does not change the hash state
 	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil
 }
 

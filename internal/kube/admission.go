@@ -8,35 +8,34 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// Hook is one admission webhook that refuses when it cannot be asked.
+// Hook is an admission webhook that fails closed: requests are rejected while it is unreachable.
 type Hook struct {
 	Name string
-	// Namespace and Service are the backend; empty when it is a URL.
+	// Namespace and Service identify the backend. They are empty if it is a URL.
 	Namespace, Service string
-	// Hits are what it stands in the way of: pods, nodes, leases, namespaces,
-	// configmaps, secrets, serviceaccounts, endpointslices, workloads
-	// (deployments and the like), customresourcedefinitions; "everything" for a
-	// rule that matches all resources.
+	// Hits lists the critical resources that it can block: pods, nodes, leases, namespaces, configmaps,
+	// secrets, serviceaccounts, endpointslices, workloads (Deployments and similar) and
+	// customresourcedefinitions, or "everything" for a rule that matches all resources.
 	Hits []string
-	// Conditions tells that matchConditions may exempt some; what they say is
-	// not evaluated.
+	// Conditions is true if it has matchConditions, which may exempt some requests. They are not
+	// evaluated.
 	Conditions bool
 
 	namespaces, objects *metav1.LabelSelector
 }
 
-// NarrowsObjects tells that an object selector may exempt some.
+// HasObjectSelector reports whether an object selector may exempt some objects.
 func (h Hook) NarrowsObjects() bool { return narrows(h.objects) }
 
 func narrows(s *metav1.LabelSelector) bool {
 	return s != nil && len(s.MatchLabels)+len(s.MatchExpressions) > 0
 }
 
-// InNamespace tells whether objects in a namespace with these labels are asked
-// about. A selector that cannot be read exempts nothing.
+// MatchesNamespace reports whether the webhook applies to a namespace with these labels. An invalid
+// selector matches everything.
 func (h Hook) InNamespace(set map[string]string) bool { return selects(h.namespaces, set) }
 
-// OfObject tells the same of objects with these labels.
+// MatchesObject is like MatchesNamespace, for an object's own labels.
 func (h Hook) OfObject(set map[string]string) bool { return selects(h.objects, set) }
 
 func selects(s *metav1.LabelSelector, set map[string]string) bool {
@@ -47,15 +46,15 @@ func selects(s *metav1.LabelSelector, set map[string]string) bool {
 	return err != nil || selector.Matches(labels.Set(set))
 }
 
-// ReadHooks gives the webhooks of a stored ValidatingWebhookConfiguration or
-// MutatingWebhookConfiguration that fail closed.
+// ReadHooks returns the webhooks in a stored ValidatingWebhookConfiguration or
+// MutatingWebhookConfiguration that fail closed and match a critical resource.
 func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 	var out []Hook
 	add := func(w admissionv1.ValidatingWebhook) {
 		if w.FailurePolicy != nil && *w.FailurePolicy == admissionv1.Ignore {
-			return // absent means Fail in v1
+			return // the default in v1 is Fail
 		}
-		h := Hook{Name: w.Name, Hits: hits(w.Rules), Conditions: len(w.MatchConditions) > 0, namespaces: w.NamespaceSelector, objects: w.ObjectSelector}
+		h := Hook{Name: w.Name, Hits: criticalHits(w.Rules), Conditions: len(w.MatchConditions) > 0, namespaces: w.NamespaceSelector, objects: w.ObjectSelector}
 		if s := w.ClientConfig.Service; s != nil {
 			h.Namespace, h.Service = s.Namespace, s.Name
 		}
@@ -65,7 +64,7 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 	}
 	if mutating {
 		var m admissionv1.MutatingWebhookConfiguration
-		if err := into(value, &m); err != nil {
+		if err := decodeTyped(value, &m); err != nil {
 			return nil, err
 		}
 		for _, w := range m.Webhooks {
@@ -75,7 +74,7 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 		return out, nil
 	}
 	var v admissionv1.ValidatingWebhookConfiguration
-	if err := into(value, &v); err != nil {
+	if err := decodeTyped(value, &v); err != nil {
 		return nil, err
 	}
 	for _, w := range v.Webhooks {
@@ -84,9 +83,9 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 	return out, nil
 }
 
-// vital gives the API group and the name of a resource without which a cluster
-// does not get on its feet.
-func vital(resource string) (group, name string) {
+// criticalResource returns the API group and the name in Hook.Hits of a resource that a cluster
+// needs in order to start. It returns empty strings for other resources.
+func criticalResource(resource string) (group, name string) {
 	switch resource {
 	case "pods", "nodes", "namespaces", "configmaps", "secrets", "serviceaccounts":
 		return "", resource
@@ -102,19 +101,18 @@ func vital(resource string) (group, name string) {
 	return "", ""
 }
 
-// hits names the vital resources that the rules match when they are created or
-// updated. Of subresources only those of pods and nodes are vital (binding,
-// status).
-func hits(rules []admissionv1.RuleWithOperations) []string {
+// criticalHits returns the critical resources whose creation or update the rules match. The only
+// critical subresources are those of pods and nodes, such as binding and status.
+func criticalHits(rules []admissionv1.RuleWithOperations) []string {
 	var out []string
 	seen := map[string]bool{}
 	for _, r := range rules {
-		if !writes(r.Operations) {
+		if !createsOrUpdates(r.Operations) {
 			continue
 		}
 		for _, res := range r.Resources {
 			base, sub, _ := strings.Cut(res, "/")
-			group, name := vital(base)
+			group, name := criticalResource(base)
 			switch {
 			case base == "*" && (sub == "" || sub == "*") && inGroups(r.APIGroups, ""):
 				name = "everything"
@@ -141,7 +139,7 @@ func inGroups(groups []string, group string) bool {
 	return false
 }
 
-func writes(ops []admissionv1.OperationType) bool {
+func createsOrUpdates(ops []admissionv1.OperationType) bool {
 	for _, o := range ops {
 		if o == admissionv1.OperationAll || o == admissionv1.Create || o == admissionv1.Update {
 			return true
@@ -150,15 +148,15 @@ func writes(ops []admissionv1.OperationType) bool {
 	return false
 }
 
-// Policy is a ValidatingAdmissionPolicy that denies when it cannot decide, and
-// the kind of its parameters: empty when it takes none.
+// Policy is the parameter kind of a ValidatingAdmissionPolicy. It is empty if the policy takes no
+// parameters.
 type Policy struct{ Group, Kind string }
 
-// ReadPolicy reads a stored ValidatingAdmissionPolicy; closed is false for one
-// that lets pass what it cannot decide.
+// ReadPolicy decodes a stored ValidatingAdmissionPolicy. closed reports whether its failure policy
+// is Fail.
 func ReadPolicy(value []byte) (p Policy, closed bool, err error) {
 	var v admissionv1.ValidatingAdmissionPolicy
-	if err := into(value, &v); err != nil {
+	if err := decodeTyped(value, &v); err != nil {
 		return p, false, err
 	}
 	if k := v.Spec.ParamKind; k != nil {
@@ -171,11 +169,11 @@ func ReadPolicy(value []byte) (p Policy, closed bool, err error) {
 	return p, v.Spec.FailurePolicy == nil || *v.Spec.FailurePolicy == admissionv1.Fail, nil
 }
 
-// PolicyBinding gives the policy that a stored ValidatingAdmissionPolicyBinding
-// puts into force, and whether it denies.
+// PolicyBinding returns the policy that a stored ValidatingAdmissionPolicyBinding refers to, and
+// whether its validation actions include Deny.
 func PolicyBinding(value []byte) (policy string, denies bool, err error) {
 	var b admissionv1.ValidatingAdmissionPolicyBinding
-	if err := into(value, &b); err != nil {
+	if err := decodeTyped(value, &b); err != nil {
 		return "", false, err
 	}
 	for _, a := range b.Spec.ValidationActions {

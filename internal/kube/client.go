@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -23,20 +22,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Client asks one API server with the credentials of a kubeconfig. It speaks
-// plain HTTPS and JSON; the credentials stay in it.
+// Client is a minimal HTTPS and JSON client for one API server, with the credentials from a
+// kubeconfig. It never exposes them.
 type Client struct {
 	url   string
 	token string
 	tls   *tls.Config
 	http  *http.Client
-	// trusted are the CAs, PEM.
-	trusted []byte
+	// caPEM holds the trusted CA certificates.
+	caPEM []byte
 }
 
-// Open makes a client with a kubeconfig's credentials for the API server at
-// url, whatever server the file names; with an empty url, for that one.
-// Credentials that need another program are refused.
+// Open returns a client for the API server at url, with the credentials from a kubeconfig. An empty
+// url means the server in the kubeconfig. Exec credential plugins are not supported.
 func Open(kubeconfig, url string) (*Client, error) {
 	b, err := os.ReadFile(kubeconfig)
 	if err != nil {
@@ -49,7 +47,7 @@ func Open(kubeconfig, url string) (*Client, error) {
 	return c, nil
 }
 
-// credentials is the part of a kubeconfig that Open wants
+// credentials is the part of a kubeconfig that Open needs
 // (k8s.io/client-go/tools/clientcmd/api/v1).
 type credentials struct {
 	CurrentContext string `yaml:"current-context"`
@@ -94,7 +92,7 @@ func open(path string, b []byte, url string) (*Client, error) {
 		}
 	}
 	if cluster == "" {
-		return nil, i18n.Errorf("no context is current")
+		return nil, i18n.Errorf("no valid current-context is set")
 	}
 	c := &Client{url: strings.TrimSuffix(url, "/")}
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -105,14 +103,14 @@ func open(path string, b []byte, url string) (*Client, error) {
 		if c.url == "" {
 			c.url = strings.TrimSuffix(x.Cluster.Server, "/")
 		}
-		ca, err := embedded(path, x.Cluster.CAData, x.Cluster.CA)
+		ca, err := inlineOrFile(path, x.Cluster.CAData, x.Cluster.CA)
 		if err != nil {
-			return nil, i18n.Errorf("its authority: %w", err)
+			return nil, i18n.Errorf("read certificate-authority: %w", err)
 		}
-		if c.trusted = ca; len(ca) > 0 {
+		if c.caPEM = ca; len(ca) > 0 {
 			conf.RootCAs = x509.NewCertPool()
 			if !conf.RootCAs.AppendCertsFromPEM(ca) {
-				return nil, i18n.Errorf("its authority is no PEM certificate")
+				return nil, i18n.Errorf("invalid PEM in certificate-authority")
 			}
 		}
 	}
@@ -122,23 +120,23 @@ func open(path string, b []byte, url string) (*Client, error) {
 		}
 		u := x.User
 		if u.Exec != nil {
-			return nil, i18n.Errorf("its user's credentials come from another program; name a file with a certificate, such as admin.conf")
+			return nil, i18n.Errorf("exec credential plugins are not supported: use a kubeconfig with a client certificate, such as admin.conf")
 		}
-		token, err := embedded(path, "", u.TokenFile)
+		token, err := inlineOrFile(path, "", u.TokenFile)
 		if err != nil {
-			return nil, i18n.Errorf("its token: %w", err)
+			return nil, i18n.Errorf("read tokenFile: %w", err)
 		}
 		if c.token = strings.TrimSpace(u.Token + string(token)); c.token != "" {
 			break
 		}
-		cert, cerr := embedded(path, u.CertData, u.Cert)
-		key, kerr := embedded(path, u.KeyData, u.Key)
+		cert, cerr := inlineOrFile(path, u.CertData, u.Cert)
+		key, kerr := inlineOrFile(path, u.KeyData, u.Key)
 		if err := errors.Join(cerr, kerr); err != nil {
-			return nil, i18n.Errorf("its client certificate: %w", err)
+			return nil, i18n.Errorf("load client certificate: %w", err)
 		}
 		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
-			return nil, i18n.Errorf("its client certificate: %w", err)
+			return nil, i18n.Errorf("load client certificate: %w", err)
 		}
 		conf.Certificates = []tls.Certificate{pair}
 	}
@@ -147,8 +145,9 @@ func open(path string, b []byte, url string) (*Client, error) {
 	return c, nil
 }
 
-// embedded gives data that a kubeconfig holds itself, or in another file.
-func embedded(path, data, file string) ([]byte, error) {
+// inlineOrFile returns the base64-decoded data if it is set, or else the contents of file, which is
+// relative to the kubeconfig at path.
+func inlineOrFile(path, data, file string) ([]byte, error) {
 	switch {
 	case data != "":
 		return base64.StdEncoding.DecodeString(data)
@@ -160,41 +159,43 @@ func embedded(path, data, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// WithToken gives a client of the same API server with a token instead of the
-// credentials.
+// WithToken returns a client for the same API server that authenticates with token instead.
 func (c *Client) WithToken(token string) *Client {
 	conf := c.tls.Clone()
 	conf.Certificates = nil
 	return &Client{url: c.url, token: token, tls: conf, http: &http.Client{Transport: &http.Transport{TLSClientConfig: conf}}}
 }
 
-// Close ends idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// StatusError is an API server's answer that is no success.
+// StatusError is an error response from an API server.
 type StatusError struct {
 	Code   int
 	Reason string
-	// Message is what the API server says.
+	// Message is the API server's message.
 	Message string
-	// Fields are those of the object that it does not like, as far as it names them.
+	// Fields lists the object's invalid fields, if the response names them.
 	Fields []string
 }
 
-// Error gives status and message.
-func (e *StatusError) Error() string { return fmt.Sprintf("status %d: %s", e.Code, e.Message) }
+// Error returns the status code and the message.
+func (e *StatusError) Error() string { return e.Text().String() }
 
-// Answered gives the status and the reason of the object that came with it, for who
-// decides by them; the reason is empty when none came.
+// Text returns the translatable message.
+func (e *StatusError) Text() i18n.Text { return i18n.Textf("status %d: %s", e.Code, e.Message) }
+
+// Answered returns the HTTP status code and the reason from the Status object. The reason is empty
+// if the response had no such object.
 func (e *StatusError) Answered() (status int, reason string) { return e.Code, e.Reason }
 
-// Do sends one request and decodes the answer into out, which may be nil. A
-// body is sent as JSON.
+// Do sends a request and decodes the response into out, which may be nil. body, if not nil, is sent
+// as JSON.
 func (c *Client) Do(ctx context.Context, method, path string, body, out any) (http.Header, error) {
 	return c.send(ctx, method, path, "application/json", body, out)
 }
 
-// Raw gets a document as it comes, which has to be JSON.
+// Raw returns the undecoded response to a GET request, which must be JSON.
 func (c *Client) Raw(ctx context.Context, path, accept string) ([]byte, error) {
 	var b json.RawMessage
 	_, err := c.send(ctx, http.MethodGet, path, accept, nil, &b)
@@ -209,11 +210,12 @@ func (c *Client) send(ctx context.Context, method, path, accept string, body, ou
 	return c.sendAs(ctx, method, path, accept, content, body, out)
 }
 
-// busyTries is how often a write is sent to an API server that asks to come back later.
+// busyTries is how many times a write is attempted while the API server responds with 429.
 const busyTries = 10
 
-// sendAs repeats a write that was turned away with 429, which has done nothing. A read is
-// not repeated: to a diagnosis that answer is a fact.
+// sendAs sends a request, and retries a write that was rejected with 429, which is safe because it
+// had no effect. Reads are not retried, because a diagnosis needs to see that the server is
+// overloaded.
 func (c *Client) sendAs(ctx context.Context, method, path, accept, content string, body, out any) (http.Header, error) {
 	for try := 1; ; try++ {
 		header, err := c.sendOnce(ctx, method, path, accept, content, body, out)
@@ -262,16 +264,16 @@ func (c *Client) sendOnce(ctx context.Context, method, path, accept, content str
 	if out == nil || len(b) == 0 {
 		return res.Header, nil
 	}
-	if err := decodeAnswer(b, out); err != nil {
-		return res.Header, i18n.Errorf("%s %s: read the answer: %w", method, path, err)
+	if err := decodeResponse(b, out); err != nil {
+		return res.Header, i18n.Errorf("%s %s: decode response: %w", method, path, err)
 	}
 	return res.Header, nil
 }
 
-// decodeAnswer decodes a response. In untyped objects integers become int64, as in the API
+// decodeResponse decodes a response. In untyped objects integers become int64, as in the API
 // server: float64 would change those above 2^53. Structs keep encoding/json, which matches
 // field names without regard to case.
-func decodeAnswer(b []byte, out any) error {
+func decodeResponse(b []byte, out any) error {
 	if _, untyped := out.(*map[string]any); untyped {
 		return utiljson.Unmarshal(b, out)
 	}
@@ -293,7 +295,7 @@ func statusOf(code int, body []byte) error {
 		}
 		return e
 	}
-	// readyz names each check on a line of its own.
+	// /readyz reports each check on its own line.
 	var failed []string
 	for line := range strings.Lines(string(body)) {
 		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
@@ -308,8 +310,7 @@ func statusOf(code int, body []byte) error {
 	return e
 }
 
-// Ready asks whether the API server is ready to serve; the error names the
-// checks that fail.
+// Ready returns nil if the API server is ready, or else an error that names the failing checks.
 func (c *Client) Ready(ctx context.Context) error {
 	_, err := c.Do(ctx, http.MethodGet, "/readyz?verbose", nil, nil)
 	var wrong *json.SyntaxError

@@ -21,8 +21,7 @@ type objectMeta struct {
 	DeletionTimestamp *time.Time        `json:"deletionTimestamp,omitempty"`
 }
 
-// SystemUID gives the UID of the namespace kube-system: a cluster's identity
-// as Kubernetes knows it.
+// SystemUID returns the UID of the kube-system namespace, which identifies a Kubernetes cluster.
 func (c *Client) SystemUID(ctx context.Context) (string, error) {
 	var ns struct {
 		Metadata objectMeta `json:"metadata"`
@@ -31,22 +30,20 @@ func (c *Client) SystemUID(ctx context.Context) (string, error) {
 	return ns.Metadata.UID, err
 }
 
-// Node is what the API says of one node.
+// Node is the readiness of a node according to the API.
 type Node struct {
 	Name  string
 	Ready bool
-	// Why is the reason when it is not Ready.
+	// Why is the reason and message of the Ready condition.
 	Why string
-	// Changed is when it last became Ready, or ceased to be; zero when that is
-	// not said.
+	// Changed is the last transition time of the Ready condition, or zero if there is none.
 	Changed time.Time
-	// Renewed is when its kubelet last renewed its lease; zero when there is
-	// none.
+	// Renewed is when the kubelet last renewed the node's Lease, or zero if there is none.
 	Renewed time.Time
 }
 
-// Nodes lists the nodes with their leases. now is the API server's clock, to
-// compare leases with.
+// Nodes lists the nodes with their Leases. now is the API server's time, for comparison with
+// Node.Renewed.
 func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err error) {
 	var nodes struct {
 		Items []struct {
@@ -80,7 +77,7 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 		renewed[l.Metadata.Name] = l.Spec.RenewTime
 	}
 	for _, n := range nodes.Items {
-		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "it says nothing"}
+		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition"}
 		for _, cond := range n.Status.Conditions {
 			if cond.Type == "Ready" {
 				out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime
@@ -91,8 +88,8 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 	return list, now, nil
 }
 
-// Endpoints lists the addresses behind the service "kubernetes", each with its
-// port: those of the API servers that count as alive.
+// Endpoints returns the host:port endpoints of the "kubernetes" Service, which are the API servers
+// that are considered alive.
 func (c *Client) Endpoints(ctx context.Context) ([]string, error) {
 	var slices struct {
 		Items []struct {
@@ -123,10 +120,10 @@ func (c *Client) Endpoints(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// Canary proves that the API takes writes: it makes a ConfigMap in kube-system,
-// reads it back and removes it again. It may be repeated.
+// Canary verifies that the API accepts writes, by creating a ConfigMap in kube-system, reading it
+// back and deleting it. It is safe to repeat.
 func (c *Client) Canary(ctx context.Context, name, value string) error {
-	const folder = "/api/v1/namespaces/kube-system/configmaps"
+	const collection = "/api/v1/namespaces/kube-system/configmaps"
 	type configMap struct {
 		APIVersion string            `json:"apiVersion"`
 		Kind       string            `json:"kind"`
@@ -135,28 +132,28 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 	}
 	want := configMap{"v1", "ConfigMap", objectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/managed-by": "salvor"}}, map[string]string{"written": value}}
 	var status *StatusError
-	_, err := c.Do(ctx, http.MethodPost, folder, want, nil)
+	_, err := c.Do(ctx, http.MethodPost, collection, want, nil)
 	if errors.As(err, &status) && status.Code == http.StatusConflict {
-		_, err = c.Do(ctx, http.MethodPut, folder+"/"+name, want, nil)
+		_, err = c.Do(ctx, http.MethodPut, collection+"/"+name, want, nil)
 	}
 	if err != nil {
 		return i18n.Errorf("write a ConfigMap: %w", err)
 	}
 	var got configMap
-	if _, err := c.Do(ctx, http.MethodGet, folder+"/"+name, nil, &got); err != nil {
+	if _, err := c.Do(ctx, http.MethodGet, collection+"/"+name, nil, &got); err != nil {
 		return i18n.Errorf("read the ConfigMap back: %w", err)
 	}
 	if got.Data["written"] != value {
-		return i18n.Errorf("read the ConfigMap back: it holds %q, not what was written", got.Data["written"])
+		return i18n.Errorf("read the ConfigMap back: it contains %q instead of the written value", got.Data["written"])
 	}
-	if _, err := c.Do(ctx, http.MethodDelete, folder+"/"+name, nil, nil); err != nil {
-		return i18n.Errorf("remove the ConfigMap again: %w", err)
+	if _, err := c.Do(ctx, http.MethodDelete, collection+"/"+name, nil, nil); err != nil {
+		return i18n.Errorf("delete the ConfigMap: %w", err)
 	}
 	return nil
 }
 
-// ElectionLease asks for the lease by which the instances of a component of the
-// control plane agree who of them works; false when there is none.
+// ElectionLease returns the leader election Lease of a control plane component, or false if there
+// is none.
 func (c *Client) ElectionLease(ctx context.Context, name string) (Lease, bool, error) {
 	var l struct {
 		Spec struct {
@@ -171,8 +168,7 @@ func (c *Client) ElectionLease(ctx context.Context, name string) (Lease, bool, e
 	return Lease{Holder: l.Spec.HolderIdentity, Renewed: l.Spec.RenewTime}, err == nil, err
 }
 
-// MissingObjects names those of a list of paths of objects that the API server
-// says do not exist.
+// MissingObjects returns the object paths for which the API server responds with 404.
 func (c *Client) MissingObjects(ctx context.Context, paths []string) ([]string, error) {
 	var out []string
 	for _, p := range paths {
@@ -186,9 +182,8 @@ func (c *Client) MissingObjects(ctx context.Context, paths []string) ([]string, 
 	return out, nil
 }
 
-// MissingOfKubeadm gives the paths of the objects that every cluster of kubeadm has
-// and this one lacks. The service of the cluster's DNS is called kube-dns, or coredns
-// where kubespray made it.
+// MissingKubeadmObjects returns the paths of the standard kubeadm objects that this cluster lacks.
+// The DNS Service may be named kube-dns or, with Kubespray, coredns.
 func (c *Client) MissingOfKubeadm(ctx context.Context) ([]string, error) {
 	const core = "/api/v1/namespaces/kube-system/"
 	out, err := c.MissingObjects(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})

@@ -1,5 +1,5 @@
-// Package kube knows how a Kubernetes API server lays its objects out in
-// etcd: the keys under /registry and the encodings of the values.
+// Package kube is a minimal Kubernetes API client. It also implements the way that kube-apiserver
+// stores objects in etcd: the keys under /registry and the encodings of their values.
 package kube
 
 import (
@@ -18,14 +18,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Codec encodes objects of the built-in groups core, apps, coordination,
-// discovery and rbac, and custom resources. It may be used by many goroutines.
+// Codec encodes objects of the built-in groups core, apps, coordination, discovery and rbac. It is
+// safe for concurrent use.
 type Codec struct {
 	scheme *runtime.Scheme
 	proto  *protobuf.Serializer
 }
 
-// NewCodec makes a codec.
+// NewCodec returns a Codec.
 func NewCodec() (*Codec, error) {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -38,11 +38,9 @@ func NewCodec() (*Codec, error) {
 	return &Codec{scheme: s, proto: protobuf.NewSerializer(s, s)}, nil
 }
 
-// Encode gives the value that kube-apiserver stores for an object of a
-// built-in kind: the magic "k8s\x00" and a runtime.Unknown that holds group,
-// version, kind and the object in protobuf
-// (k8s.io/apimachinery/pkg/runtime/serializer/protobuf). obj's TypeMeta is
-// set to its kind.
+// Encode returns the value that kube-apiserver stores for an object of a built-in kind: the magic
+// "k8s\x00" followed by a runtime.Unknown with the group, version, kind and protobuf of the object
+// (k8s.io/apimachinery/pkg/runtime/serializer/protobuf). It sets obj's TypeMeta.
 func (c *Codec) Encode(obj runtime.Object) ([]byte, error) {
 	gvk, err := c.kind(obj)
 	if err != nil {
@@ -56,13 +54,12 @@ func (c *Codec) Encode(obj runtime.Object) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// EncodeCustom gives the value that kube-apiserver stores for a custom
-// resource: the object as JSON with a line feed at its end
-// (k8s.io/apiextensions-apiserver stores them with UnstructuredJSONScheme).
+// EncodeCustom returns the value that kube-apiserver stores for a custom resource: JSON followed by
+// a newline (k8s.io/apiextensions-apiserver stores them with UnstructuredJSONScheme).
 func EncodeCustom(obj map[string]any) ([]byte, error) {
 	for _, field := range []string{"apiVersion", "kind"} {
 		if s, ok := obj[field].(string); !ok || s == "" {
-			return nil, i18n.Errorf("encode custom resource: it has no %s", field)
+			return nil, i18n.Errorf("encode custom resource: %s is not set", field)
 		}
 	}
 	b, err := json.Marshal(obj)
@@ -72,9 +69,8 @@ func EncodeCustom(obj map[string]any) ([]byte, error) {
 	return append(b, '\n'), nil
 }
 
-// DecodeInto reads a stored protobuf value back into a typed object, in full:
-// unlike Decode it fails when any part of the value is not what its kind
-// promises. The kind must be one that the codec knows.
+// DecodeInto fully decodes a stored protobuf value into a typed object. Unlike [Decode], it fails
+// if any part of the value is invalid. The kind must be one that the codec supports.
 func (c *Codec) DecodeInto(value []byte, into runtime.Object) error {
 	_, stored, err := c.proto.Decode(value, nil, into)
 	if err != nil {
@@ -85,7 +81,7 @@ func (c *Codec) DecodeInto(value []byte, into runtime.Object) error {
 		return err
 	}
 	if *stored != want {
-		return i18n.Errorf("decode stored object: it is a %s, not a %s", stored, want)
+		return i18n.Errorf("decode stored object: got kind %s, expected %s", stored, want)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Encoding is how a stored value is written.
+// Encoding is the format of a stored value.
 type Encoding string
 
 // The encodings of stored values.
@@ -20,33 +20,29 @@ const (
 	Protobuf  Encoding = "protobuf"
 	JSON      Encoding = "json"
 	Encrypted Encoding = "encrypted"
-	// Plain is a value that is no object, such as that of compact_rev_key.
+	// Plain is a value that is not a Kubernetes object, such as that of compact_rev_key.
 	Plain Encoding = "plain"
 )
 
-// Object is what can be said of a stored value without knowing its kind's
-// type. Fields that the value does not carry are empty; an encrypted value
-// carries none.
+// Object is the metadata of a stored value, which can be read without knowing its Go type. Fields
+// that the value lacks are empty. An encrypted value has only Encoding, Provider and KeyName.
 type Object struct {
 	Encoding             Encoding
 	Group, Version, Kind string
 	Namespace, Name, UID string
-	// Created is the object's creationTimestamp, zero when it has none.
+	// Created is the creationTimestamp, or zero if there is none.
 	Created time.Time
-	// Written is the newest time that its managed fields have: when somebody wrote it.
-	// Some writes leave none.
+	// Written is the latest time in managedFields. Some writes do not update it.
 	Written time.Time
-	// Manager is the field manager that did.
+	// Manager is the field manager of that write.
 	Manager string
-	// Generation counts the changes of the object's spec; 0 for kinds that do not.
+	// Generation counts changes to the spec. It is 0 for kinds that do not track them.
 	Generation int64
-	// Deleting tells that the object has a deletion timestamp; Owners are the
-	// uids of its owners.
+	// Deleting is true if the object has a deletionTimestamp. Owners holds the UIDs of its owners.
 	Deleting            bool
 	Owners              []string
 	Labels, Annotations map[string]string
-	// Provider and KeyName say what an encrypted value was encrypted with,
-	// for example "aescbc" and "key1".
+	// Provider and KeyName identify the key of an encrypted value, for example "aescbc" and "key1".
 	Provider, KeyName string
 }
 
@@ -57,14 +53,12 @@ const (
 	prefixEncrypted = "k8s:enc:"
 )
 
-// IsEncrypted tells whether a stored value is encrypted.
+// IsEncrypted reports whether a stored value is encrypted.
 func IsEncrypted(value []byte) bool { return bytes.HasPrefix(value, []byte(prefixEncrypted)) }
 
-// Decode reads what a stored value says of itself. It fails when the value
-// claims to be an object and cannot be read as one, and when a key under
-// /registry holds something that is neither an object nor encrypted. Only the
-// metadata is read: damage elsewhere in a protobuf object can remain unseen
-// (see Codec.DecodeInto).
+// Decode reads the metadata of a stored value. It fails if the value looks like an object but is
+// invalid, or if a key under /registry holds something that is neither an object nor encrypted.
+// Damage outside the metadata of a protobuf object can go unnoticed; see [Codec.DecodeInto].
 func Decode(key string, value []byte) (Object, error) {
 	switch {
 	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
@@ -73,26 +67,25 @@ func Decode(key string, value []byte) (Object, error) {
 		return decodeEncrypted(key, value)
 	case bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{")):
 		o, err := decodeJSON(key, value)
-		if err != nil && !strings.HasPrefix(key, Root) { // flannel and others keep JSON of their own beside Kubernetes
+		if err != nil && !strings.HasPrefix(key, Root) { // flannel and others store their own JSON in the same etcd
 			return Object{Encoding: Plain}, nil
 		}
 		return o, err
 	case strings.HasPrefix(key, Root):
-		return Object{}, i18n.Errorf("decode %s: %d bytes that are neither a Kubernetes object nor encrypted", key, len(value))
+		return Object{}, i18n.Errorf("decode %s: the value (%d bytes) is neither a Kubernetes object nor encrypted", key, len(value))
 	}
 	return Object{Encoding: Plain}, nil
 }
 
-// decodeProtobuf reads the envelope and, of the object in it, the field 1 that
-// is ObjectMeta in every kind; PartialObjectMetadata has the same layout and
-// skips all other fields.
+// decodeProtobuf decodes the envelope and the object's field 1, which is ObjectMeta in every kind.
+// PartialObjectMetadata has the same layout and skips all other fields.
 func decodeProtobuf(key string, value []byte) (Object, error) {
 	var envelope runtime.Unknown
 	if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
 		return Object{}, i18n.Errorf("decode %s: protobuf envelope: %w", key, err)
 	}
 	if envelope.Kind == "" || envelope.APIVersion == "" {
-		return Object{}, i18n.Errorf("decode %s: the protobuf envelope names no kind", key)
+		return Object{}, i18n.Errorf("decode %s: the protobuf envelope has no kind", key)
 	}
 	var partial metav1.PartialObjectMetadata
 	if err := partial.Unmarshal(envelope.Raw); err != nil {
@@ -100,7 +93,7 @@ func decodeProtobuf(key string, value []byte) (Object, error) {
 	}
 	gvk := envelope.GroupVersionKind()
 	o := Object{Encoding: Protobuf, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
-	o.take(partial.ObjectMeta)
+	o.setMeta(partial.ObjectMeta)
 	return o, nil
 }
 
@@ -110,15 +103,15 @@ func decodeJSON(key string, value []byte) (Object, error) {
 		return Object{}, i18n.Errorf("decode %s: JSON: %w", key, err)
 	}
 	if partial.Kind == "" || partial.APIVersion == "" {
-		return Object{}, i18n.Errorf("decode %s: the JSON names no kind and API version", key)
+		return Object{}, i18n.Errorf("decode %s: the JSON lacks kind or apiVersion", key)
 	}
 	gvk := partial.GroupVersionKind()
 	o := Object{Encoding: JSON, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
-	o.take(partial.ObjectMeta)
+	o.setMeta(partial.ObjectMeta)
 	return o, nil
 }
 
-func (o *Object) take(m metav1.ObjectMeta) {
+func (o *Object) setMeta(m metav1.ObjectMeta) {
 	o.Namespace, o.Name, o.UID = m.Namespace, m.Name, string(m.UID)
 	o.Created = m.CreationTimestamp.UTC()
 	o.Generation = m.Generation
@@ -133,8 +126,8 @@ func (o *Object) take(m metav1.ObjectMeta) {
 	}
 }
 
-// decodeEncrypted reads "k8s:enc:PROVIDER:v1:KEYNAME:…", where KMS v2 writes
-// "kms:v2:NAME:".
+// decodeEncrypted parses the prefix "k8s:enc:PROVIDER:v1:KEYNAME:", or "k8s:enc:kms:v2:NAME:" for
+// KMS v2.
 func decodeEncrypted(key string, value []byte) (Object, error) {
 	parts := strings.SplitN(string(value[:min(len(value), 512)]), ":", 6)
 	if len(parts) < 6 || parts[2] == "" {

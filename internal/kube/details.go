@@ -10,9 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// into reads a stored value, protobuf or JSON, into a type of one of the
-// built-in groups. The kind is not checked: the key told it.
-func into(value []byte, obj interface{ Unmarshal([]byte) error }) error {
+// decodeTyped decodes a stored protobuf or JSON value into a built-in type. It does not check the
+// kind, which the caller knows from the key.
+func decodeTyped(value []byte, obj interface{ Unmarshal([]byte) error }) error {
 	switch {
 	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
 		var envelope runtime.Unknown
@@ -24,7 +24,7 @@ func into(value []byte, obj interface{ Unmarshal([]byte) error }) error {
 		}
 		return nil
 	case bytes.HasPrefix(value, []byte(prefixEncrypted)):
-		return i18n.Errorf("read stored object: it is encrypted")
+		return i18n.Errorf("read stored object: the value is encrypted")
 	}
 	if err := json.Unmarshal(value, obj); err != nil {
 		return i18n.Errorf("read stored object: %w", err)
@@ -32,20 +32,19 @@ func into(value []byte, obj interface{ Unmarshal([]byte) error }) error {
 	return nil
 }
 
-// ConfigValue gives one field of a stored ConfigMap.
+// ConfigValue returns one data entry of a stored ConfigMap.
 func ConfigValue(value []byte, field string) (string, error) {
 	var c corev1.ConfigMap
-	if err := into(value, &c); err != nil {
+	if err := decodeTyped(value, &c); err != nil {
 		return "", err
 	}
 	return c.Data[field], nil
 }
 
-// Removed gives the minor version of Kubernetes 1 from which on API servers cannot
-// read an API version out of their storage any more, 0 when they can. That
-// is long after they have ceased to serve it, if ever: old versions stay in the
-// storage codec (k8s.io/kubernetes pkg/apis/*/install), and k8s.io/api has their
-// types as long.
+// RemovedInMinor returns the Kubernetes 1.x minor version from which API servers can no longer
+// decode an API version from storage, or 0 if they still can. That happens long after they stop
+// serving it, if ever, because old versions stay in the storage codec (k8s.io/kubernetes
+// pkg/apis/*/install) and in k8s.io/api.
 func Removed(group, version string) int {
 	switch group + "/" + version {
 	case "storagemigration.k8s.io/v1alpha1":

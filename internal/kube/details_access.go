@@ -5,12 +5,11 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-// LegacyToken gives the token of a stored Secret of type
-// kubernetes.io/service-account-token; empty for other secrets. DANGER: it is
-// a credential.
+// LegacyToken returns the token in a stored Secret of type kubernetes.io/service-account-token, or
+// "" for other Secrets. The result is a credential and must not be logged or stored.
 func LegacyToken(value []byte) (string, error) {
 	var s corev1.Secret
-	if err := into(value, &s); err != nil {
+	if err := decodeTyped(value, &s); err != nil {
 		return "", err
 	}
 	if s.Type != corev1.SecretTypeServiceAccountToken {
@@ -19,11 +18,11 @@ func LegacyToken(value []byte) (string, error) {
 	return string(s.Data[corev1.ServiceAccountTokenKey]), nil
 }
 
-// Admins gives those to whom a stored ClusterRoleBinding gives the role
-// cluster-admin, as "Group/NAME" and "User/NAME".
+// Admins returns the groups and users to which a stored ClusterRoleBinding grants cluster-admin, as
+// "Group/NAME" and "User/NAME".
 func Admins(value []byte) ([]string, error) {
 	var b rbacv1.ClusterRoleBinding
-	if err := into(value, &b); err != nil {
+	if err := decodeTyped(value, &b); err != nil {
 		return nil, err
 	}
 	if b.RoleRef.Kind != "ClusterRole" || b.RoleRef.Name != "cluster-admin" {

@@ -7,19 +7,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Lease is who holds a stored Lease, and since when.
+// Lease is the holder and the last renewal time of a Kubernetes Lease.
 type Lease struct {
 	Holder  string
 	Renewed time.Time
-	// Machine is the host of an API server that the Lease stands for, empty for
-	// others (label kubernetes.io/hostname).
+	// Host is the kubernetes.io/hostname label of an API server's identity Lease. It is empty for
+	// other Leases.
 	Machine string
 }
 
 // ReadLease reads a stored Lease.
 func ReadLease(value []byte) (Lease, error) {
 	var l coordinationv1.Lease
-	if err := into(value, &l); err != nil {
+	if err := decodeTyped(value, &l); err != nil {
 		return Lease{}, err
 	}
 	out := Lease{}

@@ -5,11 +5,11 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 )
 
-// ReadySlice tells of a stored EndpointSlice which service it belongs to and
-// whether any of its endpoints is ready.
+// ReadySlice returns the Service that a stored EndpointSlice belongs to, and whether any of its
+// endpoints is ready.
 func ReadySlice(value []byte) (service string, ready bool, err error) {
 	var s discoveryv1.EndpointSlice
-	if err := into(value, &s); err != nil {
+	if err := decodeTyped(value, &s); err != nil {
 		return "", false, err
 	}
 	for _, e := range s.Endpoints {
@@ -18,11 +18,11 @@ func ReadySlice(value []byte) (service string, ready bool, err error) {
 	return s.Labels[discoveryv1.LabelServiceName], ready, nil
 }
 
-// OutsideAddress gives what a stored Service has outside of the cluster: the
-// address of its load balancer, or its external ones; empty for most.
+// ExternalAddress returns a stored Service's load balancer address ("pending" if it has none yet)
+// or its first external IP. It returns "" for other Services.
 func OutsideAddress(value []byte) (string, error) {
 	var s corev1.Service
-	if err := into(value, &s); err != nil {
+	if err := decodeTyped(value, &s); err != nil {
 		return "", err
 	}
 	if s.Spec.Type == corev1.ServiceTypeLoadBalancer {

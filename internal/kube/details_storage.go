@@ -5,19 +5,18 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 )
 
-// Volume is what decides whether a persistent volume would be deleted.
+// Volume holds the fields that decide whether a PersistentVolume would be deleted.
 type Volume struct {
-	// Delete tells its reclaim policy; Released that its phase is Released or
-	// Failed.
+	// Delete is true if the reclaim policy is Delete, and Released if the phase is Released or Failed.
 	Delete, Released bool
-	// ClaimNamespace and Claim are the claim that it is bound to.
+	// ClaimNamespace and Claim identify the PVC that it is bound to.
 	ClaimNamespace, Claim string
 }
 
 // ReadVolume reads a stored PersistentVolume.
 func ReadVolume(value []byte) (Volume, error) {
 	var p corev1.PersistentVolume
-	if err := into(value, &p); err != nil {
+	if err := decodeTyped(value, &p); err != nil {
 		return Volume{}, err
 	}
 	v := Volume{Delete: p.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete,
@@ -28,13 +27,13 @@ func ReadVolume(value []byte) (Volume, error) {
 	return v, nil
 }
 
-// Attachment is a volume that a node holds.
+// Attachment is a volume that is attached to a node.
 type Attachment struct{ Node, Volume string }
 
 // ReadAttachment reads a stored VolumeAttachment.
 func ReadAttachment(value []byte) (Attachment, error) {
 	var v storagev1.VolumeAttachment
-	if err := into(value, &v); err != nil {
+	if err := decodeTyped(value, &v); err != nil {
 		return Attachment{}, err
 	}
 	a := Attachment{Node: v.Spec.NodeName}

@@ -10,11 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// JobRuns tells whether a stored Job would go on: neither finished nor
-// suspended.
+// JobRuns reports whether a stored Job is neither finished nor suspended.
 func JobRuns(value []byte) (bool, error) {
 	var j batchv1.Job
-	if err := into(value, &j); err != nil {
+	if err := decodeTyped(value, &j); err != nil {
 		return false, err
 	}
 	if j.Spec.Suspend != nil && *j.Spec.Suspend || j.Status.CompletionTime != nil {
@@ -28,20 +27,19 @@ func JobRuns(value []byte) (bool, error) {
 	return true, nil
 }
 
-// CronJobRuns tells whether a stored CronJob is not suspended.
+// CronJobRuns reports whether a stored CronJob is not suspended.
 func CronJobRuns(value []byte) (bool, error) {
 	var j batchv1.CronJob
-	if err := into(value, &j); err != nil {
+	if err := decodeTyped(value, &j); err != nil {
 		return false, err
 	}
 	return j.Spec.Suspend == nil || !*j.Spec.Suspend, nil
 }
 
-// Scales tells of a stored HorizontalPodAutoscaler whether it may change the
-// number of pods: it has room between its bounds.
+// CanScale reports whether a stored HorizontalPodAutoscaler has more maximum than minimum replicas.
 func Scales(value []byte) (bool, error) {
 	var h autoscalingv2.HorizontalPodAutoscaler
-	if err := into(value, &h); err != nil {
+	if err := decodeTyped(value, &h); err != nil {
 		return false, err
 	}
 	least := int32(1)
@@ -51,8 +49,8 @@ func Scales(value []byte) (bool, error) {
 	return h.Spec.MaxReplicas > least, nil
 }
 
-// PodNode gives the node that a stored pod is bound to, and whether the pod
-// ought to run: one that has ended does not.
+// PodNode returns the node that a stored Pod is bound to, and whether the Pod should be running,
+// meaning that it has neither succeeded nor failed.
 func PodNode(value []byte) (node string, runs bool, err error) {
 	ended := func(phase string) bool {
 		return phase == string(corev1.PodSucceeded) || phase == string(corev1.PodFailed)
@@ -65,7 +63,7 @@ func PodNode(value []byte) (node string, runs bool, err error) {
 		return node, !ended(phase), nil
 	}
 	var p corev1.Pod
-	if err := into(value, &p); err != nil {
+	if err := decodeTyped(value, &p); err != nil {
 		return "", false, err
 	}
 	return p.Spec.NodeName, !ended(string(p.Status.Phase)), nil

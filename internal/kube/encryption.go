@@ -19,10 +19,9 @@ import (
 // Encryption is an API server's encryption configuration
 // (k8s.io/apiserver/pkg/apis/apiserver/v1, EncryptionConfiguration).
 type Encryption struct {
-	// Names are "provider/key" in the order of the file, each once; KMS
-	// plugins appear as "kms/name".
+	// Names lists each key once as "provider/key", in file order. KMS plugins appear as "kms/name".
 	Names []string
-	// Identity tells whether the plain provider is listed anywhere.
+	// Identity is true if the identity provider, which does not encrypt, is listed anywhere.
 	Identity bool
 	keys     []encryptionKey
 }
@@ -45,14 +44,14 @@ type encryptionFile struct {
 	} `yaml:"resources"`
 }
 
-// ReadEncryption reads an encryption configuration. The keys stay inside.
+// ReadEncryption parses an encryption configuration. The result does not expose the keys.
 func ReadEncryption(b []byte) (Encryption, error) {
 	var f encryptionFile
 	if err := yaml.Unmarshal(b, &f); err != nil {
-		return Encryption{}, i18n.Errorf("read encryption configuration: it is no YAML of that kind")
+		return Encryption{}, i18n.Errorf("read encryption configuration: the file is not a valid EncryptionConfiguration in YAML")
 	}
 	if f.Kind != "EncryptionConfiguration" && f.Kind != "EncryptionConfig" {
-		return Encryption{}, i18n.Errorf("read encryption configuration: it is a %q", f.Kind)
+		return Encryption{}, i18n.Errorf("read encryption configuration: unexpected kind %q", f.Kind)
 	}
 	var e Encryption
 	seen := map[string]bool{}
@@ -74,7 +73,7 @@ func ReadEncryption(b []byte) (Encryption, error) {
 				for _, k := range of.Keys {
 					secret, err := base64.StdEncoding.DecodeString(k.Secret)
 					if err != nil {
-						return e, i18n.Errorf("read encryption configuration: key %s of %s is no base64", k.Name, provider)
+						return e, i18n.Errorf("read encryption configuration: invalid base64 in key %s of provider %s", k.Name, provider)
 					}
 					note(provider + "/" + k.Name)
 					e.keys = append(e.keys, encryptionKey{provider, k.Name, secret})
@@ -85,7 +84,7 @@ func ReadEncryption(b []byte) (Encryption, error) {
 	return e, nil
 }
 
-// Has tells whether the configuration names a provider's key.
+// Has reports whether the configuration contains the provider's key.
 func (e Encryption) Has(provider, key string) bool {
 	for _, n := range e.Names {
 		if n == provider+"/"+key {
@@ -95,8 +94,7 @@ func (e Encryption) Has(provider, key string) bool {
 	return false
 }
 
-// Digest identifies what the configuration means: the same keys in the same
-// order give the same digest, whatever the file looks like.
+// Digest returns a hash of the keys and their order, which does not depend on the file's formatting.
 func (e Encryption) Digest() string {
 	h := sha256.New()
 	for _, k := range e.keys {
@@ -107,20 +105,18 @@ func (e Encryption) Digest() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// ErrNoTrial is a value whose encryption Salvor cannot try: a KMS plugin holds
-// the key.
-var ErrNoTrial = i18n.Errorf("the key is held by a plugin")
+// ErrKMSKey means that Salvor cannot decrypt a value because a KMS plugin holds its key.
+var ErrNoTrial = i18n.Errorf("the key is held by a KMS plugin")
 
-// Open tries to decrypt a stored value and gives nothing away: nil means that it
-// opened.
+// CheckDecrypt returns nil if the stored value can be decrypted. It discards the plaintext.
 func (e Encryption) Open(key string, value []byte) error {
 	_, err := e.Decrypt(key, value)
 	return err
 }
 
-// Decrypt opens a stored value with the keys of its provider and key name, as
-// kube-apiserver does (k8s.io/apiserver/pkg/storage/value/encrypt): key is etcd's key,
-// which AES-GCM authenticates. What comes out was checked to be an object.
+// Decrypt decrypts a stored value with the configured keys that match its provider and key name, as
+// kube-apiserver does (k8s.io/apiserver/pkg/storage/value/encrypt). key is the etcd key, which AES-GCM
+// authenticates. Decrypt fails unless the plaintext looks like a Kubernetes object.
 func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 	o, err := decodeEncrypted(key, value)
 	if err != nil {
@@ -131,24 +127,24 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 	}
 	parts := strings.SplitN(string(value), ":", 6)
 	body := []byte(parts[5])
-	last := i18n.Errorf("open %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
+	last := i18n.Errorf("decrypt %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
 	for _, k := range e.keys {
 		if k.provider != o.Provider || k.name != o.KeyName {
 			continue
 		}
-		plain, err := k.open(key, body)
+		plain, err := k.decrypt(key, body)
 		if err == nil && !looksStored(plain) {
-			err = i18n.Errorf("what comes out is no object")
+			err = i18n.Errorf("the decrypted value is not a Kubernetes object")
 		}
 		if err == nil {
 			return plain, nil
 		}
-		last = i18n.Errorf("open %s with key %s/%s: %w", key, k.provider, k.name, err)
+		last = i18n.Errorf("decrypt %s with key %s/%s: %w", key, k.provider, k.name, err)
 	}
 	return nil, last
 }
 
-// With gives an encryption that has the keys of both.
+// With returns a configuration that has the keys of both e and other.
 func (e Encryption) With(other Encryption) Encryption {
 	both := Encryption{Identity: e.Identity || other.Identity, Names: slices.Clone(e.Names), keys: slices.Concat(e.keys, other.keys)}
 	for _, n := range other.Names {
@@ -163,10 +159,10 @@ func looksStored(b []byte) bool {
 	return strings.HasPrefix(string(b), prefixProtobuf) || strings.HasPrefix(strings.TrimLeft(string(b), " \t\r\n"), "{")
 }
 
-func (k encryptionKey) open(key string, body []byte) ([]byte, error) {
+func (k encryptionKey) decrypt(key string, body []byte) ([]byte, error) {
 	switch k.provider {
 	case "aescbc":
-		return k.openCBC(body)
+		return k.decryptCBC(body)
 	case "aesgcm":
 		block, err := aes.NewCipher(k.secret)
 		if err != nil {
@@ -181,35 +177,35 @@ func (k encryptionKey) open(key string, body []byte) ([]byte, error) {
 		}
 		return gcm.Open(nil, body[:gcm.NonceSize()], body[gcm.NonceSize():], []byte(key))
 	case "secretbox":
-		return k.openBox(body)
+		return k.decryptSecretbox(body)
 	}
-	return nil, i18n.Errorf("provider %q is not known", k.provider)
+	return nil, i18n.Errorf("unknown provider %q", k.provider)
 }
 
-// openCBC undoes AES-CBC with a leading IV and PKCS #7 padding.
-func (k encryptionKey) openCBC(body []byte) ([]byte, error) {
+// decryptCBC decrypts AES-CBC with a leading IV and PKCS #7 padding.
+func (k encryptionKey) decryptCBC(body []byte) ([]byte, error) {
 	block, err := aes.NewCipher(k.secret)
 	if err != nil {
 		return nil, err
 	}
 	if len(body) < 2*aes.BlockSize || len(body)%aes.BlockSize != 0 {
-		return nil, i18n.Errorf("the value's length fits no AES-CBC")
+		return nil, i18n.Errorf("invalid length for an AES-CBC value")
 	}
 	out := make([]byte, len(body)-aes.BlockSize)
 	cipher.NewCBCDecrypter(block, body[:aes.BlockSize]).CryptBlocks(out, body[aes.BlockSize:])
 	pad := int(out[len(out)-1])
 	if pad == 0 || pad > aes.BlockSize || pad > len(out) {
-		return nil, i18n.Errorf("invalid padding: the key is another one")
+		return nil, i18n.Errorf("invalid padding: wrong key")
 	}
 	for _, b := range out[len(out)-pad:] {
 		if int(b) != pad {
-			return nil, i18n.Errorf("invalid padding: the key is another one")
+			return nil, i18n.Errorf("invalid padding: wrong key")
 		}
 	}
 	return out[:len(out)-pad], nil
 }
 
-func (k encryptionKey) openBox(body []byte) ([]byte, error) {
+func (k encryptionKey) decryptSecretbox(body []byte) ([]byte, error) {
 	if len(k.secret) != 32 || len(body) < 24 {
 		return nil, i18n.Errorf("key or value has the wrong length")
 	}
@@ -219,7 +215,7 @@ func (k encryptionKey) openBox(body []byte) ([]byte, error) {
 	copy(nonce[:], body[:24])
 	out, ok := secretbox.Open(nil, body[24:], &nonce, &secret)
 	if !ok {
-		return nil, i18n.Errorf("the key is another one")
+		return nil, i18n.Errorf("authentication failed: wrong key")
 	}
 	return out, nil
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxOutput is how much is kept of what a pod says.
+// maxOutput is roughly how many bytes of a command's output are kept.
 const maxOutput = 1 << 20
 
-// Exec runs a command in a container of the pod at a path and gives what it has written
-// to both streams. Another exit code than 0 is an error
+// Exec runs a command in a container of the Pod at the given API path, and returns its combined
+// stdout and stderr. A nonzero exit code is an ExitError
 // (k8s.io/apimachinery/pkg/util/remotecommand, v4.channel.k8s.io).
 func (c *Client) Exec(ctx context.Context, pod, container string, command []string) (string, error) {
 	query := url.Values{"command": command, "container": {container}, "stdout": {"true"}, "stderr": {"true"}}
@@ -27,8 +27,8 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	conn, res, err := dialer.DialContext(ctx, "ws"+strings.TrimPrefix(c.url, "http")+pod+"/exec?"+query.Encode(), c.header())
 	if res != nil {
 		defer res.Body.Close()
-		if said, _ := io.ReadAll(res.Body); err != nil {
-			err = statusOf(res.StatusCode, said)
+		if body, _ := io.ReadAll(res.Body); err != nil {
+			err = statusOf(res.StatusCode, body)
 		}
 	}
 	if err != nil {
@@ -56,7 +56,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	}
 }
 
-// ExitError is a command in a pod that has failed.
+// ExitError reports that a command in a Pod failed.
 type ExitError struct{ Message string }
 
 func (e ExitError) Error() string { return e.Message }
@@ -69,8 +69,8 @@ func (c *Client) header() http.Header {
 	return h
 }
 
-// Page gets what is no JSON, such as a pod's page through the API server's proxy. A
-// redirect is not followed: a pod must not lead these credentials elsewhere.
+// GetText fetches a response that is not JSON, such as a Pod's web page through the API server's
+// proxy. It does not follow redirects, so a Pod cannot send the client's credentials elsewhere.
 func (c *Client) Page(ctx context.Context, path string) (string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+path, nil)
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *Client) Page(ctx context.Context, path string) (string, error) {
 	return string(b), err
 }
 
-// List gets the objects of a collection; none of one that is not served.
+// List returns the objects in a collection, or nil if the API server does not serve it.
 func (c *Client) List(ctx context.Context, path string) ([]map[string]any, error) {
 	var l struct{ Items []map[string]any }
 	if _, err := c.Do(ctx, http.MethodGet, path, nil, &l); !Answered(err, http.StatusNotFound) {

@@ -8,19 +8,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Backend is a service of the cluster behind something that an API server
-// asks; the zero value is none.
+// Backend is an in-cluster Service that an API server calls. The zero value means none.
 type Backend struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 }
 
-// fromJSON reads a stored value that kube-apiserver writes as JSON: custom
-// resources, definitions of them, and API services (their servers keep the
-// codec of k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator).
+// fromJSON decodes a value that kube-apiserver always stores as JSON: a custom resource, a CRD or
+// an APIService. Those use the codecs of k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator.
 func fromJSON(value []byte, into any) error {
 	if !bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{")) {
-		return i18n.Errorf("read stored object: it is not JSON")
+		return i18n.Errorf("read stored object: the value is not JSON")
 	}
 	if err := json.Unmarshal(value, into); err != nil {
 		return i18n.Errorf("read stored object: %w", err)
@@ -28,8 +26,8 @@ func fromJSON(value []byte, into any) error {
 	return nil
 }
 
-// APIServiceBackend gives the service behind a stored APIService; the zero
-// value for one that the API server serves itself.
+// APIServiceBackend returns the Service behind a stored APIService, or the zero value if the API
+// server serves it locally.
 func APIServiceBackend(value []byte) (Backend, error) {
 	var a struct {
 		Spec struct {
@@ -42,18 +40,17 @@ func APIServiceBackend(value []byte) (Backend, error) {
 	return *a.Spec.Service, nil
 }
 
-// Definition is what of a CustomResourceDefinition decides whether its objects
-// can be read after a restore.
+// CRD holds the fields of a CustomResourceDefinition that decide whether its objects can be read
+// after a restore.
 type Definition struct {
 	Group, Kind string
-	// Converter is the service of its conversion webhook.
+	// Converter is the Service of its conversion webhook.
 	Converter Backend
-	// Unserved are versions in which objects are stored and which the
-	// definition does not have any more.
+	// Unserved lists the stored versions that the CRD no longer defines.
 	Unserved []string
 }
 
-// ReadDefinition reads a stored CustomResourceDefinition.
+// ReadCRD decodes a stored CustomResourceDefinition.
 func ReadDefinition(value []byte) (Definition, error) {
 	type client struct {
 		Service *Backend `json:"service"`
@@ -72,7 +69,7 @@ func ReadDefinition(value []byte) (Definition, error) {
 				Webhook  struct {
 					ClientConfig client `json:"clientConfig"`
 				} `json:"webhook"`
-				// Definitions are stored in their form of v1beta1 still.
+				// CRDs are still stored in their v1beta1 form.
 				ClientConfig client `json:"webhookClientConfig"`
 			} `json:"conversion"`
 		} `json:"spec"`
@@ -101,8 +98,8 @@ func ReadDefinition(value []byte) (Definition, error) {
 	return out, nil
 }
 
-// GitOps tells whether the stored custom resources of a folder below Root put
-// a cluster into a state that is written down elsewhere (Argo CD, Flux, Fleet).
+// IsGitOps reports whether a resource path under Root belongs to a GitOps controller (Argo CD, Flux
+// or Fleet), which reconciles the cluster with an external source.
 func GitOps(resource string) bool {
 	switch resource {
 	case "argoproj.io/applications", "argoproj.io/applicationsets", "kustomize.toolkit.fluxcd.io/kustomizations",
@@ -112,8 +109,8 @@ func GitOps(resource string) bool {
 	return false
 }
 
-// Reconciles tells whether a stored object of such a folder acts by itself: it
-// is not suspended and, for Argo CD, synchronizes without being told to.
+// Reconciles reports whether a stored GitOps object is reconciled automatically: an Argo CD
+// Application has automated sync, and any other object is neither suspended nor paused.
 func Reconciles(resource string, value []byte) (bool, error) {
 	var o struct {
 		Spec struct {

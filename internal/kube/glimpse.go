@@ -9,33 +9,32 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Glimpse is Decode for who looks at very many objects: of a protobuf value it
-// reads kind, uid, owners and the deletion mark, and the labels if they are
-// wanted; name, namespace and creation time stay empty. It allocates little.
+// DecodeBrief is a faster [Decode] that allocates little, for scanning many objects. From a
+// protobuf value it reads only the kind, UID, owners, deletion flag and, if requested, the labels.
 func Glimpse(key string, value []byte, labels bool) (Object, error) {
 	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		return Decode(key, value)
 	}
 	o := Object{Encoding: Protobuf}
 	var raw []byte
-	err := fields(value[len(prefixProtobuf):], func(number protowire.Number, v []byte) error {
+	err := eachField(value[len(prefixProtobuf):], func(number protowire.Number, v []byte) error {
 		switch number {
 		case 1: // runtime.Unknown.typeMeta
-			return o.kind(v)
+			return o.parseTypeMeta(v)
 		case 2:
 			raw = v
 		}
 		return nil
 	})
 	if err == nil && (o.Kind == "" || o.Version == "") {
-		err = i18n.Errorf("the envelope names no kind")
+		err = i18n.Errorf("the envelope has no kind")
 	}
 	if err == nil {
-		err = fields(raw, func(number protowire.Number, v []byte) error {
-			if number != 1 { // every kind has its ObjectMeta there
+		err = eachField(raw, func(number protowire.Number, v []byte) error {
+			if number != 1 { // field 1 is ObjectMeta in every kind
 				return nil
 			}
-			return o.meta(v, labels)
+			return o.parseMeta(v, labels)
 		})
 	}
 	if err != nil {
@@ -44,11 +43,10 @@ func Glimpse(key string, value []byte, labels bool) (Object, error) {
 	return o, nil
 }
 
-var errWire = i18n.Errorf("the bytes are no message")
+var errWire = i18n.Errorf("invalid protobuf message")
 
-// fields visits the fields of a message that have a length; others are passed
-// over. What is visited is a part of b.
-func fields(b []byte, visit func(protowire.Number, []byte) error) error {
+// eachField calls visit for each length-delimited field of a protobuf message, with a subslice of b.
+func eachField(b []byte, visit func(protowire.Number, []byte) error) error {
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -74,8 +72,8 @@ func fields(b []byte, visit func(protowire.Number, []byte) error) error {
 	return nil
 }
 
-func (o *Object) kind(typeMeta []byte) error {
-	return fields(typeMeta, func(number protowire.Number, v []byte) error {
+func (o *Object) parseTypeMeta(typeMeta []byte) error {
+	return eachField(typeMeta, func(number protowire.Number, v []byte) error {
 		switch number {
 		case 1:
 			group, version, grouped := strings.Cut(string(v), "/")
@@ -90,9 +88,9 @@ func (o *Object) kind(typeMeta []byte) error {
 	})
 }
 
-// meta reads an ObjectMeta (k8s.io/apimachinery/pkg/apis/meta/v1/generated.proto).
-func (o *Object) meta(b []byte, labels bool) error {
-	return fields(b, func(number protowire.Number, v []byte) error {
+// parseMeta reads an ObjectMeta (k8s.io/apimachinery/pkg/apis/meta/v1/generated.proto).
+func (o *Object) parseMeta(b []byte, labels bool) error {
+	return eachField(b, func(number protowire.Number, v []byte) error {
 		switch number {
 		case 5:
 			o.UID = string(v)
@@ -100,10 +98,10 @@ func (o *Object) meta(b []byte, labels bool) error {
 			o.Deleting = true
 		case 11:
 			if labels {
-				return o.label(v)
+				return o.parseLabel(v)
 			}
 		case 13:
-			return fields(v, func(number protowire.Number, v []byte) error {
+			return eachField(v, func(number protowire.Number, v []byte) error {
 				if number == 4 {
 					o.Owners = append(o.Owners, string(v))
 				}
@@ -114,9 +112,9 @@ func (o *Object) meta(b []byte, labels bool) error {
 	})
 }
 
-func (o *Object) label(entry []byte) error {
+func (o *Object) parseLabel(entry []byte) error {
 	var name, value string
-	err := fields(entry, func(number protowire.Number, v []byte) error {
+	err := eachField(entry, func(number protowire.Number, v []byte) error {
 		if number == 1 {
 			name = string(v)
 		} else if number == 2 {
@@ -134,15 +132,15 @@ func (o *Object) label(entry []byte) error {
 // podNode reads nodeName (spec, field 10) and phase (status, field 1) of a
 // protobuf pod (k8s.io/api/core/v1/generated.proto).
 func podNode(value []byte) (node, phase string, err error) {
-	err = fields(value[len(prefixProtobuf):], func(number protowire.Number, raw []byte) error {
+	err = eachField(value[len(prefixProtobuf):], func(number protowire.Number, raw []byte) error {
 		if number != 2 {
 			return nil
 		}
-		return fields(raw, func(part protowire.Number, v []byte) error {
+		return eachField(raw, func(part protowire.Number, v []byte) error {
 			if part != 2 && part != 3 {
 				return nil
 			}
-			return fields(v, func(number protowire.Number, v []byte) error {
+			return eachField(v, func(number protowire.Number, v []byte) error {
 				switch {
 				case part == 2 && number == 10:
 					node = string(v)

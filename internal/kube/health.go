@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -17,42 +16,39 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Probed is what an API server answered, layer by layer.
+// ProbeResult is the result of probing an API server, layer by layer.
 type Probed struct {
-	// TCP, TLS and HTTP tell which layers worked; Err is what stopped the
-	// first that did not.
+	// TCP, TLS and HTTP report which layers worked. Err is the error from the first one that failed.
 	TCP, TLS, HTTP bool
 	Err            error
-	// Served is the leaf certificate that it shows; nil without TLS.
+	// Served is the server's leaf certificate, or nil if the TLS handshake failed.
 	Served *x509.Certificate
-	// Live and Ready are the answers of /livez and /readyz; nil when there
-	// was none, with the reason beside.
+	// Live and Ready are the responses from /livez and /readyz. If one is nil, LiveErr or ReadyErr
+	// says why.
 	Live, Ready       *Health
 	LiveErr, ReadyErr error
-	// Refused is the status of an answer that says nothing of its health; 0 when
-	// there was none.
+	// Refused is the status code of a response that does not indicate health, such as 401, or else 0.
 	Refused int
-	// Version is the server's gitVersion, empty when it did not say.
+	// Version is the server's gitVersion, if it reported one.
 	Version string
 }
 
-// Health is the answer of a health endpoint.
+// Health is the response from a health endpoint.
 type Health struct {
 	Status int
 	Failed []string
 	Passed int
 }
 
-// OK tells whether the endpoint said that all is well.
+// OK reports whether all checks passed.
 func (h Health) OK() bool { return h.Status == http.StatusOK }
 
-// Probe asks an API server how it is. No credentials are sent and nothing is
-// verified: it only looks, so it works for expired certificates. ctx bounds
-// each layer with the whole.
+// Probe checks an API server's health. It sends no credentials and does not verify the server's
+// certificate, so it also works when certificates have expired. ctx limits the total time.
 func Probe(ctx context.Context, raw string) Probed {
 	e, err := endpoint.Parse(raw)
 	if err != nil || e.Network != "tcp" || !e.TLS {
-		return Probed{Err: i18n.Errorf("probe %q: it is no https URL", raw)}
+		return Probed{Err: i18n.Errorf("probe %q: not an https URL", raw)}
 	}
 	var p Probed
 	client, err := p.connect(ctx, e.Address, e.Host)
@@ -61,11 +57,11 @@ func Probe(ctx context.Context, raw string) Probed {
 		return p
 	}
 	defer client.Close()
-	p.ask(ctx, client, e.Address, e.Host)
+	p.queryHealth(ctx, client, e.Address, e.Host)
 	return p
 }
 
-// connect opens TCP and TLS and notes how far it came.
+// connect opens a TCP connection, performs the TLS handshake, and records which steps succeeded.
 func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -74,13 +70,13 @@ func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, 
 	p.TCP = true
 	client := tls.Client(conn, &tls.Config{
 		ServerName:         name,
-		InsecureSkipVerify: true, // only looks: trusts nothing and sends no credentials
+		InsecureSkipVerify: true, // safe because the probe sends no credentials and trusts nothing it receives
 		MinVersion:         tls.VersionTLS12,
 		NextProtos:         []string{"http/1.1"},
 	})
 	if err := client.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
-		return nil, i18n.Errorf("shake hands: %w", err)
+		return nil, i18n.Errorf("TLS handshake: %w", err)
 	}
 	p.TLS = true
 	if certs := client.ConnectionState().PeerCertificates; len(certs) > 0 {
@@ -92,10 +88,9 @@ func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, 
 	return client, nil
 }
 
-// ask speaks HTTP. Both health questions are asked at the same time, each on a
-// connection of its own: without etcd, each takes the API server two seconds
-// and more.
-func (p *Probed) ask(ctx context.Context, conn *tls.Conn, address, name string) {
+// queryHealth requests /livez and /readyz concurrently on separate connections, because each takes
+// two seconds or more when etcd is down. It then requests /version.
+func (p *Probed) queryHealth(ctx context.Context, conn *tls.Conn, address, name string) {
 	var second Probed
 	var ready *Health
 	var readyErr error
@@ -108,13 +103,13 @@ func (p *Probed) ask(ctx context.Context, conn *tls.Conn, address, name string) 
 			return
 		}
 		defer other.Close()
-		ready, readyErr = health(get(ctx, other, bufio.NewReader(other), address, "/readyz?verbose"))
+		ready, readyErr = parseHealth(get(ctx, other, bufio.NewReader(other), address, "/readyz?verbose"))
 	}()
 	in := bufio.NewReader(conn)
-	p.Live, p.LiveErr = health(get(ctx, conn, in, address, "/livez?verbose"))
+	p.Live, p.LiveErr = parseHealth(get(ctx, conn, in, address, "/livez?verbose"))
 	<-done
 	p.Ready, p.ReadyErr = ready, readyErr
-	var refused *refusal
+	var refused *noHealthError
 	if errors.As(p.ReadyErr, &refused) || errors.As(p.LiveErr, &refused) {
 		p.Refused = refused.status
 	}
@@ -124,7 +119,7 @@ func (p *Probed) ask(ctx context.Context, conn *tls.Conn, address, name string) 
 		return
 	}
 	if p.LiveErr != nil && !errors.As(p.LiveErr, &refused) {
-		return // this connection is no good any more
+		return // the connection is no longer usable
 	}
 	if status, body, err := get(ctx, conn, in, address, "/version"); err == nil && status == http.StatusOK {
 		var v struct {
@@ -136,7 +131,7 @@ func (p *Probed) ask(ctx context.Context, conn *tls.Conn, address, name string) 
 	}
 }
 
-// get asks one path on a connection that is open.
+// get requests path on an open connection.
 func get(ctx context.Context, conn net.Conn, in *bufio.Reader, host, path string) (int, string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, nil)
 	if err != nil {
@@ -155,20 +150,22 @@ func get(ctx context.Context, conn net.Conn, in *bufio.Reader, host, path string
 	return res.StatusCode, string(b), err
 }
 
-// refusal is an answer of HTTP that says nothing of the server's health.
-type refusal struct{ status int }
+// noHealthError reports an HTTP response that does not indicate the server's health.
+type noHealthError struct{ status int }
 
-func (r *refusal) Error() string {
-	return fmt.Sprintf("it answers with status %d and does not say", r.status)
+func (r *noHealthError) Error() string { return r.Text().String() }
+
+func (r *noHealthError) Text() i18n.Text {
+	return i18n.Textf("the server responded with status %d and did not report its health", r.status)
 }
 
-func health(status int, body string, err error) (*Health, error) {
+func parseHealth(status int, body string, err error) (*Health, error) {
 	switch {
 	case err != nil:
 		return nil, err
 	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusNotFound,
 		status == http.StatusTooManyRequests, status == http.StatusBadRequest:
-		return nil, &refusal{status}
+		return nil, &noHealthError{status}
 	}
 	h := &Health{Status: status}
 	for line := range strings.Lines(body) {

@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// Images gives the images of a stored object's pod or pod template, each once and in
-// their order; none for objects without one, and for values that cannot be read. A
-// custom resource counts if its template lies where that of a Deployment does.
+// Images returns the distinct container images of a stored Pod or Pod template, in order. It
+// returns nil for other objects and for unreadable values. It supports custom resources that have a
+// template at the same path as a Deployment.
 func Images(value []byte) []string {
 	var spec corev1.PodSpec
 	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
@@ -33,8 +33,8 @@ func Images(value []byte) []string {
 	return out
 }
 
-// podSpec reads the kinds of the built-in groups that make pods. Their names are
-// unique among those that are stored as protobuf.
+// podSpec returns the Pod spec of a built-in kind that has one. Kind names are unique among the
+// types stored as protobuf, so the group is not needed.
 func podSpec(kind string, raw []byte) corev1.PodSpec {
 	switch kind {
 	case "Pod":

@@ -14,15 +14,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Collection is a resource as the API and as etcd name it.
+// Collection is a resource's location in etcd and in the API.
 type Collection struct {
-	// Stored is its folder below Root, Path its path in the API.
+	// Stored is its key prefix relative to Root, and Path its API path.
 	Stored, Path string
 }
 
-// Steady are the built-in resources that nothing but people and their tools
-// make and remove: after a recovery there must be as many as before. Pods,
-// leases, events and endpoints come and go by themselves.
+// StableResources returns the built-in resources that only users and their tools create and delete,
+// so their counts must be the same after a recovery. Pods, Leases, Events and Endpoints change on
+// their own.
 func Steady() []Collection {
 	return []Collection{
 		{"namespaces", "/api/v1/namespaces"}, {"configmaps", "/api/v1/configmaps"}, {"secrets", "/api/v1/secrets"},
@@ -38,8 +38,8 @@ func Steady() []Collection {
 	}
 }
 
-// Count counts the objects of a resource, asking for one of them only. ok is
-// false when the API server does not know the resource.
+// Count returns the number of objects in a collection, while fetching only one of them. ok is false
+// if the API server does not serve the resource.
 func (c *Client) Count(ctx context.Context, path string) (n int64, ok bool, err error) {
 	var list struct {
 		Metadata struct {
@@ -55,18 +55,17 @@ func (c *Client) Count(ctx context.Context, path string) (n int64, ok bool, err 
 	return int64(len(list.Items)) + list.Metadata.Remaining, err == nil, err
 }
 
-// Name is an object's name, with its namespace before a slash if it has one.
+// Name is an object's NAMESPACE/NAME, or just NAME if it is cluster-scoped, with its creation time.
 type Name struct {
 	Name    string
 	Created time.Time
 }
 
-// metadataOnly asks for lists without what the objects hold
+// metadataOnly is the Accept header that requests only the metadata of listed objects
 // (apimachinery, meta/v1, PartialObjectMetadataList).
 const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 
-// Names lists the names of all objects of a resource; what they hold does not
-// travel.
+// Names returns the names of all objects in a collection. It fetches only their metadata.
 func (c *Client) Names(ctx context.Context, path string) ([]Name, error) {
 	var out []Name
 	for next := ""; ; {
@@ -98,7 +97,7 @@ func (c *Client) Names(ctx context.Context, path string) ([]Name, error) {
 	}
 }
 
-// Whoami asks as whom the API server knows the client.
+// Whoami returns the user name that the API server authenticates the client as.
 func (c *Client) Whoami(ctx context.Context) (string, error) {
 	ask := map[string]string{"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
 	var review struct {
@@ -112,9 +111,8 @@ func (c *Client) Whoami(ctx context.Context) (string, error) {
 	return review.Status.UserInfo.Username, err
 }
 
-// WatchTooOld tells whether a watch from a revision is refused because the
-// revision is too old. One that is served, or stays silent for two seconds, is
-// not.
+// WatchTooOld reports whether the API server rejects a watch from revision as too old. It returns
+// false if the watch delivers an event or stays idle for two seconds.
 func (c *Client) WatchTooOld(ctx context.Context, revision int64) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -156,7 +154,7 @@ func (c *Client) WatchTooOld(ctx context.Context, revision int64) (bool, error) 
 	return event.Type == "ERROR" && gone, nil
 }
 
-// ReadAll counts a collection by having each of its objects read.
+// ReadAll makes the API server decode every object in a collection, and returns their number.
 func (c *Client) ReadAll(ctx context.Context, path string) (n int, err error) {
 	for next := ""; ; {
 		var page struct {

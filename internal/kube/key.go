@@ -10,21 +10,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Root is where kube-apiserver keeps everything (--etcd-prefix), with the
-// slash that ends it.
+// Root is the prefix of all keys that kube-apiserver stores (--etcd-prefix), with a trailing slash.
 const Root = "/registry/"
 
-// Place is what a key says of the object behind it.
+// ObjectKey is the parsed etcd key of an object.
 type Place struct {
-	// Resource is the path below /registry without namespace and name, as
-	// stored: "pods", "services/specs", "minions", "example.com/widgets".
+	// Resource is the key prefix relative to /registry, without namespace and name. Examples are "pods",
+	// "services/specs", "minions" and "example.com/widgets".
 	Resource string
 	// Namespace is empty for cluster-scoped objects.
 	Namespace string
 	Name      string
 }
 
-// String gives the key.
+// String returns the etcd key.
 func (p Place) String() string {
 	if p.Namespace == "" {
 		return Root + p.Resource + "/" + p.Name
@@ -32,10 +31,9 @@ func (p Place) String() string {
 	return Root + p.Resource + "/" + p.Namespace + "/" + p.Name
 }
 
-// resource gives the path below /registry of a built-in kind and whether it
-// lives in namespaces. Names differ from the API's where kube-apiserver kept
-// an old one (k8s.io/kubernetes pkg/kubeapiserver/default_storage_factory_builder.go:
-// SpecialDefaultResourcePrefixes).
+// resource returns the key prefix of a built-in kind, relative to /registry, and whether it is
+// namespaced. For some kinds kube-apiserver still uses an old name (k8s.io/kubernetes
+// pkg/kubeapiserver/default_storage_factory_builder.go: SpecialDefaultResourcePrefixes).
 func resource(gk schema.GroupKind) (path string, namespaced, ok bool) {
 	switch gk {
 	case schema.GroupKind{Kind: "Node"}:
@@ -58,8 +56,7 @@ func resource(gk schema.GroupKind) (path string, namespaced, ok bool) {
 	return "", false, false
 }
 
-// Key gives the key under which kube-apiserver stores an object of a built-in
-// kind.
+// Key returns the key under which kube-apiserver stores an object of a built-in kind.
 func (c *Codec) Key(obj runtime.Object) (string, error) {
 	gvk, err := c.kind(obj)
 	if err != nil {
@@ -67,34 +64,32 @@ func (c *Codec) Key(obj runtime.Object) (string, error) {
 	}
 	m, err := meta.Accessor(obj)
 	if err != nil {
-		return "", i18n.Errorf("make key of a %s: %w", gvk.Kind, err)
+		return "", i18n.Errorf("build the key of a %s: %w", gvk.Kind, err)
 	}
 	path, namespaced, ok := resource(gvk.GroupKind())
 	if !ok {
-		return "", i18n.Errorf("make key of a %s: the kind is not known", gvk.Kind)
+		return "", i18n.Errorf("build the key of a %s: unknown kind", gvk.Kind)
 	}
 	if namespaced != (m.GetNamespace() != "") || m.GetName() == "" {
-		return "", i18n.Errorf("make key of %s %q in namespace %q: name or namespace does not fit the kind",
+		return "", i18n.Errorf("build the key of %s %q in namespace %q: invalid name or namespace for this kind",
 			gvk.Kind, m.GetName(), m.GetNamespace())
 	}
 	return Place{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil
 }
 
-// CustomKey gives the key of a custom resource; namespace is empty when it is
-// cluster-scoped.
+// CustomKey returns the key of a custom resource. namespace is empty if it is cluster-scoped.
 func CustomKey(group, plural, namespace, name string) string {
 	return Place{Resource: group + "/" + plural, Namespace: namespace, Name: name}.String()
 }
 
-// MasterLeaseKey gives the key of an API server's own endpoint record, which
-// holds an Endpoints object and hangs on a lease
-// (k8s.io/kubernetes pkg/controlplane/reconcilers/lease.go).
+// MasterLeaseKey returns the key of an API server's own endpoint record, which holds an Endpoints
+// object and is attached to an etcd lease (k8s.io/kubernetes
+// pkg/controlplane/reconcilers/lease.go).
 func MasterLeaseKey(ip string) string { return Root + "masterleases/" + ip }
 
-// Split reads a key. Whether a part in the middle is a namespace cannot always
-// be told from the key alone: two parts below the resource are taken for
-// namespace and name. A name may hold slashes in no resource. The second
-// result is false for keys outside /registry and for keys without a name.
+// Split parses an etcd key. The key alone does not show whether a resource is namespaced, so two or
+// more segments after the resource are taken as namespace and name. It returns false for keys
+// outside /registry and for keys without a name.
 func Split(key string) (Place, bool) {
 	rest, ok := strings.CutPrefix(key, Root)
 	if !ok {

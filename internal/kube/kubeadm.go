@@ -14,10 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// CertificateValidity is what a kubeadm ClusterConfiguration says of how long the
-// certificates live that it issues; 0 when it says nothing. The text may hold several
-// documents, or be the ConfigMap kubeadm-config (kubeadm.k8s.io/v1beta4,
-// ClusterConfiguration.certificateValidityPeriod).
+// CertificateValidity returns the certificateValidityPeriod of a kubeadm ClusterConfiguration
+// (kubeadm.k8s.io/v1beta4), or 0 if it is not set. text may contain several YAML documents, or be the
+// kubeadm-config ConfigMap.
 func CertificateValidity(text []byte) time.Duration {
 	type configuration struct {
 		Kind   string `yaml:"kind"`
@@ -41,8 +40,8 @@ func CertificateValidity(text []byte) time.Duration {
 	}
 }
 
-// StoredCertificateValidity is CertificateValidity of the ConfigMap kubeadm-config as an
-// API server stores it: its text stands in there as it is, whatever the form.
+// StoredCertificateValidity is like CertificateValidity, for the kubeadm-config ConfigMap as stored
+// in etcd. It searches the raw value, which contains the YAML text in any encoding.
 func StoredCertificateValidity(value []byte) time.Duration {
 	found := regexp.MustCompile(`certificateValidityPeriod: *["']?([0-9a-z.]+)`).FindSubmatch(value)
 	if found == nil {
@@ -55,8 +54,8 @@ func StoredCertificateValidity(value []byte) time.Duration {
 	return d
 }
 
-// KubeadmForcesNewCluster tells whether the ConfigMap kubeadm-config has kubeadm write
-// --force-new-cluster into etcd's manifests. One that does not exist does not.
+// KubeadmForcesNewCluster reports whether the kubeadm-config ConfigMap makes kubeadm add
+// --force-new-cluster to etcd's manifests. It returns false if the ConfigMap does not exist.
 func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
 	var config struct {
 		Data map[string]string `json:"data"`
@@ -70,7 +69,7 @@ func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
 	return forcesNewCluster(config.Data["ClusterConfiguration"])
 }
 
-// forcesNewCluster reads etcd.local of a ClusterConfiguration.
+// forcesNewCluster checks the etcd.local section of a ClusterConfiguration.
 func forcesNewCluster(text string) (bool, error) {
 	var c struct {
 		Etcd struct {
@@ -83,13 +82,14 @@ func forcesNewCluster(text string) (bool, error) {
 	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
 		return false, i18n.Errorf("read kubeadm-config: %w", err)
 	}
-	// With a value that is no boolean etcd does not start at all.
+	// etcd does not start at all if the value is not a boolean.
 	flag, _ := strconv.ParseBool(c.Etcd.Local.Args["force-new-cluster"])
 	env, _ := strconv.ParseBool(c.Etcd.Local.Envs["ETCD_FORCE_NEW_CLUSTER"])
 	return flag || env, nil
 }
 
-// extras are values by name: a map up to kubeadm.k8s.io/v1beta3, a list since v1beta4.
+// extras holds extraArgs or extraEnvs, which are a map up to kubeadm.k8s.io/v1beta3 and a list from
+// v1beta4 on.
 type extras map[string]string
 
 // UnmarshalYAML implements yaml.Unmarshaler.

@@ -12,12 +12,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Access is what a kubeconfig's current context leads to. It never holds a
-// key or a token.
+// Access is the server and the certificates of a kubeconfig's current context. It never contains a
+// private key or a token.
 type Access struct {
 	Server string
-	// CA and Client are PEM certificates; empty when the file names them by
-	// path (CAFile, ClientFile) or has none.
+	// CA and Client are the embedded PEM certificates. They are empty if the kubeconfig has none, or
+	// refers to files instead (CAFile, ClientFile).
 	CA, Client         []byte
 	CAFile, ClientFile string
 }
@@ -48,8 +48,8 @@ type kubeconfig struct {
 	} `yaml:"users"`
 }
 
-// ReadKubeconfig reads a kubeconfig; path is where it lies, for the relative
-// paths in it (k8s.io/client-go tools/clientcmd/api/v1).
+// ReadKubeconfig parses a kubeconfig (k8s.io/client-go tools/clientcmd/api/v1). path is its
+// location, which is used to resolve relative paths.
 func ReadKubeconfig(path string, b []byte) (Access, error) {
 	var k kubeconfig
 	if err := yaml.Unmarshal(b, &k); err != nil {
@@ -57,20 +57,20 @@ func ReadKubeconfig(path string, b []byte) (Access, error) {
 	}
 	cluster, user := k.current()
 	if cluster == "" {
-		return Access{}, i18n.Errorf("read kubeconfig %s: no context is current", path)
+		return Access{}, i18n.Errorf("read kubeconfig %s: no valid current-context is set", path)
 	}
 	a, found := Access{}, false
 	var err error
 	for _, c := range k.Clusters {
 		if c.Name == cluster {
 			found = true
-			a.Server, a.CAFile = c.Cluster.Server, beside(path, c.Cluster.CA)
+			a.Server, a.CAFile = c.Cluster.Server, resolvePath(path, c.Cluster.CA)
 			a.CA, err = decodePEM(c.Cluster.CAData, err)
 		}
 	}
 	for _, u := range k.Users {
 		if u.Name == user {
-			a.ClientFile = beside(path, u.User.Cert)
+			a.ClientFile = resolvePath(path, u.User.Cert)
 			a.Client, err = decodePEM(u.User.CertData, err)
 		}
 	}
@@ -78,12 +78,12 @@ func ReadKubeconfig(path string, b []byte) (Access, error) {
 	case err != nil:
 		return a, i18n.Errorf("read kubeconfig %s: %w", path, err)
 	case !found || a.Server == "":
-		return a, i18n.Errorf("read kubeconfig %s: %w", path, i18n.Errorf("it names no server"))
+		return a, i18n.Errorf("read kubeconfig %s: the current context has no server", path)
 	}
 	return a, nil
 }
 
-// current gives what the current context leads to.
+// current returns the cluster and the user of the current context.
 func (k kubeconfig) current() (cluster, user string) {
 	for _, c := range k.Contexts {
 		if c.Name == k.CurrentContext || k.CurrentContext == "" && len(k.Contexts) == 1 {
@@ -99,21 +99,20 @@ func decodePEM(data string, before error) ([]byte, error) {
 	}
 	b, err := base64.StdEncoding.DecodeString(data)
 	if err != nil {
-		return nil, errors.Join(before, i18n.Errorf("its embedded certificate is no base64: %w", err))
+		return nil, errors.Join(before, i18n.Errorf("invalid base64 in an embedded certificate: %w", err))
 	}
 	return b, before
 }
 
-func beside(path, file string) string {
+func resolvePath(path, file string) string {
 	if file == "" || filepath.IsAbs(file) {
 		return file
 	}
 	return filepath.Join(filepath.Dir(path), file)
 }
 
-// RenewKubeconfig gives a kubeconfig with another client certificate and private key
-// (both PEM) for the user of its current context. All else stays as it is written,
-// comments too.
+// RenewKubeconfig returns the kubeconfig b with a new client certificate and private key, both PEM,
+// for the user of its current context. Everything else is preserved, including comments.
 func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 	var k kubeconfig
 	var doc yaml.Node
@@ -128,7 +127,7 @@ func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 		}
 	}
 	if certAt == nil || keyAt == nil {
-		return nil, i18n.Errorf("renew kubeconfig %s: its current user has no embedded certificate with a key", path)
+		return nil, i18n.Errorf("renew kubeconfig %s: the current user has no embedded certificate and key", path)
 	}
 	out := b
 	for _, r := range []struct {
@@ -137,7 +136,7 @@ func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 	}{{certAt, cert}, {keyAt, key}} {
 		old, now := []byte(r.at.Value), base64.StdEncoding.EncodeToString(r.is)
 		if len(old) == 0 || bytes.Count(out, old) != 1 {
-			// It is folded over lines, or stands there twice: written anew as a whole.
+			// The value is folded across lines or appears twice, so re-encode the whole document.
 			certAt.SetString(base64.StdEncoding.EncodeToString(cert))
 			keyAt.SetString(base64.StdEncoding.EncodeToString(key))
 			return yaml.Marshal(&doc)
@@ -147,7 +146,7 @@ func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
 	return out, nil
 }
 
-// child gives the value of a key; nil when there is none.
+// child returns the value of key in a YAML mapping, or nil.
 func child(n *yaml.Node, key string) *yaml.Node {
 	if n != nil && n.Kind == yaml.DocumentNode && len(n.Content) == 1 {
 		n = n.Content[0]
@@ -170,7 +169,7 @@ func entries(n *yaml.Node) []*yaml.Node {
 	return n.Content
 }
 
-// Server gives the URL to which a kubeconfig's current context leads.
+// Server returns the server URL of a kubeconfig's current context.
 func Server(path string) (string, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -180,11 +179,11 @@ func Server(path string) (string, error) {
 	return a.Server, err
 }
 
-// Trusted gives the CAs of a kubeconfig's current context, PEM.
+// TrustedCAs returns the CA certificates of a kubeconfig's current context, in PEM.
 func Trusted(path string) ([]byte, error) {
 	c, err := Open(path, "")
 	if err != nil {
 		return nil, err
 	}
-	return c.trusted, nil
+	return c.caPEM, nil
 }

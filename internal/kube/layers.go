@@ -2,7 +2,7 @@ package kube
 
 import "strings"
 
-// Layer is a part of what carries the traffic of pods.
+// Layer is a part of the data plane, which carries Pod traffic.
 type Layer string
 
 // The layers.
@@ -13,10 +13,11 @@ const (
 	LayerIngress Layer = "ingress"
 )
 
-// Layers gives them in the order in which they stand on each other.
+// Layers returns the layers in dependency order.
 func Layers() []Layer { return []Layer{LayerProxy, LayerNetwork, LayerDNS, LayerIngress} }
 
-// LayerOf tells by its name which layer a workload, pod or account belongs to, if any.
+// LayerOf guesses from its name which layer a workload, Pod or service account belongs to. It
+// returns "" for none.
 func LayerOf(namespace, name string) Layer {
 	for i, words := range [][]string{{"kube-proxy"}, {"calico", "cilium", "flannel", "weave", "canal", "antrea", "kube-router", "kindnet", "ovn"},
 		{"coredns", "kube-dns", "nodelocaldns", "node-local-dns"}, {"ingress", "traefik", "haproxy", "contour", "envoy", "istio", "gateway"}} {

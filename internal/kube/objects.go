@@ -14,13 +14,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ErrMany tells a list that is longer than was asked for.
-var ErrMany = i18n.Errorf("there are too many to ask for all of them")
+// ErrTooMany means that a collection has more objects than the client lists in one request.
+var ErrMany = i18n.Errorf("too many objects to list")
 
-// listLimit bounds what one question may bring.
+// listLimit is the maximum number of objects that one list request returns.
 const listLimit = 1000
 
-// list asks for a whole collection; ErrMany when it is longer than listLimit.
+// list returns a whole collection, or ErrTooMany if it exceeds listLimit.
 func (c *Client) list(ctx context.Context, path string) ([]json.RawMessage, error) {
 	var l struct {
 		Metadata struct {
@@ -41,10 +41,9 @@ func (c *Client) list(ctx context.Context, path string) ([]json.RawMessage, erro
 	return l.Items, nil
 }
 
-// named lists the metadata of a whole collection and nothing more of its objects
-// (k8s.io/apimachinery/pkg/apis/meta/v1 PartialObjectMetadataList); ErrMany when
-// it is longer than listLimit.
-func (c *Client) named(ctx context.Context, path string) ([]objectMeta, error) {
+// listMetadata is like list, but fetches only the metadata (k8s.io/apimachinery/pkg/apis/meta/v1
+// PartialObjectMetadataList).
+func (c *Client) listMetadata(ctx context.Context, path string) ([]objectMeta, error) {
 	var l struct {
 		Metadata struct {
 			Continue string `json:"continue"`
@@ -67,10 +66,10 @@ func (c *Client) named(ctx context.Context, path string) ([]objectMeta, error) {
 	return out, nil
 }
 
-// Namespaces names all namespaces in order, those that are ending included, and
-// gives the uid of kube-system; ErrMany when there are more than a thousand.
+// Namespaces returns the sorted names of all namespaces, including terminating ones, and the UID of
+// kube-system. It returns ErrTooMany if there are more than 1000.
 func (c *Client) Namespaces(ctx context.Context) (names []string, system string, err error) {
-	all, err := c.named(ctx, "/api/v1/namespaces")
+	all, err := c.listMetadata(ctx, "/api/v1/namespaces")
 	names = []string{}
 	for _, o := range all {
 		if names = append(names, o.Name); o.Name == "kube-system" {
@@ -81,10 +80,10 @@ func (c *Client) Namespaces(ctx context.Context) (names []string, system string,
 	return names, system, err
 }
 
-// Definitions names all custom resource definitions in order, those that are
-// being deleted included; ErrMany when there are more than a thousand.
+// CRDNames returns the sorted names of all CRDs, including those being deleted. It returns
+// ErrTooMany if there are more than 1000.
 func (c *Client) Definitions(ctx context.Context) ([]string, error) {
-	all, err := c.named(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
+	all, err := c.listMetadata(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
 	names := []string{}
 	for _, o := range all {
 		names = append(names, o.Name)
@@ -93,8 +92,8 @@ func (c *Client) Definitions(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// few decodes each object of a collection.
-func few[T any](ctx context.Context, c *Client, path string, each func(T)) error {
+// forEachItem decodes each object in a collection of at most listLimit objects and passes it to each.
+func forEachItem[T any](ctx context.Context, c *Client, path string, each func(T)) error {
 	items, err := c.list(ctx, path)
 	if err != nil {
 		return err
@@ -102,17 +101,17 @@ func few[T any](ctx context.Context, c *Client, path string, each func(T)) error
 	for _, raw := range items {
 		var o T
 		if err := json.Unmarshal(raw, &o); err != nil {
-			return i18n.Errorf("GET %s: read the answer: %w", path, err)
+			return i18n.Errorf("GET %s: decode response: %w", path, err)
 		}
 		each(o)
 	}
 	return nil
 }
 
-// condition is one of an object's conditions.
+// condition is a status condition.
 type condition struct{ Type, Status, Reason, Message string }
 
-// LostClaims names the persistent volume claims whose volume is gone.
+// LostClaims returns the names of the PVCs in phase Lost, whose volume no longer exists.
 func (c *Client) LostClaims(ctx context.Context) ([]string, error) {
 	type claim struct {
 		Metadata objectMeta `json:"metadata"`
@@ -121,7 +120,7 @@ func (c *Client) LostClaims(ctx context.Context) ([]string, error) {
 		} `json:"status"`
 	}
 	out := []string{}
-	err := few(ctx, c, "/api/v1/persistentvolumeclaims", func(o claim) {
+	err := forEachItem(ctx, c, "/api/v1/persistentvolumeclaims", func(o claim) {
 		if o.Status.Phase == "Lost" {
 			out = append(out, o.Metadata.Namespace+"/"+o.Metadata.Name)
 		}
@@ -129,8 +128,8 @@ func (c *Client) LostClaims(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// Terminating names the namespaces that have been ending since before a
-// moment, each with what its conditions say that it waits for.
+// Terminating returns the namespaces that have been terminating since before the given time, each
+// with the reason from its conditions.
 func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, error) {
 	type namespace struct {
 		Metadata objectMeta `json:"metadata"`
@@ -139,7 +138,7 @@ func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, e
 		} `json:"status"`
 	}
 	out := []string{}
-	err := few(ctx, c, "/api/v1/namespaces", func(o namespace) {
+	err := forEachItem(ctx, c, "/api/v1/namespaces", func(o namespace) {
 		if o.Metadata.DeletionTimestamp == nil || o.Metadata.DeletionTimestamp.After(before) {
 			return
 		}
@@ -154,8 +153,7 @@ func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, e
 	return out, err
 }
 
-// Unavailable names the aggregated APIs that do not answer, each with the
-// reason.
+// Unavailable returns the aggregated APIs that are not available, each with the reason.
 func (c *Client) Unavailable(ctx context.Context) ([]string, error) {
 	type service struct {
 		Metadata objectMeta `json:"metadata"`
@@ -164,7 +162,7 @@ func (c *Client) Unavailable(ctx context.Context) ([]string, error) {
 		} `json:"status"`
 	}
 	out := []string{}
-	err := few(ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices", func(o service) {
+	err := forEachItem(ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices", func(o service) {
 		for _, x := range o.Status.Conditions {
 			if x.Type == "Available" && x.Status != "True" {
 				out = append(out, o.Metadata.Name+": "+x.Reason)
@@ -174,29 +172,28 @@ func (c *Client) Unavailable(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// PodsOn gives the uids of the pods that the API has on a node, those of static
-// pods' mirrors included.
+// PodsOn returns the UIDs of the Pods on a node, including mirror Pods.
 func (c *Client) PodsOn(ctx context.Context, node string) ([]string, error) {
 	type pod struct {
 		Metadata objectMeta `json:"metadata"`
 	}
 	out := []string{}
-	err := few(ctx, c, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+node), func(o pod) { out = append(out, o.Metadata.UID) })
+	err := forEachItem(ctx, c, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+node), func(o pod) { out = append(out, o.Metadata.UID) })
 	return out, err
 }
 
-// ClosedHook is a webhook that fails closed as the API has it.
+// ClosedHook is a fail-closed webhook in a running cluster.
 type ClosedHook struct {
 	Hook
-	// Object is the configuration: KIND/NAME.
+	// Object is the KIND/NAME of the webhook configuration.
 	Object string
-	// Ready tells whether its service has an endpoint that is ready.
+	// Ready is true if its Service has a ready endpoint.
 	Ready bool
-	// Changed is when its endpoints last changed; zero when they do not say.
+	// Changed is when its endpoints last changed, or zero if that is unknown.
 	Changed time.Time
 }
 
-// HookNames lists the names of all admission webhooks, in order.
+// HookNames returns the sorted names of all admission webhooks.
 func (c *Client) HookNames(ctx context.Context) ([]string, error) {
 	out := []string{}
 	for _, plural := range []string{"mutatingwebhookconfigurations", "validatingwebhookconfigurations"} {
@@ -222,8 +219,8 @@ func (c *Client) HookNames(ctx context.Context) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// ClosedHooks lists the admission webhooks that fail closed, stand in the way
-// of something vital and ask a service of the cluster.
+// ClosedHooks returns the admission webhooks that fail closed, match a critical resource and call
+// an in-cluster Service.
 func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 	out := []ClosedHook{}
 	for kind, plural := range map[string]string{"MutatingWebhookConfiguration": "mutatingwebhookconfigurations", "ValidatingWebhookConfiguration": "validatingwebhookconfigurations"} {
@@ -261,8 +258,8 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 	return out, nil
 }
 
-// serviceReady tells whether a service has an endpoint that is ready, and when its
-// endpoints last changed (k8s.io/api/core/v1, EndpointsLastChangeTriggerTime).
+// serviceReady reports whether a Service has a ready endpoint, and when its endpoints last changed
+// (k8s.io/api/core/v1, EndpointsLastChangeTriggerTime).
 func (c *Client) serviceReady(ctx context.Context, namespace, name string) (ready bool, changed time.Time, err error) {
 	items, err := c.list(ctx, "/apis/discovery.k8s.io/v1/namespaces/"+url.PathEscape(namespace)+"/endpointslices?labelSelector="+url.QueryEscape("kubernetes.io/service-name="+name))
 	for _, raw := range items {

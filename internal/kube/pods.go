@@ -12,22 +12,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Pod is what a pod says of its readiness.
+// Pod is the readiness of a Pod.
 type Pod struct {
 	Namespace, Name, Node string
-	// Ready is what services and controllers go by, Well what the kubelet has seen:
-	// all containers are ready, and whatever else the pod asks for is given.
+	// Ready is the Ready condition, which Services and controllers use. ContainersReady is the
+	// kubelet's own view: all containers are ready and all readiness gates are satisfied.
 	Ready, Well bool
-	// Changed is when Ready became what it is.
+	// Changed is the last transition time of the Ready condition.
 	Changed time.Time
-	// Why says what is missing.
+	// Why is the most specific reason that the Pod reports for not being ready.
 	Why string
 }
 
-// ID names the pod as kubectl does.
+// ID returns NAMESPACE/NAME.
 func (p Pod) ID() string { return p.Namespace + "/" + p.Name }
 
-// podOf reads a pod; ok is false for one that has ended or is being deleted.
+// podOf returns the readiness of o. ok is false if it has terminated or is being deleted.
 func podOf(o *corev1.Pod) (p Pod, ok bool) {
 	if o.DeletionTimestamp != nil || o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed {
 		return Pod{}, false
@@ -55,10 +55,10 @@ func podOf(o *corev1.Pod) (p Pod, ok bool) {
 	return p, true
 }
 
-// podPage is how many pods are asked for at a time: one says some kilobytes.
+// podPage is the number of Pods in each list request. A Pod is a few kilobytes.
 const podPage = 500
 
-// Pods lists the pods that are to run, of one node or, with an empty name, of all.
+// Pods returns the Pods that should be running on a node, or on all nodes if node is empty.
 func (c *Client) Pods(ctx context.Context, node string) ([]Pod, error) {
 	var out []Pod
 	filter := ""
@@ -81,11 +81,10 @@ func (c *Client) Pods(ctx context.Context, node string) ([]Pod, error) {
 	}
 }
 
-// StoredPod reads a stored pod; ok is false for one that has ended or is being
-// deleted.
+// StoredPod decodes a stored Pod. ok is false if it has terminated or is being deleted.
 func StoredPod(value []byte) (p Pod, ok bool, err error) {
 	var o corev1.Pod
-	if err := stored(value, &o); err != nil {
+	if err := unmarshalStored(value, &o); err != nil {
 		return Pod{}, false, i18n.Errorf("read stored pod: %w", err)
 	}
 	p, ok = podOf(&o)

@@ -10,19 +10,19 @@ import (
 	"time"
 )
 
-// QuarantineSince is the annotation that tells when a quarantine changed an object.
+// QuarantineSince is the annotation that records when a quarantine changed an object.
 const QuarantineSince = "salvor-quarantine/since"
 
-// HeldSince tells when a quarantine has made or changed an object.
+// QuarantinedSince returns when a quarantine created or changed an object.
 func HeldSince(o map[string]any) time.Time {
 	m, _ := o["metadata"].(map[string]any)
 	notes, _ := m["annotations"].(map[string]any)
 	since, _ := cmp.Or(notes[QuarantineSince], m["creationTimestamp"]).(string)
-	t, _ := time.Parse(time.RFC3339, since) // without a time it has been long
+	t, _ := time.Parse(time.RFC3339, since) // the zero time counts as long ago
 	return t
 }
 
-// LongQuarantine names the waves of a quarantine that have been held for over an hour.
+// LongQuarantine returns the quarantine waves that have been suspended for more than an hour.
 func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
 	const admission = "/apis/admissionregistration.k8s.io/v1/"
 	waves := map[string]bool{}

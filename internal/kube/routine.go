@@ -1,11 +1,11 @@
 package kube
 
-// Routine tells by its key whether an object is one of those that Kubernetes keeps
-// writing by itself and makes anew when they are gone: nobody has to bring them back.
+// IsRoutine reports whether key belongs to an object that Kubernetes rewrites continually and
+// recreates if it is missing, so it never needs to be restored.
 func Routine(key string) bool {
 	p, ok := Split(key)
 	if !ok {
-		return key == "compact_rev_key" // an API server's own note of what it has compacted
+		return key == "compact_rev_key" // the API server's record of its last compaction
 	}
 	switch p.Resource {
 	case "events", "leases", "masterleases", "peerserverleases", "ranges":

@@ -6,11 +6,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Selector reads a label selector as kubectl takes it ("app=web,tier!=db").
+// Selector parses a label selector in kubectl's syntax ("app=web,tier!=db") and returns a function
+// that matches labels.
 func Selector(s string) (func(map[string]string) bool, error) {
 	selector, err := labels.Parse(s)
 	if err != nil {
-		return nil, i18n.Errorf("read selector %q: %w", s, err)
+		return nil, i18n.Errorf("parse selector %q: %w", s, err)
 	}
 	return func(set map[string]string) bool { return selector.Matches(labels.Set(set)) }, nil
 }

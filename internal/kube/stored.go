@@ -10,42 +10,42 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// ConfigMap gives the data of a stored ConfigMap.
+// ConfigMap returns the data of a stored ConfigMap.
 func ConfigMap(value []byte) (map[string]string, error) {
 	var c corev1.ConfigMap
-	if err := stored(value, &c); err != nil {
-		return nil, i18n.Errorf("read stored config map: %w", err)
+	if err := unmarshalStored(value, &c); err != nil {
+		return nil, i18n.Errorf("read stored ConfigMap: %w", err)
 	}
 	return c.Data, nil
 }
 
-// Secret gives the type and the data of a stored Secret that is not encrypted.
+// Secret returns the type and the data of a stored, unencrypted Secret.
 func Secret(value []byte) (kind string, data map[string][]byte, err error) {
 	var s corev1.Secret
-	if err := stored(value, &s); err != nil {
-		return "", nil, i18n.Errorf("read stored secret: %w", err)
+	if err := unmarshalStored(value, &s); err != nil {
+		return "", nil, i18n.Errorf("read stored Secret: %w", err)
 	}
 	return string(s.Type), s.Data, nil
 }
 
-// ServiceAccountToken is the type of secrets that hold a token.
+// ServiceAccountToken is the type of Secrets that hold a service account token.
 const ServiceAccountToken = string(corev1.SecretTypeServiceAccountToken)
 
-// NodeInfo is what a stored Node says of its machine.
+// NodeInfo describes the host of a stored Node.
 type NodeInfo struct {
 	Name      string   `json:"name"`
-	Addresses []string `json:"addresses,omitempty"` // internal ones
-	Kubelet   string   `json:"kubelet,omitempty"`   // version
+	Addresses []string `json:"addresses,omitempty"` // internal IPs
+	Kubelet   string   `json:"kubelet,omitempty"`   // the kubelet version
 	Runtime   string   `json:"runtime,omitempty"`
 	OS        string   `json:"os,omitempty"`
 	Kernel    string   `json:"kernel,omitempty"`
-	Control   bool     `json:"controlPlane,omitempty"` // labelled as control plane
+	Control   bool     `json:"controlPlane,omitempty"` // the node has a control plane role label
 }
 
 // StoredNode reads a stored Node.
 func StoredNode(value []byte) (NodeInfo, error) {
 	var n corev1.Node
-	if err := stored(value, &n); err != nil {
+	if err := unmarshalStored(value, &n); err != nil {
 		return NodeInfo{}, i18n.Errorf("read stored node: %w", err)
 	}
 	i := NodeInfo{Name: n.Name, Kubelet: n.Status.NodeInfo.KubeletVersion, Runtime: n.Status.NodeInfo.ContainerRuntimeVersion,
@@ -63,11 +63,11 @@ func StoredNode(value []byte) (NodeInfo, error) {
 	return i, nil
 }
 
-// stored reads a value in either of the forms that kube-apiserver writes.
-func stored(value []byte, into interface{ Unmarshal([]byte) error }) error {
+// unmarshalStored decodes a stored protobuf or JSON value.
+func unmarshalStored(value []byte, into interface{ Unmarshal([]byte) error }) error {
 	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		if bytes.HasPrefix(value, []byte(prefixEncrypted)) {
-			return i18n.Errorf("it is encrypted")
+			return i18n.Errorf("the value is encrypted")
 		}
 		return json.Unmarshal(value, into)
 	}

@@ -8,11 +8,12 @@ import (
 	"strings"
 )
 
-// Written says in whose name an object is written, and whether at all.
+// WriteOptions configures a write request.
 type Written struct {
-	// Manager is the name under which the API server keeps who wrote which field.
+	// Manager is the field manager name.
 	Manager string
-	// Dry has the API server do all but the writing: defaults, checks, webhooks, quotas.
+	// Dry requests a server-side dry run, which applies defaults, validation, webhooks and quotas but
+	// stores nothing.
 	Dry bool
 }
 
@@ -27,7 +28,7 @@ func (w Written) query(more ...string) string {
 	return "?" + q.Encode()
 }
 
-// Object reads an object by its path; false: there is none.
+// Object returns the object at an API path, or false if it does not exist.
 func (c *Client) Object(ctx context.Context, path string) (map[string]any, bool, error) {
 	var out map[string]any
 	_, err := c.Do(ctx, http.MethodGet, path, nil, &out)
@@ -37,26 +38,25 @@ func (c *Client) Object(ctx context.Context, path string) (map[string]any, bool,
 	return out, err == nil, err
 }
 
-// Answered tells an API server's answer with that status.
+// HasStatus reports whether err is a StatusError with the given HTTP status code.
 func Answered(err error, status int) bool {
 	var e *StatusError
 	return errors.As(err, &e) && e.Code == status
 }
 
-// Create posts a new object to its collection. It gives the object as it was made, and
-// what the API server warns of.
+// Create posts a new object to a collection. It returns the created object and any warnings from
+// the API server.
 func (c *Client) Create(ctx context.Context, collection string, body map[string]any, w Written) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPost, collection+w.query(), "application/json", body)
 }
 
-// Replace puts an object in the place of the one at a path. A resourceVersion in it is
-// what that one has to have.
+// Replace replaces the object at path. If body has a resourceVersion, it must match the current one.
 func (c *Client) Replace(ctx context.Context, path string, body map[string]any, w Written) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPut, path+w.query(), "application/json", body)
 }
 
-// Merge sets the fields that the body has and leaves all others (server-side apply); an
-// object that is not there is made.
+// Merge uses server-side apply to set the fields in body and keep all others. It creates the object
+// if necessary.
 func (c *Client) Merge(ctx context.Context, path string, body map[string]any, w Written) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPatch, path+w.query("force", "true"), "application/apply-patch+yaml", body)
 }
@@ -73,8 +73,8 @@ func (c *Client) write(ctx context.Context, method, path, content string, body m
 	return out, warnings, err
 }
 
-// Delete removes the object at a path if it is still the one of that uid and
-// resourceVersion. One that is not there is no error.
+// Delete deletes the object at path if it still has the given UID and resourceVersion. A missing
+// object is not an error.
 func (c *Client) Delete(ctx context.Context, path, uid, resourceVersion string) error {
 	options := map[string]any{"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background",
 		"preconditions": map[string]any{"uid": uid, "resourceVersion": resourceVersion}}
@@ -87,14 +87,14 @@ func (c *Client) Delete(ctx context.Context, path, uid, resourceVersion string) 
 
 // Served is a resource that an API server serves.
 type Served struct {
-	Name       string   `json:"name"` // in paths; with a slash it is part of another
+	Name       string   `json:"name"` // as used in paths; a name with a slash is a subresource
 	Kind       string   `json:"kind"`
 	Namespaced bool     `json:"namespaced"`
 	Verbs      []string `json:"verbs"`
 }
 
-// Served lists what an API server serves below the path of a group's version ("/api/v1",
-// "/apis/apps/v1"); nothing for a version that it does not know.
+// Served returns the resources under a group version's path, such as "/api/v1" or "/apis/apps/v1".
+// It returns nil for a version that the API server does not serve.
 func (c *Client) Served(ctx context.Context, root string) ([]Served, error) {
 	var l struct {
 		Resources []Served `json:"resources"`
@@ -106,12 +106,12 @@ func (c *Client) Served(ctx context.Context, root string) ([]Served, error) {
 	return l.Resources, err
 }
 
-// groupVersion is a version of a group, as discovery names it ("apps/v1").
+// groupVersion is a group version as it appears in discovery, such as "apps/v1".
 type groupVersion struct {
 	GroupVersion string `json:"groupVersion"`
 }
 
-// Roots lists the paths of all groups, each in the version that the API server prefers.
+// Roots returns the path of each API group's preferred version.
 func (c *Client) Roots(ctx context.Context) ([]string, error) {
 	var l struct {
 		Groups []struct {
@@ -128,8 +128,7 @@ func (c *Client) Roots(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// Versions lists the versions of a group that an API server serves ("apps/v1"), the
-// preferred one first.
+// Versions returns the served versions of a group, such as "apps/v1", with the preferred one first.
 func (c *Client) Versions(ctx context.Context, group string) ([]string, error) {
 	if group == "" {
 		return []string{"v1"}, nil
@@ -148,7 +147,7 @@ func (c *Client) Versions(ctx context.Context, group string) ([]string, error) {
 	return out, err
 }
 
-// Metadata lists the objects of a collection without what is in them.
+// Metadata returns only the metadata of the objects in a collection.
 func (c *Client) Metadata(ctx context.Context, path string) ([]map[string]any, error) {
 	var l struct {
 		Items []map[string]any `json:"items"`

@@ -9,14 +9,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// YAML writes an object as people do: the fields in the order of their names.
+// YAML encodes an object as YAML, with its fields sorted by name.
 func YAML(object map[string]any) ([]byte, error) {
 	var b bytes.Buffer
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	e.CompactSeqIndent()
 	if err := errors.Join(e.Encode(object), e.Close()); err != nil {
-		return nil, i18n.Errorf("write YAML: %w", err)
+		return nil, i18n.Errorf("encode YAML: %w", err)
 	}
 	return b.Bytes(), nil
 }

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // DataDir is what can be read from a member's files, whether or not the member is running.
 type DataDir struct {
@@ -148,6 +152,8 @@ type Damage struct {
 	Offset int64 `json:"offset"`
 	// What is the error message from reading the file, in English.
 	What string `json:"what"`
+	// WhatText is What as a translatable message. It is absent if an older version recorded the damage.
+	WhatText i18n.Text `json:"whatText,omitzero"`
 }
 
 // DamageKind classifies a defect.

@@ -10,39 +10,38 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// windowSize is how much a walk reads at once where the pages that it asks for
-// lie behind each other, as they mostly do in the order of revisions.
+// windowSize is how many bytes a tree walk reads at once when the pages it needs are consecutive
+// in the file, as they mostly are in revision order.
 const windowSize = 256 << 10
 
-// window is a piece of a file that was read ahead of a walk. It is for files
-// that nobody writes, or of which what is read does not change; it does nothing
-// until it is switched on. While the walk goes through one piece, the next is
-// being read beside it: that is half of the work where the page cache is warm.
-type window struct {
+// readWindow buffers the part of a file that a tree walk is about to read. It does nothing until
+// on is set, and may only be used if the pages being read do not change. While the walk consumes
+// one window, a goroutine prefetches the next; with a warm page cache, reading is half the work.
+type readWindow struct {
 	on   bool
 	buf  []byte
 	from int64
-	last int64 // where the last read was
-	hint int64 // up to where the kernel was told to read ahead
-	// spare is a buffer that is not in use, next the place of the piece that is
-	// being read; 0 means none. ready gives it.
-	spare []byte
-	next  int64
-	want  chan piece
-	ready chan []byte
+	last int64 // offset of the previous read
+	hint int64 // end of the range that the kernel was asked to read ahead
+	// spare is the buffer that the walk is not using. next is the offset being prefetched into it,
+	// or 0 if there is none. The filled buffer arrives on ready.
+	spare    []byte
+	next     int64
+	requests chan prefetchRequest
+	ready    chan []byte
 }
 
-// piece is what is to be read next, and into what.
-type piece struct {
+// prefetchRequest asks the prefetch goroutine to fill buf from offset off.
+type prefetchRequest struct {
 	off int64
 	buf []byte
 }
 
-// hintSize is how far the kernel reads ahead of who goes through a file.
+// hintSize is how many bytes the kernel is asked to read ahead of a sequential reader.
 const hintSize = 8 << 20
 
-// readAhead tells the kernel that a file is read onwards from a place, and
-// gives the place up to which it knows. It is only a hint.
+// readAhead advises the kernel that f will be read sequentially from off. hint is the end of the
+// range advised so far, and the result is its new end.
 func readAhead(f *os.File, off, hint int64) int64 {
 	if hint > off+hintSize/2 && hint <= off+2*hintSize {
 		return hint
@@ -55,40 +54,40 @@ func readAhead(f *os.File, off, hint int64) int64 {
 	return off + hintSize
 }
 
-// take copies what the window holds; where the walk goes forward, it moves
-// there first. It is false when the file has to be asked.
-func (w *window) take(f *os.File, buf []byte, off int64) bool {
+// read fills buf from the window, first moving the window if the walk is moving forward. It
+// returns false if the caller must read from the file instead.
+func (w *readWindow) read(f *os.File, buf []byte, off int64) bool {
 	if !w.on || len(buf) > windowSize/2 {
 		return false
 	}
 	forward := off >= w.last && off-w.last < windowSize
 	w.last = off
-	if w.copy(buf, off) {
+	if w.copyOut(buf, off) {
 		return true
 	}
 	end := w.from + int64(len(w.buf))
 	onwards := w.buf != nil && off >= end && off < end+windowSize/4
 	switch {
-	case !forward, w.next > 0 && off < end: // what reaches from one piece into the next is read by itself
+	case !forward, w.next > 0 && off < end: // a read that spans two windows goes to the file
 		return false
 	case w.next > 0 && off < end+windowSize:
-		w.turn()
+		w.advance()
 	default:
-		w.move(f, off)
+		w.moveTo(f, off)
 	}
-	if !w.copy(buf, off) {
+	if !w.copyOut(buf, off) {
 		return false
 	}
-	if onwards { // a walk that jumps would have it read in vain
-		w.begin(f)
+	if onwards { // prefetching is wasted on a walk that jumps around
+		w.prefetchNext(f)
 	}
 	return true
 }
 
-// move reads a piece at once.
-func (w *window) move(f *os.File, off int64) {
+// moveTo synchronously reads the window that starts at off.
+func (w *readWindow) moveTo(f *os.File, off int64) {
 	if w.next > 0 {
-		w.spare, w.next = <-w.ready, 0 // it was read in vain
+		w.spare, w.next = <-w.ready, 0 // discard the prefetched window
 	}
 	if w.buf == nil {
 		w.buf, w.spare = make([]byte, windowSize), make([]byte, windowSize)
@@ -98,44 +97,44 @@ func (w *window) move(f *os.File, off int64) {
 	w.buf, w.from = w.buf[:n], off
 }
 
-// turn goes to the piece that was read beside the walk.
-func (w *window) turn() {
+// advance switches to the prefetched window.
+func (w *readWindow) advance() {
 	w.spare, w.buf, w.from = w.buf, <-w.ready, w.next
 	w.next = 0
 }
 
-// begin lets the piece behind this one be read.
-func (w *window) begin(f *os.File) {
+// prefetchNext starts reading the window after the current one.
+func (w *readWindow) prefetchNext(f *os.File) {
 	if len(w.buf) < windowSize {
-		return // the file ends
+		return // end of file
 	}
-	if w.want == nil {
-		w.want, w.ready = make(chan piece, 1), make(chan []byte, 1)
-		go func(want <-chan piece, ready chan<- []byte) {
+	if w.requests == nil {
+		w.requests, w.ready = make(chan prefetchRequest, 1), make(chan []byte, 1)
+		go func(want <-chan prefetchRequest, ready chan<- []byte) {
 			for p := range want {
 				n, _ := f.ReadAt(p.buf[:windowSize], p.off)
 				ready <- p.buf[:n]
 			}
-		}(w.want, w.ready)
+		}(w.requests, w.ready)
 	}
 	w.next = w.from + windowSize
 	w.hint = readAhead(f, w.next, w.hint)
-	w.want <- piece{w.next, w.spare}
+	w.requests <- prefetchRequest{w.next, w.spare}
 }
 
-// close ends the reading beside the walk.
-func (w *window) close() {
-	if w.want == nil {
+// close stops the prefetch goroutine.
+func (w *readWindow) close() {
+	if w.requests == nil {
 		return
 	}
 	if w.next > 0 {
 		<-w.ready
 	}
-	close(w.want)
-	*w = window{}
+	close(w.requests)
+	*w = readWindow{}
 }
 
-func (w *window) copy(buf []byte, off int64) bool {
+func (w *readWindow) copyOut(buf []byte, off int64) bool {
 	if off < w.from || off+int64(len(buf)) > w.from+int64(len(w.buf)) {
 		return false
 	}
@@ -143,16 +142,16 @@ func (w *window) copy(buf []byte, off int64) bool {
 	return true
 }
 
-// warm begins to read the file from its beginning to its end, so that a walk
-// beside it does not wait for a cold disk, and lets walks read ahead. What is in
-// the page cache already is passed over. It ends with the file's closing. What
-// cannot be read is reported by the walk, page by page.
+// warm starts loading the whole file into the page cache in the background, so that a concurrent
+// tree walk does not wait for a cold disk, and enables the read window. It skips chunks that are
+// already cached and stops when the file is closed. Read errors are left for the walk to report,
+// page by page.
 func (p *pageFile) warm(ctx context.Context) {
-	p.ahead.on = true
+	p.window.on = true
 	ctx, cancel := context.WithCancel(ctx)
 	var readers sync.WaitGroup
-	if f, err := os.Open(p.f.Name()); err == nil { // the walk's own may be closed before a read ends
-		for i := range feedReaders {
+	if f, err := os.Open(p.f.Name()); err == nil { // p.f may be closed while a read is in progress
+		for i := range scanReaders {
 			readers.Go(func() { warmChunks(ctx, f, p.size, i) })
 		}
 		p.stopWarm = func() {
@@ -165,31 +164,29 @@ func (p *pageFile) warm(ctx context.Context) {
 	cancel()
 }
 
-// warmChunks reads the chunks of one of several readers, as far as they are not
-// in the page cache.
+// warmChunks reads one reader's share of the chunks, skipping those already in the page cache.
 func warmChunks(ctx context.Context, f *os.File, size int64, from int) {
 	var buf []byte
-	for off := int64(from) * feedChunk; off < size && ctx.Err() == nil; off += feedReaders * feedChunk {
-		if cached(f, off, min(feedChunk, size-off)) {
+	for off := int64(from) * scanChunk; off < size && ctx.Err() == nil; off += scanReaders * scanChunk {
+		if inPageCache(f, off, min(scanChunk, size-off)) {
 			continue
 		}
 		if buf == nil {
-			buf = make([]byte, feedChunk)
+			buf = make([]byte, scanChunk)
 		}
 		if _, err := f.ReadAt(buf, off); err != nil && !errors.Is(err, io.EOF) {
-			return // only a hint
+			return // warming is best effort
 		}
 	}
 }
 
-// probeEvery is how far apart the bytes are from which a piece of a file is
-// taken to be in the page cache: what the kernel reads at once is larger.
+// probeEvery is the distance in bytes between the probes of inPageCache. The kernel reads more
+// than this at a time.
 const probeEvery = 64 << 10
 
-// cached tells whether a piece of a file is in the page cache, as far as a few
-// of its bytes can tell. Where the kernel or the file system cannot say, it is
-// not.
-func cached(f *os.File, off, size int64) bool {
+// inPageCache reports whether a range of f is in the page cache, judging by a sample of its bytes.
+// It returns false if the kernel or the file system cannot tell.
+func inPageCache(f *os.File, off, size int64) bool {
 	var b [1]byte
 	for at := off; at < off+size; at += probeEvery {
 		if n, err := unix.Preadv2(int(f.Fd()), [][]byte{b[:]}, at, unix.RWF_NOWAIT); err != nil || n < 1 {
@@ -199,25 +196,25 @@ func cached(f *os.File, off, size int64) bool {
 	return true
 }
 
-// beside runs a pass through the file and a walk at the same time; each ends
-// the other when it fails.
-func beside(ctx context.Context, p *pageFile, f *feed, walk func(ctx context.Context) error) (feedErr, walkErr error) {
-	p.ahead.on = true
-	feeding, stopFeed := context.WithCancel(ctx)
-	defer stopFeed()
-	walking, stopWalk := context.WithCancel(ctx)
+// walkDuringScan runs a sequential scan of the file and a tree walk concurrently. A failed scan
+// cancels the walk. A failed walk lets the scan finish, so that its checksums are still available.
+func walkDuringScan(ctx context.Context, p *pageFile, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
+	p.window.on = true
+	scanCtx, stopScan := context.WithCancel(ctx)
+	defer stopScan()
+	walkCtx, stopWalk := context.WithCancel(ctx)
 	defer stopWalk()
 	done := make(chan error, 1)
 	go func() {
-		err := f.run(feeding)
+		err := f.run(scanCtx)
 		if err != nil {
 			stopWalk()
 		}
 		done <- err
 	}()
-	walkErr = walk(walking)
+	walkErr = walk(walkCtx)
 	if ctx.Err() != nil {
-		stopFeed()
+		stopScan()
 	}
 	return <-done, walkErr
 }

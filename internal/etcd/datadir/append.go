@@ -20,69 +20,69 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// appender applies the requests that fill a log (puts, deletions of single
-// keys, transactions of them guarded by what the index knows, leases and
-// compactions) by writing their records behind those of a db, page by page,
-// without bbolt and etcd's layers above it. It stops before any other request:
-// etcd's own applier goes on from there. What it writes is what server/
-// storage/mvcc/kvstore_txn.go, server/etcdserver/txn and server/lease/lessor.go
-// write; TestAppenderIsTheApplier holds it against them.
+// appender is the fast path of WAL replay. It handles the requests that make up most of a WAL:
+// puts, single-key deletes, transactions of those whose comparisons the key index can answer,
+// leases and compactions. It appends their records to the db page by page, bypassing bbolt and
+// etcd's storage layers, and stops at any other request so that etcd's own applier can continue.
+//
+// Its output must match that of server/storage/mvcc/kvstore_txn.go, server/etcdserver/txn and
+// server/lease/lessor.go. TestAppenderMatchesApplier compares them.
 type appender struct {
 	p    *pageFile
 	f    *os.File
 	w    *pageWriter
 	tree *treeWriter
-	// names are the buckets' values as the source has them, own those that
-	// are written anew.
-	names map[string][]byte
-	own   map[string]smallBucket
-	// keys is the index, bound the keys of each lease that the log revokes.
-	keys  *keyTable[history]
+	// bucketRefs holds the source's root entry for each bucket. rewritten holds the contents of the
+	// buckets that are written from scratch.
+	bucketRefs map[string][]byte
+	rewritten  map[string]smallBucket
+	// keys is the key index. bound holds the keys attached to each lease that the WAL revokes.
+	keys  *keyTable[keyState]
 	bound boundKeys
-	// rev is the newest revision, sub the next change's number in the
-	// transaction that is being applied.
+	// rev is the current revision, and sub the sub-revision of the next change in the transaction
+	// being applied.
 	rev, sub int64
-	// compacted is the newest compaction that was asked for, -1 when there was
-	// none; pending tells that its records are still there.
+	// compacted is the latest requested compaction revision, or -1 if there is none. pending means
+	// that the compacted records have not been removed yet.
 	compacted   int64
 	pending     bool
 	index, term uint64
 	applied     int
-	t           txnParts
+	scratch     txnParts
 }
 
-// appendable are the buckets that an appender writes anew.
-func appendable() [][]byte {
+// appenderBuckets returns the names of the buckets that an appender rewrites.
+func appenderBuckets() [][]byte {
 	return [][]byte{schema.Meta.Name(), schema.Cluster.Name(), schema.Lease.Name()}
 }
 
-// newAppender goes on with f, which is a copy of p's pages, from what a check
-// of p found. It is nil where the db is in a state that only etcd's own applier
-// understands: with users and roles switched on, or under an alarm.
-func newAppender(ctx context.Context, f *os.File, p *pageFile, db examined) (*appender, error) {
-	if db.AuthEnabled || len(db.Alarms) > 0 || db.walked.h == nil {
+// newAppender returns an appender that continues f, a copy of p's pages, using the results of
+// checking p. It returns nil if auth is enabled or an alarm is active, because only etcd's own
+// applier handles those states.
+func newAppender(ctx context.Context, f *os.File, p *pageFile, db examinedDB) (*appender, error) {
+	if db.AuthEnabled || len(db.Alarms) > 0 || db.checked.checker == nil {
 		return nil, nil
 	}
 	a := &appender{
-		p: p, f: f, w: newPageWriter(ctx, f, p.meta.pageSize, p.meta.end, nil), own: map[string]smallBucket{},
-		keys: db.walked.h.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term,
+		p: p, f: f, w: newPageWriter(ctx, f, p.meta.pageSize, p.meta.end, nil), rewritten: map[string]smallBucket{},
+		keys: db.checked.checker.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term,
 	}
 	all, err := p.buckets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if a.names, err = bucketValues(ctx, p); err != nil {
+	if a.bucketRefs, err = readBucketRefs(ctx, p); err != nil {
 		return nil, err
 	}
-	for _, name := range appendable() {
-		if a.own[string(name)], err = values(ctx, p, all, name); err != nil {
+	for _, name := range appenderBuckets() {
+		if a.rewritten[string(name)], err = readBucket(ctx, p, all, name); err != nil {
 			return nil, err
 		}
 	}
-	if err := a.bind(db.walked.h.bound, all[string(schema.Key.Name())]); err != nil {
+	if err := a.bind(db.checked.checker.bound, all[string(schema.Key.Name())]); err != nil {
 		return nil, err
 	}
-	meta := a.own[string(schema.Meta.Name())]
+	meta := a.rewritten[string(schema.Meta.Name())]
 	a.compacted = -1
 	if v, ok := meta[string(schema.FinishedCompactKeyName)]; ok {
 		a.compacted = int64(bigEndian(v))
@@ -91,17 +91,16 @@ func newAppender(ctx context.Context, f *os.File, p *pageFile, db examined) (*ap
 		a.compacted, a.pending = int64(bigEndian(v)), true
 	}
 	if a.rev >= math.MaxInt64/2 {
-		return nil, i18n.Errorf("the revision %d is too high to go on from", a.rev)
+		return nil, i18n.Errorf("revision %d is too high to apply more entries", a.rev)
 	}
 	a.tree, err = resumeTree(a.w, p, all[string(schema.Key.Name())])
 	return a, err
 }
 
-// boundKeys are the keys that are bound to leases, by the lease's ID. Only
-// leases that have an entry are followed.
+// boundKeys maps a lease ID to the keys attached to it. Leases without an entry are not tracked.
 type boundKeys map[int64]map[string]struct{}
 
-// move notes that a key went from one lease to another; 0 is none.
+// move records that a key moved from one lease to another. Lease 0 means no lease.
 func (b boundKeys) move(key []byte, from, to int64) {
 	if from == to {
 		return
@@ -112,12 +111,12 @@ func (b boundKeys) move(key []byte, from, to int64) {
 	}
 }
 
-// bind reads the names of the keys that a check found bound to leases.
-func (a *appender) bind(found map[int64]map[keyID]place, keys bucket) error {
+// bind fills a.bound by reading the key of each record that the check found attached to a lease.
+func (a *appender) bind(found map[int64]map[keyID]location, keys bucket) error {
 	for id, places := range found {
 		a.bound[id] = map[string]struct{}{}
 		if !a.leaseExists(id) {
-			continue // as etcd binds nothing to a lease that it does not find
+			continue // etcd does not attach keys to an unknown lease either
 		}
 		for _, at := range places {
 			_, value, err := a.p.at(keys, at)
@@ -134,24 +133,24 @@ func (a *appender) bind(found map[int64]map[keyID]place, keys bucket) error {
 	return nil
 }
 
-// leaseExists tells whether a lease was granted and not revoked.
+// leaseExists reports whether a lease has been granted and not revoked.
 func (a *appender) leaseExists(id int64) bool {
-	_, ok := a.own[string(schema.Lease.Name())][leaseKey(id)]
+	_, ok := a.rewritten[string(schema.Lease.Name())][leaseKey(id)]
 	return ok
 }
 
 func leaseKey(id int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(id))) }
 
-// apply applies one entry; ok is false, and nothing was done, where it is one
-// for etcd's own applier. An error is the end of the salvage.
-func (a *appender) apply(e rawEntry, index, term uint64) (k kind, ok bool, err error) {
+// apply applies one entry. If the entry needs etcd's own applier, it does nothing and ok is false.
+// An error aborts the salvage.
+func (a *appender) apply(e rawEntry, index, term uint64) (k entryKind, ok bool, err error) {
 	switch {
 	case e.kind != raftpb.EntryNormal:
 		k = kindMembership
 	case len(e.data) == 0:
 		k = kindEmpty
 	default:
-		k, ok, err = a.request(e.data)
+		k, ok, err = a.applyRequest(e.data)
 		if err = errors.Join(err, a.keys.err()); !ok || err != nil {
 			return k, ok, err
 		}
@@ -163,37 +162,37 @@ func (a *appender) apply(e rawEntry, index, term uint64) (k kind, ok bool, err e
 	return k, true, nil
 }
 
-// errOthers ends an appender's work: the rest is for etcd's own applier.
-var errOthers = i18n.Errorf("the request is for etcd's own applier")
+// errNeedsApplier stops an appender, leaving the remaining entries to etcd's own applier.
+var errNeedsApplier = i18n.Errorf("the request needs etcd's own applier")
 
-// all applies entries up to the first that is not for an appender.
-func (a *appender) all(ctx context.Context, t tail, r *Report, m *meter) error {
+// applyAll applies the entries of t up to the first one that the appender cannot handle.
+func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progressMeter) error {
 	err := t.each(ctx, func(ref entryRef, raw rawEntry) error {
 		if t.reached(a.rev) {
-			return errOthers
+			return errNeedsApplier
 		}
 		k, ok, err := a.apply(raw, ref.index, ref.term)
 		if err != nil {
 			return i18n.Errorf("apply entry %d: %w", ref.index, err)
 		}
 		if !ok {
-			return errOthers
+			return errNeedsApplier
 		}
 		r.count(k, ref)
 		m.add(int64(ref.size))
 		return nil
 	})
-	if errors.Is(err, errOthers) {
+	if errors.Is(err, errNeedsApplier) {
 		return nil
 	}
 	return err
 }
 
-// request applies a request by its bytes where its form is a usual one.
-func (a *appender) request(data []byte) (kind, bool, error) {
+// applyRequest applies an encoded request, without unmarshaling it if it has a common form.
+func (a *appender) applyRequest(data []byte) (entryKind, bool, error) {
 	r, plain := parseRequest(data)
 	if !plain {
-		return a.rare(data)
+		return a.applyUncommon(data)
 	}
 	a.sub = 0
 	done := false
@@ -208,15 +207,15 @@ func (a *appender) request(data []byte) (kind, bool, error) {
 	if a.sub > 0 {
 		a.rev++
 	}
-	return kindRequest, done, a.failed()
+	return kindRequest, done, a.writeErr()
 }
 
-// rare applies what is decoded by etcd's own types: leases, compactions,
-// cluster attributes.
-func (a *appender) rare(data []byte) (kind, bool, error) {
+// applyUncommon unmarshals and applies the less frequent requests: lease grants and revocations,
+// compactions and cluster version changes.
+func (a *appender) applyUncommon(data []byte) (entryKind, bool, error) {
 	req, k, err := unmarshalRequest(data)
 	if err != nil || k != kindRequest {
-		return k, err == nil, nil // the applier tells the error
+		return k, err == nil, nil // etcd's applier reports the error
 	}
 	switch {
 	case req.ClusterVersionSet != nil:
@@ -224,7 +223,7 @@ func (a *appender) rare(data []byte) (kind, bool, error) {
 		if err != nil {
 			return kindMembership, false, nil
 		}
-		a.own[string(schema.Cluster.Name())][string(schema.ClusterClusterVersionKeyName)] = []byte(v.String())
+		a.rewritten[string(schema.Cluster.Name())][string(schema.ClusterClusterVersionKeyName)] = []byte(v.String())
 		return kindMembership, true, nil
 	case req.Compaction != nil:
 		a.compact(req.Compaction.Revision)
@@ -239,7 +238,7 @@ func (a *appender) rare(data []byte) (kind, bool, error) {
 	return k, false, nil
 }
 
-// compact notes a compaction; the records go when the db is finished.
+// compact records a compaction. The records are removed after the last entry has been applied.
 func (a *appender) compact(revision int64) {
 	if revision <= a.compacted || revision > a.rev {
 		return
@@ -252,7 +251,7 @@ func (a *appender) grant(g *etcdserverpb.LeaseGrantRequest) error {
 		return nil
 	}
 	b, err := proto.Marshal(&leasepb.Lease{ID: g.ID, TTL: max(g.TTL, minLeaseTTL)})
-	a.own[string(schema.Lease.Name())][leaseKey(g.ID)] = b
+	a.rewritten[string(schema.Lease.Name())][leaseKey(g.ID)] = b
 	return err
 }
 
@@ -267,19 +266,19 @@ func (a *appender) revoke(id int64) error {
 	if a.sub > 0 {
 		a.rev++
 	}
-	delete(a.own[string(schema.Lease.Name())], leaseKey(id))
-	return a.failed()
+	delete(a.rewritten[string(schema.Lease.Name())], leaseKey(id))
+	return a.writeErr()
 }
 
-// failed is what was met while writing; one that only counts has no tree.
-func (a *appender) failed() error {
+// writeErr returns any error from writing pages. An appender that only counts revisions has no tree.
+func (a *appender) writeErr() error {
 	if a.tree == nil {
 		return nil
 	}
 	return a.tree.w.err
 }
 
-// deleteKey writes the tombstone of a key, where it exists.
+// deleteKey writes a tombstone for key if the key exists.
 func (a *appender) deleteKey(key []byte) {
 	h, _ := a.keys.at(key)
 	if h.version == 0 {
@@ -289,10 +288,10 @@ func (a *appender) deleteKey(key []byte) {
 	a.write(revision{a.rev + 1, a.sub, true}, rec)
 	a.sub++
 	a.bound.move(key, h.lease, 0)
-	*h = history{}
+	*h = keyState{}
 }
 
-// putKey writes a key's next record.
+// putKey writes a new version of key.
 func (a *appender) putKey(key, value []byte, leaseID int64) {
 	h, _ := a.keys.at(key)
 	rev := a.rev + 1
@@ -306,7 +305,7 @@ func (a *appender) putKey(key, value []byte, leaseID int64) {
 	h.lease = leaseID
 }
 
-// write appends a record to the tree; an error stays in the page writer.
+// write appends a record to the tree. An error is stored in the page writer.
 func (a *appender) write(r revision, kv kvRecord) {
 	if a.tree == nil {
 		return
@@ -319,7 +318,7 @@ func (a *appender) write(r revision, kv kvRecord) {
 	a.tree.leaf.data = kv.appendTo(append(a.tree.leaf.data, key...))
 }
 
-// finish writes what is open: the tree, the buckets of its own, both metas.
+// finish writes the rest of the tree, the rewritten buckets and both meta pages.
 func (a *appender) finish(ctx context.Context) error {
 	root, err := a.tree.finish()
 	if err != nil {
@@ -327,11 +326,11 @@ func (a *appender) finish(ctx context.Context) error {
 	}
 	key := string(schema.Key.Name())
 	var sequence uint64
-	if old := a.names[key]; len(old) >= bucketHeader {
+	if old := a.bucketRefs[key]; len(old) >= bucketHeader {
 		sequence = binary.NativeEndian.Uint64(old[8:])
 	}
-	a.names[key] = bucketRef(root, sequence)
-	meta := a.own[string(schema.Meta.Name())]
+	a.bucketRefs[key] = bucketRef(root, sequence)
+	meta := a.rewritten[string(schema.Meta.Name())]
 	if a.applied > 0 {
 		meta[string(schema.MetaConsistentIndexKeyName)] = binary.BigEndian.AppendUint64(nil, a.index)
 		if a.term > 0 {
@@ -340,7 +339,7 @@ func (a *appender) finish(ctx context.Context) error {
 	}
 	if a.pending {
 		meta[string(schema.ScheduledCompactKeyName)] = revision{main: a.compacted}.bytes()
-		if a.compacted == 0 { // removes nothing
+		if a.compacted == 0 { // a compaction at revision 0 removes nothing
 			meta[string(schema.FinishedCompactKeyName)] = revision{}.bytes()
 			a.pending = false
 		}
@@ -348,5 +347,5 @@ func (a *appender) finish(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return finishDB(a.w, a.names, a.own, a.p.meta.txid+1)
+	return finishDB(a.w, a.bucketRefs, a.rewritten, a.p.meta.txid+1)
 }

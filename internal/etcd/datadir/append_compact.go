@@ -11,25 +11,27 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// compactTo writes a db to f without what a compaction at a revision removes
-// (server/storage/mvcc/key_index.go, compact): of each key, everything up to
-// the revision but its last record there, and that too when it is a deletion,
-// unless it is the very revision of the compaction.
+// compactTo writes p to f, compacted at revision at (server/storage/mvcc/key_index.go, compact).
+// Of each key's records up to that revision it keeps only the last one. It drops that too if it is
+// a tombstone, unless the tombstone is at exactly that revision.
 func compactTo(ctx context.Context, f *os.File, p *pageFile, at int64) error {
-	s, err := takeSurvey(ctx, p, at, true, filepath.Dir(f.Name()))
+	s, err := buildLiveIndex(ctx, p, at, true, filepath.Dir(f.Name()))
 	if err != nil {
 		return err
 	}
 	w := newPageWriter(ctx, f, p.meta.pageSize, 2, nil)
 	t := newTreeWriter(w)
 	ordinal := -1
-	err = p.each(ctx, s.all[string(schema.Key.Name())], func(_ place, key, value []byte) error {
+	err = p.each(ctx, s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		ordinal++
 		r, err := parseRevision(key)
 		if err != nil {
 			return err
 		}
-		if r.main > at || s.isLive(ordinal) || r.tombstone && r.main == at {
+		// A compaction keeps later records, the records that are live at its revision, and
+		// tombstones at exactly that revision.
+		survivesCompaction := r.main > at || s.isLive(ordinal) || r.tombstone && r.main == at
+		if survivesCompaction {
 			return t.add(0, key, value)
 		}
 		return nil
@@ -41,25 +43,25 @@ func compactTo(ctx context.Context, f *os.File, p *pageFile, at int64) error {
 	if err != nil {
 		return err
 	}
-	names := map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}
-	meta, err := values(ctx, p, s.all, schema.Meta.Name())
+	refs := map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}
+	meta, err := readBucket(ctx, p, s.buckets, schema.Meta.Name())
 	if err != nil {
 		return err
 	}
 	meta[string(schema.FinishedCompactKeyName)] = revision{main: at}.bytes()
-	own := map[string]smallBucket{string(schema.Meta.Name()): meta}
-	for name, b := range s.all {
-		if names[name] != nil || own[name] != nil {
+	rewritten := map[string]smallBucket{string(schema.Meta.Name()): meta}
+	for name, b := range s.buckets {
+		if refs[name] != nil || rewritten[name] != nil {
 			continue
 		}
-		if names[name], err = copyBucket(ctx, w, p, b); err != nil {
+		if refs[name], err = copyBucket(ctx, w, p, b); err != nil {
 			return i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
-	return finishDB(w, names, own, p.meta.txid)
+	return finishDB(w, refs, rewritten, p.meta.txid)
 }
 
-// compactFile puts a compacted db in the place of a work file.
+// compactFile replaces the db at work with a copy compacted at revision at.
 func compactFile(ctx context.Context, work string, at int64) (err error) {
 	p, err := openPages(work)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The fields that an appender reads in place, beside those of wire.go
+// Protobuf field numbers that the appender reads, in addition to those in wire.go
 // (api/etcdserverpb/raft_internal.proto and rpc.proto).
 const (
 	fieldID     = 1
@@ -24,14 +24,14 @@ const (
 	compareMod, compareLease                 = 6, 8
 )
 
-// rawRequest is a request of which only one part is set.
+// rawRequest is the one operation field that is set in an InternalRaftRequest, still encoded.
 type rawRequest struct {
 	field protowire.Number
 	body  []byte
 }
 
-// parseRequest finds the put, deletion or transaction in a request; plain is
-// false for every other one, and for one of an unusual form.
+// parseRequest extracts the put, delete or transaction from an encoded request. plain is false for
+// any other request, and for one with unexpected fields.
 func parseRequest(b []byte) (r rawRequest, plain bool) {
 	for len(b) > 0 {
 		field, wire, n := protowire.ConsumeTag(b)
@@ -58,7 +58,7 @@ func parseRequest(b []byte) (r rawRequest, plain bool) {
 	return r, r.field != 0
 }
 
-// putParts is a put that needs nothing of what was there before.
+// putParts is a put that does not depend on the key's previous value or lease.
 type putParts struct {
 	key, value []byte
 	lease      int64
@@ -66,8 +66,8 @@ type putParts struct {
 
 func parsePut(b []byte) (p putParts, ok bool) {
 	for len(b) > 0 {
-		var f field
-		if f, b, ok = next(b); !ok {
+		var f wireField
+		if f, b, ok = nextField(b); !ok {
 			return p, false
 		}
 		switch {
@@ -77,7 +77,7 @@ func parsePut(b []byte) (p putParts, ok bool) {
 			p.value = f.data
 		case f.id == putLease && f.varint:
 			p.lease = int64(f.number)
-		case f.id == putPrevKV && f.varint: // is for the response only
+		case f.id == putPrevKV && f.varint: // affects only the response
 		default:
 			return p, false // ignore_value, ignore_lease
 		}
@@ -85,11 +85,11 @@ func parsePut(b []byte) (p putParts, ok bool) {
 	return p, len(p.key) > 0
 }
 
-// parseDelete gives the key of a deletion of one key.
+// parseDelete returns the key of a single-key delete. ok is false for a range delete.
 func parseDelete(b []byte) (key []byte, ok bool) {
 	for len(b) > 0 {
-		var f field
-		if f, b, ok = next(b); !ok {
+		var f wireField
+		if f, b, ok = nextField(b); !ok {
 			return nil, false
 		}
 		switch {
@@ -109,7 +109,7 @@ func (a *appender) put(b []byte) bool {
 	if !ok {
 		return false
 	}
-	if p.lease == 0 || a.leaseExists(p.lease) { // else the request failed
+	if p.lease == 0 || a.leaseExists(p.lease) { // a put with an unknown lease fails
 		a.putKey(p.key, p.value, p.lease)
 	}
 	return true
@@ -123,25 +123,25 @@ func (a *appender) remove(b []byte) bool {
 	return ok
 }
 
-// txnParts is a transaction, taken apart; it is used again.
+// txnParts holds the parts of a transaction. Its slices are reused between transactions.
 type txnParts struct {
 	compares, success, failure [][]byte
-	ops                        []op
+	ops                        []txnOp
 }
 
-// op is one change of a transaction.
-type op struct {
+// txnOp is one write in a transaction.
+type txnOp struct {
 	put    putParts
 	remove bool
 }
 
-// txn applies a transaction of single puts and deletions; everything in it is
-// looked at before anything is done.
+// txn applies a transaction of single-key puts and deletes. It validates the whole transaction
+// first, so nothing has changed if it returns false.
 func (a *appender) txn(b []byte) bool {
-	t := &a.t
+	t := &a.scratch
 	t.compares, t.success, t.failure, t.ops = t.compares[:0], t.success[:0], t.failure[:0], t.ops[:0]
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok || !f.bytes {
 			return false
 		}
@@ -169,13 +169,13 @@ func (a *appender) txn(b []byte) bool {
 		}
 	}
 	for _, o := range ops {
-		if !t.take(o) {
+		if !t.addOp(o) {
 			return false
 		}
 	}
 	for _, o := range t.ops {
 		if !o.remove && o.put.lease != 0 && !a.leaseExists(o.put.lease) {
-			return true // all of it failed
+			return true // an unknown lease fails the whole transaction
 		}
 	}
 	for _, o := range t.ops {
@@ -188,32 +188,33 @@ func (a *appender) txn(b []byte) bool {
 	return true
 }
 
-// take notes one operation; what only reads the present is passed over.
-func (t *txnParts) take(b []byte) bool {
-	f, rest, ok := next(b)
+// addOp parses one operation and reports whether it is supported. Reads of the current revision are
+// skipped.
+func (t *txnParts) addOp(b []byte) bool {
+	f, rest, ok := nextField(b)
 	if !ok || !f.bytes || len(rest) > 0 {
 		return false
 	}
 	switch f.id {
 	case opRange:
-		return readsNow(f.data)
+		return readsCurrentRevision(f.data)
 	case opPut:
 		p, ok := parsePut(f.data)
-		t.ops = append(t.ops, op{put: p})
+		t.ops = append(t.ops, txnOp{put: p})
 		return ok
 	case opDeleteRange:
 		key, ok := parseDelete(f.data)
-		t.ops = append(t.ops, op{put: putParts{key: key}, remove: true})
+		t.ops = append(t.ops, txnOp{put: putParts{key: key}, remove: true})
 		return ok
 	}
 	return false
 }
 
-// readsNow tells whether a range asks for no revision of its own, which could
-// be one that makes the transaction fail.
-func readsNow(b []byte) bool {
+// readsCurrentRevision reports whether a range request has no explicit revision. An explicit one
+// could make the transaction fail.
+func readsCurrentRevision(b []byte) bool {
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok || f.id == rangeRevision {
 			return false
 		}
@@ -222,13 +223,13 @@ func readsNow(b []byte) bool {
 	return true
 }
 
-// compare evaluates a guard; ok is false where the index alone cannot.
+// compare evaluates one comparison of a transaction. ok is false if the key index cannot answer it.
 func (a *appender) compare(b []byte) (holds, ok bool) {
 	var result, target, want uint64
 	var key []byte
 	union := protowire.Number(0)
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok {
 			return false, false
 		}
@@ -243,10 +244,10 @@ func (a *appender) compare(b []byte) (holds, ok bool) {
 		case f.varint && f.id >= compareVersion && f.id <= compareLease && union == 0:
 			union, want = f.id, f.number
 		default:
-			return false, false // a value, a range
+			return false, false // compares a value or a range
 		}
 	}
-	h, ok := a.compared(key)
+	h, ok := a.lookup(key)
 	if !ok {
 		return false, false
 	}
@@ -270,16 +271,16 @@ func (a *appender) compare(b []byte) (holds, ok bool) {
 	return resultHolds(etcdserverpb.Compare_CompareResult(result), cmp.Compare(have, int64(want)))
 }
 
-// compared looks a key up without making a place for it.
-func (a *appender) compared(key []byte) (history, bool) {
+// lookup returns the state of key without adding the key to the index.
+func (a *appender) lookup(key []byte) (keyState, bool) {
 	if len(key) == 0 {
-		return history{}, false
+		return keyState{}, false
 	}
-	h, _ := a.keys.look(key)
+	h, _ := a.keys.lookup(key)
 	return h, true
 }
 
-// resultHolds holds the sign of a comparison against what a guard asks for.
+// resultHolds reports whether sign, a result of cmp.Compare, satisfies the operator r.
 func resultHolds(r etcdserverpb.Compare_CompareResult, sign int) (holds, ok bool) {
 	switch r {
 	case etcdserverpb.Compare_EQUAL:

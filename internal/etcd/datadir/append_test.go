@@ -184,11 +184,11 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	defer p.close()
 	revoked := map[int64]bool{}
 	for _, data := range entries {
-		if revokes(data) {
+		if revokesLease(data) {
 			revoked[revokedLease(data)] = true
 		}
 	}
-	db, err := sound(ctx, p, from, checking{index: true, bound: revoked, slots: slots})
+	db, err := requireIntact(ctx, p, from, checkOptions{index: true, bound: revoked, slots: slots})
 	if err != nil {
 		return 0, err
 	}
@@ -197,8 +197,8 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 		return 0, err
 	}
 	defer f.Close()
-	defer db.walked.h.close()
-	if spilled := db.walked.h.keys.below != nil; spilled != (slots == 1) && slots != 5000 {
+	defer db.checked.checker.close()
+	if spilled := db.checked.checker.keys.disk != nil; spilled != (slots == 1) && slots != 5000 {
 		return 0, fmt.Errorf("the index lies in a file: %v, with %d slots in memory", spilled, slots)
 	}
 	a, err := newAppender(ctx, f, p, db)
@@ -234,7 +234,7 @@ func slowly(t testing.TB, path string, index uint64, entries [][]byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.slowly = true
+	r.applierOnly = true
 	for i, data := range entries {
 		e := &raftpb.Entry{Type: raftpb.EntryNormal.Enum(), Term: new(uint64(3)), Index: new(index + uint64(i)), Data: data}
 		if _, err := r.apply(t.Context(), e); err != nil {

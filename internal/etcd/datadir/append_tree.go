@@ -2,9 +2,8 @@ package datadir
 
 import "slices"
 
-// resumeTree opens the right edge of a bucket's tree, so that records can be
-// appended: the pages of the edge are written again, all others stay where
-// they are.
+// resumeTree returns a treeWriter that appends to an existing bucket. Only the rightmost page of
+// each level is rewritten; all other pages stay where they are.
 func resumeTree(w *pageWriter, p *pageFile, b bucket) (*treeWriter, error) {
 	t := newTreeWriter(w)
 	number := b.root
@@ -25,12 +24,12 @@ func resumeTree(w *pageWriter, p *pageFile, b bucket) (*treeWriter, error) {
 	}
 }
 
-// load takes the elements of a page.
+// load copies the elements of pg into l.
 func (l *openLeaf) load(p *pageFile, pg page) error {
 	for i := range pg.count {
 		flags, k, v, ok := pg.leaf(i)
 		if !ok {
-			return &defect{p.offset(place{page: pg.number}), "an element reaches outside its page"}
+			return newDefect(p.offset(location{page: pg.number}), "an element extends past the end of its page")
 		}
 		l.elements = append(l.elements, leafElement{flags, len(k), len(v)})
 		l.data = append(append(l.data, k...), v...)
@@ -38,12 +37,12 @@ func (l *openLeaf) load(p *pageFile, pg page) error {
 	return nil
 }
 
-// load takes all children of a page but the last, whose number it gives.
+// load copies all children of pg except the last into b, and returns the last one's page number.
 func (b *openBranch) load(p *pageFile, pg page) (last uint64, err error) {
 	for i := range pg.count {
 		key, child, ok := pg.branch(i)
 		if !ok {
-			return 0, &defect{p.offset(place{page: pg.number}), "an element reaches outside its page"}
+			return 0, newDefect(p.offset(location{page: pg.number}), "an element extends past the end of its page")
 		}
 		if i == pg.count-1 {
 			return child, nil
@@ -52,5 +51,5 @@ func (b *openBranch) load(p *pageFile, pg page) (last uint64, err error) {
 		b.ends = append(b.ends, len(b.keys))
 		b.children = append(b.children, child)
 	}
-	return 0, &defect{p.offset(place{page: pg.number}), "a branch page is empty"}
+	return 0, newDefect(p.offset(location{page: pg.number}), "empty branch page")
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A batch is read at once: so many bytes of a segment, and entries.
+// Limits on how much of a WAL segment is read as one batch.
 const (
 	batchBytes   = 1 << 20
 	batchEntries = 1000
 )
 
-// batch is a row of entries that were read and decoded.
+// batch holds consecutive entries that have been read and parsed.
 type batch struct {
 	refs []entryRef
 	list []rawEntry
@@ -24,30 +24,30 @@ type batch struct {
 	err  error
 }
 
-// rawEntry is an entry as it lies in the log.
+// rawEntry is the type and the encoded payload of a WAL entry.
 type rawEntry struct {
 	kind raftpb.EntryType
 	data []byte
 }
 
-// entry gives the entry that a reference is about.
+// entry returns e as a raft entry with the index and term of ref.
 func (e rawEntry) entry(ref entryRef) *raftpb.Entry {
 	return &raftpb.Entry{Type: &e.kind, Term: &ref.term, Index: &ref.index, Data: e.data}
 }
 
-// batchBuffers is how many batches are on their way at once.
+// batchBuffers is the number of batches in flight.
 const batchBuffers = 3
 
-// batches reads the entries of a tail, a little ahead of who applies them. It
-// ends with an error, the last entry, or ctx. A batch is given back when it was
-// applied.
-func (t tail) batches(ctx context.Context, free chan []byte) <-chan batch {
+// batches reads the entries of t in the background, a little ahead of the consumer. It stops after
+// an error, after the last entry, or when ctx is done. The consumer must send each batch's buffer
+// back on free.
+func (t walTail) batches(ctx context.Context, free chan []byte) <-chan batch {
 	out := make(chan batch, batchBuffers)
 	go func() {
 		defer close(out)
 		r := tailReader{log: t.log, segment: -1}
 		defer r.close()
-		for at, last := t.next, t.run.last(); t.left() > 0 && at <= last; {
+		for at, last := t.next, t.run.last(); t.remaining() > 0 && at <= last; {
 			var b batch
 			select {
 			case buf := <-free:
@@ -65,9 +65,9 @@ func (t tail) batches(ctx context.Context, free chan []byte) <-chan batch {
 	return out
 }
 
-// each visits every entry in its turn; its data is valid during the visit only.
-// An error of visit ends the reading and is returned as it is.
-func (t tail) each(ctx context.Context, visit func(ref entryRef, raw rawEntry) error) error {
+// each calls visit for every entry in order. The entry's data is valid only during the call. An
+// error from visit stops the iteration and is returned unchanged.
+func (t walTail) each(ctx context.Context, visit func(ref entryRef, raw rawEntry) error) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	free := make(chan []byte, batchBuffers)
@@ -88,7 +88,7 @@ func (t tail) each(ctx context.Context, visit func(ref entryRef, raw rawEntry) e
 	return ctx.Err()
 }
 
-// tailReader keeps the segment open that it reads.
+// tailReader reads batches, and keeps the current segment open between them.
 type tailReader struct {
 	log     *walLog
 	segment int
@@ -101,8 +101,8 @@ func (r *tailReader) close() {
 	}
 }
 
-// read reads as many entries, from an index on, as make a batch.
-func (r *tailReader) read(from *run, index uint64, buf []byte) batch {
+// read reads one batch of entries, starting at index.
+func (r *tailReader) read(from *entryRun, index uint64, buf []byte) batch {
 	first := from.at(index)
 	refs, end := []entryRef{first}, first.off+first.size
 	for index < from.last() && len(refs) < batchEntries {

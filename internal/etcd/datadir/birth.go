@@ -4,24 +4,28 @@ import (
 	"context"
 	"errors"
 	"os"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// brokenDB is the error of a db that is missing or damaged.
-type brokenDB struct {
+// brokenDBError reports that a db is missing or damaged.
+type brokenDBError struct {
 	error
-	// applied is the last entry that it had applied, as far as it tells.
+	// applied is the db's consistent index, or 0 if it could not be read.
 	applied uint64
 }
 
-func (e *brokenDB) Unwrap() error { return e.error }
+func (e *brokenDBError) Unwrap() error { return e.error }
 
-// fromBirth tells that a log holds the entries of a cluster from the first on, and
-// that the cluster began empty. A restore (etcdutl/snapshot/v3_snapshot.go,
-// saveWALAndSnap) writes a log that begins with entry 1 too: a snapshot record
-// stands behind the entries that add the members. Those alone have the first term,
-// since an election begins the next, and no etcd takes a snapshot before one.
-func (l *walLog) fromBirth() bool {
-	r, ok := l.from(0)
+// startsAtBootstrap reports whether the WAL has every entry since the cluster was bootstrapped
+// with an empty keyspace.
+//
+// A restore also writes a WAL that starts at entry 1 (etcdutl/snapshot/v3_snapshot.go,
+// saveWALAndSnap), but puts a snapshot record right after the entries that add the members. Only
+// those entries are in term 1, because the first election starts term 2, and etcd never takes a
+// snapshot before an election. So a snapshot record in term 1 means a restore.
+func (l *walLog) startsAtBootstrap() bool {
+	r, ok := l.runFrom(0)
 	if !ok || r.at(r.last()).term <= firstTerm {
 		return false
 	}
@@ -33,10 +37,10 @@ func (l *walLog) fromBirth() bool {
 	return true
 }
 
-// replayAll makes the image from a log that goes back to the birth of its cluster,
-// as an etcd would that finds no db. It has to reach at least as far as the broken
-// db did.
-func replayAll(ctx context.Context, s Source, why *brokenDB, out string, progress func(done, total int64)) (Report, error) {
+// replayFromBootstrap builds the image from the WAL alone, as an etcd without a db would. The WAL
+// must start at the cluster's bootstrap and reach at least as far as the broken db did. Otherwise
+// the result is the error why.
+func replayFromBootstrap(ctx context.Context, s Source, why *brokenDBError, out string, progress func(done, total int64)) (Report, error) {
 	if s.WALDir == "" {
 		return Report{}, why
 	}
@@ -44,24 +48,24 @@ func replayAll(ctx context.Context, s Source, why *brokenDB, out string, progres
 	if ctx.Err() != nil {
 		return Report{}, ctx.Err()
 	}
-	if err != nil || !l.fromBirth() {
+	if err != nil || !l.startsAtBootstrap() {
 		return Report{}, why
 	}
-	if r, _ := l.from(0); r.last() < why.applied {
+	if r, _ := l.runFrom(0); r.last() < why.applied {
 		return Report{}, why
 	}
 	empty := out + ".empty"
 	defer os.Remove(empty)
-	if err := emptyDB(ctx, empty); err != nil {
+	if err := writeEmptyDB(ctx, empty); err != nil {
 		return Report{}, err
 	}
-	r, err := extract(ctx, Source{DB: empty, WALDir: s.WALDir}, out, progress)
-	r.LogAlone = why.Error()
+	r, err := buildImage(ctx, Source{DB: empty, WALDir: s.WALDir}, out, progress)
+	r.LogAlone, r.LogAloneText = why.Error(), i18n.ErrorText(why)
 	return r, err
 }
 
-// emptyDB writes what an etcd begins with.
-func emptyDB(ctx context.Context, path string) error {
+// writeEmptyDB writes the db of a newly bootstrapped etcd to path.
+func writeEmptyDB(ctx context.Context, path string) error {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err

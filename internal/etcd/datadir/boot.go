@@ -3,32 +3,33 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// bootPatience is how long a built-in etcd may take to start on a copy, beyond
-// a second for every 20 MB.
-const bootPatience = time.Minute
+// bootTimeout is how long the embedded etcd may take to start on a copy. One second is added for
+// every 20 MiB of db.
+const bootTimeout = time.Minute
 
-// boot is L4. It runs only on what passed all else, so that etcd's own code
-// does not meet what would end it.
-func (c *ladder) boot(ctx context.Context) error {
+// checkBoot runs level L4. It requires all lower levels to have passed, because damage could make
+// etcd's code terminate the process.
+func (c *levelChecker) checkBoot(ctx context.Context) error {
 	if c.o.Level < L4 {
 		return nil
 	}
 	if !c.report.Passed {
-		c.skip(L4, "a lower rung failed")
+		c.skip(L4, i18n.Textf("a lower level failed"))
 		return nil
 	}
 	want, err := HashKVOf(ctx, c.report.DB, 0)
@@ -36,33 +37,34 @@ func (c *ladder) boot(ctx context.Context) error {
 		return err
 	}
 	c.report.HashKV = &want
-	got, err := tryEtcd(ctx, c.report.DB, c.o.Scratch, want.Revision)
+	got, err := bootCopy(ctx, c.report.DB, c.o.Scratch, want.Revision)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	var refused *refusal
+	var refused *bootError
 	var damage []cluster.Damage
 	if errors.As(err, &refused) {
-		damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: c.report.DB, Offset: -1, What: refused.Error()})
+		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1, refused.Text()))
 	} else if err != nil {
 		return err
 	} else if got != want {
-		damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: c.report.DB, Offset: -1,
-			What: fmt.Sprintf("etcd reads it otherwise: %+v, the file itself says %+v", got, want)})
+		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1,
+			i18n.Textf("HashKV mismatch: etcd returns %+v, but the file has %+v", got, want)))
 	}
-	c.add(L4, rungNames[L4], fmt.Sprintf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
+	c.add(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
 	return nil
 }
 
-// refusal says that a real etcd does not start from a db.
-type refusal struct{ why string }
+// bootError reports that the embedded etcd failed to start on a db.
+type bootError struct{ why string }
 
-func (e *refusal) Error() string { return "etcd does not start on a copy: " + e.why }
+func (e *bootError) Error() string { return e.Text().String() }
 
-// tryEtcd restores a db into a scratch folder, starts the built-in etcd there,
-// alone and on no address that anybody knows, and asks it for its HashKV. The
-// scratch folder is removed.
-func tryEtcd(ctx context.Context, db, scratch string, revision int64) (KVHash, error) {
+func (e *bootError) Text() i18n.Text { return i18n.Textf("etcd fails to start on a copy: %s", e.why) }
+
+// bootCopy restores db into a temporary directory under scratch, starts the embedded etcd there as
+// a single member on a random local port, and returns its HashKV. It removes the directory afterwards.
+func bootCopy(ctx context.Context, db, scratch string, revision int64) (KVHash, error) {
 	dir, err := os.MkdirTemp(scratch, "salvor-check-")
 	if err != nil {
 		return KVHash{}, err
@@ -77,21 +79,21 @@ func tryEtcd(ctx context.Context, db, scratch string, revision int64) (KVHash, e
 	if err != nil {
 		return KVHash{}, err
 	}
-	patience := bootPatience + time.Duration(r.Bytes/(20<<20))*time.Second
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	timeout := bootTimeout + time.Duration(r.Bytes/(20<<20))*time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return ask(ctx, member, peer, revision)
+	return hashWithEtcd(ctx, member, peer, revision)
 }
 
-// ask starts an etcd, asks it, and stops it.
-func ask(ctx context.Context, member RestoreMember, peer string, revision int64) (KVHash, error) {
-	cfg, last := checkConfig(member, peer)
+// hashWithEtcd starts the embedded etcd, returns its HashKV at revision, and stops it.
+func hashWithEtcd(ctx context.Context, member RestoreMember, peer string, revision int64) (KVHash, error) {
+	cfg, last := embeddedConfig(member, peer)
 	type started struct {
 		etcd *embed.Etcd
 		err  error
 	}
 	result := make(chan started, 1)
-	go func() { // etcd's fatal messages end this goroutine, not the process
+	go func() { // a fatal log message exits this goroutine instead of the process
 		defer close(result)
 		e, err := startEtcd(cfg)
 		result <- started{e, err}
@@ -103,35 +105,35 @@ func ask(ctx context.Context, member RestoreMember, peer string, revision int64)
 	case <-ctx.Done():
 	}
 	if !ok || s.err != nil {
-		return KVHash{}, &refusal{last.text(s.err)}
+		return KVHash{}, &bootError{last.text(s.err)}
 	}
 	defer s.etcd.Close()
 	select {
 	case <-s.etcd.Server.ReadyNotify():
 	case <-ctx.Done():
-		return KVHash{}, &refusal{last.text(ctx.Err())}
+		return KVHash{}, &bootError{last.text(ctx.Err())}
 	}
 	store := s.etcd.Server.KV()
 	h, _, err := store.HashStorage().HashByRev(revision)
 	if err != nil {
-		return KVHash{}, &refusal{err.Error()}
+		return KVHash{}, &bootError{err.Error()}
 	}
 	count, err := store.Range(ctx, []byte{0}, []byte{}, mvcc.RangeOptions{Rev: revision, CountOnly: true})
 	if err != nil {
-		return KVHash{}, &refusal{err.Error()}
+		return KVHash{}, &bootError{err.Error()}
 	}
 	return KVHash{Hash: h.Hash, Revision: h.Revision, CompactRevision: h.CompactRevision, Keys: int64(count.Count)}, nil
 }
 
-// startEtcd gives an error, too, where etcd panics without its logger.
+// startEtcd starts the embedded etcd, and turns panics that bypass its logger into errors.
 func startEtcd(cfg *embed.Config) (_ *embed.Etcd, err error) {
 	defer recoverAs(&err)
 	return embed.StartEtcd(cfg)
 }
 
-// checkConfig is an etcd that elects itself at once, listens on a free port of
-// this machine and expects no peer.
-func checkConfig(member RestoreMember, peer string) (*embed.Config, *lastWords) {
+// embeddedConfig returns the configuration of an etcd that has no peers, elects itself immediately
+// and listens on a free loopback port.
+func embeddedConfig(member RestoreMember, peer string) (*embed.Config, *fatalHook) {
 	cfg := embed.NewConfig()
 	own, free := url.URL{Scheme: "http", Host: peer[len("http://"):]}, url.URL{Scheme: "http", Host: "127.0.0.1:0"}
 	cfg.Name, cfg.Dir, cfg.InitialCluster = member.Name, member.Dir, member.Name+"="+peer
@@ -141,27 +143,26 @@ func checkConfig(member RestoreMember, peer string) (*embed.Config, *lastWords) 
 	cfg.UnsafeNoFsync = true
 	cfg.QuotaBackendBytes = 1 << 40
 	cfg.ClusterState = embed.ClusterStateFlagExisting
-	last := &lastWords{}
+	last := &fatalHook{}
 	lg := zap.New(zapcore.NewNopCore(), zap.WithFatalHook(last), zap.WithPanicHook(last))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(lg)
 	return cfg, last
 }
 
-// lastWords keeps etcd's first fatal message and ends the goroutine that spoke
-// it.
-type lastWords struct {
-	mu   sync.Mutex
-	said string
+// fatalHook records etcd's first fatal log message and exits the goroutine that logged it.
+type fatalHook struct {
+	mu      sync.Mutex
+	message string
 }
 
 // OnWrite implements zapcore.CheckWriteHook.
-func (w *lastWords) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
+func (w *fatalHook) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	w.mu.Lock()
-	if w.said == "" {
-		w.said = e.Message
+	if w.message == "" {
+		w.message = e.Message
 		for _, f := range fields {
 			if err, ok := f.Interface.(error); ok {
-				w.said += ": " + err.Error()
+				w.message += ": " + err.Error()
 			}
 		}
 	}
@@ -169,11 +170,11 @@ func (w *lastWords) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	zapcore.WriteThenGoexit.OnWrite(e, fields)
 }
 
-func (w *lastWords) text(err error) string {
+func (w *fatalHook) text(err error) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.said != "" || err == nil {
-		return w.said
+	if w.message != "" || err == nil {
+		return w.message
 	}
 	return err.Error()
 }

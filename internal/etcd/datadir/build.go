@@ -16,58 +16,55 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Build says which data dir to write.
+// Build describes a data dir to write.
 type Build struct {
-	// Image is a snapshot file with a good trailer.
+	// Image is the path of a snapshot file with a valid checksum trailer.
 	Image string `json:"image"`
-	// Dir is the data dir: it must not exist, or be empty, or be the result of
-	// the same Build. WALDir is the folder of the log; empty means
-	// Dir/member/wal.
+	// Dir is the data dir. It must be absent, empty, or the result of the same Build. WALDir is
+	// the WAL directory, by default Dir/member/wal.
 	Dir    string `json:"dir"`
 	WALDir string `json:"walDir,omitempty"`
-	// Name and PeerURLs are the member's, InitialCluster names all members as
-	// etcd's flag does (name=url,name=url).
+	// Name and PeerURLs identify the member. InitialCluster lists all members in the format of
+	// etcd's --initial-cluster flag (name=url,name=url).
 	Name           string   `json:"name"`
 	PeerURLs       []string `json:"peerURLs"`
 	InitialCluster string   `json:"initialCluster"`
-	// Token must be new for each rebuilt cluster: with an old one the IDs of
-	// the old cluster come back, and a member of it can join and do harm.
+	// Token must be unique for each rebuilt cluster. Reusing one reproduces the old cluster's IDs,
+	// which would let an old member join and corrupt the new cluster.
 	Token string `json:"token"`
-	// BumpRevision is added to the image's revision and everything below the
-	// sum marked as compacted, so that watchers from before are told to start
-	// anew; 0 with MarkCompacted false leaves the revisions as they are. As in
-	// etcdutl, one without the other is an error.
+	// BumpRevision is added to the image's revision, and MarkCompacted marks all earlier revisions
+	// as compacted, which forces existing watchers to list again. As in etcdutl, they must be set
+	// together. With neither, the revisions are unchanged.
 	BumpRevision  int64 `json:"bumpRevision,omitempty"`
 	MarkCompacted bool  `json:"markCompacted,omitempty"`
-	// Target is the etcd to write for; empty keeps the versions that the image
-	// names.
+	// Target is the etcd minor version to write for. If empty, the image's versions are kept.
 	Target Target `json:"target,omitempty"`
-	// Edits come on top, a revision each.
+	// Edits are applied on top of the image, each as its own revision.
 	Edits []Edit `json:"-"`
 }
 
-// Built is a data dir that was written.
+// Built describes a data dir that BuildMember wrote.
 type Built struct {
 	Dir       string     `json:"dir"`
 	ClusterID cluster.ID `json:"clusterID"`
 	MemberID  cluster.ID `json:"memberID"`
-	// Revision is the newest revision, after the bump and before the edits.
+	// Revision is the latest revision, after the bump and before the edits.
 	Revision int64 `json:"revision"`
-	// ImageSHA256 is the digest of the image's whole file.
+	// ImageSHA256 is the checksum of the whole image file.
 	ImageSHA256 string `json:"imageSHA256"`
-	// Build is what was asked for.
+	// Build is the request that produced the data dir.
 	Build Build `json:"build"`
 }
 
-// Identity computes the IDs that etcd gives to a cluster and to the member
-// called name: digests of the peer URLs and the token
-// (server/etcdserver/api/membership, computeMemberID and genID).
+// ComputeIDs returns the IDs that etcd assigns to a cluster and to its member called name. They
+// are hashes of the peer URLs and the token (server/etcdserver/api/membership, computeMemberID
+// and genID).
 func Identity(name, initialCluster, token string) (clusterID, memberID cluster.ID, err error) {
 	urls, err := types.NewURLsMap(initialCluster)
 	if err != nil {
-		return 0, 0, i18n.Errorf("read initial cluster %q: %w", initialCluster, err)
+		return 0, 0, i18n.Errorf("parse initial cluster %q: %w", initialCluster, err)
 	}
-	group, err := membership.NewClusterFromURLsMap(quiet(), token, urls)
+	group, err := membership.NewClusterFromURLsMap(panicLogger(), token, urls)
 	if err != nil {
 		return 0, 0, i18n.Errorf("compute cluster ID: %w", err)
 	}
@@ -78,21 +75,22 @@ func Identity(name, initialCluster, token string) (clusterID, memberID cluster.I
 	return cluster.ID(group.ID()), cluster.ID(m.ID), nil
 }
 
-// BuildMember writes a complete new data dir from an image: into
-// Dir.salvor.part (or Dir/.salvor.part when Dir exists and is empty, as a mount
-// point is), synced, then renamed. Alarms and a pending downgrade of the image are not
-// carried over. Repeating a finished build changes nothing; what an interrupted
-// one left is overwritten. Dir.salvor.json beside it describes the build. An image
-// that was digested when it landed, and not touched since, is not digested again.
-// Progress counts bytes. Files belong to the user who runs this.
+// BuildMember writes a complete new data dir from an image. It writes to Dir.salvor.part, syncs,
+// and renames the result into place. If Dir already exists and is empty, as a mount point would
+// be, it stages in Dir/.salvor.part instead. The build is recorded in Dir.salvor.json.
+//
+// Repeating a finished build changes nothing, and the leftovers of an interrupted one are
+// overwritten. The image's alarms and any pending downgrade are dropped. An image that was verified
+// on receipt and is unchanged since is not hashed again. progress counts bytes. The files are owned
+// by the calling user.
 func BuildMember(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
-	return told("build "+b.Dir, progress, func(progress func(done, total int64)) (Built, error) {
+	return runOperation(i18n.Textf("build %s", b.Dir), progress, func(progress func(done, total int64)) (Built, error) {
 		return build(ctx, b, progress)
 	})
 }
 
 func build(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
-	landed, known := LandedAt(b.Image)
+	verified, known := LandedAt(b.Image)
 	w, err := newRestorer(RestoreOptions{
 		Source: b.Image, SkipHashCheck: known, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
 		InitialCluster: b.InitialCluster, Token: b.Token,
@@ -104,17 +102,17 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	}
 	s := stagingOf(b.Dir, b.WALDir)
 	w.stages = []staging{s}
-	built := Built{Dir: b.Dir, ClusterID: w.done.ClusterID, MemberID: w.done.Members[0].MemberID, Build: b}
+	built := Built{Dir: b.Dir, ClusterID: w.result.ClusterID, MemberID: w.result.Members[0].MemberID, Build: b}
 	if _, err := os.Lstat(s.note); err == nil {
 		var trailer cluster.Trailer
-		if built.ImageSHA256, trailer, err = digest(ctx, b.Image); err != nil {
+		if built.ImageSHA256, trailer, err = hashFile(ctx, b.Image); err != nil {
 			return Built{}, err
 		}
 		if trailer != cluster.TrailerGood {
 			return Built{}, errTrailer(b.Image, trailer)
 		}
 	}
-	if done, ok, err := builtBefore(ctx, s, built); ok || err != nil {
+	if done, ok, err := resumeBuild(ctx, s, built); ok || err != nil {
 		return done, err
 	}
 	if err := s.clear(); err != nil {
@@ -123,14 +121,14 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	if err := w.write(ctx, progress); err != nil {
 		return Built{}, err
 	}
-	built.ImageSHA256 = w.done.SourceSHA256
+	built.ImageSHA256 = w.result.SourceSHA256
 	if known {
-		built.ImageSHA256 = landed.Snapshot.SHA256
-		if again, ok := LandedAt(b.Image); !ok || again.File != landed.File {
-			return Built{}, i18n.Errorf("the image %s changed while it was read", b.Image)
+		built.ImageSHA256 = verified.Snapshot.SHA256
+		if again, ok := LandedAt(b.Image); !ok || again.File != verified.File {
+			return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
 		}
 	}
-	if built.Revision, err = finish(ctx, s, built); err != nil {
+	if built.Revision, err = verifyBuild(ctx, s, built); err != nil {
 		return Built{}, err
 	}
 	if len(b.Edits) > 0 {
@@ -141,12 +139,11 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	return built, s.publish(built)
 }
 
-func noteOf(dir string) string { return filepath.Clean(dir) + ".salvor.json" }
+func buildNotePath(dir string) string { return filepath.Clean(dir) + ".salvor.json" }
 
-// builtBefore looks for the result of an earlier build, and finishes the
-// renames of one that was interrupted there. Anything else at the places of
-// the new data dir is an error.
-func builtBefore(ctx context.Context, s staging, want Built) (Built, bool, error) {
+// resumeBuild returns the result of an earlier identical build, first completing its renames if it
+// was interrupted during them. It fails if anything else occupies the data dir or WAL directory.
+func resumeBuild(ctx context.Context, s staging, want Built) (Built, bool, error) {
 	member := filepath.Join(want.Dir, "member")
 	walDir := want.Build.WALDir
 	if walDir == "" {
@@ -154,9 +151,9 @@ func builtBefore(ctx context.Context, s staging, want Built) (Built, bool, error
 	}
 	var before Built
 	raw, err := os.ReadFile(s.note)
-	noted := err == nil && json.Unmarshal(raw, &before) == nil && same(before, noted(want))
-	if noted && s.whole() {
-		if err := s.place(); err != nil {
+	sameNote := err == nil && json.Unmarshal(raw, &before) == nil && sameBuild(before, jsonRoundTrip(want))
+	if sameNote && s.complete() {
+		if err := s.moveIntoPlace(); err != nil {
 			return Built{}, false, err
 		}
 	}
@@ -165,45 +162,44 @@ func builtBefore(ctx context.Context, s staging, want Built) (Built, bool, error
 		return Built{}, false, err
 	}
 	_, err = os.Stat(member)
-	there := err == nil
+	memberExists := err == nil
 	switch {
-	case noted && there && state == cluster.DirData:
+	case sameNote && memberExists && state == cluster.DirData:
 		l, err := readWAL(ctx, walDir, true)
 		if err != nil {
 			return Built{}, false, err
 		}
 		if c, m, err := l.ids(); err != nil || c != want.ClusterID || m != want.MemberID {
-			return Built{}, false, i18n.Errorf("the data dir is not the one that its note describes: set it aside first")
+			return Built{}, false, i18n.Errorf("the data dir does not match its .salvor.json build record: move it aside first")
 		}
 		before.Dir, before.Build = want.Dir, want.Build
 		return before, true, nil
-	case state == cluster.DirAbsent, state == cluster.DirEmpty && !there, state == cluster.DirForeign && onlyLeftover(want.Dir, walDir):
-		return Built{}, false, vacantLog(want.Build.WALDir)
+	case state == cluster.DirAbsent, state == cluster.DirEmpty && !memberExists, state == cluster.DirForeign && onlyLeftover(want.Dir, walDir):
+		return Built{}, false, checkWALDirVacant(want.Build.WALDir)
 	}
-	return Built{}, false, occupied(want.Dir, state)
+	return Built{}, false, occupiedError(want.Dir, state)
 }
 
-func same(a, b Built) bool {
+func sameBuild(a, b Built) bool {
 	x, y := a.Build, b.Build
 	return a.ClusterID == b.ClusterID && a.MemberID == b.MemberID && a.ImageSHA256 == b.ImageSHA256 &&
 		x.WALDir == y.WALDir && x.Name == y.Name && slices.Equal(x.PeerURLs, y.PeerURLs) &&
 		x.BumpRevision == y.BumpRevision && x.Target == y.Target
 }
 
-// finish reads the whole result again.
-func finish(ctx context.Context, s staging, want Built) (int64, error) {
+// verifyBuild inspects the staged data dir in full and returns its revision.
+func verifyBuild(ctx context.Context, s staging, want Built) (int64, error) {
 	d, err := Inspect(ctx, s.dir, s.wal)
 	if err != nil {
 		return 0, err
 	}
 	if len(d.Damage) > 0 || !d.DB.OK || !d.Log.OK || d.ClusterID.Value != want.ClusterID || d.MemberID.Value != want.MemberID {
-		return 0, i18n.Errorf("the data dir that was written does not hold: %+v", d.Damage)
+		return 0, i18n.Errorf("the new data dir failed verification: %s", describeDamage(d.Damage))
 	}
 	return d.DB.Value.Revision, nil
 }
 
-// syncTree makes every file and folder below root durable, and root's entry in
-// its own folder.
+// syncTree fsyncs root, everything below it, and its parent directory.
 func syncTree(ctx context.Context, root string) error {
 	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {

@@ -3,7 +3,6 @@ package datadir
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"maps"
 	"math/bits"
 	"slices"
@@ -13,62 +12,62 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxDefects bounds the list of one file's damage.
+// maxDefects limits the number of defects reported for one file.
 const maxDefects = 32
 
-// checked is what a full walk through a db found.
-type checked struct {
-	inUse   int64 // bytes of the pages that are reachable
-	keys    int64 // live keys at the newest revision
-	records int64
-	pages   int64 // pages that are not reachable: free ones, in a sound db
-	defects []*defect
-	// free are the defects of the list of free pages: the data are whole, but an
-	// etcd that writes to this file destroys them.
+// checkResult is the result of walking a whole db.
+type checkResult struct {
+	inUse     int64 // bytes in reachable pages
+	keys      int64 // live keys at the latest revision
+	records   int64
+	freePages int64 // unreachable pages, which in an intact db are the free ones
+	defects   []*defect
+	// free holds the defects of the freelist. The data is intact despite them, but etcd would
+	// corrupt it by writing to this file.
 	free []*defect
-	// content are the defects of records: what they say, not where they lie.
+	// content holds the defects in the contents of records, as opposed to the page structure.
 	content []*defect
-	h       *histories
-	all     map[string]bucket
+	checker *recordChecker
+	buckets map[string]bucket
 }
 
-// everything lists the defects of the data, those of pages first.
-func (c checked) everything() []*defect { return append(slices.Clone(c.defects), c.content...) }
+// dataDefects returns the page defects followed by the record defects.
+func (c checkResult) dataDefects() []*defect { return append(slices.Clone(c.defects), c.content...) }
 
-// checking says what a check does besides.
-type checking struct {
-	// bare tells that a folder holds snap and wal itself.
+// checkOptions selects what a check does in addition to verifying the db.
+type checkOptions struct {
+	// bare means that the directory contains snap and wal directly, without "member".
 	bare bool
-	// extra judges each record too; nil judges nothing.
+	// extra, if not nil, validates each key and value.
 	extra func(key, value []byte) error
-	// also sees every record of the key bucket; nil for none. objects asks
-	// examineFor for what is live.
+	// also, if not nil, is called for every record in the key bucket. objects makes
+	// examineWithObjects keep track of the live records.
 	also    visitor
 	objects bool
-	// coming is told every record, too, and then counts what the log will make.
-	coming *forecast
-	// bound asks for the keys of these leases, index for the histories of all
-	// keys; without it they may be forgotten.
+	// forecast, if not nil, also sees every record, and then counts the revisions that the WAL adds.
+	forecast *forecast
+	// bound lists the leases whose keys are collected. index keeps the state of every key after
+	// the check; otherwise it may be discarded.
 	bound map[int64]bool
 	index bool
-	// dir is where files of keys may go, as for nameless; slots is how much of
-	// the table of keys may be in memory, 0 means slotsInMemory.
+	// dir is passed to unlinkedTempFile for spill files. slots limits the in-memory size of the key
+	// table; 0 means slotsInMemory.
 	dir   string
 	slots int
-	// glance asks for the facts alone.
-	glance bool
-	// unlocked verifies a db that a running etcd holds too: what was read counts
-	// only if nothing was committed meanwhile.
+	// quick reads only the db's metadata and skips the walk.
+	quick bool
+	// unlocked also verifies a db that a running etcd has locked. The result is valid only if etcd
+	// commits nothing in the meantime.
 	unlocked bool
 }
 
-// check walks every page of a stopped db: the structure as bbolt's tx.Check
-// does, and every record of the key bucket: its decoding, and what it says
-// against its revision and the record of the same key before it. The caller sees to it that the file is
-// read in sequence meanwhile, so that the walk does not wait for a cold disk.
-// Memory: that of a tally, and 40 bytes for each lease.
-func check(ctx context.Context, p *pageFile, compacted int64, o checking) (checked, error) {
-	c := checked{defects: append([]*defect(nil), p.bad...)}
+// check walks every page of a db and verifies its structure, as bbolt's tx.Check does. It also
+// decodes every record in the key bucket, and checks it against its revision and against the
+// previous record of the same key. The caller should read the file sequentially at the same time,
+// so that the walk does not wait for a cold disk. It needs the memory of a keyTracker plus 40 bytes
+// per lease.
+func check(ctx context.Context, p *pageFile, compacted int64, o checkOptions) (checkResult, error) {
+	c := checkResult{defects: append([]*defect(nil), p.metaDefects...)}
 	p.seen = make([]uint64, p.meta.end/64+1)
 	p.report = func(d *defect) {
 		if len(c.defects) < maxDefects {
@@ -82,61 +81,61 @@ func check(ctx context.Context, p *pageFile, compacted int64, o checking) (check
 	if err != nil {
 		return c, err
 	}
-	c.all = maps.Clone(all)
-	h := newHistories(p, compacted, o)
-	defer h.tally.close()
+	c.buckets = maps.Clone(all)
+	h := newRecordChecker(p, compacted, o)
+	defer h.tracker.close()
 	for _, b := range append(schema.AllBuckets, schema.Test) {
 		tree, ok := all[string(b.Name())]
 		delete(all, string(b.Name()))
 		if !ok {
 			if b.ID() == schema.Key.ID() {
-				p.report(&defect{-1, "the db has no bucket \"key\": no etcd wrote it"})
+				p.report(newDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd"))
 			}
 			continue
 		}
-		visit := func(place, []byte, []byte) error { return nil }
+		visit := func(location, []byte, []byte) error { return nil }
 		switch b.ID() {
 		case schema.Key.ID():
 			visit = p.watching(h.with(o.also))
 		case schema.Lease.ID():
-			visit = h.lease
+			visit = h.addLease
 		}
 		if err := p.each(ctx, tree, visit); err != nil {
 			return c, err
 		}
 	}
 	for name := range all {
-		p.report(&defect{-1, fmt.Sprintf("the db has a bucket %q that etcd does not know", name)})
+		p.report(newDefect(-1, "unknown bucket %q in the db", name))
 	}
-	free.judge(p, len(c.defects) == len(p.bad))
+	free.verify(p, len(c.defects) == len(p.metaDefects))
 	c.free = free.defects
 	used := int64(0)
 	for _, word := range p.seen {
 		used += int64(bits.OnesCount64(word))
 	}
-	c.inUse, c.pages = used*int64(p.meta.pageSize), int64(p.meta.end)-used
-	p.seen, p.report = nil, nil // pages are read again, where something is wrong with a key
-	if err := h.finish(ctx, c.all[string(schema.Key.Name())], o); err != nil {
+	c.inUse, c.freePages = used*int64(p.meta.pageSize), int64(p.meta.end)-used
+	p.seen, p.report = nil, nil // finish may read pages again, to name the key in a defect
+	if err := h.finish(ctx, c.buckets[string(schema.Key.Name())], o); err != nil {
 		return c, err
 	}
-	c.keys, c.records, c.content, c.h = h.live, h.records, h.defects, h
+	c.keys, c.records, c.content, c.checker = h.live, h.records, h.defects, h
 	return c, nil
 }
 
-// plausible holds a record against what etcd writes
+// validateRecord checks that etcd could have written kv at revision r
 // (server/storage/mvcc/kvstore_txn.go, put and delete).
-func plausible(kv record, r revision) error {
+func validateRecord(kv record, r revision) error {
 	switch {
 	case len(kv.key) == 0:
 		return i18n.Errorf("the record has no key")
 	case kv.unknown:
-		return i18n.Errorf("the record has fields that etcd does not know")
+		return i18n.Errorf("the record has unknown fields")
 	case r.tombstone && (kv.mod != 0 || kv.create != 0 || kv.version != 0):
-		return i18n.Errorf("the deletion of %q carries revisions", bytes.ToValidUTF8(kv.key, nil))
+		return i18n.Errorf("the tombstone of %q has a revision or version set", bytes.ToValidUTF8(kv.key, nil))
 	case r.tombstone:
 		return nil
 	case kv.mod != r.main || kv.create < 1 || kv.create > kv.mod || kv.version < 1:
-		return i18n.Errorf("the record of %q contradicts its place (create %d, mod %d, version %d)",
+		return i18n.Errorf("the record of %q is inconsistent with its revision (create %d, mod %d, version %d)",
 			bytes.ToValidUTF8(kv.key, nil), kv.create, kv.mod, kv.version)
 	}
 	return nil

@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// Commit tells by its beginning whether a file is a db, and names its last commit:
-// of two files with the same one, one is a copy of the other. It takes a page and
-// 80 bytes.
+// LastCommitID identifies the last commit of the db that starts with b. Two files with the same ID
+// are copies of each other. ok is false if b is not the start of a db. It needs the first page
+// plus 80 bytes.
 func Commit(b []byte) (commit string, ok bool) {
 	m, _, err := readMeta(bytes.NewReader(b))
 	if err != nil {

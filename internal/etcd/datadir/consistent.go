@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -12,22 +11,22 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// consistent holds leases against the keys that are bound to them, and users
-// against their roles.
-func consistent(ctx context.Context, p *pageFile, all map[string]bucket, h *histories) ([]*defect, error) {
+// checkReferences validates the leases, and checks that the leases of keys and the roles of users
+// exist.
+func checkReferences(ctx context.Context, p *pageFile, all map[string]bucket, h *recordChecker) ([]*defect, error) {
 	var list []*defect
 	p.report = func(d *defect) { list = append(list, d) }
 	defer func() { p.report = nil }()
-	err := eachOf(ctx, p, all, schema.Lease.Name(), func(at place, key, value []byte) error {
+	err := eachInBucket(ctx, p, all, schema.Lease.Name(), func(at location, key, value []byte) error {
 		id, ok := leaseID(key)
 		var l leasepb.Lease
 		switch {
 		case !ok:
-			return &defect{p.offset(at), fmt.Sprintf("%x is the ID of no lease", key)}
+			return newDefect(p.offset(at), "invalid lease ID %x", key)
 		case proto.Unmarshal(value, &l) != nil:
-			return &defect{p.offset(at), fmt.Sprintf("lease %x cannot be decoded", id)}
+			return newDefect(p.offset(at), "lease %x cannot be decoded", id)
 		case l.GetID() != id || l.GetTTL() <= 0:
-			return &defect{p.offset(at), fmt.Sprintf("lease %x contradicts its place (ID %x, %d s)", id, l.GetID(), l.GetTTL())}
+			return newDefect(p.offset(at), "lease %x has a mismatched ID or an invalid TTL (ID %x, TTL %d s)", id, l.GetID(), l.GetTTL())
 		}
 		return nil
 	})
@@ -35,13 +34,13 @@ func consistent(ctx context.Context, p *pageFile, all map[string]bucket, h *hist
 		return list, err
 	}
 	if h.orphans > 0 {
-		list = append(list, &defect{-1, fmt.Sprintf("%d live keys are bound to leases that do not exist: they would never expire", h.orphans)})
+		list = append(list, newDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", h.orphans))
 	}
-	more, err := authConsistent(ctx, p, all)
+	more, err := checkAuth(ctx, p, all)
 	return append(list, more...), err
 }
 
-func eachOf(ctx context.Context, p *pageFile, all map[string]bucket, name []byte, visit visitor) error {
+func eachInBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []byte, visit visitor) error {
 	b, ok := all[string(name)]
 	if !ok {
 		return nil
@@ -49,23 +48,23 @@ func eachOf(ctx context.Context, p *pageFile, all map[string]bucket, name []byte
 	return p.each(ctx, b, visit)
 }
 
-// authConsistent reads users and roles as the auth store does (server/storage/
-// schema/auth.go).
-func authConsistent(ctx context.Context, p *pageFile, all map[string]bucket) ([]*defect, error) {
+// checkAuth validates users and roles, reading them as the auth store does
+// (server/storage/schema/auth.go).
+func checkAuth(ctx context.Context, p *pageFile, all map[string]bucket) ([]*defect, error) {
 	var list []*defect
 	roles, users := map[string]bool{}, map[string]*authpb.User{}
-	err := eachOf(ctx, p, all, schema.AuthRoles.Name(), func(at place, key, value []byte) error {
+	err := eachInBucket(ctx, p, all, schema.AuthRoles.Name(), func(at location, key, value []byte) error {
 		var r authpb.Role
 		if proto.Unmarshal(value, &r) != nil || string(r.GetName()) != string(key) {
-			return &defect{p.offset(at), fmt.Sprintf("the role %q cannot be decoded", key)}
+			return newDefect(p.offset(at), "role %q cannot be decoded", key)
 		}
 		roles[string(key)] = true
 		return nil
 	})
-	err = errors.Join(err, eachOf(ctx, p, all, schema.AuthUsers.Name(), func(at place, key, value []byte) error {
+	err = errors.Join(err, eachInBucket(ctx, p, all, schema.AuthUsers.Name(), func(at location, key, value []byte) error {
 		u := &authpb.User{}
 		if proto.Unmarshal(value, u) != nil || string(u.GetName()) != string(key) {
-			return &defect{p.offset(at), fmt.Sprintf("the user %q cannot be decoded", key)}
+			return newDefect(p.offset(at), "user %q cannot be decoded", key)
 		}
 		users[string(key)] = u
 		return nil
@@ -75,18 +74,18 @@ func authConsistent(ctx context.Context, p *pageFile, all map[string]bucket) ([]
 	}
 	for name, u := range users {
 		for _, r := range u.GetRoles() {
-			if !roles[r] && r != "root" { // etcd makes "root" without asking for it
-				list = append(list, &defect{-1, fmt.Sprintf("the user %q has the role %q, which does not exist", name, r)})
+			if !roles[r] && r != "root" { // etcd allows granting "root" without creating the role
+				list = append(list, newDefect(-1, "user %q has role %q, which does not exist", name, r))
 			}
 		}
 	}
-	flags, err := values(ctx, p, all, schema.Auth.Name())
+	flags, err := readBucket(ctx, p, all, schema.Auth.Name())
 	if v, there := flags[string(schema.AuthRevisionKeyName)]; there && !isNumber(v) {
-		list = append(list, &defect{-1, "the revision of users and roles is damaged: etcd may die on it at its start"})
+		list = append(list, newDefect(-1, "the auth revision is damaged: etcd may crash at startup"))
 	}
 	if enabled := flags[string(schema.AuthEnabledKeyName)]; len(enabled) == 1 && enabled[0] == 1 {
 		if root := users["root"]; root == nil || !slices.Contains(root.GetRoles(), "root") {
-			list = append(list, &defect{-1, "auth is enabled but there is no user root with the role root: nobody could administer it"})
+			list = append(list, newDefect(-1, "auth is enabled, but there is no root user with the root role, so the cluster cannot be administered"))
 		}
 	}
 	return list, err

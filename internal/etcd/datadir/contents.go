@@ -2,7 +2,6 @@ package datadir
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -15,19 +14,19 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
-// ErrInUse is the error of work that needs a stopped member while its etcd
-// runs.
-var ErrInUse error = inUseError{i18n.Errorf("in use by a running etcd: stop the member first, or ask it over its API")}
+// ErrInUse is returned when an operation needs a stopped member but its etcd is running.
+var ErrInUse error = inUseError{i18n.Errorf("in use by a running etcd: stop the member first, or query it through the etcd API")}
 
 // inUseError has a reason, so that a caller on another host can recognize it.
 type inUseError struct{ error }
 
+// Unwrap returns the underlying error, which makes the message translatable.
+func (e inUseError) Unwrap() error        { return e.error }
 func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
 
-// ContentOf computes the fingerprint of all live keys at a revision (0: the
-// newest) of a stopped member's db or of a snapshot file. A revision that was
-// compacted or that the db has not reached is an error, as is any damage that
-// stands in the way.
+// ContentOf returns the fingerprint of all live keys in a stopped member's db or a snapshot file,
+// at atRevision or, if that is 0, at the latest revision. It fails if the revision is compacted or
+// in the future, or if damage prevents reading.
 func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Content, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
@@ -38,7 +37,7 @@ func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Co
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return cluster.Content{}, i18n.Errorf("read content of %s: it holds the revisions %d to %d, not %d",
+		return cluster.Content{}, i18n.Errorf("read content of %s: the db has revisions %d to %d, but not %d",
 			dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
 	c, err := hashContent(ctx, p, atRevision)
@@ -48,17 +47,17 @@ func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Co
 	return c, nil
 }
 
-// openStopped opens a db that no etcd uses, to read all of it.
+// openStopped is like openIdle, but also warms the page cache for reading the whole db.
 func openStopped(ctx context.Context, path string) (*pageFile, cluster.DB, error) {
-	p, db, err := openAtRest(ctx, path)
+	p, db, err := openIdle(ctx, path)
 	if err == nil {
 		p.warm(ctx)
 	}
 	return p, db, err
 }
 
-// openAtRest opens a db that no etcd uses.
-func openAtRest(ctx context.Context, path string) (*pageFile, cluster.DB, error) {
+// openIdle opens a db and reads its metadata. It returns ErrInUse if etcd has the db open.
+func openIdle(ctx context.Context, path string) (*pageFile, cluster.DB, error) {
 	p, err := openPages(path)
 	if err != nil {
 		return nil, cluster.DB{}, err
@@ -75,23 +74,22 @@ func openAtRest(ctx context.Context, path string) (*pageFile, cluster.DB, error)
 	return p, db, nil
 }
 
-// hashContent finds the live records and then reads them in the order of the
-// keys.
+// hashContent returns the fingerprint of the records that are live at revision.
 func hashContent(ctx context.Context, p *pageFile, revision int64) (cluster.Content, error) {
-	s, err := takeSurvey(ctx, p, revision, false, "")
+	s, err := buildLiveIndex(ctx, p, revision, false, "")
 	if err != nil {
 		return cluster.Content{}, err
 	}
 	return s.content(ctx, revision)
 }
 
-// content computes the fingerprint of what is live.
-func (s *survey) content(ctx context.Context, revision int64) (cluster.Content, error) {
-	return s.contentTo(ctx, revision, func(_, _ []byte) {})
+// content returns the fingerprint of the live records.
+func (s *liveIndex) content(ctx context.Context, revision int64) (cluster.Content, error) {
+	return s.contentFunc(ctx, revision, func(_, _ []byte) {})
 }
 
-// contentTo is content that shows each live key and its value, too.
-func (s *survey) contentTo(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
+// contentFunc is like content, but also calls each with every live key and its value.
+func (s *liveIndex) contentFunc(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
 	h := content.NewHasher()
 	var kv mvccpb.KeyValue
 	err := s.eachByKey(ctx, 0, func(value []byte) error {
@@ -109,57 +107,57 @@ func (s *survey) contentTo(ctx context.Context, revision int64, each func(key, v
 	return h.Sum(revision), nil
 }
 
-// revisionOf is one decoded record; kv is valid during the visit only.
-type revisionOf struct {
+// decodedRecord is a record with its revision. kv is valid only during the visit.
+type decodedRecord struct {
 	revision
 	kv *mvccpb.KeyValue
 }
 
-// recordsAbove visits the records of the key bucket above a revision, in the
-// order of revisions, and reads only the pages that lead to them.
-func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after int64, visit func(at place, r revisionOf) error) error {
+// recordsAbove calls visit for each record after the given revision, in revision order. It reads
+// only the pages that lead to those records.
+func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after int64, visit func(at location, r decodedRecord) error) error {
 	keys, ok := all[string(schema.Key.Name())]
 	if !ok {
-		return i18n.Errorf("the db has no bucket \"key\"")
+		return i18n.Errorf("the db has no \"key\" bucket")
 	}
 	var kv mvccpb.KeyValue
-	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), p.watching(func(at place, key, value []byte) error {
+	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), p.watching(func(at location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return &defect{p.offset(at), err.Error()}
+			return newDefect(p.offset(at), "%v", err)
 		}
 		if r.main <= after {
 			return nil
 		}
 		kv.Reset()
 		if err := proto.Unmarshal(value, &kv); err != nil {
-			return &defect{p.offset(at), fmt.Sprintf("revision %d cannot be decoded: %v", r.main, err)}
+			return newDefect(p.offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
-		return visit(at, revisionOf{r, &kv})
+		return visit(at, decodedRecord{r, &kv})
 	}))
 }
 
-// ChangesSince counts what a stopped member's db or a snapshot file holds above
-// a revision. Revisions is the distance to the db's newest revision. Where the
-// db was compacted above the revision, a key that was deleted since can have
-// gone without a trace: Deleted is then a lower bound; Changed is exact. A key
-// that was created and deleted since counts as neither. What lies in the log
-// beyond the db is not counted. Only what leads to the records above the
-// revision is read: damage elsewhere does not stand in the way.
+// ChangesSince counts the changes after a revision in a stopped member's db or a snapshot file.
+// Revisions is the difference to the db's latest revision.
+//
+// Changed is exact. Deleted is a lower bound if the db was compacted after the revision, because
+// compaction removes tombstones. A key that was both created and deleted since counts as neither.
+// WAL entries that the db has not applied are not counted. Only the pages that lead to the later
+// records are read, so damage elsewhere does not matter.
 func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) (cluster.Changes, error) {
-	p, db, err := openAtRest(ctx, dbPath)
+	p, db, err := openIdle(ctx, dbPath)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	defer p.close()
-	p.unlock() // an etcd that starts meanwhile does not have to wait
-	p.ahead.on = true
+	p.unlock() // do not block an etcd that starts in the meantime
+	p.window.on = true
 	all, err := p.buckets(ctx)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
-	seen := map[string]fate{}
-	err = recordsAbove(ctx, p, all, revision, func(at place, r revisionOf) error {
+	seen := map[string]keyChange{}
+	err = recordsAbove(ctx, p, all, revision, func(at location, r decodedRecord) error {
 		if len(r.kv.Key) > 0 {
 			f, again := seen[string(r.kv.Key)]
 			f.after, f.last = !r.tombstone, at
@@ -177,7 +175,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	c := cluster.Changes{Since: revision, Revisions: max(0, db.Revision-revision)}
-	maps.DeleteFunc(seen, func(_ string, f fate) bool { return f.change() == "" })
+	maps.DeleteFunc(seen, func(_ string, f keyChange) bool { return f.change() == "" })
 	for _, f := range seen {
 		if f.after {
 			c.Changed++
@@ -196,16 +194,16 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 	return c, nil
 }
 
-// Naming says which of the changed objects are named, and what is said of them. The zero
-// value names the first ones, by their keys alone.
+// ChangeListOptions controls which changed objects ChangesSince lists, and with what details. The
+// zero value lists the first objects in key order, without details.
 type Naming struct {
-	// Routine tells keys that are named only where the others leave room.
+	// Routine reports whether a key has low priority. Such keys are listed only if there is space left.
 	Routine func(key string) bool
-	// Tell adds what the newest value of an object says; it is not called for deleted ones.
+	// Describe adds details from an object's latest value. It is not called for deleted objects.
 	Tell func(o *cluster.ChangedObject, value []byte)
 }
 
-// choose takes as many of the sorted keys as are named.
+// choose returns up to cluster.MaxChangedObjects of the sorted keys, preferring non-routine ones.
 func (n Naming) choose(keys []string) []string {
 	if len(keys) <= cluster.MaxChangedObjects {
 		return keys
@@ -226,8 +224,8 @@ func (n Naming) choose(keys []string) []string {
 	return keys
 }
 
-// valueAt reads the value of a key's record again. False: something else is there now.
-func (p *pageFile) valueAt(all map[string]bucket, at place, key string) ([]byte, bool) {
+// valueAt reads the value of key's record again. It returns false if the record is no longer there.
+func (p *pageFile) valueAt(all map[string]bucket, at location, key string) ([]byte, bool) {
 	_, record, err := p.at(all[string(schema.Key.Name())], at)
 	if err != nil {
 		return nil, false
@@ -237,15 +235,15 @@ func (p *pageFile) valueAt(all map[string]bucket, at place, key string) ([]byte,
 	return kv.Value, err == nil && string(kv.Key) == key
 }
 
-// fate tells whether a key existed at a revision and exists now, and where its newest
-// record lies.
-type fate struct {
+// keyChange records whether a key existed at the starting revision, whether it exists now, and
+// where its latest record is.
+type keyChange struct {
 	before, after bool
-	last          place
+	last          location
 }
 
-// change names what happened to a key; a key that came and went is none.
-func (f fate) change() string {
+// change returns what happened to the key, or "" if it was created and deleted again.
+func (f keyChange) change() string {
 	switch {
 	case f.before && f.after:
 		return "changed"

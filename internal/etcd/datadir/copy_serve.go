@@ -7,10 +7,10 @@ import (
 	"go.uber.org/zap"
 )
 
-// ServeCopy runs the built-in etcd on a restored copy until the process ends, and gives its
-// URL. DANGER: it asks nobody for a password, so the process needs a network of its own.
+// ServeCopy runs the embedded etcd on a restored copy until the process exits, and returns its URL.
+// It disables authentication, so the process must run in an isolated network.
 func ServeCopy(ctx context.Context, member RestoreMember) (string, error) {
-	cfg, _ := checkConfig(member, member.PeerURLs[0])
+	cfg, _ := embeddedConfig(member, member.PeerURLs[0])
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.NewExample(zap.IncreaseLevel(zap.PanicLevel)))
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {

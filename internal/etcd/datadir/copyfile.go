@@ -10,10 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// duplicate makes a copy of a finished file and makes it durable: by sharing
-// the blocks where the file system can (FICLONE), else inside the kernel
-// (copy_file_range), else by reading and writing.
-func duplicate(ctx context.Context, from, to string, seen func(n int)) (err error) {
+// cloneFile copies a file and syncs the copy. It tries a reflink (FICLONE) first, then an in-kernel
+// copy (copy_file_range), and finally plain reads and writes.
+func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err error) {
 	src, err := os.Open(from)
 	if err != nil {
 		return err
@@ -51,7 +50,7 @@ func duplicate(ctx context.Context, from, to string, seen func(n int)) (err erro
 	return dst.Sync()
 }
 
-// copyRest copies from a place on where the kernel does not.
+// copyRest copies src from offset at with plain reads and writes.
 func copyRest(ctx context.Context, src, dst *os.File, at int64, seen func(n int)) error {
 	if _, err := src.Seek(at, io.SeekStart); err != nil {
 		return err
@@ -59,6 +58,6 @@ func copyRest(ctx context.Context, src, dst *os.File, at int64, seen func(n int)
 	if _, err := dst.Seek(at, io.SeekStart); err != nil {
 		return err
 	}
-	_, err := io.CopyBuffer(struct{ io.Writer }{dst}, &reader{ctx: ctx, r: src, seen: seen}, make([]byte, 1<<20))
+	_, err := io.CopyBuffer(struct{ io.Writer }{dst}, &progressReader{ctx: ctx, r: src, onProgress: seen}, make([]byte, 1<<20))
 	return err
 }

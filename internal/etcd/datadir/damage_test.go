@@ -30,7 +30,7 @@ func TestRandomDamage(t *testing.T) {
 		n = must(strconv.Atoi(s))(t)
 	}
 	v := newVictim(t)
-	var c tally
+	var c keyTracker
 	for i := range n {
 		v.try(t, uint64(i), &c)
 		if t.Failed() && i > 20 {
@@ -43,8 +43,8 @@ func TestRandomDamage(t *testing.T) {
 	}
 }
 
-// tally counts how the damages ended.
-type tally struct {
+// keyTracker counts how the damages ended.
+type keyTracker struct {
 	found, salvaged, complete, refused int
 	// unseen counts damages inside one record of the db that changed the
 	// result without a trace; see oneRecord.
@@ -121,7 +121,7 @@ type harm struct {
 
 func (h harm) String() string { return fmt.Sprintf("%s %s [%d,%d)", h.what, h.file, h.from, h.to) }
 
-func (v *victim) try(t *testing.T, seed uint64, c *tally) {
+func (v *victim) try(t *testing.T, seed uint64, c *keyTracker) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 7))
 	if err := os.RemoveAll(v.work); err != nil {
@@ -157,7 +157,7 @@ func (v *victim) try(t *testing.T, seed uint64, c *tally) {
 }
 
 // judge holds a salvage against the truth.
-func (v *victim) judge(t *testing.T, seed uint64, h harm, d cluster.DataDir, r datadir.Report, c *tally) {
+func (v *victim) judge(t *testing.T, seed uint64, h harm, d cluster.DataDir, r datadir.Report, c *keyTracker) {
 	t.Helper()
 	if r.LastIndex == v.last {
 		c.complete++

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -18,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// dbFacts reads the small buckets of a db and the end of the key bucket: a few
-// dozen pages, whatever the size of the db. InUse stays 0.
+// dbFacts reads the small buckets of a db and the end of the key bucket. That takes a few dozen
+// pages regardless of the db's size. It does not set InUse.
 func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 	db := cluster.DB{Size: p.size, PageSize: p.meta.pageSize}
 	all, err := p.buckets(ctx)
@@ -36,14 +35,14 @@ func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 	return db, nil
 }
 
-// values reads a small bucket whole; a bucket that does not exist is empty.
-func values(ctx context.Context, p *pageFile, all map[string]bucket, name []byte) (map[string][]byte, error) {
+// readBucket reads a small bucket into memory. A missing bucket is treated as empty.
+func readBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []byte) (map[string][]byte, error) {
 	m := map[string][]byte{}
 	b, ok := all[string(name)]
 	if !ok {
 		return m, nil
 	}
-	err := p.each(ctx, b, func(_ place, key, value []byte) error {
+	err := p.each(ctx, b, func(_ location, key, value []byte) error {
 		m[string(key)] = append([]byte(nil), value...)
 		return nil
 	})
@@ -51,7 +50,7 @@ func values(ctx context.Context, p *pageFile, all map[string]bucket, name []byte
 }
 
 func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
-	meta, err := values(ctx, p, all, schema.Meta.Name())
+	meta, err := readBucket(ctx, p, all, schema.Meta.Name())
 	if err != nil {
 		return err
 	}
@@ -61,12 +60,12 @@ func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db 
 	db.CompactRevision = max(0,
 		int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])),
 		int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
-	group, err := values(ctx, p, all, schema.Cluster.Name())
+	group, err := readBucket(ctx, p, all, schema.Cluster.Name())
 	if err != nil {
 		return err
 	}
 	db.ClusterVersion = string(group[string(schema.ClusterClusterVersionKeyName)])
-	auth, err := values(ctx, p, all, schema.Auth.Name())
+	auth, err := readBucket(ctx, p, all, schema.Auth.Name())
 	if err != nil {
 		return err
 	}
@@ -75,13 +74,13 @@ func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db 
 	return nil
 }
 
-// readRootUsers reads server/storage/schema/auth_users.go's bucket. Nothing else rests on
-// it, so what cannot be read there is left to the check of the pages.
+// readRootUsers lists the users with the root role (server/storage/schema/auth_users.go). No other
+// fact depends on them, so read errors are left for the page check to report.
 func readRootUsers(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
 	if !db.AuthEnabled {
 		return nil
 	}
-	users, _ := values(ctx, p, all, schema.AuthUsers.Name())
+	users, _ := readBucket(ctx, p, all, schema.AuthUsers.Name())
 	for name, value := range users {
 		var u authpb.User
 		if proto.Unmarshal(value, &u) == nil && slices.Contains(u.Roles, "root") {
@@ -92,7 +91,7 @@ func readRootUsers(ctx context.Context, p *pageFile, all map[string]bucket, db *
 	return nil
 }
 
-// bigEndian reads the first 8 bytes as a number; a shorter value is 0.
+// bigEndian decodes the first 8 bytes of b. It returns 0 if b is shorter.
 func bigEndian(b []byte) uint64 {
 	if len(b) < 8 {
 		return 0
@@ -101,14 +100,14 @@ func bigEndian(b []byte) uint64 {
 }
 
 func readMembers(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
-	members, err := values(ctx, p, all, schema.Members.Name())
+	members, err := readBucket(ctx, p, all, schema.Members.Name())
 	if err != nil {
 		return err
 	}
 	for key, value := range members {
 		var m membership.Member
 		if err := json.Unmarshal(value, &m); err != nil {
-			return &defect{-1, fmt.Sprintf("member %q cannot be read: %v", key, err)}
+			return newDefect(-1, "member %q cannot be read: %v", key, err)
 		}
 		db.Members = append(db.Members, cluster.MemberEntry{
 			ID: cluster.ID(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, Learner: m.IsLearner,
@@ -117,14 +116,14 @@ func readMembers(ctx context.Context, p *pageFile, all map[string]bucket, db *cl
 	slices.SortFunc(db.Members, func(a, b cluster.MemberEntry) int {
 		return compareIDs(a.ID, b.ID)
 	})
-	removed, err := values(ctx, p, all, schema.MembersRemoved.Name())
+	removed, err := readBucket(ctx, p, all, schema.MembersRemoved.Name())
 	if err != nil {
 		return err
 	}
 	for key := range removed {
 		id, err := types.IDFromString(key)
 		if err != nil {
-			return &defect{-1, fmt.Sprintf("removed member %q is no ID", key)}
+			return newDefect(-1, "invalid ID %q in the list of removed members", key)
 		}
 		db.RemovedMembers = append(db.RemovedMembers, cluster.ID(id))
 	}
@@ -147,19 +146,18 @@ func readAlarms(ctx context.Context, p *pageFile, all map[string]bucket, db *clu
 	if !ok {
 		return nil
 	}
-	return p.each(ctx, b, func(at place, key, _ []byte) error {
+	return p.each(ctx, b, func(at location, key, _ []byte) error {
 		var m etcdserverpb.AlarmMember
 		if err := proto.Unmarshal(key, &m); err != nil {
-			return &defect{p.offset(at), "an alarm cannot be read: " + err.Error()}
+			return newDefect(p.offset(at), "an alarm cannot be decoded: %v", err)
 		}
 		db.Alarms = append(db.Alarms, cluster.Alarm{MemberID: cluster.ID(m.MemberID), Type: m.Alarm.String()})
 		return nil
 	})
 }
 
-// readRevision computes the revision as etcd does when it starts
-// (server/storage/mvcc/kvstore.go, restore): the greatest of the last record's
-// and the compaction's, and 1 in a new store.
+// readRevision computes the current revision as etcd does at startup (server/storage/mvcc/kvstore.go,
+// restore): the greater of the last record's revision and the compaction revision, and at least 1.
 func readRevision(_ context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
 	db.Revision = max(1, db.CompactRevision)
 	b, ok := all[string(schema.Key.Name())]
@@ -172,7 +170,7 @@ func readRevision(_ context.Context, p *pageFile, all map[string]bucket, db *clu
 	}
 	r, err := parseRevision(key)
 	if err != nil {
-		return &defect{-1, err.Error()}
+		return newDefect(-1, "%v", err)
 	}
 	db.Revision = max(db.Revision, r.main)
 	return nil
@@ -184,22 +182,21 @@ type revision struct {
 	tombstone bool
 }
 
-// parseRevision reads the 17 or 18 bytes of a record's key without the panics
-// of etcd's own reader (server/storage/mvcc/revision.go, BytesToBucketKey).
+// parseRevision parses the 17- or 18-byte key of a record. It returns an error where etcd's parser
+// would panic (server/storage/mvcc/revision.go, BytesToBucketKey).
 func parseRevision(b []byte) (revision, error) {
 	if (len(b) != 17 && len(b) != 18) || b[8] != '_' || (len(b) == 18 && b[17] != 't') {
-		return revision{}, i18n.Errorf("%x is no revision", b)
+		return revision{}, i18n.Errorf("invalid revision %x", b)
 	}
 	r := revision{int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[9:])), len(b) == 18}
 	if r.main < 1 || r.sub < 0 {
-		return revision{}, i18n.Errorf("%x is no revision", b)
+		return revision{}, i18n.Errorf("invalid revision %x", b)
 	}
 	return r, nil
 }
 
-// factsOf reads the facts of an open db again until no commit of a running
-// etcd came between.
-func factsOf(ctx context.Context, p *pageFile) (cluster.DB, error) {
+// stableDBFacts is like dbFacts, but retries if a running etcd commits during the read.
+func stableDBFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 	var db cluster.DB
 	var err error
 	for range 20 {
@@ -207,9 +204,9 @@ func factsOf(ctx context.Context, p *pageFile) (cluster.DB, error) {
 		if p.consistent() || ctx.Err() != nil {
 			return db, err
 		}
-		if p.meta, p.bad, err = readMeta(p.f); err != nil {
+		if p.meta, p.metaDefects, err = readMeta(p.f); err != nil {
 			return db, err
 		}
 	}
-	return db, i18n.Errorf("a running etcd commits faster than its db can be read")
+	return db, i18n.Errorf("etcd is committing too fast for a consistent read of its db")
 }

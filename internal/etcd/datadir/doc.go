@@ -1,14 +1,18 @@
-// Package datadir reads, salvages and builds etcd's files at rest: the db
-// (bbolt), the write-ahead log and whole data dirs. It needs no running etcd.
+// Package datadir inspects, salvages and restores etcd's files: the db (bbolt), the write-ahead log
+// (WAL), snapshots and whole data dirs. It does not need a running etcd.
 //
-// What only reads (Inspect, InspectSnapshot, ContentOf, ChangesSince) uses
-// pread and this package's own bounds-checked reader of bbolt's format, never
-// a memory map: a damaged or truncated db is then a finding, not a SIGBUS. A db
-// that a running etcd holds is read without its lock, and what was read counts
-// only if nothing was committed meanwhile.
-// What writes never touches its source. Restore and BuildMember write bbolt's
-// pages themselves; so does Salvage, as long as a log holds what fills logs, and
-// etcd's own applier goes on behind that. Both are held against etcd's code and
-// against real servers of every supported minor, in tests. RecoverPages is for a db
-// of which only pages are left.
+// The functions that only read, such as [Inspect], [InspectSnapshot], [ContentOf] and
+// [ChangesSince], use pread and this package's own bounds-checked bbolt parser instead of mmap. A
+// damaged or truncated db is therefore reported as damage rather than causing a SIGBUS. The db of a
+// running etcd is read without taking its lock, and the result is used only if etcd committed
+// nothing in the meantime.
+//
+// The functions that write never modify their source. [Restore] and [BuildMember] write bbolt pages
+// directly. So does [Salvage] for the common kinds of WAL entries; from the first other entry on, it
+// uses etcd's own applier. Tests compare the results with etcd's code and with real servers of every
+// supported minor version. [RecoverPages] extracts what it can from a db whose B+tree is broken.
+//
+// An "image" is a snapshot file that a data dir is built from. A "trailer" is the SHA-256 checksum
+// at the end of a snapshot file. A "record" is one revision of one key in the db's key bucket, and
+// it is "live" if it is the key's latest record and not a tombstone.
 package datadir

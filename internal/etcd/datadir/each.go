@@ -10,10 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Head reads what a stopped member's db or a snapshot file says of itself: the
-// revisions, the members and the other small buckets, from a few dozen pages.
-// InUse stays 0: nothing is verified. The error is ErrInUse while an etcd uses
-// the db.
+// ReadMetadata returns the revisions, members and other metadata of a stopped member's db or a
+// snapshot file. It reads only a few dozen pages, verifies nothing else and does not set InUse. It
+// returns ErrInUse if etcd has the db open.
 func Head(ctx context.Context, dbPath string) (cluster.DB, error) {
 	p, err := openPages(dbPath)
 	if err != nil {
@@ -30,13 +29,13 @@ func Head(ctx context.Context, dbPath string) (cluster.DB, error) {
 	return db, nil
 }
 
-// Each calls fn for every key that is live at a revision (0: the newest) of a
-// stopped member's db or of a snapshot file, in ascending byte order. kv is
-// valid during the call only. An error of fn ends the reading and is returned
-// as it is. A revision that was compacted or that the db has not reached is an
-// error, as is any damage that stands in the way. The empty key that etcdutl's
-// revision bump leaves is passed over. Memory is bounded; where there are many
-// keys, files of them go to the system's temporary folder meanwhile.
+// Each calls fn, in ascending byte order, for every live key in a stopped member's db or a snapshot
+// file, at atRevision or, if that is 0, at the latest revision. kv is valid only during the call.
+// The empty key left by etcdutl's revision bump is skipped.
+//
+// An error from fn stops the iteration and is returned unchanged. Each also fails if the revision is
+// compacted or in the future, or if damage prevents reading. Memory use is bounded: large key sets
+// are spilled to the system's temporary directory.
 func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvccpb.KeyValue) error) error {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
@@ -47,9 +46,9 @@ func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvcc
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return i18n.Errorf("read %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
+		return i18n.Errorf("read %s: the db has revisions %d to %d, but not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
-	live, err := takeSurvey(ctx, p, atRevision, false, "")
+	live, err := buildLiveIndex(ctx, p, atRevision, false, "")
 	if err != nil {
 		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
@@ -69,11 +68,9 @@ func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvcc
 	return err
 }
 
-// EachLive calls fn for the key and the value of everything that is live at the
-// newest revision of a stopped member's db or of a snapshot file, in the order
-// of revisions: it reads the file twice from its beginning to its end, and is
-// for who does not need the order of the keys. Both are valid during the call
-// only. Errors and memory are as of Each.
+// EachLive is like [Each] at the latest revision, but visits the keys in revision order. That takes
+// only two sequential reads of the file, so prefer it when the order does not matter. key and value
+// are valid only during the call.
 func EachLive(ctx context.Context, dbPath string, fn func(key, value []byte) error) error {
 	o := ObjectsOf(dbPath)
 	defer o.Close()

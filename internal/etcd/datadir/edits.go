@@ -16,15 +16,15 @@ import (
 // Edit changes one key of a data dir while it is built.
 type Edit struct {
 	Key string
-	// Value gives the new value for the old one; nil is none. It has to give the same on
-	// every machine, or the members would differ.
+	// Value maps the old value to the new one. A nil value means that the key does not exist. It
+	// must return the same result on every host, or the members would diverge.
 	Value func(old []byte) ([]byte, error)
 }
 
-// applyEdits writes each edit that changes something as a revision of its own after the
-// given one, into a db that nobody has open (server/storage/mvcc/kvstore_txn.go).
+// applyEdits writes each edit that changes a value as a new revision after the given one
+// (server/storage/mvcc/kvstore_txn.go). The db must not be open elsewhere.
 func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) error {
-	live, err := recordsOf(ctx, path, edits)
+	live, err := liveRecordsFor(ctx, path, edits)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) 
 	}), db.Close())
 }
 
-func recordsOf(ctx context.Context, path string, edits []Edit) (map[string]*mvccpb.KeyValue, error) {
+func liveRecordsFor(ctx context.Context, path string, edits []Edit) (map[string]*mvccpb.KeyValue, error) {
 	live := map[string]*mvccpb.KeyValue{}
 	for _, e := range edits {
 		live[e.Key] = nil

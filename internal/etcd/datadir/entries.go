@@ -8,51 +8,50 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// entryRef is where an entry lies, and what it can do.
+// entryRef locates an entry in the WAL and summarizes its effect.
 type entryRef struct {
 	index, term        uint64
 	segment, off, size uint32
-	// writes is true when applying the entry can make a revision, revokes when
-	// it ends a lease.
+	// writes means that applying the entry may create a revision, and revokes that it revokes a lease.
 	writes, revokes bool
 }
 
-// run is a row of entries without a gap between two damages. There may be
-// millions: memory is 8 bytes for each.
-type run struct {
-	// base is the index before the first entry, baseTerm its term when the
-	// log tells it (a snapshot record), else 0.
+// entryRun is a sequence of consecutive WAL entries that is not interrupted by damage. There may be
+// millions of entries, so it uses only 8 bytes for each.
+type entryRun struct {
+	// base is the index before the first entry. baseTerm is its term if a snapshot record provides
+	// it, and 0 otherwise.
 	base, baseTerm uint64
-	// chunks hold the places of the entries, all full but the last.
-	chunks [][]entryPlace
-	// marks tell from which entry on a term and a segment hold.
+	// chunks holds the entries' locations. All chunks but the last are full.
+	chunks [][]entryLocation
+	// marks records each index at which the term or the segment changes.
 	marks []entryMark
-	// commit is the last HardState's before the run's end.
+	// commit is the commit index of the last HardState in the run.
 	commit uint64
 }
 
-// entryPlace is where an entry's frame begins in its segment, and its size with
-// what the entry can do above it.
-type entryPlace struct{ off, size uint32 }
+// entryLocation is the offset and size of an entry's frame in its segment. The top two bits of size
+// hold flagWrites and flagRevokes.
+type entryLocation struct{ off, size uint32 }
 
 const (
-	placeWrites  = 1 << 31
-	placeRevokes = 1 << 30
-	// maxEntrySize is the size above which no frame of etcd's is.
-	maxEntrySize = placeRevokes - 1
+	flagWrites  = 1 << 31
+	flagRevokes = 1 << 30
+	// maxEntrySize is larger than any frame that etcd writes.
+	maxEntrySize = flagRevokes - 1
 	chunkEntries = 1 << 13
 )
 
-// entryMark is what holds for the entries of a run from an index on.
+// entryMark gives the term and segment of a run's entries from an index on.
 type entryMark struct {
 	from, term uint64
 	segment    uint32
-	// first is the first request that follows, sum its checksum; 0 for none.
+	// first is the index of the first request at or after the mark, or 0. sum is its checksum.
 	first uint64
 	sum   uint32
 }
 
-func (r *run) count() int {
+func (r *entryRun) count() int {
 	n := len(r.chunks)
 	if n == 0 {
 		return 0
@@ -60,11 +59,11 @@ func (r *run) count() int {
 	return (n-1)*chunkEntries + len(r.chunks[n-1])
 }
 
-// last is the index of the last entry.
-func (r *run) last() uint64 { return r.base + uint64(r.count()) }
+// last returns the index of the last entry.
+func (r *entryRun) last() uint64 { return r.base + uint64(r.count()) }
 
-// add appends an entry, whose index follows the last.
-func (r *run) add(e entryRef) {
+// add appends e, whose index must follow the last one.
+func (r *entryRun) add(e entryRef) {
 	if n := len(r.marks); n == 0 || r.marks[n-1].term != e.term || r.marks[n-1].segment != e.segment {
 		r.marks = append(r.marks, entryMark{from: e.index, term: e.term, segment: e.segment})
 	}
@@ -73,26 +72,26 @@ func (r *run) add(e entryRef) {
 		r.chunks = append(r.chunks, nil)
 		n++
 	}
-	p := entryPlace{e.off, e.size}
+	p := entryLocation{e.off, e.size}
 	if e.writes {
-		p.size |= placeWrites
+		p.size |= flagWrites
 	}
 	if e.revokes {
-		p.size |= placeRevokes
+		p.size |= flagRevokes
 	}
 	r.chunks[n-1] = append(r.chunks[n-1], p)
 }
 
-// sign notes the request of the entry that was added last, if it is the first behind
-// a mark.
-func (r *run) sign(data []byte) {
+// checksumRequest records the checksum of the last added entry if it is the first request since the
+// latest mark.
+func (r *entryRun) checksumRequest(data []byte) {
 	if m := &r.marks[len(r.marks)-1]; m.first == 0 {
 		m.first, m.sum = r.last(), crc32.Checksum(data, castagnoli)
 	}
 }
 
-// at gives the entry of an index, which the run has.
-func (r *run) at(index uint64) entryRef {
+// at returns the entry with the given index, which must be in the run.
+func (r *entryRun) at(index uint64) entryRef {
 	i := index - r.base - 1
 	p := r.chunks[i/chunkEntries][i%chunkEntries]
 	m, found := slices.BinarySearchFunc(r.marks, index, func(m entryMark, index uint64) int { return cmp.Compare(m.from, index) })
@@ -100,13 +99,12 @@ func (r *run) at(index uint64) entryRef {
 		m--
 	}
 	mark := r.marks[m]
-	return entryRef{index: index, term: mark.term, segment: mark.segment, off: p.off, size: p.size &^ (placeWrites | placeRevokes),
-		writes: p.size&placeWrites != 0, revokes: p.size&placeRevokes != 0}
+	return entryRef{index: index, term: mark.term, segment: mark.segment, off: p.off, size: p.size &^ (flagWrites | flagRevokes),
+		writes: p.size&flagWrites != 0, revokes: p.size&flagRevokes != 0}
 }
 
-// cutBehind drops the entries behind an index, which is the run's base or one
-// of its entries.
-func (r *run) cutBehind(index uint64) {
+// truncateAfter drops the entries after index, which must be the run's base or one of its entries.
+func (r *entryRun) truncateAfter(index uint64) {
 	n := int(index - r.base)
 	full, rest := n/chunkEntries, n%chunkEntries
 	if rest > 0 {
@@ -124,8 +122,8 @@ func (r *run) cutBehind(index uint64) {
 	}
 }
 
-// term gives the term of an index of the run; ok is false outside.
-func (r *run) term(index uint64) (uint64, bool) {
+// term returns the term of the entry at index, or false if the run does not know it.
+func (r *entryRun) term(index uint64) (uint64, bool) {
 	switch {
 	case index == r.base && r.baseTerm > 0:
 		return r.baseTerm, true
@@ -135,12 +133,12 @@ func (r *run) term(index uint64) (uint64, bool) {
 	return 0, false
 }
 
-// maxTerms is how many terms of a log are told: those that matter are the last.
+// maxTerms limits how many terms of a WAL are reported. The latest ones are kept.
 const maxTerms = 100
 
-// terms gives the first entry of each term of the run, with the checksum of its first
-// request where that was committed; the term before the run counts where it is known.
-func (r *run) terms(commit uint64) []cluster.TermStart {
+// terms returns where each term starts in the run, with the checksum of the term's first request if
+// that is committed. It includes the base's term if known.
+func (r *entryRun) terms(commit uint64) []cluster.TermStart {
 	var out []cluster.TermStart
 	if r.baseTerm > 0 {
 		out = append(out, cluster.TermStart{Term: r.baseTerm, From: r.base})

@@ -6,49 +6,47 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"os"
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// feedChunk is how much is read at once, feedReaders how many do so side by
-// side: a cold disk gives one reader less than half of what it has. Memory: two
-// chunks for each reader.
+// scanChunk is the size of each read, and scanReaders the number of parallel readers. A single reader
+// gets less than half of a cold disk's throughput. Each reader has two chunks of memory.
 const (
-	feedChunk   = 2 << 20
-	feedReaders = 4
+	scanChunk   = 2 << 20
+	scanReaders = 4
 )
 
-// feed is one sequential pass through a file: it makes the page cache warm for
-// the walk that runs beside it, computes the digests and, where a copy is
-// wanted, writes it.
-type feed struct {
+// fileScan is one sequential pass over a file. It warms the page cache for a concurrent tree walk,
+// and optionally computes the checksums and writes a copy.
+type fileScan struct {
 	path string
-	// body is how many bytes belong to the db; what follows may be a trailer.
+	// body is the size of the db. Any bytes after it may be a trailer.
 	body int64
-	// hash asks for the digests.
+	// hash enables the checksums.
 	hash bool
-	// copyTo gets the first copyBytes bytes; nil copies nothing.
-	copyTo    io.Writer
-	copyBytes int64
-	seen      func(n int)
-	// seal asks for the digests of the file with the trailer that it lacks.
-	seal bool
+	// copyTo, if not nil, receives the first copyBytes bytes.
+	copyTo     io.Writer
+	copyBytes  int64
+	onProgress func(n int)
+	// addsTrailer computes sum as if the file already had its trailer appended.
+	addsTrailer bool
 
-	sum     string // sha256 of the whole file, in hex
-	own     []byte // sha256 of the body
-	stored  []byte // the trailer, where it is another
+	sum     string // SHA-256 of the whole file, in hex
+	bodySum []byte // SHA-256 of the body
+	stored  []byte // the file's trailer, if it has one
 	trailer cluster.Trailer
 }
 
-// bodyOf tells how much of a file's size is db, and whether a trailer follows:
-// as etcdutl decides, by a size that is 32 above a multiple of 512
+// splitTrailer returns the size of the db in a file of the given size, and whether a trailer follows
+// it. Like etcdutl, it assumes a trailer if the size is 32 more than a multiple of 512
 // (etcdutl/snapshot/v3_snapshot.go, hasChecksum).
-func bodyOf(size int64) (body int64, trailer bool) {
+func splitTrailer(size int64) (body int64, trailer bool) {
 	if size%trailerBoundary == trailerSize {
 		return size - trailerSize, true
 	}
@@ -56,25 +54,25 @@ func bodyOf(size int64) (body int64, trailer bool) {
 }
 
 // run reads the file.
-func (f *feed) run(ctx context.Context) error {
+func (f *fileScan) run(ctx context.Context) error {
 	file, err := os.Open(f.path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	r := newRow(file)
+	r := newChunkReader(file)
 	defer r.close()
 	return f.consume(ctx, r)
 }
 
-// row reads a file's chunks side by side and gives them in their order.
-type row struct {
+// chunkReader reads a file's chunks in parallel and returns them in order.
+type chunkReader struct {
 	file *os.File
-	// places are where the next chunks go: each is filled by one reader.
-	places []chan chunk
-	next   int
-	stop   chan struct{}
-	wait   sync.WaitGroup
+	// results has one channel for each reader.
+	results []chan chunk
+	next    int
+	stop    chan struct{}
+	wait    sync.WaitGroup
 }
 
 type chunk struct {
@@ -82,66 +80,65 @@ type chunk struct {
 	err error
 }
 
-// newRow begins to read a file from its beginning; reader i takes the chunks i,
-// i+feedReaders, and so on.
-func newRow(file *os.File) *row {
-	r := &row{file: file, stop: make(chan struct{})}
-	for i := range feedReaders {
-		place := make(chan chunk)
-		r.places = append(r.places, place)
-		r.wait.Go(func() { r.read(i, place) })
+// newChunkReader starts reading file from its beginning. Reader i reads chunks i, i+scanReaders,
+// and so on.
+func newChunkReader(file *os.File) *chunkReader {
+	r := &chunkReader{file: file, stop: make(chan struct{})}
+	for i := range scanReaders {
+		out := make(chan chunk)
+		r.results = append(r.results, out)
+		r.wait.Go(func() { r.read(i, out) })
 	}
 	return r
 }
 
-// read fills two buffers in turn: one is being used while the other is filled.
-func (r *row) read(from int, place chan<- chunk) {
-	defer close(place)
+// read alternates between two buffers, filling one while the consumer uses the other.
+func (r *chunkReader) read(from int, out chan<- chunk) {
+	defer close(out)
 	var bufs [2][]byte
 	for n := 0; ; n++ {
 		b := bufs[n%2]
 		if b == nil {
-			b = make([]byte, feedChunk)
+			b = make([]byte, scanChunk)
 			bufs[n%2] = b
 		}
-		size, err := r.file.ReadAt(b, int64(from+n*feedReaders)*feedChunk)
+		size, err := r.file.ReadAt(b, int64(from+n*scanReaders)*scanChunk)
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
 		select {
-		case place <- chunk{b[:size], err}:
+		case out <- chunk{b[:size], err}:
 		case <-r.stop:
 			return
 		}
-		if err != nil || size < feedChunk {
+		if err != nil || size < scanChunk {
 			return
 		}
 	}
 }
 
-// take gives the next chunk, which is valid until the next call; nil is the
-// end.
-func (r *row) take(ctx context.Context) ([]byte, error) {
+// nextChunk returns the next chunk, which is valid until the next call. It is empty at end of file.
+func (r *chunkReader) nextChunk(ctx context.Context) ([]byte, error) {
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case c := <-r.places[r.next%feedReaders]:
+	case c := <-r.results[r.next%scanReaders]:
 		r.next++
 		return c.b, c.err
 	}
 }
 
-// close ends the readers.
-func (r *row) close() {
+// close stops the readers.
+func (r *chunkReader) close() {
 	close(r.stop)
 	r.wait.Wait()
 }
 
-// consume hashes and copies what was read.
-func (f *feed) consume(ctx context.Context, r *row) error {
-	d := digesting{feed: f, h: sha256.New()}
+// consume hashes and copies every chunk.
+func (f *fileScan) consume(ctx context.Context, r *chunkReader) error {
+	d := scanState{fileScan: f, h: sha256.New()}
 	for {
-		b, err := r.take(ctx)
+		b, err := r.nextChunk(ctx)
 		if err != nil {
 			return err
 		}
@@ -157,17 +154,17 @@ func (f *feed) consume(ctx context.Context, r *row) error {
 	return nil
 }
 
-// digesting is a pass that is under way.
-type digesting struct {
-	*feed
-	h    hash.Hash
-	at   int64
-	own  []byte // the digest of the body
-	rest []byte // what follows the body
+// scanState is the state of a fileScan in progress.
+type scanState struct {
+	*fileScan
+	h        hash.Hash
+	at       int64
+	bodyHash []byte // SHA-256 of the body, once it is complete
+	rest     []byte // the bytes after the body
 }
 
-// copy writes what is wanted of a chunk.
-func (d *digesting) copy(b []byte) error {
+// copy writes the part of a chunk that is within copyBytes.
+func (d *scanState) copy(b []byte) error {
 	if d.copyTo == nil || d.at >= d.copyBytes {
 		return nil
 	}
@@ -175,57 +172,58 @@ func (d *digesting) copy(b []byte) error {
 	return err
 }
 
-// add hashes a chunk and goes behind it.
-func (d *digesting) add(b []byte) {
+// add hashes a chunk and advances past it.
+func (d *scanState) add(b []byte) {
 	d.digest(b)
-	d.pass(b)
+	d.advance(b)
 }
 
-func (d *digesting) digest(b []byte) {
+func (d *scanState) digest(b []byte) {
 	if !d.hash {
 		return
 	}
-	d.own = hashBody(d.h, b, d.at, d.body, d.own)
+	d.bodyHash = hashBody(d.h, b, d.at, d.body, d.bodyHash)
 	if from := max(d.body-d.at, 0); from < int64(len(b)) {
 		d.rest = append(d.rest, b[from:]...)
 	}
 }
 
-func (d *digesting) pass(b []byte) {
+func (d *scanState) advance(b []byte) {
 	d.at += int64(len(b))
-	if d.seen != nil {
-		d.seen(len(b))
+	if d.onProgress != nil {
+		d.onProgress(len(b))
 	}
 }
 
-func (d *digesting) end() {
+func (d *scanState) end() {
 	if d.hash {
-		d.judge(d.h, d.own, d.rest, d.at)
+		d.finishHashes(d.h, d.bodyHash, d.rest, d.at)
 	}
 }
 
-// hashBody feeds the part of a chunk that belongs to the body, and gives the
-// body's digest once it is complete.
-func hashBody(h hash.Hash, b []byte, at, body int64, own []byte) []byte {
+// hashBody hashes the part of b that belongs to the body. It returns the body's checksum once that
+// is complete, and bodySum otherwise.
+func hashBody(h hash.Hash, b []byte, at, body int64, bodySum []byte) []byte {
 	if at >= body {
-		return own
+		return bodySum
 	}
 	h.Write(b[:min(int64(len(b)), body-at)])
 	if at+int64(len(b)) >= body {
 		return h.Sum(nil)
 	}
-	return own
+	return bodySum
 }
 
-func (f *feed) judge(h hash.Hash, own, rest []byte, size int64) {
-	f.own = own
-	if f.seal {
-		rest = own
+// finishHashes verifies the trailer and computes the checksum of the whole file.
+func (f *fileScan) finishHashes(h hash.Hash, bodySum, rest []byte, size int64) {
+	f.bodySum = bodySum
+	if f.addsTrailer {
+		rest = bodySum
 	}
 	f.trailer = cluster.TrailerMissing
-	if body, has := bodyOf(size); has && body == f.body {
+	if body, has := splitTrailer(size); has && body == f.body {
 		f.trailer, f.stored = cluster.TrailerWrong, rest
-		if bytes.Equal(own, rest) {
+		if bytes.Equal(bodySum, rest) {
 			f.trailer = cluster.TrailerGood
 		}
 	}
@@ -233,25 +231,42 @@ func (f *feed) judge(h hash.Hash, own, rest []byte, size int64) {
 	f.sum = hex.EncodeToString(h.Sum(nil))
 }
 
-// TrailerError says why a snapshot's digest forbids its use.
+// TrailerError reports that a snapshot's checksum trailer is missing or wrong.
 type TrailerError struct {
 	Path    string
 	Trailer cluster.Trailer
-	// Expected is the digest that the file ends in, Got that of all before; nil
-	// when they were not compared here.
+	// Expected is the checksum in the trailer, and Got the checksum of the preceding bytes. Both
+	// may be nil if the comparison was made elsewhere.
 	Expected, Got []byte
 }
 
-func (e *TrailerError) Error() string {
+func (e *TrailerError) Error() string { return e.Text().String() }
+
+// Text returns the translatable message.
+func (e *TrailerError) Text() i18n.Text {
 	if e.Trailer == cluster.TrailerMissing {
-		return fmt.Sprintf("the sha256 trailer of %s is missing: it is no saved snapshot; for a db copied from a data dir, skip the hash check", e.Path)
+		return i18n.Textf("the sha256 trailer of %s is missing, so it is not a saved snapshot; if it is a db copied from a data dir, skip the hash check", e.Path)
 	}
-	return fmt.Sprintf("the sha256 trailer of %s is %s: it is not the file that was saved", e.Path, e.Trailer)
+	return i18n.Textf("the sha256 trailer of %s is %s: the file has changed since it was saved", e.Path, trailerState(e.Trailer))
+}
+
+// trailerState returns the state of a trailer as a translatable word.
+func trailerState(t cluster.Trailer) i18n.Text {
+	switch t {
+	case cluster.TrailerGood:
+		return i18n.Textf("good")
+	case cluster.TrailerMissing:
+		return i18n.Textf("missing")
+	case cluster.TrailerWrong:
+		return i18n.Textf("wrong")
+	default:
+		return i18n.Verbatim(string(t))
+	}
 }
 
 func errTrailer(path string, t cluster.Trailer) error { return &TrailerError{Path: path, Trailer: t} }
 
-// refused is the error of a pass that found the trailer not to be good.
-func (f *feed) refused(path string) error {
-	return &TrailerError{Path: path, Trailer: f.trailer, Expected: f.stored, Got: f.own}
+// trailerError returns the error for a scan that found a missing or wrong trailer.
+func (f *fileScan) trailerError(path string) error {
+	return &TrailerError{Path: path, Trailer: f.trailer, Expected: f.stored, Got: f.bodySum}
 }

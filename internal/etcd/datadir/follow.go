@@ -18,70 +18,71 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Entry is one entry of raft's log.
+// Entry is one entry of the raft log.
 type Entry struct {
 	Index, Term uint64
 	Type        int32
 	Data        []byte
 }
 
-// Applied is the last entry that a living member says it has applied.
+// Applied identifies the last entry that a running member reports as applied.
 type Applied struct{ Index, Term uint64 }
 
-// ErrReplaced says that the log which was followed is no longer the member's.
-var ErrReplaced = i18n.Errorf("the member's log was replaced")
+// ErrReplaced means that the WAL being followed is no longer the member's WAL.
+var ErrReplaced = i18n.Errorf("the member's WAL was replaced")
 
-// followChunk is how much of a file is read at once, unless a record is longer.
+// followChunk is how many bytes are read at once, unless a single record is larger.
 const followChunk = 128 << 10
 
-// Follower reads the committed entries of a log while etcd writes it. It takes no
-// lock: etcd's purge would stop at the locked file, and its disk would fill.
+// Follower reads the committed entries of a WAL while etcd is writing it. It takes no file locks,
+// because etcd stops purging at a locked file and would eventually fill its disk.
 type Follower struct {
-	of   cluster.ID
-	dirs []string
+	clusterID cluster.ID
+	dirs      []string
 
 	file  *os.File
 	at    LogFile
 	off   int64
-	chain chain
+	chain crcChain
 	buf   []byte
 
-	// from is the first index that is wanted, next the first not known to be committed.
+	// from is the first index requested, and next the first one not yet known to be committed.
 	from, next uint64
-	// pending may still be overwritten by another leader; ready are committed.
+	// pending entries may still be overwritten by a new leader. ready entries are committed.
 	pending, ready []Entry
 	readyBytes     int
 }
 
-// Follow reads the log of a member of a cluster from an index on. Its files may be
-// spread over several folders, of which etcd's own comes first.
-func Follow(of cluster.ID, from uint64, dirs ...string) *Follower {
-	return &Follower{of: of, dirs: dirs, from: from, next: from}
+// Follow returns a Follower for the WAL of a member of the given cluster, starting at index from.
+// The files may be spread over several directories; etcd's own WAL directory must come first.
+func Follow(clusterID cluster.ID, from uint64, dirs ...string) *Follower {
+	return &Follower{clusterID: clusterID, dirs: dirs, from: from, next: from}
 }
 
-// Close gives the file back that is being read.
+// Close closes the current file.
 func (f *Follower) Close() {
 	if f.file != nil {
-		_ = f.file.Close() // it was only read
+		_ = f.file.Close() // read-only
 		f.file = nil
 	}
 }
 
-// Read gives the next committed entries, about limit bytes at most, and none when
-// there is nothing new. They follow each other; where the log lacks entries, the first
-// has a later index than expected.
+// Read returns the next committed entries, up to roughly limit bytes, or none if there is nothing
+// new. The entries are consecutive. If the WAL has a gap, the first one has a higher index than the
+// caller expects.
 //
-// etcd writes that an entry is committed only with the next one. What the member has
-// applied therefore counts too, and nothing beyond it is given; with the zero Applied
-// the log's own word counts alone. After an error the Follower is of no use.
+// etcd records a commit in the WAL only when it writes the next entry. Entries up to applied are
+// therefore also treated as committed, and no later ones are returned. If applied is zero, only the
+// WAL's own commit index is used. The Follower must not be used after an error.
 func (f *Follower) Read(applied Applied, limit int) ([]Entry, error) {
 	for more := true; more && f.readyBytes < limit; {
 		var err error
 		if more, err = f.advance(); err != nil {
-			return nil, i18n.Errorf("read etcd's log: %w", err)
+			return nil, i18n.Errorf("read etcd's WAL: %w", err)
 		}
 	}
-	// An entry of the applied one's term came from the same leader, and so did all before it.
+	// An entry in the applied entry's term came from the same leader, so it and all earlier ones are
+	// committed.
 	for _, e := range slices.Backward(f.pending) {
 		if e.Index <= applied.Index && e.Term == applied.Term {
 			f.commit(e.Index)
@@ -101,12 +102,12 @@ func (f *Follower) Read(applied Applied, limit int) ([]Entry, error) {
 	return out, nil
 }
 
-// advance reads on, and tells whether there may be more.
+// advance reads more records and reports whether still more may be available.
 func (f *Follower) advance() (bool, error) {
 	if f.file == nil {
-		return true, f.begin()
+		return true, f.openFirst()
 	}
-	if moved, _, err := f.records(); moved || err != nil {
+	if moved, _, err := f.readRecords(); moved || err != nil {
 		return moved, err
 	}
 	files, err := LogFiles(f.dirs...)
@@ -115,21 +116,21 @@ func (f *Follower) advance() (bool, error) {
 	}
 	i := slices.IndexFunc(files, func(l LogFile) bool { return l.Seq > f.at.Seq })
 	if i < 0 {
-		return false, f.stillThere()
+		return false, f.checkNotReplaced()
 	}
-	// Only now is the file known to be finished: its end may have come since.
-	moved, clean, err := f.records()
+	// The next file exists, so this one is complete. Its last records may have been written just now.
+	moved, clean, err := f.readRecords()
 	if moved || err != nil {
 		return moved, err
 	}
 	if !clean || files[i].Seq != f.at.Seq+1 {
-		f.pending, f.chain = nil, chain{}
+		f.pending, f.chain = nil, crcChain{}
 	}
 	return true, f.open(files[i])
 }
 
-// begin opens the file in which the first wanted entry lies, or the oldest.
-func (f *Follower) begin() error {
+// openFirst opens the file that contains index f.from, or else the oldest file.
+func (f *Follower) openFirst() error {
 	files, err := LogFiles(f.dirs...)
 	if err != nil {
 		return err
@@ -150,8 +151,8 @@ func (f *Follower) open(l LogFile) (err error) {
 	return err
 }
 
-// stillThere makes sure that the newest file is the one that is open.
-func (f *Follower) stillThere() error {
+// checkNotReplaced returns ErrReplaced unless the open file is still the one at its path.
+func (f *Follower) checkNotReplaced() error {
 	held, err := f.file.Stat()
 	if err != nil {
 		return err
@@ -162,10 +163,10 @@ func (f *Follower) stillThere() error {
 	return nil
 }
 
-// records takes the whole records of the next chunk. clean tells that nothing but
-// unwritten space follows them; all else is a record being written, or damage.
-func (f *Follower) records() (moved, clean bool, err error) {
-	buf, err := f.chunk()
+// readRecords processes the complete records in the next chunk. clean means that only unwritten
+// space follows them, as opposed to a partly written record or damage.
+func (f *Follower) readRecords() (moved, clean bool, err error) {
+	buf, err := f.readChunk()
 	if err != nil {
 		return false, false, err
 	}
@@ -175,20 +176,20 @@ func (f *Follower) records() (moved, clean bool, err error) {
 			return at > 0, errors.Is(err, errEnd), nil
 		}
 		if !f.chain.accepts(r) {
-			if f.off == 0 { // it does not go on from the file before
+			if f.off == 0 { // the checksum does not continue from the previous file
 				return false, false, ErrReplaced
 			}
 			return at > 0, false, nil
 		}
-		if err := f.take(r); err != nil {
+		if err := f.addRecord(r); err != nil {
 			return false, false, err
 		}
 		f.off, at = f.off+r.end-at, r.end
 	}
 }
 
-// chunk reads enough to hold the next record, if the file does.
-func (f *Follower) chunk() ([]byte, error) {
+// readChunk reads enough to contain the next record, if the file has a complete one.
+func (f *Follower) readChunk() ([]byte, error) {
 	for size := followChunk; ; size *= 4 {
 		f.buf = slices.Grow(f.buf[:0], size)[:size]
 		n, err := f.file.ReadAt(f.buf, f.off)
@@ -201,16 +202,16 @@ func (f *Follower) chunk() ([]byte, error) {
 	}
 }
 
-func (f *Follower) take(r frame) error {
+func (f *Follower) addRecord(r frame) error {
 	switch r.kind {
 	case wal.MetadataType:
 		var m etcdserverpb.Metadata
-		if proto.Unmarshal(r.data, &m) != nil || cluster.ID(m.GetClusterID()) != f.of {
-			return i18n.Errorf("%s is not of cluster %s", f.at.Path, f.of)
+		if proto.Unmarshal(r.data, &m) != nil || cluster.ID(m.GetClusterID()) != f.clusterID {
+			return i18n.Errorf("%s does not belong to cluster %s", f.at.Path, f.clusterID)
 		}
 	case wal.StateType:
 		var s raftpb.HardState
-		if !isState(r.data) || proto.Unmarshal(r.data, &s) != nil {
+		if !isHardState(r.data) || proto.Unmarshal(r.data, &s) != nil {
 			return errRecord
 		}
 		f.commit(s.GetCommit())
@@ -221,21 +222,21 @@ func (f *Follower) take(r frame) error {
 		}
 		own := slices.ContainsFunc(f.pending, func(e Entry) bool { return e.Index == s.GetIndex() && e.Term == s.GetTerm() })
 		if s.GetIndex() >= f.next && !own {
-			f.pending = nil // a leader's: the commit that follows does not speak for them
+			f.pending = nil // the leader sent this snapshot, so the next commit does not cover them
 		}
 	case wal.EntryType:
-		return f.takeEntry(r)
+		return f.addEntry(r)
 	}
 	return nil
 }
 
-func (f *Follower) takeEntry(r frame) error {
+func (f *Follower) addEntry(r frame) error {
 	e, index, term, err := wireEntry(r.data)
 	if err != nil {
 		return errRecord
 	}
 	if index < f.next && f.next > f.from {
-		return ErrReplaced // raft never writes a committed entry again; --force-new-cluster does
+		return ErrReplaced // raft never rewrites a committed entry, but --force-new-cluster does
 	}
 	n := len(f.pending)
 	for n > 0 && f.pending[n-1].Index+1 != index {

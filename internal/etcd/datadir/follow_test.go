@@ -24,7 +24,7 @@ type growingLog struct {
 
 func newGrowingLog(t *testing.T, dir string) growingLog {
 	metadata, _ := proto.Marshal(&etcdserverpb.Metadata{ClusterID: new(uint64(7))})
-	w, err := wal.Create(quiet(), dir, metadata)
+	w, err := wal.Create(panicLogger(), dir, metadata)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,39 +7,39 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// maxForecast is how many entries are looked at one by one: etcd's db is not further
-// behind its log than the entries of some seconds.
+// maxForecast limits how many entries a forecast simulates. A db is normally only a few seconds
+// behind its WAL.
 const maxForecast = 100_000
 
-// forecast tells how many revisions a log makes on its db when etcd starts. Most
-// entries are transactions that hold a guard against what is there, and those of
-// controllers that conflict change nothing: only the keys that they name can tell.
+// forecast computes how many revisions etcd will add when it replays a WAL on its db at startup.
+// Counting entries is not enough: most are conditional transactions, and those that lose a conflict
+// change nothing. So it simulates them against the state of the keys that they refer to.
 type forecast struct {
-	t tail
-	// last is the newest record of each key that the entries name, or that is bound
-	// to a lease which they end.
+	t walTail
+	// last holds the latest record of each key that the entries refer to, or that is attached to a
+	// lease that they revoke.
 	last    map[string]*lastRecord
 	revoked map[int64]bool
-	// made counts the revisions, known tells that it is exact.
-	made  int64
-	known bool
+	// revisions is the result, and exact reports whether it is valid.
+	revisions int64
+	exact     bool
 }
 
-// lastRecord is a key's history with the revision that tells it; tombstones count.
+// lastRecord is a key's state and the revision of its latest record, which may be a tombstone.
 type lastRecord struct {
 	at revision
-	history
+	keyState
 }
 
-// newForecast notes what the entries behind a db's will ask for; nil when there is
-// nothing that could be told exactly.
+// newForecast collects the keys and leases used by the entries that db has not applied. It returns
+// nil if an exact count is not possible.
 func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
-	r, ok := l.from(db.ConsistentIndex)
-	if !ok || !l.whole || db.AuthEnabled || len(db.Alarms) > 0 {
+	r, ok := l.runFrom(db.ConsistentIndex)
+	if !ok || !l.intact || db.AuthEnabled || len(db.Alarms) > 0 {
 		return nil
 	}
-	f := &forecast{t: tail{log: l, run: r, next: db.ConsistentIndex + 1}, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
-	if f.t.left() > maxForecast {
+	f := &forecast{t: walTail{log: l, run: r, next: db.ConsistentIndex + 1}, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
+	if f.t.remaining() > maxForecast {
 		return nil
 	}
 	name := func(key []byte) { f.last[string(key)] = &lastRecord{} }
@@ -47,7 +47,7 @@ func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
 		if ref.revokes {
 			f.revoked[revokedLease(raw.data)] = true
 		} else if ref.writes {
-			eachNamed(raw.data, name)
+			eachRequestKey(raw.data, name)
 		}
 		return nil
 	}); err != nil {
@@ -56,9 +56,9 @@ func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
 	return f
 }
 
-// eachNamed gives the keys that a request asks for or changes, as far as an appender
-// understands it.
-func eachNamed(data []byte, name func(key []byte)) {
+// eachRequestKey calls name for each key that a request compares or writes. It understands the same
+// requests as an appender.
+func eachRequestKey(data []byte, name func(key []byte)) {
 	r, plain := parseRequest(data)
 	if !plain {
 		return
@@ -94,11 +94,11 @@ func eachNamed(data []byte, name func(key []byte)) {
 	}
 }
 
-// see notes a record of the key bucket.
-func (f *forecast) see(_ place, key, value []byte) error {
+// visit is called for each record in the key bucket, and keeps those that the simulation needs.
+func (f *forecast) visit(_ location, key, value []byte) error {
 	r, err := parseRevision(key)
 	if err != nil {
-		return nil // the check tells it
+		return nil // the check reports this
 	}
 	kv, err := parseRecord(value)
 	if err != nil {
@@ -117,20 +117,20 @@ func (f *forecast) see(_ place, key, value []byte) error {
 	}
 	*last = lastRecord{at: r}
 	if !r.tombstone {
-		last.history = history{kv.create, r.main, kv.version, kv.lease}
+		last.keyState = keyState{kv.create, r.main, kv.version, kv.lease}
 	}
 	return nil
 }
 
-// run applies the entries to what was seen, and writes nothing.
+// run simulates the entries on the collected state. It writes nothing.
 func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
 	all, err := p.buckets(ctx)
 	if err != nil {
 		return
 	}
-	a := &appender{p: p, own: map[string]smallBucket{}, keys: newKeyTable[history](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
-	for _, name := range appendable() {
-		if a.own[string(name)], err = values(ctx, p, all, name); err != nil {
+	a := &appender{p: p, rewritten: map[string]smallBucket{}, keys: newKeyTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
+	for _, name := range appenderBuckets() {
+		if a.rewritten[string(name)], err = readBucket(ctx, p, all, name); err != nil {
 			return
 		}
 	}
@@ -140,29 +140,30 @@ func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
 	for key, last := range f.last {
 		if last.version > 0 {
 			h, _ := a.keys.at([]byte(key))
-			*h = last.history
-			a.bound.move([]byte(key), 0, a.existing(last.lease))
+			*h = last.keyState
+			a.bound.move([]byte(key), 0, a.leaseOrZero(last.lease))
 		}
 	}
 	err = f.t.each(ctx, func(ref entryRef, raw rawEntry) error {
 		_, ok, err := a.apply(raw, ref.index, ref.term)
-		if err == nil && !ok && (ref.writes || stops(raw.data)) {
-			err = errOthers
+		if err == nil && !ok && (ref.writes || mayBlockWrites(raw.data)) {
+			err = errNeedsApplier
 		}
 		return err
 	})
-	f.made, f.known = a.rev-db.Revision, err == nil
+	f.revisions, f.exact = a.rev-db.Revision, err == nil
 }
 
-// stops tells a request that may keep later ones from what they ask for: it switches
-// users on, or raises an alarm.
-func stops(data []byte) bool {
+// mayBlockWrites reports whether a request could make later ones fail, by enabling auth or raising
+// an alarm.
+func mayBlockWrites(data []byte) bool {
 	req, _, err := unmarshalRequest(data)
 	return err != nil || req == nil || req.AuthEnable != nil || req.Alarm != nil
 }
 
-// existing is a lease, or none where it does not exist: etcd binds nothing to it.
-func (a *appender) existing(id int64) int64 {
+// leaseOrZero returns id if that lease exists, and otherwise 0: etcd attaches no key to an unknown
+// lease.
+func (a *appender) leaseOrZero(id int64) int64 {
 	if a.leaseExists(id) {
 		return id
 	}

@@ -11,27 +11,27 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// castagnoli is the table of the log's checksums (server/storage/wal/wal.go).
+// castagnoli is the CRC table that the WAL uses (server/storage/wal/wal.go).
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// frame is one record of a WAL file: 8 bytes of length and padding, the record
+// frame is one record in a WAL file: an 8-byte header with the length and padding size, the record,
 // and its padding (server/storage/wal/encoder.go, encodeFrameSize).
 type frame struct {
 	off, end int64
 	kind     int64
-	crc      uint32 // as stored: the checksum of all data up to here
+	crc      uint32 // the stored running checksum of all data up to and including this record
 	data     []byte
 }
 
-// Errors of parseFrame. errEnd is the ordinary end: nothing, or the zeros of
-// preallocated space.
+// Errors returned by parseFrame. errEnd is the normal end of a segment: either the end of the file
+// or the zeros of preallocated space.
 var (
 	errEnd     = i18n.Errorf("end of the segment")
 	errOverrun = i18n.Errorf("the record is longer than the rest of the file")
 	errRecord  = i18n.Errorf("the record cannot be decoded")
 )
 
-// parseFrame reads the frame at off. With errRecord, off and end are set.
+// parseFrame parses the frame at off. If it returns errRecord, the frame's off and end are still set.
 func parseFrame(buf []byte, off int64) (frame, error) {
 	f := frame{off: off}
 	rest := int64(len(buf)) - off
@@ -65,17 +65,20 @@ func parseFrame(buf []byte, off int64) (frame, error) {
 	return f, nil
 }
 
-// errTooLong says that a file goes on where no etcd writes.
-var errTooLong = i18n.Errorf("the file is longer than any that etcd writes")
+// errTooLong means that a WAL file or one of its entries is larger than etcd could have written.
+var errTooLong = i18n.Errorf("the file is larger than any WAL file that etcd writes")
 
-// typed tells whether a record can be of the type that it says. The checksum
-// does not cover the type, and the messages resemble each other: an entry that
-// claims to be a state would vanish in silence, and a state that claims to be
-// an entry would overwrite one. In every file a checksum comes first and the
-// metadata second (server/storage/wal/wal.go, Create and cut), and neither
-// anywhere else; an entry without data is no change of members; a state has a
-// term and nothing but its three numbers.
-func typed(f frame, second bool) bool {
+// hasValidType reports whether f's type is consistent with its position and contents. second says
+// whether f is the second record in its file.
+//
+// The checksum does not cover the type, and the messages are similar enough to decode as each other.
+// An entry mislabeled as a HardState would be lost silently, and a HardState mislabeled as an entry
+// would overwrite one. The rules are:
+//   - Each file starts with a checksum record and then a metadata record, and neither appears
+//     anywhere else (server/storage/wal/wal.go, Create and cut).
+//   - A configuration change entry has data.
+//   - A HardState has a term, and no fields other than its three numbers.
+func hasValidType(f frame, second bool) bool {
 	switch f.kind {
 	case wal.CrcType:
 		return f.off == 0 && len(f.data) == 0
@@ -86,16 +89,16 @@ func typed(f frame, second bool) bool {
 		return f.off > 0 && !second && err == nil && (e.kind == raftpb.EntryNormal ||
 			len(e.data) > 0 && (e.kind == raftpb.EntryConfChange || e.kind == raftpb.EntryConfChangeV2))
 	case wal.StateType:
-		return f.off > 0 && !second && isState(f.data)
+		return f.off > 0 && !second && isHardState(f.data)
 	}
 	return f.off > 0 && !second
 }
 
-// isState tells whether a message is a raftpb.HardState with a term.
-func isState(b []byte) bool {
+// isHardState reports whether b is a raftpb.HardState with a term.
+func isHardState(b []byte) bool {
 	term := uint64(0)
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok || !f.varint || f.id > 3 {
 			return false
 		}
@@ -107,15 +110,15 @@ func isState(b []byte) bool {
 	return term > 0
 }
 
-// chain is the running checksum of a log. Unknown means that the next record
-// is believed, which is so at the first file that still exists.
-type chain struct {
+// crcChain is the running checksum of a WAL. While it is not known, as at the start of the oldest
+// remaining file, the next record's checksum is trusted.
+type crcChain struct {
 	sum   uint32
 	known bool
 }
 
-// accepts checks f against the chain and moves it on.
-func (c *chain) accepts(f frame) bool {
+// accepts reports whether f continues the chain, and if so advances it.
+func (c *crcChain) accepts(f frame) bool {
 	if f.kind == wal.CrcType {
 		if c.known && c.sum != f.crc {
 			return false
@@ -130,15 +133,15 @@ func (c *chain) accepts(f frame) bool {
 	return true
 }
 
-// sector is the smallest number of bytes that a disk writes or loses.
+// sector is the smallest unit in which a disk writes or loses data.
 const sector = 512
 
-// torn tells whether a frame was written only in part, by etcd's own rule: a
-// sector of it is all zeros (server/storage/wal/decoder.go, isTornEntry).
-func torn(buf []byte, f frame) bool {
+// isTorn reports whether f was only partly written. Like etcd, it assumes so if one of the frame's
+// sectors is all zeros (server/storage/wal/decoder.go, isTornEntry).
+func isTorn(buf []byte, f frame) bool {
 	for at := f.off + 8; at < f.end; {
 		to := min(at-at%sector+sector, f.end)
-		if zero(buf[at:to]) {
+		if allZero(buf[at:to]) {
 			return true
 		}
 		at = to
@@ -146,25 +149,26 @@ func torn(buf []byte, f frame) bool {
 	return false
 }
 
-// zero tells whether b is nothing but zeros.
-func zero(b []byte) bool {
+// allZero reports whether b contains only zeros.
+func allZero(b []byte) bool {
 	return len(b) == 0 || (b[0] == 0 && bytes.Equal(b[1:], b[:len(b)-1]))
 }
 
-// resync looks behind damage for the next place from which records hold
-// together, and gives the chain there. bad is the damaged frame; its end is 0
-// when even its length cannot be believed. A place is believed when the record
-// there fits the checksum that the damaged record stores, or when two records
-// in a row fit each other; of the two, the first only lends its checksum.
-func resync(buf []byte, bad frame) (int64, chain, bool) {
+// resync finds the next offset after the damaged frame bad where valid records resume, and returns
+// it with the checksum chain at that point. bad.end is 0 if even the frame's length is invalid.
+//
+// An offset is accepted if its record continues the checksum stored in the damaged record, or if two
+// consecutive records continue each other. In the second case the first record only supplies the
+// checksum and is skipped.
+func resync(buf []byte, bad frame) (int64, crcChain, bool) {
 	if bad.end > bad.off && bad.crc != 0 {
-		c := chain{bad.crc, true}
+		c := crcChain{bad.crc, true}
 		if f, err := parseFrame(buf, bad.end); err == nil && f.kind != wal.CrcType && c.accepts(f) {
-			return f.off, chain{bad.crc, true}, true
+			return f.off, crcChain{bad.crc, true}, true
 		}
 	}
 	for off := bad.off + 8; off+16 <= int64(len(buf)); off += 8 {
-		if !likely(buf[off:]) {
+		if !looksLikeFrame(buf[off:]) {
 			continue
 		}
 		f, err := parseFrame(buf, off)
@@ -172,18 +176,17 @@ func resync(buf []byte, bad frame) (int64, chain, bool) {
 			continue
 		}
 		next, err := parseFrame(buf, f.end)
-		c := chain{f.crc, true}
+		c := crcChain{f.crc, true}
 		if err == nil && len(next.data) > 0 && c.accepts(next) {
-			return next.off, chain{f.crc, true}, true
+			return next.off, crcChain{f.crc, true}, true
 		}
 	}
-	return 0, chain{}, false
+	return 0, crcChain{}, false
 }
 
-// likely tells cheaply whether b can begin a frame: a length that is neither
-// zero nor above a gigabyte, then the protobuf tag of the record's type with
-// one of its five values.
-func likely(b []byte) bool {
+// looksLikeFrame is a cheap test for the start of a frame: a nonzero length below 1 GiB, followed
+// by the protobuf tag of the record type and one of its five values.
+func looksLikeFrame(b []byte) bool {
 	return b[3] < 0x40 && b[4]|b[5]|b[6] == 0 && (b[7] == 0 || (b[7] >= 0x81 && b[7] <= 0x87)) &&
 		b[8] == 0x08 && b[9] >= byte(wal.MetadataType) && b[9] <= byte(wal.SnapshotType) && b[0]|b[1]|b[2] != 0
 }

@@ -31,7 +31,7 @@ func FuzzFrame(f *testing.F) {
 			if r.end <= off || r.end > int64(len(b)) || len(r.data) > len(b) {
 				t.Fatalf("a frame from %d to %d of %d bytes", off, r.end, len(b))
 			}
-			torn(b, r)
+			isTorn(b, r)
 			off = r.end
 		}
 		t.Fatal("the frames do not end")
@@ -62,7 +62,7 @@ func FuzzWAL(f *testing.F) {
 				}
 			}
 		}
-		if l.whole {
+		if l.intact {
 			for _, d := range l.damage {
 				if d.Kind != "wal-torn-tail" {
 					t.Fatalf("whole, with %+v", d)

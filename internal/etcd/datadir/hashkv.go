@@ -9,24 +9,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// KVHash is what etcd's HashKV answers, computed from a file.
+// KVHash is the result of etcd's HashKV call, computed from a file.
 type KVHash struct {
 	Hash uint32 `json:"hash"`
-	// Revision is the one that the hash is of; CompactRevision is -1 in a store
-	// that was never compacted, as in etcd.
+	// Revision is the revision that was hashed. CompactRevision is -1 if the store was never
+	// compacted, as in etcd.
 	Revision        int64 `json:"revision"`
 	CompactRevision int64 `json:"compactRevision"`
-	// Keys counts the live keys at Revision, without the empty key that
-	// etcdutl's revision bump leaves.
+	// Keys is the number of live keys at Revision, not counting the empty key left by etcdutl's
+	// revision bump.
 	Keys int64 `json:"keys"`
 }
 
-// HashKVOf computes etcd's HashKV of a stopped member's db or of a snapshot
-// file at a revision (0: the newest), as the server does (server/storage/mvcc/
-// hash.go, newKVHasher): what a compaction is going to remove does not count,
-// nor does a deletion at the compacted revision itself, which versions treat
-// differently. Two members' hashes can be compared when both revisions are
-// equal. Damage is an error.
+// HashKVOf computes etcd's HashKV for a stopped member's db or a snapshot file, at atRevision or, if
+// that is 0, at the latest revision. Damage is an error.
+//
+// Like the server (server/storage/mvcc/hash.go, newKVHasher), it skips the records that a compaction
+// will remove, and tombstones at exactly the compaction revision, which etcd versions treat
+// differently. Two members' hashes are comparable if their Revision and CompactRevision are equal.
 func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
@@ -37,13 +37,13 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 		atRevision = db.Revision
 	}
 	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return KVHash{}, i18n.Errorf("hash %s: it holds the revisions %d to %d, not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
+		return KVHash{}, i18n.Errorf("hash %s: the db has revisions %d to %d, but not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
 	}
 	k := KVHash{Revision: atRevision, CompactRevision: db.CompactRevision}
 	if k.CompactRevision == 0 {
 		k.CompactRevision = -1
 	}
-	s, err := takeSurvey(ctx, p, atRevision, true, "")
+	s, err := buildLiveIndex(ctx, p, atRevision, true, "")
 	if err == nil {
 		err = k.sum(ctx, s)
 	}
@@ -53,14 +53,14 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 	return k, nil
 }
 
-func (k *KVHash) sum(ctx context.Context, s *survey) error {
+func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 	k.Keys = s.keys
-	if s.phantom > 0 && s.isLive(s.phantom-1) {
+	if s.emptyKeyRecord > 0 && s.isLive(s.emptyKeyRecord-1) {
 		k.Keys--
 	}
 	k.Hash = crc32.Update(0, castagnoli, schema.Key.Name())
 	ordinal := -1
-	return s.p.each(ctx, s.all[string(schema.Key.Name())], func(_ place, key, value []byte) error {
+	return s.p.each(ctx, s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		ordinal++
 		r, err := parseRevision(key)
 		if err != nil {

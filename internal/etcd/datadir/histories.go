@@ -5,83 +5,81 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"strconv"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// history is what the last record of a key said; version is 0 when the key does
-// not exist.
-type history struct {
+// keyState is the metadata in a key's latest record. version is 0 if the key does not exist.
+type keyState struct {
 	create, mod, version, lease int64
 }
 
-// historySize is how many bytes a history takes on a shelf.
-const historySize = 32
+// keyStateSize is the size of a keyState in a spillTable, in bytes.
+const keyStateSize = 32
 
-func putHistory(b []byte, h history) {
+func putKeyState(b []byte, h keyState) {
 	for i, n := range [...]int64{h.create, h.mod, h.version, h.lease} {
 		binary.NativeEndian.PutUint64(b[8*i:], uint64(n))
 	}
 }
 
-func getHistory(b []byte) history {
+func getKeyState(b []byte) keyState {
 	n := func(i int) int64 { return int64(binary.NativeEndian.Uint64(b[8*i:])) }
-	return history{n(0), n(1), n(2), n(3)}
+	return keyState{n(0), n(1), n(2), n(3)}
 }
 
-// histories decodes every record of the key bucket and holds it against its
-// revision and, above the compaction, against the record of the same key
-// before it.
-type histories struct {
+// recordChecker decodes every record in the key bucket and checks it against its revision. After
+// the compaction revision, it also checks each record against the previous one of the same key.
+type recordChecker struct {
 	p             *pageFile
 	compacted     int64
-	tally         *tally[history, occurrence]
+	tracker       *keyTracker[keyState, recordEvent]
 	live, records int64
 	extra         func(key, value []byte) error
 	defects       []*defect
-	// bound collects the live keys of leases that were asked for.
-	bound map[int64]map[keyID]place
-	// leases are those that exist, orphans counts the live keys of others.
+	// bound collects the live keys of the leases in checkOptions.bound.
+	bound map[int64]map[keyID]location
+	// leases is the set of existing leases. orphans counts the live keys attached to other leases.
 	leases  map[int64]bool
 	orphans int
-	// keys is the index, where it was asked for.
-	keys *keyTable[history]
-	// name is the key of the record that is being judged; when it is nil, the
-	// record is read again from bucket.
+	// keys is the key index, if checkOptions.index is set.
+	keys *keyTable[keyState]
+	// name is the key of the record being checked. If it is nil, the key is read from bucket again.
 	name   []byte
 	bucket bucket
 }
 
-// occurrence is a record of a key: the history with it, and where it lies.
-type occurrence struct {
-	history
-	at place
-	// gone says that the key was deleted, judged that something is wrong with
-	// the record by itself, restored that nothing happened.
-	gone, judged, restored bool
+// recordEvent is one record of a key: the state that it leads to, and its location.
+type recordEvent struct {
+	keyState
+	at location
+	// deleted marks a tombstone. invalid means that the record was already reported as invalid on
+	// its own. restored marks an event that only restores a spilled state.
+	deleted, invalid, restored bool
 }
 
-func newHistories(p *pageFile, compacted int64, o checking) *histories {
-	h := &histories{p: p, compacted: compacted, extra: o.extra, leases: map[int64]bool{}}
-	h.tally = newTally(h, o.dir)
+func newRecordChecker(p *pageFile, compacted int64, o checkOptions) *recordChecker {
+	h := &recordChecker{p: p, compacted: compacted, extra: o.extra, leases: map[int64]bool{}}
+	h.tracker = newKeyTracker(h, o.dir)
 	if o.slots > 0 {
-		h.tally.limit = o.slots
+		h.tracker.limit = o.slots
 	}
 	if o.bound != nil {
-		h.bound = map[int64]map[keyID]place{}
+		h.bound = map[int64]map[keyID]location{}
 		for id := range o.bound {
-			h.bound[id] = map[keyID]place{}
+			h.bound[id] = map[keyID]location{}
 		}
 	}
 	return h
 }
 
-// with gives the visitor of the key bucket.
-func (h *histories) with(also visitor) visitor {
+// with returns a visitor for the key bucket that checks each record and then calls also, if not nil.
+func (h *recordChecker) with(also visitor) visitor {
 	if also == nil {
 		return h.visit
 	}
-	return func(at place, key, value []byte) error {
+	return func(at location, key, value []byte) error {
 		if err := h.visit(at, key, value); err != nil {
 			return err
 		}
@@ -89,13 +87,13 @@ func (h *histories) with(also visitor) visitor {
 	}
 }
 
-// visit judges a record; what is wrong with it is noted, and the walk goes on.
-func (h *histories) visit(at place, key, value []byte) error {
-	return h.note(h.judge(at, key, value))
+// visit checks a record. A defect is recorded and does not stop the walk.
+func (h *recordChecker) visit(at location, key, value []byte) error {
+	return h.collectDefect(h.checkRecord(at, key, value))
 }
 
-// note keeps a defect; any other error is given back.
-func (h *histories) note(err error) error {
+// collectDefect records err and returns nil if err is a defect. It returns other errors unchanged.
+func (h *recordChecker) collectDefect(err error) error {
 	var d *defect
 	if errors.As(err, &d) {
 		if len(h.defects) < maxDefects {
@@ -106,76 +104,76 @@ func (h *histories) note(err error) error {
 	return err
 }
 
-// lease notes a lease that exists.
-func (h *histories) lease(_ place, key, _ []byte) error {
+// addLease is the visitor for the lease bucket.
+func (h *recordChecker) addLease(_ location, key, _ []byte) error {
 	if id, ok := leaseID(key); ok {
 		h.leases[id] = true
 	}
 	return nil
 }
 
-func (h *histories) judge(at place, key, value []byte) error {
+func (h *recordChecker) checkRecord(at location, key, value []byte) error {
 	r, err := parseRevision(key)
 	if err != nil {
-		return &defect{h.p.offset(at), fmt.Sprintf("page %d: %v", at.page, err)}
+		return newDefect(h.p.offset(at), "page %d: %v", at.page, err)
 	}
 	h.records++
 	kv, err := parseRecord(value)
 	if err != nil {
-		return &defect{h.p.offset(at), fmt.Sprintf("page %d: the record of revision %d cannot be decoded: %v", at.page, r.main, err)}
+		return newDefect(h.p.offset(at), "page %d: the record of revision %d cannot be decoded: %v", at.page, r.main, err)
 	}
 	if len(value) == 0 && !r.tombstone {
 		return nil // left by etcdutl's revision bump
 	}
-	implausible := plausible(kv, r)
+	invalid := validateRecord(kv, r)
 	h.name = kv.key
-	err = h.tally.add(kv.key, occurrence{history{kv.create, r.main, kv.version, kv.lease}, at, r.tombstone, implausible != nil, false})
+	err = h.tracker.add(kv.key, recordEvent{keyState{kv.create, r.main, kv.version, kv.lease}, at, r.tombstone, invalid != nil, false})
 	if h.name = nil; err != nil {
 		return err
 	}
-	if implausible == nil && h.extra != nil && !r.tombstone {
-		implausible = h.extra(kv.key, kv.value)
+	if invalid == nil && h.extra != nil && !r.tombstone {
+		invalid = h.extra(kv.key, kv.value)
 	}
-	if implausible != nil {
-		return &defect{h.p.offset(at), fmt.Sprintf("page %d: revision %d: %v", at.page, r.main, implausible)}
+	if invalid != nil {
+		return newDefect(h.p.offset(at), "page %d: revision %d: %v", at.page, r.main, invalid)
 	}
 	return nil
 }
 
-// histories is also the tallyRules of what each key went through.
+// The following methods implement trackerRules.
 
-// step makes a record the last of its key and holds it against the one before.
-func (h *histories) step(id keyID, now *history, e occurrence) error {
+// step makes e the latest record of its key, and checks it against the previous one.
+func (h *recordChecker) step(id keyID, now *keyState, e recordEvent) error {
 	if e.restored {
-		*now = e.history
+		*now = e.keyState
 		return nil
 	}
 	before := *now
 	if before.version != 0 {
 		h.live--
 	}
-	*now = history{}
-	if !e.gone {
-		*now = e.history
+	*now = keyState{}
+	if !e.deleted {
+		*now = e.keyState
 		if now.version == 0 {
-			now.version = -1 // a record that claims version 0 exists all the same
+			now.version = -1 // the key exists even if its record wrongly has version 0
 		}
 		h.live++
 	}
 	if h.bound != nil {
 		h.bind(id, before.lease, now.lease, e.at)
 	}
-	if e.judged || e.mod <= h.compacted {
+	if e.invalid || e.mod <= h.compacted {
 		return nil
 	}
-	if wrong := continues(e, before); wrong != "" {
-		return &defect{h.p.offset(e.at), fmt.Sprintf("page %d: revision %d: %s %s", e.at.page, e.mod, h.nameOf(e.at), wrong)}
+	if problem := checkSequence(e, before); !problem.IsZero() {
+		return newDefect(h.p.offset(e.at), "page %d: revision %d: %s %s", e.at.page, e.mod, h.nameOf(e.at), problem)
 	}
 	return nil
 }
 
-// bind notes that a key went from one lease to another; 0 is none.
-func (h *histories) bind(id keyID, from, to int64, at place) {
+// bind records that a key moved from one lease to another. Lease 0 means no lease.
+func (h *recordChecker) bind(id keyID, from, to int64, at location) {
 	if keys := h.bound[from]; from != to && keys != nil {
 		delete(keys, id)
 	}
@@ -184,101 +182,102 @@ func (h *histories) bind(id keyID, from, to int64, at place) {
 	}
 }
 
-// continues holds a record above the compaction against the one before it of
-// the same key, which a compaction keeps: a version is one more than the last,
-// and only what exists can be deleted. It gives what is wrong.
-func continues(e occurrence, before history) string {
+// checkSequence checks a record after the compaction revision against the key's previous state,
+// which compaction preserves: versions increase by one, and only an existing key can be deleted. It
+// returns the problem, worded to follow the key's name, or the zero Text.
+func checkSequence(e recordEvent, before keyState) i18n.Text {
 	exists := before.version != 0
 	switch {
-	case e.gone && !exists:
-		return "is deleted but did not exist"
-	case e.gone:
-		return ""
+	case e.deleted && !exists:
+		return i18n.Textf("is deleted but did not exist")
+	case e.deleted:
+		return i18n.Text{}
 	case exists && (e.version != before.version+1 || e.create != before.create):
-		return fmt.Sprintf("has version %d of create revision %d after version %d of %d",
+		return i18n.Textf("has version %d (created at revision %d) after version %d (created at revision %d)",
 			e.version, e.create, before.version, before.create)
 	case !exists && (e.version != 1 || e.create != e.mod):
-		return fmt.Sprintf("has version %d without the ones before", e.version)
+		return i18n.Textf("has version %d, but its earlier versions are missing", e.version)
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// nameOf quotes the key of a record.
-func (h *histories) nameOf(at place) string {
+// nameOf returns the quoted key of the record at the given location.
+func (h *recordChecker) nameOf(at location) i18n.Text {
 	name := h.name
 	if name == nil {
 		_, value, err := h.p.at(h.bucket, at)
 		rec, wrong := parseRecord(value)
 		if err != nil || wrong != nil {
-			return "a key"
+			return i18n.Textf("an unreadable key")
 		}
 		name = rec.key
 	}
-	return strconv.Quote(string(bytes.ToValidUTF8(name, nil)))
+	return i18n.Verbatim(strconv.Quote(string(bytes.ToValidUTF8(name, nil))))
 }
 
-func (h *histories) restored(v history) occurrence { return occurrence{history: v, restored: true} }
+func (h *recordChecker) restored(v keyState) recordEvent {
+	return recordEvent{keyState: v, restored: true}
+}
 
-func (h *histories) pack(b []byte, e occurrence) []byte {
-	b = append(b, flags(e.gone, e.judged, e.restored))
+func (h *recordChecker) pack(b []byte, e recordEvent) []byte {
+	b = append(b, packFlags(e.deleted, e.invalid, e.restored))
 	for _, n := range [...]uint64{uint64(e.create), uint64(e.mod), uint64(e.version), uint64(e.lease), e.at.page, uint64(e.at.index)} {
 		b = binary.AppendUvarint(b, n)
 	}
 	return b
 }
 
-func (h *histories) unpack(b []byte) (occurrence, bool) {
+func (h *recordChecker) unpack(b []byte) (recordEvent, bool) {
 	u := unpacker{b: b}
-	var e occurrence
-	u.flags(&e.gone, &e.judged, &e.restored)
+	var e recordEvent
+	u.flags(&e.deleted, &e.invalid, &e.restored)
 	for _, n := range [...]*int64{&e.create, &e.mod, &e.version, &e.lease} {
 		*n = int64(u.number())
 	}
-	e.at = place{u.number(), int(u.number())}
+	e.at = location{u.number(), int(u.number())}
 	return e, u.done()
 }
 
-// finish judges what was written down, counts the keys of leases that do not
-// exist and, where it is asked for, makes the index. Pages are read again only
-// to tell the name of a key.
-func (h *histories) finish(ctx context.Context, keys bucket, o checking) (err error) {
+// finish checks the spilled records, counts the keys whose lease does not exist, and builds the key
+// index if o.index is set. It reads pages again only to name the key in a defect.
+func (h *recordChecker) finish(ctx context.Context, keys bucket, o checkOptions) (err error) {
 	h.bucket = keys
-	t := h.tally
-	var below *shelf[history]
+	t := h.tracker
+	var disk *spillTable[keyState]
 	if t.file != nil && o.index {
-		if below, err = newShelf(o.dir, historySize, putHistory, getHistory); err != nil {
+		if disk, err = newSpillTable(o.dir, keyStateSize, putKeyState, getKeyState); err != nil {
 			return err
 		}
 	}
-	err = t.finish(ctx, h.note, func(shard int, s *tableShard[history]) error {
-		s.each(func(_ keyID, v history) {
+	err = t.finish(ctx, h.collectDefect, func(shard int, s *tableShard[keyState]) error {
+		s.each(func(_ keyID, v keyState) {
 			if v.version != 0 && v.lease != 0 && !h.leases[v.lease] {
 				h.orphans++
 			}
 		})
-		if below == nil {
+		if disk == nil {
 			return nil
 		}
-		return below.take(shard, s)
+		return disk.store(shard, s)
 	})
-	h.tally = nil
+	h.tracker = nil
 	if o.index && err == nil {
-		h.keys, t.table.below, t.table.limit = t.table, below, t.limit
+		h.keys, t.table.disk, t.table.limit = t.table, disk, t.limit
 		return nil
 	}
-	if below != nil {
-		below.close()
+	if disk != nil {
+		disk.close()
 	}
 	return err
 }
 
-// close gives the index back.
-func (h *histories) close() {
+// close releases the key index.
+func (h *recordChecker) close() {
 	if h == nil || h.keys == nil {
 		return
 	}
-	if h.keys.below != nil {
-		h.keys.below.close()
+	if h.keys.disk != nil {
+		h.keys.disk.close()
 	}
 	h.keys = nil
 }

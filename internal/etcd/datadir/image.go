@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// identify gives a digest of a source's paths, sizes and times. It changes when
-// anything was written there.
-func identify(s Source) (string, error) {
+// sourceFingerprint hashes the paths, sizes and modification times of a source's files, so that any
+// write to them changes the result.
+func sourceFingerprint(s Source) (string, error) {
 	h := sha256.New()
 	note := func(path string) error {
 		info, err := os.Stat(path)
@@ -32,7 +32,7 @@ func identify(s Source) (string, error) {
 	if s.WALDir != "" {
 		names, err := segmentNames(s.WALDir)
 		if err != nil {
-			return "", i18n.Errorf("read the log: %w", err)
+			return "", i18n.Errorf("read the WAL: %w", err)
 		}
 		for _, n := range names {
 			if err := note(filepath.Join(s.WALDir, n.name)); err != nil {
@@ -43,16 +43,16 @@ func identify(s Source) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// finished looks for the result of an earlier salvage of the same source.
-func finished(ctx context.Context, out, source string) (r Report, ok bool, err error) {
-	ok, err = madeBefore(ctx, out, &r, func() bool { return r.Source == source }, &r.SHA256)
+// previousSalvage returns the report of an earlier salvage of the same source to out, if there is one.
+func previousSalvage(ctx context.Context, out, source string) (r Report, ok bool, err error) {
+	ok, err = loadExistingImage(ctx, out, &r, func() bool { return r.Source == source }, &r.SHA256)
 	r.Image = out
 	return r, ok, err
 }
 
-// madeBefore reads the report that lies beside a snapshot file, and makes sure
-// that the file is the one that it describes.
-func madeBefore(ctx context.Context, out string, report any, same func() bool, sha256 *string) (bool, error) {
+// loadExistingImage reports whether the image out exists. If so, it reads out.json into report, and
+// fails unless same returns true and the image has the checksum that the report gives.
+func loadExistingImage(ctx context.Context, out string, report any, same func() bool, sha256 *string) (bool, error) {
 	if _, err := os.Stat(out); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	} else if err != nil {
@@ -63,23 +63,22 @@ func madeBefore(ctx context.Context, out string, report any, same func() bool, s
 		err = json.Unmarshal(b, report)
 	}
 	if err != nil || !same() {
-		return false, i18n.Errorf("%s exists and was not made from this source: choose another name", out)
+		return false, i18n.Errorf("%s already exists and was not created from this source: choose another name", out)
 	}
-	sum, trailer, err := digest(ctx, out)
+	sum, trailer, err := hashFile(ctx, out)
 	if err != nil {
 		return false, err
 	}
 	if sum != *sha256 || trailer != cluster.TrailerGood {
-		return false, i18n.Errorf("%s exists but is not what its report says: choose another name", out)
+		return false, i18n.Errorf("%s already exists but does not match its report: choose another name", out)
 	}
 	return true, nil
 }
 
-// seal makes a snapshot file of a db: it reads the whole file once, verifies
-// every page and record, and adds the sha256 of the pages, as etcd's Snapshot
-// does (server/etcdserver/api/v3rpc/maintenance.go). The file is synced and
-// described in r.
-func seal(ctx context.Context, part string, r *Report, m *meter) error {
+// finalizeImage turns a db into a snapshot file. It verifies every page and record in one pass, and
+// appends the SHA-256 of the pages, as etcd's Snapshot call does
+// (server/etcdserver/api/v3rpc/maintenance.go). It syncs the file and describes it in r.
+func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter) error {
 	p, err := openPages(part)
 	if err != nil {
 		return err
@@ -87,16 +86,16 @@ func seal(ctx context.Context, part string, r *Report, m *meter) error {
 	defer p.close()
 	facts, err := dbFacts(ctx, p)
 	if err != nil {
-		return i18n.Errorf("the image that was written does not hold: %w", err)
+		return i18n.Errorf("the new snapshot failed verification: %w", err)
 	}
-	f := feed{path: part, body: p.size, hash: true, seal: true, seen: m.addInt}
-	var db examined
+	f := fileScan{path: part, body: p.size, hash: true, addsTrailer: true, onProgress: m.addInt}
+	var db examinedDB
 	var damage []cluster.Damage
 	dir := filepath.Dir(part)
-	s := newSurvey(p, facts.Revision, dir)
+	s := newLiveIndex(p, facts.Revision, dir)
 	defer s.close()
-	feedErr, err := beside(ctx, p, &f, func(ctx context.Context) (err error) {
-		db, damage, err = examine(ctx, p, part, checking{also: s.visitor(false), dir: dir})
+	scanErr, err := walkDuringScan(ctx, p, &f, func(ctx context.Context) (err error) {
+		db, damage, err = examine(ctx, p, part, checkOptions{also: s.visitor(false), dir: dir})
 		if err == nil {
 			err = s.finish(ctx)
 		}
@@ -105,23 +104,22 @@ func seal(ctx context.Context, part string, r *Report, m *meter) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if err := errors.Join(feedErr, err); err != nil {
-		return i18n.Errorf("the image that was written does not hold: %w", err)
+	if err := errors.Join(scanErr, err); err != nil {
+		return i18n.Errorf("the new snapshot failed verification: %w", err)
 	}
 	if len(damage) > 0 {
-		return i18n.Errorf("the image that was written does not hold: %d damages, first at byte %d (%s): either the disk does not keep what is written to it, or this is a mistake of salvor's; the source is untouched, so try another disk, or another member's db and log", len(damage), damage[0].Offset, damage[0].What)
+		return i18n.Errorf("the new snapshot failed verification with %d defects, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", len(damage), damage[0].Offset, damage[0].WhatText)
 	}
-	s.all = db.walked.all
+	s.buckets = db.checked.buckets
 	if r.Content, err = s.content(ctx, facts.Revision); err != nil {
 		return err
 	}
 	r.SHA256, r.Bytes, r.Revision, r.Keys = f.sum, p.size+trailerSize, facts.Revision, db.keys
 	m.add(m.total)
-	return addTrailer(part, p.size, f.own)
+	return addTrailer(part, p.size, f.bodySum)
 }
 
-// addTrailer writes a snapshot's digest behind its pages and makes the file
-// durable.
+// addTrailer writes sum at offset at, after the last page, and syncs the file.
 func addTrailer(path string, at int64, sum []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -131,7 +129,7 @@ func addTrailer(path string, at int64, sum []byte) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// publish gives the image its name, after its report.
+// publish writes the report to out.json and then renames out.part to out.
 func publish(out string, r any) error {
 	b, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -146,7 +144,7 @@ func publish(out string, r any) error {
 	return syncPath(filepath.Dir(out))
 }
 
-// writeFile puts a small file in place at once, synced.
+// writeFile writes a small file atomically and syncs it.
 func writeFile(path string, b []byte) error {
 	f, err := os.OpenFile(path+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -162,7 +160,7 @@ func writeFile(path string, b []byte) error {
 	return syncPath(filepath.Dir(path))
 }
 
-// syncPath makes a file or a folder durable.
+// syncPath fsyncs a file or a directory.
 func syncPath(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

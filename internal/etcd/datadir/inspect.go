@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,34 +14,34 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Inspect reads a member's files and writes nothing. An empty walDir means
-// dataDir/member/wal. It never waits for a lock and works beside a running
-// etcd: then the facts come from one consistent commit of the db, but the db's
-// pages are not verified (InUse is 0) and an unfinished last record of the log
-// is no damage. Whatever is wrong with the files is told as Damage; the error
-// is for what could not be looked at, such as a folder without permission.
+// Inspect reads a member's files without modifying them. An empty walDir means dataDir/member/wal.
+// Problems in the files are reported as Damage. An error means that they could not be examined, for
+// example because of directory permissions.
+//
+// Inspect never waits for a lock and also works while etcd is running. In that case the facts come
+// from one consistent commit of the db, its pages are not verified (InUse is 0), and an incomplete
+// last WAL record does not count as damage.
 func Inspect(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dataDir, walDir, checking{})
+	d, _, err := inspectDir(ctx, dataDir, walDir, checkOptions{})
 	return d, err
 }
 
-// Glance is Inspect without reading every page of the db: a few dozen pages and
-// the log, whatever the size of the db. InUse stays 0, and damage is found only
-// where the glance falls.
+// QuickInspect is like [Inspect], but reads only the WAL and a few dozen pages of the db, regardless
+// of its size. It does not set InUse, and finds db damage only in the pages that it reads.
 func Glance(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dataDir, walDir, checking{glance: true})
+	d, _, err := inspectDir(ctx, dataDir, walDir, checkOptions{quick: true})
 	return d, err
 }
 
-// InspectFolder is Inspect, or Glance, of what somebody has put aside: a data dir, or the
-// folder that etcd called member, under whatever name.
-func InspectFolder(ctx context.Context, dir, walDir string, glance bool) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dir, walDir, checking{glance: glance, bare: MemberOf(dir) == dir})
+// InspectCopy is like [Inspect], or [QuickInspect] if quick is set, for a directory that an operator
+// copied or moved aside. dir is either a data dir or a renamed "member" directory.
+func InspectFolder(ctx context.Context, dir, walDir string, quick bool) (cluster.DataDir, error) {
+	d, _, err := inspectDir(ctx, dir, walDir, checkOptions{quick: quick, bare: MemberOf(dir) == dir})
 	return d, err
 }
 
-// MemberOf gives the folder that holds snap and wal: member in a data dir, or a folder that
-// is one itself.
+// MemberDir returns the directory that contains snap and wal: dir/member, or dir itself if it is a
+// renamed "member" directory.
 func MemberOf(dir string) string {
 	member := filepath.Join(dir, "member")
 	if _, err := os.Stat(member); err != nil {
@@ -53,11 +52,10 @@ func MemberOf(dir string) string {
 	return member
 }
 
-// inspectDir also gives the objects of the db, where how asks for them: then
-// they have to be closed.
-func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (cluster.DataDir, *Objects, error) {
+// inspectDir implements Inspect. If opts.objects is set, the caller must close the returned Objects.
+func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) (cluster.DataDir, *Objects, error) {
 	member := filepath.Join(dataDir, "member")
-	if how.bare {
+	if opts.bare {
 		member = dataDir
 	}
 	if walDir == "" {
@@ -66,95 +64,106 @@ func inspectDir(ctx context.Context, dataDir, walDir string, how checking) (clus
 	d := cluster.DataDir{Path: dataDir, WALDir: walDir}
 	state, err := dirState(ctx, dataDir, walDir)
 	if err != nil {
-		return d, unread(err), i18n.Errorf("inspect %s: %w", dataDir, err)
+		return d, unavailableObjects(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
-	if d.State = state; how.bare && state == cluster.DirForeign {
+	if d.State = state; opts.bare && state == cluster.DirForeign {
 		d.State = cluster.DirData
 	}
 	d.MountPoint = MountPoint(dataDir)
-	if d.Bytes, err = bytesBelow(ctx, dataDir, walDir); err != nil {
-		return d, unread(err), i18n.Errorf("inspect %s: %w", dataDir, err)
+	if d.Bytes, err = totalSize(ctx, dataDir, walDir); err != nil {
+		return d, unavailableObjects(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
 	if d.State != cluster.DirData {
-		why := "the data dir is " + string(d.State)
+		why := noDataReason(d.State)
 		d.ClusterID, d.MemberID = cluster.Unknown[cluster.ID]("%s", why), cluster.Unknown[cluster.ID]("%s", why)
 		d.Log, d.DB = cluster.Unknown[cluster.Log]("%s", why), cluster.Unknown[cluster.DB]("%s", why)
-		return d, unread(errors.New(why)), nil
+		return d, unavailableObjects(why.Err()), nil
 	}
 	own := filepath.Join(member, "snap", "db")
 	db := effectiveDB(ctx, own, walDir)
 	if db != own {
 		d.Received = db
 	}
-	objects, log, made := inspectDB(ctx, &d, db, how)
-	inspectWAL(ctx, &d, db, objects.inUse, log, made)
+	objects, log, predicted := inspectDB(ctx, &d, db, opts)
+	inspectWAL(ctx, &d, db, objects.inUse, log, predicted)
 	return d, objects, ctx.Err()
 }
 
-// inspectDB fills the facts of the db and gives its objects. Of a member at rest it
-// reads the log first, and gives it, with what that will make of the db.
-func inspectDB(ctx context.Context, d *cluster.DataDir, path string, how checking) (*Objects, *walLog, *forecast) {
+// noDataReason explains why a data dir in the given state has no db and no WAL.
+func noDataReason(state cluster.DirState) i18n.Text {
+	switch state {
+	case cluster.DirAbsent:
+		return i18n.Textf("the data dir is absent")
+	case cluster.DirEmpty:
+		return i18n.Textf("the data dir is empty")
+	default:
+		return i18n.Textf("the data dir contains no etcd data")
+	}
+}
+
+// inspectDB sets d's db facts and returns the db's objects. For a stopped member it reads the WAL
+// first, and returns it together with a forecast of the revisions that it will add.
+func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkOptions) (*Objects, *walLog, *forecast) {
 	p, err := openPages(path)
 	if err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
 		if damage, ok := asDamage(path, err); ok {
 			d.Damage = append(d.Damage, damage)
 		}
-		return unread(err), nil, nil
+		return unavailableObjects(err), nil, nil
 	}
 	var log *walLog
-	if !p.inUse && !how.glance {
+	if !p.inUse && !opts.quick {
 		if log, err = readWAL(ctx, d.WALDir, false); err != nil {
-			log = nil // inspectWAL says why
-		} else if facts, err := factsOf(ctx, p); err == nil {
-			how.coming = newForecast(ctx, log, facts)
+			log = nil // inspectWAL reports the error
+		} else if facts, err := stableDBFacts(ctx, p); err == nil {
+			opts.forecast = newForecast(ctx, log, facts)
 		}
 	}
 	if info, err := p.f.Stat(); err == nil {
 		d.Modified = info.ModTime()
 	}
-	db, damage, objects, err := examineFor(ctx, p, path, how)
+	db, damage, objects, err := examineWithObjects(ctx, p, path, opts)
 	if err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
 	} else {
 		d.DB = cluster.Is(db.DB)
 	}
 	d.Damage = append(d.Damage, damage...)
-	return objects, log, how.coming
+	return objects, log, opts.forecast
 }
 
-// examined are the facts of a db with the count of its live keys.
-type examined struct {
+// examinedDB is a db's metadata, its number of live keys, and the result of checking it.
+type examinedDB struct {
 	cluster.DB
-	keys   int64
-	walked checked
+	keys    int64
+	checked checkResult
 }
 
-// examine reads the facts and, when no etcd uses the db or how says so, verifies
-// every page. The error says why the facts are unknown; the damage is told
-// beside it.
-func examine(ctx context.Context, p *pageFile, path string, o checking) (db examined, damage []cluster.Damage, err error) {
+// examine reads a db's metadata, and verifies every page if etcd does not have the db open or
+// o.unlocked is set. An error explains why the metadata is unknown; damage may be returned with it.
+func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db examinedDB, damage []cluster.Damage, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = i18n.Errorf("the reader gave up: %v", r)
-			damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: path, Offset: -1, What: err.Error()})
+			err = i18n.Errorf("reading the db panicked: %v", r)
+			damage = append(damage, newDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err)))
 		}
 	}()
-	db.DB, err = factsOf(ctx, p)
+	db.DB, err = stableDBFacts(ctx, p)
 	if p.inUse && err != nil {
 		return db, nil, i18n.Errorf("in use by a running etcd: %w", err)
 	}
 	if p.inUse && !o.unlocked {
 		return db, nil, nil
 	}
-	if o.glance {
-		c := checked{free: p.freeList().defects} // a few pages too
-		return db, append(glanced(p, path, err), c.freeDamage(path)...), err
+	if o.quick {
+		c := checkResult{free: p.freeList().defects} // also only a few pages
+		return db, append(quickDamage(p, path, err), c.freeListDamage(path)...), err
 	}
 	switch {
-	case p.inUse: // its pages are in memory, and its etcd has the first claim on the disk
-		p.ahead.on = true
-	case !p.ahead.on:
+	case p.inUse: // its pages are cached already, and etcd needs the disk more than we do
+		p.window.on = true
+	case !p.window.on:
 		p.warm(ctx)
 	}
 	c, checkErr := check(ctx, p, db.CompactRevision, o)
@@ -164,70 +173,65 @@ func examine(ctx context.Context, p *pageFile, path string, o checking) (db exam
 	if checkErr != nil {
 		return db, nil, checkErr
 	}
-	db.InUse, db.keys, db.walked = c.inUse, c.keys, c
-	known := map[defect]bool{}
+	db.InUse, db.keys, db.checked = c.inUse, c.keys, c
 	var d *defect
 	if errors.As(err, &d) {
 		c.defects = append(c.defects, d)
 	}
-	for _, d := range c.everything() {
-		if !known[*d] {
-			known[*d] = true
-			damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: path, Offset: d.offset, What: d.what})
-		}
-	}
-	return db, append(damage, c.freeDamage(path)...), err
+	damage = defectsToDamage(path, c.dataDefects())
+	return db, append(damage, c.freeListDamage(path)...), err
 }
 
-// glanced lists the damage that reading the facts of a db met.
-func glanced(p *pageFile, path string, err error) []cluster.Damage {
-	list := p.bad
+// quickDamage returns the damage found while reading a db's metadata.
+func quickDamage(p *pageFile, path string, err error) []cluster.Damage {
+	list := p.metaDefects
 	var d *defect
 	if errors.As(err, &d) {
 		list = append(slices.Clone(list), d)
 	}
 	var damage []cluster.Damage
 	for _, d := range list {
-		damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: path, Offset: d.offset, What: d.what})
+		damage = append(damage, d.damage(path))
 	}
 	return damage
 }
 
-// asDamage classifies why a member's db could not be opened.
+// asDamage converts an error from opening a db to damage. It returns false if err does not indicate
+// damage.
 func asDamage(path string, err error) (cluster.Damage, bool) {
-	d := cluster.Damage{Kind: cluster.DamageDB, File: path, Offset: -1, What: err.Error()}
-	var short *cutShort
+	d := newDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))
+	var short *truncatedError
 	var bad *defect
-	var no *notDB
+	var no *notDBError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		d.Kind, d.What = cluster.DamageDBMissing, "the data dir has no db"
+		d = newDamage(cluster.DamageDBMissing, path, -1, i18n.Textf("the data dir has no db"))
 	case errors.As(err, &short):
 		d.Kind, d.Offset = cluster.DamageDBTruncated, short.size
 	case errors.As(err, &bad):
-		d.Offset, d.What = bad.offset, bad.what
+		d = bad.damage(path)
 	case errors.As(err, &no):
 		d.Offset = 0
 	default:
-		return d, false // not readable for us: unknown, not damaged
+		return d, false // we cannot read it, so its state is unknown
 	}
 	return d, true
 }
 
-// inspectWAL fills the facts of the log, which is read unless it was before.
-func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *walLog, made *forecast) {
+// inspectWAL sets d's WAL facts. It reads the WAL unless l is already set.
+func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *walLog, predicted *forecast) {
 	var err error
 	if l == nil {
 		l, err = readWAL(ctx, d.WALDir, live)
 	}
-	if err == nil && live && !l.whole {
-		l, err = readWAL(ctx, d.WALDir, live) // etcd may have cut or purged a file meanwhile
+	if err == nil && live && !l.intact {
+		l, err = readWAL(ctx, d.WALDir, live) // etcd may have rotated or purged a file during the read
 	}
 	if err != nil {
-		why := err.Error()
+		why := i18n.ErrorText(err)
 		if errors.Is(err, fs.ErrNotExist) {
-			why = "the folder of the log does not exist"
-			d.Damage = append(d.Damage, cluster.Damage{Kind: cluster.DamageWALMissing, File: d.WALDir, Offset: -1, What: why + movedLog(d.WALDir)})
+			why = i18n.Textf("the WAL directory does not exist")
+			d.Damage = append(d.Damage, newDamage(cluster.DamageWALMissing, d.WALDir, -1, withMissingWALHint(why, d.WALDir)))
 		}
 		d.ClusterID, d.MemberID = cluster.Unknown[cluster.ID]("%s", why), cluster.Unknown[cluster.ID]("%s", why)
 		d.Log = cluster.Unknown[cluster.Log]("%s", why)
@@ -240,53 +244,51 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	c, m, err := l.ids()
 	d.ClusterID, d.MemberID = cluster.From(c, err), cluster.From(m, err)
 	if len(l.segments) == 0 {
-		d.Log = cluster.Unknown[cluster.Log]("the log has no file that can be read")
+		d.Log = cluster.Unknown[cluster.Log]("the WAL has no readable file")
 		return
 	}
-	var strange []cluster.Damage
+	var mismatch []cluster.Damage
 	if d.DB.OK && d.Received == "" {
-		strange = l.beside(&d.DB.Value, d.MemberID)
-		if len(strange) == 0 && !live {
-			strange = l.planted(ctx, dbPath, d.DB.Value)
+		mismatch = l.checkAgainstDB(&d.DB.Value, d.MemberID)
+		if len(mismatch) == 0 && !live {
+			mismatch = l.checkCopiedSnapshot(ctx, dbPath, d.DB.Value)
 		}
-		if live && len(strange) > 0 && strange[0].Kind != cluster.DamageOldMembers {
-			strange = nil // what moves is judged when it stands
+		if live && len(mismatch) > 0 && mismatch[0].Kind != cluster.DamageOldMembers {
+			mismatch = nil // the files are changing, so a mismatch proves nothing until etcd stops
 		}
-		d.Damage = append(d.Damage, strange...)
+		d.Damage = append(d.Damage, mismatch...)
 	}
 	log := logFacts(l, d.DB)
 	log.Exact = log.RevisionsBeyondDB == 0
-	if made != nil && made.known {
-		log.RevisionsBeyondDB, log.Exact = made.made, true
+	if predicted != nil && predicted.exact {
+		log.RevisionsBeyondDB, log.Exact = predicted.revisions, true
 	}
-	if len(strange) > 0 && strange[0].Kind == cluster.DamageOtherLog {
-		log = logFacts(l, cluster.Unknown[cluster.DB]("of another life"))
-		log.RevisionsBeyondDB, log.Exact = 0, false // they lead nowhere together
+	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog {
+		log = logFacts(l, cluster.Unknown[cluster.DB]("the db belongs to another history"))
+		log.RevisionsBeyondDB, log.Exact = 0, false // this WAL cannot be replayed on this db
 	}
 	// After its first snapshot, a leader sends new members its db. etcd 3.6 and later also take
 	// snapshots in memory, which the files do not show.
 	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.lacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
-	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || begunAfterDB(log, db.Value)) {
-		d.Damage = append(d.Damage, cluster.Damage{
-			Kind: cluster.DamageBehind, File: d.WALDir, Offset: -1,
-			What: fmt.Sprintf("the log ends at entry %d but the db has applied entry %d", log.LastIndex, db.Value.ConsistentIndex),
-		})
+	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || walRestartedAfterDB(log, db.Value)) {
+		d.Damage = append(d.Damage, newDamage(cluster.DamageBehind, d.WALDir, -1,
+			i18n.Textf("the WAL ends at entry %d, but the db has applied entry %d", log.LastIndex, db.Value.ConsistentIndex)))
 	}
 }
 
-// begunAfterDB reports whether a running etcd has started a new log beside a db with data.
-// Its db may be ahead of its log for a moment, but then the log has writes or a snapshot.
-func begunAfterDB(log cluster.Log, db cluster.DB) bool {
+// walRestartedAfterDB reports whether a running etcd has started a new WAL next to a db that has
+// data. A db can briefly be ahead of its WAL, but then the WAL contains writes or a snapshot.
+func walRestartedAfterDB(log cluster.Log, db cluster.DB) bool {
 	return log.FirstIndex == 1 && log.SnapshotIndex == 0 && db.Revision > 2*(log.Writes+1)
 }
 
 func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
 	first := l.runs[0]
 	log := cluster.Log{
-		Segments: l.segments, Whole: l.whole,
+		Segments: l.segments, Whole: l.intact,
 		Term: l.hard.GetTerm(), Vote: cluster.ID(l.hard.GetVote()), Commit: l.hard.GetCommit(),
-		SnapshotIndex: l.snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.fromBirth(), Restored: l.restoredAt(), Forced: l.forced,
+		SnapshotIndex: l.snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.startsAtBootstrap(), Restored: l.restoredAt(), Forced: l.forced,
 	}
 	if first.count() > 0 {
 		log.FirstIndex, log.LastTerm = first.base+1, first.at(first.last()).term
@@ -296,7 +298,7 @@ func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
 	if db.OK {
 		applied = db.Value.ConsistentIndex
 		log.ReachIndex, log.ReachTerm = applied, db.Value.Term
-		if r, ok := l.from(applied); ok && r.last() > applied {
+		if r, ok := l.runFrom(applied); ok && r.last() > applied {
 			log.ReachIndex, log.ReachTerm = r.last(), r.at(r.last()).term
 		}
 	}
@@ -314,8 +316,8 @@ func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
 	return log
 }
 
-// dirState tells what lies at a data dir's path. A folder below which there is
-// no file is empty, whatever folders it holds.
+// dirState classifies what is at a data dir's path. A directory tree without any files counts as
+// empty.
 func dirState(ctx context.Context, dataDir, walDir string) (cluster.DirState, error) {
 	info, err := os.Stat(dataDir)
 	switch {
@@ -358,9 +360,8 @@ func dirState(ctx context.Context, dataDir, walDir string) (cluster.DirState, er
 	return cluster.DirForeign, nil
 }
 
-// bytesBelow sums the sizes of the files below the folders; a file that goes
-// away meanwhile does not count.
-func bytesBelow(ctx context.Context, dirs ...string) (int64, error) {
+// totalSize returns the total size of the files under dirs, ignoring files that vanish meanwhile.
+func totalSize(ctx context.Context, dirs ...string) (int64, error) {
 	var sum int64
 	for i, dir := range dirs {
 		if i > 0 && strings.HasPrefix(filepath.Clean(dir), filepath.Clean(dirs[0])+string(filepath.Separator)) {
@@ -385,7 +386,7 @@ func bytesBelow(ctx context.Context, dirs ...string) (int64, error) {
 	return sum, nil
 }
 
-// MountPoint tells whether dir is the root of a file system, or bound there.
+// IsMountPoint reports whether dir is a mount point, including a bind mount.
 func MountPoint(dir string) bool {
 	abs, err := filepath.Abs(dir)
 	if err != nil {

@@ -2,26 +2,25 @@ package datadir
 
 import "hash/maphash"
 
-// tableShards splits a keyTable so that growing needs little room at a time.
+// tableShards is the number of shards in a keyTable. Each grows on its own, which limits peak memory.
 const tableShards = 256
 
-// keyID stands for a key: 128 bits of hash under random seeds, where two of a
-// billion keys meet with a probability below 1e-20. The second number is odd.
+// keyID is a 128-bit hash of a key with random seeds. The chance of any collision among a billion
+// keys is below 1e-20. b is always odd, so the zero keyID is never used.
 type keyID struct{ a, b uint64 }
 
 func (id keyID) shard() int { return int(id.a % tableShards) }
 
-// keyTable maps keys to something small without keeping the keys: it knows them
-// by their IDs. Memory: 16 bytes and the value for each key, and a third to the
-// whole of that again.
+// keyTable is a hash table from keys to small values. It stores only each key's keyID, so it needs
+// 16 bytes plus the value per key, and another 33% to 100% for empty slots.
 type keyTable[V any] struct {
 	seeds  [2]maphash.Seed
 	shards [tableShards]tableShard[V]
-	// slots is the room of all shards, in slots.
+	// slots is the total capacity of all shards.
 	slots int
-	// below has the values of keys that were not asked for here since they were
-	// put there; nil for none. limit is how many slots may be here beside it.
-	below *shelf[V]
+	// disk, if not nil, holds the values that are not in memory. The in-memory values are moved
+	// there whenever slots exceeds limit.
+	disk  *spillTable[V]
 	limit int
 }
 
@@ -43,58 +42,58 @@ func (t *keyTable[V]) id(key []byte) keyID {
 	return keyID{maphash.Bytes(t.seeds[0], key), maphash.Bytes(t.seeds[1], key) | 1}
 }
 
-// at gives the value's place, which is new and zero when the key is; it is
-// valid until the next call.
+// at returns a pointer to key's value, inserting a zero value if the key is new. The pointer is valid
+// until the next call.
 func (t *keyTable[V]) at(key []byte) (v *V, known bool) { return t.atID(t.id(key)) }
 
 func (t *keyTable[V]) atID(id keyID) (v *V, known bool) {
-	if t.below != nil && t.slots > t.limit {
-		t.shed()
+	if t.disk != nil && t.slots > t.limit {
+		t.spillAll()
 	}
 	s := &t.shards[id.shard()]
 	before := len(s.slots)
 	v, known = s.at(id)
 	t.slots += len(s.slots) - before
-	if !known && t.below != nil {
-		*v, known = t.below.look(id)
+	if !known && t.disk != nil {
+		*v, known = t.disk.lookup(id)
 	}
 	return v, known
 }
 
-// shed moves all values to the shelf; an error stays there.
-func (t *keyTable[V]) shed() {
+// spillAll moves all in-memory values to disk. An error is stored in t.disk.
+func (t *keyTable[V]) spillAll() {
 	for i := range t.shards {
-		s := t.below.load(i)
+		s := t.disk.load(i)
 		t.shards[i].each(func(id keyID, v V) {
 			p, _ := s.at(id)
 			*p = v
 		})
 		t.shards[i] = tableShard[V]{}
-		if err := t.below.take(i, &s); err != nil && t.below.err == nil {
-			t.below.err = err
+		if err := t.disk.store(i, &s); err != nil && t.disk.err == nil {
+			t.disk.err = err
 		}
 	}
 	t.slots = 0
 }
 
-// look gives the value of a key, without making a place for it.
-func (t *keyTable[V]) look(key []byte) (v V, known bool) {
+// lookup returns key's value without inserting it.
+func (t *keyTable[V]) lookup(key []byte) (v V, known bool) {
 	id := t.id(key)
-	if v, known = t.shards[id.shard()].look(id); known || t.below == nil {
+	if v, known = t.shards[id.shard()].lookup(id); known || t.disk == nil {
 		return v, known
 	}
-	return t.below.look(id)
+	return t.disk.lookup(id)
 }
 
-// err is what was met below.
+// err returns any error from the on-disk table.
 func (t *keyTable[V]) err() error {
-	if t == nil || t.below == nil {
+	if t == nil || t.disk == nil {
 		return nil
 	}
-	return t.below.err
+	return t.disk.err
 }
 
-// at gives the place of an ID's value, which may be new.
+// at returns a pointer to id's value, inserting a zero value if id is new.
 func (s *tableShard[V]) at(id keyID) (v *V, known bool) {
 	if 4*(s.used+1) > 3*len(s.slots) {
 		s.grow()
@@ -108,7 +107,7 @@ func (s *tableShard[V]) at(id keyID) (v *V, known bool) {
 	return &slot.v, false
 }
 
-func (s *tableShard[V]) look(id keyID) (v V, known bool) {
+func (s *tableShard[V]) lookup(id keyID) (v V, known bool) {
 	if len(s.slots) == 0 {
 		return v, false
 	}
@@ -116,7 +115,7 @@ func (s *tableShard[V]) look(id keyID) (v V, known bool) {
 	return slot.v, slot.b != 0
 }
 
-// home is where the search for an ID begins among n slots.
+// home returns the slot at which linear probing for id starts in a shard of n slots.
 func (id keyID) home(n int) int { return int((id.a / tableShards) % uint64(n)) }
 
 func (s *tableShard[V]) find(id keyID) *tableSlot[V] {
@@ -141,7 +140,7 @@ func (s *tableShard[V]) grow() {
 	}
 }
 
-// each visits every value, in no order.
+// each calls visit for every value, in no particular order.
 func (s *tableShard[V]) each(visit func(id keyID, v V)) {
 	for i := range s.slots {
 		if slot := &s.slots[i]; slot.b != 0 {
@@ -150,7 +149,7 @@ func (s *tableShard[V]) each(visit func(id keyID, v V)) {
 	}
 }
 
-// reset empties a shard and keeps its room.
+// reset empties the shard but keeps its capacity.
 func (s *tableShard[V]) reset() {
 	clear(s.slots)
 	s.used = 0

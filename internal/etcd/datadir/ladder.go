@@ -14,140 +14,142 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Level is a rung of the check ladder; each needs those below it.
+// Level is the depth of a check. Each level includes those below it.
 type Level int
 
-// The rungs.
+// The check levels.
 const (
-	// L0 is size and shape: a file that claims to be a db and is as long as
-	// it says; in a data dir, a log beside it.
+	// L0 checks size and format: the file has a db header and is as long as that says. A data dir
+	// must also have a WAL.
 	L0 Level = iota
-	// L1 is the digest: the sha256 trailer, and one from a manifest.
+	// L1 checks the checksums: the SHA-256 trailer, and the checksum from a manifest if given.
 	L1
-	// L2 is the structure: every reachable page, the freelist, both meta
-	// pages; in a data dir, every record of the log.
+	// L2 checks the structure: every reachable page, the freelist and both meta pages. In a data
+	// dir, it also checks every WAL record.
 	L2
-	// L3 is the content: every revision in order, every record as etcd writes
-	// it, every value as CheckOptions.Decode understands it, leases, users and
-	// roles consistent, and the values that etcd parses at its start.
+	// L3 checks the content: the order of revisions, every record, every value (with
+	// CheckOptions.Decode), leases, users and roles, and the values that etcd parses at startup.
 	L3
-	// L4 starts a real etcd, built in, on a copy, and compares HashKV, the
-	// count of keys and the revision with what the file itself says.
+	// L4 starts an embedded etcd on a copy, and compares its HashKV, key count and revision with
+	// those computed from the file.
 	L4
 )
 
 func (l Level) String() string { return fmt.Sprintf("L%d", int(l)) }
 
-// ParseLevel reads "L0" to "L4".
+// ParseLevel parses "L0" to "L4", ignoring case.
 func ParseLevel(s string) (Level, error) {
 	for l := L0; l <= L4; l++ {
 		if strings.EqualFold(s, l.String()) {
 			return l, nil
 		}
 	}
-	return 0, i18n.Errorf("read level %q: use one of L0, L1, L2, L3, L4", s)
+	return 0, i18n.Errorf("invalid level %q: use one of L0, L1, L2, L3, L4", s)
 }
 
-// CheckOptions say how far a check goes.
+// CheckOptions configures [Check].
 type CheckOptions struct {
 	Level Level
-	// SHA256 is the digest in hex that the whole file must have, from a
-	// manifest; empty for none.
+	// SHA256 is the expected checksum of the whole file in hex, usually from a manifest. It is optional.
 	SHA256 string
-	// SkipHashCheck does not miss a sha256 trailer, as a db lacks that was
-	// copied from a data dir; one that is there and wrong still counts.
+	// SkipHashCheck accepts a file without a SHA-256 trailer, such as a db copied from a data dir. A
+	// wrong trailer still fails the check.
 	SkipHashCheck bool
-	// ForRestore asks only whether Salvor can restore it: versions and marks that a
-	// restore writes anew are not judged.
+	// ForRestore checks only whether Salvor can restore the file. It ignores the versions and other
+	// metadata that a restore rewrites.
 	ForRestore bool
-	// WALDir is the folder of a data dir's log; empty means member/wal in it.
+	// WALDir is the WAL directory of a data dir, by default member/wal.
 	WALDir string
-	// Decode judges a stored value by its key, on L3: the error says what is
-	// wrong, encrypted that it could not be looked into. It is called for
-	// every revision that is not a deletion, from one goroutine. nil judges
-	// nothing.
+	// Decode, if not nil, validates a stored value at level L3. It returns an error if the value is
+	// invalid, and encrypted if it could not be examined. It is called from a single goroutine, for
+	// every record except tombstones.
 	Decode func(key, value []byte) (encrypted bool, err error)
-	// Scratch is a folder for L4's copy, and for what does not fit in memory
-	// of a db with very many keys; empty means the system's temporary folder.
-	// Both are removed.
+	// Scratch is the directory for L4's copy and for spilling large key sets. The default is the
+	// system's temporary directory. The files are removed afterwards.
 	Scratch string
 }
 
-// RungState is how a rung ended.
+// LevelState is the outcome of one level of a check.
 type RungState string
 
-// The states of a rung.
+// The outcomes of a level.
 const (
 	RungPassed  RungState = "passed"
 	RungFailed  RungState = "failed"
 	RungSkipped RungState = "skipped"
 )
 
-// Rung is the result of one level.
+// LevelResult is the result of one level of a check.
 type Rung struct {
 	Level Level `json:"-"`
-	// Name is "L0" to "L4", What what it is about.
-	Name  string    `json:"level"`
-	What  string    `json:"what"`
-	State RungState `json:"state"`
-	// Note tells figures, or why the rung failed or was skipped.
-	Note   string           `json:"note,omitempty"`
-	Damage []cluster.Damage `json:"damage,omitempty"`
+	// Name is the level, "L0" to "L4".
+	Name string `json:"level"`
+	// What describes what the level checks, in English.
+	What string `json:"what"`
+	// WhatText is What as a translatable message.
+	WhatText i18n.Text `json:"whatText,omitzero"`
+	State    RungState `json:"state"`
+	// Note gives statistics, or the reason why the level failed or was skipped, in English.
+	Note string `json:"note,omitempty"`
+	// NoteText is Note as a translatable message.
+	NoteText i18n.Text        `json:"noteText,omitzero"`
+	Damage   []cluster.Damage `json:"damage,omitempty"`
 }
 
-// CheckReport is the result of a check. Passed is true when no rung failed.
+// CheckReport is the result of a check. Passed is true if no level failed.
 type CheckReport struct {
-	// Path is what was asked for.
+	// Path is the file or data dir that was checked.
 	Path string `json:"path"`
-	// PathBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	// PathBytes is the raw path. It is set only if the path is not valid UTF-8.
 	PathBytes []byte `json:"pathBytes,omitempty"`
 	// DB is the path of the db that was read.
 	DB     string `json:"db"`
 	Rungs  []Rung `json:"rungs"`
 	Passed bool   `json:"passed"`
-	// SHA256 and Trailer are those of a snapshot file; empty below L1.
+	// SHA256 is the checksum of the whole file, and Trailer the state of its checksum trailer. Both
+	// are empty below L1.
 	SHA256  string          `json:"sha256,omitempty"`
 	Trailer cluster.Trailer `json:"trailer,omitempty"`
-	// Revision, CompactRevision, Keys (live), Records (revisions) and Free (bytes in pages
-	// that nothing uses) are known from L2 on; Encrypted, the values that could not be
-	// looked into, from L3 on.
+	// Revision, CompactRevision, Keys (live keys), Records (all stored revisions) and Free (bytes in
+	// unused pages) are set from L2 on. Encrypted, the number of values that could not be examined,
+	// is set from L3 on.
 	Revision        int64 `json:"revision"`
 	CompactRevision int64 `json:"compactRevision"`
 	Keys            int64 `json:"keys"`
 	Records         int64 `json:"records"`
 	Encrypted       int64 `json:"encrypted,omitempty"`
 	Free            int64 `json:"free"`
-	// HashKV is the hash at Revision, known from L4 on.
+	// HashKV is the hash at Revision. It is set at L4.
 	HashKV *KVHash `json:"hashKV,omitempty"`
 }
 
-// Damaged tells that damage was found. A db of a newer etcd fails without any.
+// Damaged reports whether any damage was found. A db from a newer etcd fails the check without damage.
 func (r CheckReport) Damaged() bool {
 	return slices.ContainsFunc(r.Rungs, func(x Rung) bool { return len(x.Damage) > 0 })
 }
 
-// Check climbs the ladder with a snapshot file, a db file or the data dir of a
-// stopped member, which it only reads, once, in sequence. Damage makes a rung
-// fail and is listed there; a rung that needs a failed one is skipped. The
-// error is for what could not be looked at, ErrInUse among it.
+// Check verifies a snapshot file, a db file or a stopped member's data dir up to o.Level, without
+// modifying it. Levels L1 to L3 share one sequential read. Damage fails a level and is listed in its
+// result, and levels that depend on a failed one are skipped. An error, such as ErrInUse, means that
+// the files could not be examined.
 func Check(ctx context.Context, path string, o CheckOptions) (CheckReport, error) {
-	c := ladder{o: o, report: CheckReport{Path: path, PathBytes: cluster.Inexact(path), DB: path, Passed: true}}
-	if err := c.climb(ctx); err != nil {
+	c := levelChecker{o: o, report: CheckReport{Path: path, PathBytes: cluster.Inexact(path), DB: path, Passed: true}}
+	if err := c.run(ctx); err != nil {
 		return c.report, i18n.Errorf("check %s: %w", path, err)
 	}
 	return c.report, nil
 }
 
-// ladder is one check.
-type ladder struct {
+// levelChecker holds the state of one call to Check.
+type levelChecker struct {
 	o      CheckOptions
 	report CheckReport
-	// dir is true for a data dir, bare for a db that no trailer belongs to.
+	// dir is set for a data dir. bare is set for a member's db, which is not expected to have a trailer.
 	dir, bare bool
 	log       *walLog
 }
 
-func (c *ladder) climb(ctx context.Context) error {
+func (c *levelChecker) run(ctx context.Context) error {
 	info, err := os.Stat(c.report.Path)
 	if err != nil {
 		return err
@@ -163,21 +165,25 @@ func (c *ladder) climb(ctx context.Context) error {
 	c.bare = c.bare || strings.HasSuffix(abs, filepath.Join("member", "snap", "db"))
 	p, err := openPages(c.report.DB)
 	if err != nil {
-		return c.unopened(err)
+		return c.failOpen(err)
 	}
 	defer p.close()
 	if p.inUse {
 		return ErrInUse
 	}
-	if err := c.shape(ctx, p); err != nil {
+	if err := c.checkFormat(ctx, p); err != nil {
 		return err
 	}
-	return c.walk(ctx, p)
+	return c.checkFile(ctx, p)
 }
 
-// add notes a rung, which fails when it has damage.
-func (c *ladder) add(l Level, what, note string, damage []cluster.Damage) *Rung {
-	r := Rung{Level: l, Name: l.String(), What: what, State: RungPassed, Note: note, Damage: damage}
+// add records the result of a level. The level fails if there is damage.
+func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *Rung {
+	what := l.description()
+	r := Rung{
+		Level: l, Name: l.String(), What: what.String(), WhatText: what,
+		State: RungPassed, Note: note.String(), NoteText: note, Damage: damage,
+	}
 	if len(damage) > 0 {
 		r.State, c.report.Passed = RungFailed, false
 	}
@@ -185,28 +191,40 @@ func (c *ladder) add(l Level, what, note string, damage []cluster.Damage) *Rung 
 	return &c.report.Rungs[len(c.report.Rungs)-1]
 }
 
-// skip notes the rungs that cannot be climbed.
-func (c *ladder) skip(from Level, why string) {
+// skip records every requested level starting at from as skipped.
+func (c *levelChecker) skip(from Level, why i18n.Text) {
 	for l := from; l <= c.o.Level; l++ {
-		c.add(l, rungNames[l], why, nil).State = RungSkipped
+		c.add(l, why, nil).State = RungSkipped
 	}
 }
 
-var rungNames = [...]string{"size and shape", "digest", "structure of every page", "records and objects", "a real etcd on a copy"}
+// description returns what the level checks.
+func (l Level) description() i18n.Text {
+	return [...]i18n.Text{
+		L0: i18n.Textf("size and format"),
+		L1: i18n.Textf("checksum"),
+		L2: i18n.Textf("page structure"),
+		L3: i18n.Textf("records and objects"),
+		L4: i18n.Textf("etcd starts on a copy"),
+	}[l]
+}
 
-// unopened judges a file that cannot be read as a db.
-func (c *ladder) unopened(err error) error {
+// joinNotes joins the parts of a level's note.
+func joinNotes(notes ...i18n.Text) i18n.Text { return i18n.Join(notes, "; ") }
+
+// failOpen fails L0 for a file that cannot be opened as a db. It returns err if that is not damage.
+func (c *levelChecker) failOpen(err error) error {
 	d, ok := asDamage(c.report.DB, err)
 	if !ok {
 		return err
 	}
-	c.add(L0, rungNames[L0], err.Error(), []cluster.Damage{d})
-	c.skip(L1, "the file cannot be read as a db")
+	c.add(L0, i18n.ErrorText(err), []cluster.Damage{d})
+	c.skip(L1, i18n.Textf("the file cannot be read as a db"))
 	return nil
 }
 
-// shape is L0.
-func (c *ladder) shape(ctx context.Context, p *pageFile) error {
+// checkFormat runs level L0.
+func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 	var damage []cluster.Damage
 	if c.dir {
 		dir := c.o.WALDir
@@ -216,7 +234,7 @@ func (c *ladder) shape(ctx context.Context, p *pageFile) error {
 		l, err := readWAL(ctx, dir, false)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
-			damage = append(damage, cluster.Damage{Kind: cluster.DamageWALMissing, File: dir, Offset: -1, What: "the folder of the log does not exist"})
+			damage = append(damage, newDamage(cluster.DamageWALMissing, dir, -1, i18n.Textf("the WAL directory does not exist")))
 		case err != nil:
 			return err
 		default:
@@ -229,39 +247,39 @@ func (c *ladder) shape(ctx context.Context, p *pageFile) error {
 		}
 	}
 	pages := int64(p.meta.end) * int64(p.meta.pageSize)
-	note := fmt.Sprintf("%d bytes, %d pages of %d", p.size, p.meta.end, p.meta.pageSize)
+	note := i18n.Textf("%d bytes, %d pages of %d bytes", p.size, p.meta.end, p.meta.pageSize)
 	if over := p.size - pages; over > 0 && !c.bare && over != trailerSize {
-		note += fmt.Sprintf("; %d bytes follow the last page", over)
+		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", over))
 	}
-	c.add(L0, rungNames[L0], note, damage)
+	c.add(L0, note, damage)
 	return nil
 }
 
-// walk reads the whole file once, for L1, L2 and L3 together.
-func (c *ladder) walk(ctx context.Context, p *pageFile) error {
+// checkFile runs the levels above L0. L1, L2 and L3 share one read of the file.
+func (c *levelChecker) checkFile(ctx context.Context, p *pageFile) error {
 	if c.o.Level < L1 || (c.o.Level == L1 && c.bare && c.o.SHA256 == "") {
-		c.skip(L1, "a db in a data dir carries no digest")
+		c.skip(L1, i18n.Textf("a db in a data dir has no checksum"))
 		return nil
 	}
-	f := feedOf(c.report.DB, p.size)
+	f := newHashScan(c.report.DB, p.size)
 	f.hash = !c.bare || c.o.SHA256 != ""
 	if c.o.Level == L1 {
 		if err := f.run(ctx); err != nil {
 			return err
 		}
-		c.digest(f)
+		c.checkChecksum(f)
 		return nil
 	}
 	db, factErr := dbFacts(ctx, p)
-	var found checked
-	feedErr, err := beside(ctx, p, &f, func(ctx context.Context) (err error) {
-		found, err = check(ctx, p, db.CompactRevision, checking{extra: c.decoder(), dir: c.o.Scratch})
+	var found checkResult
+	scanErr, err := walkDuringScan(ctx, p, &f, func(ctx context.Context) (err error) {
+		found, err = check(ctx, p, db.CompactRevision, checkOptions{extra: c.decoder(), dir: c.o.Scratch})
 		return err
 	})
-	if ctx.Err() != nil || feedErr != nil {
-		return errors.Join(ctx.Err(), feedErr)
+	if ctx.Err() != nil || scanErr != nil {
+		return errors.Join(ctx.Err(), scanErr)
 	}
-	c.digest(f)
+	c.checkChecksum(f)
 	var d *defect
 	if errors.As(errors.Join(err, factErr), &d) {
 		found.defects = append(found.defects, d)
@@ -269,19 +287,19 @@ func (c *ladder) walk(ctx context.Context, p *pageFile) error {
 		return errors.Join(err, factErr)
 	}
 	c.report.Revision, c.report.CompactRevision = db.Revision, db.CompactRevision
-	c.report.Keys, c.report.Records, c.report.Free = found.keys, found.records, found.pages*int64(p.meta.pageSize)
-	c.structure(found, db.ConsistentIndex)
+	c.report.Keys, c.report.Records, c.report.Free = found.keys, found.records, found.freePages*int64(p.meta.pageSize)
+	c.checkStructure(found, db.ConsistentIndex)
 	if c.o.Level < L3 {
 		return nil
 	}
-	if err := c.content(ctx, p, found); err != nil {
+	if err := c.checkContent(ctx, p, found); err != nil {
 		return err
 	}
-	return c.boot(ctx)
+	return c.checkBoot(ctx)
 }
 
-// decoder counts what is encrypted.
-func (c *ladder) decoder() func(key, value []byte) error {
+// decoder wraps CheckOptions.Decode to count the encrypted values. It returns nil below L3.
+func (c *levelChecker) decoder() func(key, value []byte) error {
 	if c.o.Decode == nil || c.o.Level < L3 {
 		return nil
 	}
@@ -294,92 +312,81 @@ func (c *ladder) decoder() func(key, value []byte) error {
 	}
 }
 
-// digest is L1.
-func (c *ladder) digest(f feed) {
+// checkChecksum runs level L1.
+func (c *levelChecker) checkChecksum(f fileScan) {
 	if !f.hash {
-		c.add(L1, rungNames[L1], "a db in a data dir carries no digest", nil).State = RungSkipped
+		c.add(L1, i18n.Textf("a db in a data dir has no checksum"), nil).State = RungSkipped
 		return
 	}
 	c.report.SHA256, c.report.Trailer = f.sum, f.trailer
 	var damage []cluster.Damage
-	bad := func(off int64, what string) {
-		damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: c.report.DB, Offset: off, What: what})
+	bad := func(off int64, what i18n.Text) {
+		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, off, what))
 	}
 	given := strings.ToLower(c.o.SHA256)
 	if f.trailer == cluster.TrailerMissing && given == "" && c.o.SkipHashCheck {
-		c.add(L1, rungNames[L1], "the file has no trailer, and none was asked for", nil).State = RungSkipped
+		c.add(L1, i18n.Textf("the file has no trailer, and none is required"), nil).State = RungSkipped
 		return
 	}
 	switch {
 	case given != "" && given != f.sum:
-		bad(-1, "the file's sha256 is "+f.sum+", not the one that was given: it is another file, or a damaged one")
+		bad(-1, i18n.Textf("the file's sha256 is %s, which is not the expected one: it is damaged or a different file", f.sum))
 	case f.trailer == cluster.TrailerWrong:
-		bad(f.body, "the sha256 trailer does not match: some byte before it was changed since the snapshot was taken")
+		bad(f.body, i18n.Textf("the sha256 trailer does not match: the file has changed since the snapshot was taken"))
 	case f.trailer == cluster.TrailerMissing && given == "" && !c.bare:
-		bad(f.body, "the sha256 trailer is missing: the file was cut, or is no snapshot but a copied db")
+		bad(f.body, i18n.Textf("the sha256 trailer is missing: the file is truncated, or it is a copied db rather than a snapshot"))
 	}
-	c.add(L1, rungNames[L1], "trailer "+string(f.trailer), damage)
+	c.add(L1, i18n.Textf("trailer %s", trailerState(f.trailer)), damage)
 }
 
-// structure is L2.
-func (c *ladder) structure(found checked, applied uint64) {
-	damage := append(c.damages(found.defects), found.freeDamage(c.report.DB)...)
-	note := fmt.Sprintf("%d bytes in use, %d in free pages", found.inUse, c.report.Free)
+// checkStructure runs level L2.
+func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
+	damage := append(defectsToDamage(c.report.DB, found.defects), found.freeListDamage(c.report.DB)...)
+	note := i18n.Textf("%d bytes in use, %d in free pages", found.inUse, c.report.Free)
 	if c.log != nil {
 		for _, d := range c.log.damage {
 			if d.Kind != cluster.DamageWALMissing {
 				damage = append(damage, d)
 			}
 		}
-		note += fmt.Sprintf("; %d segments of the log", len(c.log.segments))
+		note = joinNotes(note, i18n.Plural(len(c.log.segments), "%d WAL segment", "%d WAL segments"))
 		if snap := c.log.snapshot(); snap > applied && len(found.defects) == 0 {
-			damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: c.report.DB, Offset: -1, What: fmt.Sprintf(
-				"the db has applied entry %d, but the log's newest snapshot is of entry %d: it is an older db, and etcd refuses to start from it; `salvor snapshot salvage` replays the log, where that goes back far enough", applied, snap)})
+			damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1, i18n.Textf(
+				"the db has applied entry %d, but the WAL's latest snapshot is at entry %d: etcd refuses to start from an outdated db; `salvor snapshot salvage` can replay the WAL if it goes back far enough", applied, snap)))
 		}
 	}
-	c.add(L2, rungNames[L2], note, damage)
+	c.add(L2, note, damage)
 }
 
-func (c *ladder) damages(list []*defect) []cluster.Damage {
-	var damage []cluster.Damage
-	known := map[defect]bool{}
-	for _, d := range list {
-		if !known[*d] {
-			known[*d] = true
-			damage = append(damage, cluster.Damage{Kind: cluster.DamageDB, File: c.report.DB, Offset: d.offset, What: d.what})
-		}
-	}
-	return damage
-}
-
-// content is L3.
-func (c *ladder) content(ctx context.Context, p *pageFile, found checked) error {
-	list, newer := found.content, ""
-	if found.all != nil && len(found.defects) == 0 {
-		more, err := consistent(ctx, p, found.all, found.h)
+// checkContent runs level L3.
+func (c *levelChecker) checkContent(ctx context.Context, p *pageFile, found checkResult) error {
+	list, newer := found.content, i18n.Text{}
+	if found.buckets != nil && len(found.defects) == 0 {
+		more, err := checkReferences(ctx, p, found.buckets, found.checker)
 		if err != nil {
 			return err
 		}
-		start, why, err := c.atStart(ctx, p, found.all)
+		start, why, err := c.checkStartValues(ctx, p, found.buckets)
 		if err != nil {
 			return err
 		}
 		list, newer = slices.Concat(list, more, start), why
 	}
-	note := fmt.Sprintf("%d revisions, %d live keys", found.records, found.keys)
+	note := i18n.Textf("%d revisions, %d live keys", found.records, found.keys)
 	if c.o.Decode == nil {
-		note += "; values were not decoded"
+		note = joinNotes(note, i18n.Textf("values were not decoded"))
 	} else if c.report.Encrypted > 0 {
-		note += fmt.Sprintf("; %d values are encrypted", c.report.Encrypted)
+		note = joinNotes(note, i18n.Plural(c.report.Encrypted, "%d value is encrypted", "%d values are encrypted"))
 	}
-	r := c.add(L3, rungNames[L3], note, c.damages(list))
-	if newer != "" {
-		r.State, r.Note, c.report.Passed = RungFailed, note+"; "+newer, false
+	r := c.add(L3, note, defectsToDamage(c.report.DB, list))
+	if !newer.IsZero() {
+		note = joinNotes(note, newer)
+		r.State, r.Note, r.NoteText, c.report.Passed = RungFailed, note.String(), note, false
 	}
 	return nil
 }
 
-// leaseID reads the key of a lease (server/lease, int64ToBytes).
+// leaseID parses a key of the lease bucket (server/lease, int64ToBytes).
 func leaseID(key []byte) (int64, bool) {
 	if len(key) != 8 {
 		return 0, false

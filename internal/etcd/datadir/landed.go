@@ -13,51 +13,49 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// landedFormat changes with what a snapshot is checked for: what an older salvor
-// has noted counts for nothing then.
-const landedFormat = 3
+// verifiedFormat must be increased whenever the checks on a snapshot change, so that the results
+// cached by older versions of Salvor are ignored.
+const verifiedFormat = 3
 
-// Landed is what was found out of a snapshot file when it came to this machine.
-// It lies beside the file, in PATH.landed.json, and counts for as long as the
-// file is in the state in which it was checked: then nobody has to read all of it
-// again. Only a snapshot that is right in everything has one.
+// Verified caches the result of verifying a snapshot file when this host received it. It is stored
+// in PATH.landed.json and stays valid while the file is unchanged, which saves reading the whole file
+// again. It is written only for a snapshot that passed every check.
 type Landed struct {
 	Format int            `json:"format"`
 	Path   string         `json:"path"`
 	File   durable.FileID `json:"file"`
-	// Snapshot is what InspectSnapshot would give, Content what is live in it.
+	// Snapshot is what InspectSnapshot would return, and Content the fingerprint of the live keys.
 	Snapshot cluster.SnapshotFacts `json:"snapshot"`
 	Content  cluster.Content       `json:"content"`
-	// Inputs is a digest of what Snapshot.Hazards was held against.
+	// Inputs is a hash of the inputs from which Snapshot.Hazards was computed.
 	Inputs string `json:"inputs,omitempty"`
 }
 
-// Arrived is what who stored a file has found out of it while he wrote it.
+// Received is what the receiver of a file learned about it while writing it.
 type Arrived struct {
-	// File is the state in which he left it.
+	// File identifies the state of the file when the write finished.
 	File   durable.FileID `json:"file,omitzero"`
 	SHA256 string         `json:"sha256"`
-	// Sealed tells that it ends in the SHA-256 of all before.
+	// Sealed is true if the file ends with the SHA-256 of its preceding bytes.
 	Sealed bool `json:"sealed"`
 }
 
-// Land checks a snapshot file that has just come: what InspectSnapshot does, the
-// fingerprint of what is live, and each for every live key in the order of keys;
-// both are valid during the call only. What was digested while it was written is
-// not digested again, if the file is still in that state. The error says what is
-// wrong with the snapshot, or that it changed meanwhile.
+// VerifyReceived verifies a snapshot file that has just been received, as [InspectSnapshot] does, and
+// computes the fingerprint of its live keys. It calls each for every live key in key order; key and
+// value are valid only during the call. The checksum in a is reused if the file has not changed since.
+// It fails if the snapshot is invalid or changes during the check.
 func Land(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
-	l, err := land(ctx, path, a, each)
+	l, err := verifyReceived(ctx, path, a, each)
 	if err != nil {
-		return Landed{}, i18n.Errorf("check what has landed: %w", err)
+		return Landed{}, i18n.Errorf("verify the received snapshot: %w", err)
 	}
 	return l, nil
 }
 
-func land(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
-	l := Landed{Format: landedFormat, Path: filepath.Clean(path)}
+func verifyReceived(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
+	l := Landed{Format: verifiedFormat, Path: filepath.Clean(path)}
 	var err error
-	if l.File, err = settled(ctx, path); err != nil {
+	if l.File, err = settledFileID(ctx, path); err != nil {
 		return l, err
 	}
 	info, err := os.Stat(path)
@@ -67,7 +65,7 @@ func land(ctx context.Context, path string, a Arrived, each func(key, value []by
 	s := &l.Snapshot
 	*s = cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), SHA256: a.SHA256, Trailer: cluster.TrailerGood}
 	if a.File != l.File || !a.Sealed {
-		if s.SHA256, s.Trailer, err = digest(ctx, path); err != nil {
+		if s.SHA256, s.Trailer, err = hashFile(ctx, path); err != nil {
 			return l, err
 		}
 	}
@@ -78,14 +76,14 @@ func land(ctx context.Context, path string, a Arrived, each func(key, value []by
 		return l, err
 	}
 	if now, err := durable.Identify(path); err != nil || now != l.File {
-		return l, errors.Join(i18n.Errorf("%s changed while it was read", path), err)
+		return l, errors.Join(i18n.Errorf("%s changed while it was being read", path), err)
 	}
 	return l, nil
 }
 
-// settled gives the state of a file, after a moment in which a change would not
-// show in it.
-func settled(ctx context.Context, path string) (durable.FileID, error) {
+// settledFileID returns the file's ID once its timestamps are old enough that any further write would
+// change them.
+func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 	for {
 		id, err := durable.Identify(path)
 		if err != nil || id.Settled(time.Now().UnixNano()) {
@@ -99,7 +97,7 @@ func settled(ctx context.Context, path string) (durable.FileID, error) {
 	}
 }
 
-// read walks through the file once, and through what is live in it.
+// read verifies the whole file in one walk, and then reads its live records.
 func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 	p, err := openPages(l.Path)
 	if err != nil {
@@ -109,21 +107,21 @@ func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 	if p.inUse {
 		return ErrInUse
 	}
-	p.ahead.on = true // what has just been written need not be warmed
-	live := newSurvey(p, 0, "")
+	p.window.on = true // the file was just written, so it is in the page cache
+	live := newLiveIndex(p, 0, "")
 	defer live.close()
-	db, damage, err := examine(ctx, p, l.Path, checking{also: live.visitor(false)})
+	db, damage, err := examine(ctx, p, l.Path, checkOptions{also: live.visitor(false)})
 	if err != nil {
 		return err
 	}
 	if len(damage) > 0 {
-		return i18n.Errorf("damaged at %d places, first at byte %d: %s", len(damage), damage[0].Offset, damage[0].What)
+		return i18n.Errorf("found %d defects, the first at byte %d: %s", len(damage), damage[0].Offset, damage[0].WhatText)
 	}
-	live.all = db.walked.all
+	live.buckets = db.checked.buckets
 	if err := live.finish(ctx); err != nil {
 		return err
 	}
-	if l.Content, err = live.contentTo(ctx, db.Revision, each); err != nil {
+	if l.Content, err = live.contentFunc(ctx, db.Revision, each); err != nil {
 		return err
 	}
 	db.Size = l.Snapshot.Size
@@ -131,30 +129,29 @@ func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 	return nil
 }
 
-func landedNote(path string) string { return path + ".landed.json" }
+func verifiedPath(path string) string { return path + ".landed.json" }
 
-// Keep writes down what was found, whole or not at all.
+// Save atomically writes the result next to the snapshot.
 func (l Landed) Keep() error {
 	b, err := json.MarshalIndent(l, "", "  ")
 	if err != nil {
 		return err
 	}
-	if err := durable.WriteFile(landedNote(l.Path), append(b, '\n'), 0o600); err != nil {
-		return i18n.Errorf("the snapshot is sound, but no note of it could be left beside it, so every look reads all of it: %w", err)
+	if err := durable.WriteFile(verifiedPath(l.Path), append(b, '\n'), 0o600); err != nil {
+		return i18n.Errorf("the snapshot is intact, but the result could not be cached next to it, so every observation will read it in full: %w", err)
 	}
 	return nil
 }
 
-// LandedAt gives what was found of a file when it landed; ok is false when
-// nothing was, or when the file is not in that state any more: then it has to be
-// checked anew.
+// LoadVerified returns the cached verification result for a snapshot file. ok is false if there is
+// none or the file has changed since, in which case it must be verified again.
 func LandedAt(path string) (l Landed, ok bool) {
-	b, err := os.ReadFile(landedNote(path))
+	b, err := os.ReadFile(verifiedPath(path))
 	if err != nil || json.Unmarshal(b, &l) != nil {
 		return Landed{}, false
 	}
 	id, err := durable.Identify(path)
-	if err != nil || l.Format != landedFormat || l.Path != noted(filepath.Clean(path)) || id != l.File || l.Snapshot.SHA256 == "" {
+	if err != nil || l.Format != verifiedFormat || l.Path != jsonRoundTrip(filepath.Clean(path)) || id != l.File || l.Snapshot.SHA256 == "" {
 		return Landed{}, false
 	}
 	l.Path, l.Snapshot.Path = filepath.Clean(path), path

@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-func place(t *testing.T, path string, b []byte) {
+func location(t *testing.T, path string, b []byte) {
 	t.Helper()
 	if err := os.WriteFile(path, b, 0o600); err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func place(t *testing.T, path string, b []byte) {
 func (c crashed) lands(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "landed.db")
 	b := must(os.ReadFile(c.saved))(t)
-	place(t, path, b)
+	location(t, path, b)
 	facts, content, err := datadir.InspectContent(t.Context(), path)
 	if err != nil {
 		t.Fatal(err)
@@ -115,7 +115,7 @@ func (c crashed) believed(t *testing.T, l datadir.Landed, b []byte) {
 		if got, ok := datadir.LandedAt(l.Path); ok {
 			t.Errorf("%s: believed %+v", name, got)
 		}
-		place(t, l.Path, b)
+		location(t, l.Path, b)
 		raw = func() []byte { keep(); return must(os.ReadFile(note))(t) }()
 		old = must(os.Stat(l.Path))(t).ModTime()
 	}

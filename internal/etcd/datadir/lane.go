@@ -2,65 +2,64 @@ package datadir
 
 import "context"
 
-// laneBatch is how many events of a lane are handed over at once.
-const laneBatch = 4096
+// asyncBatchSize is the number of events that an asyncTracker processes as one batch.
+const asyncBatchSize = 4096
 
-// lane is a tally that is kept beside who adds to it: what it is told is handed
-// over in batches, each worked off by a goroutine that ends with it. The state
-// of the tally's rules may be looked at after finish only. Memory: that of the
-// tally, and two batches.
-type lane[V comparable, E any] struct {
-	t      *tally[V, E]
-	batch  []keyEvent[E]
-	spare  []keyEvent[E]
-	beside chan error // gives what the batch that is being worked off came to; nil when there is none
+// asyncTracker runs a keyTracker concurrently with its caller. Events are collected in batches, and
+// each batch is processed by a short-lived goroutine. The state of the tracker's rules must not be
+// read until finish returns. It needs the tracker's memory plus two batches.
+type asyncTracker[V comparable, E any] struct {
+	t        *keyTracker[V, E]
+	batch    []keyEvent[E]
+	spare    []keyEvent[E]
+	inFlight chan error // result of the batch in progress, or nil if there is none
 }
 
-// keyEvent is an event of a key.
+// keyEvent is an event together with the key that it applies to.
 type keyEvent[E any] struct {
 	id keyID
 	e  E
 }
 
-func newLane[V comparable, E any](t *tally[V, E]) *lane[V, E] {
-	return &lane[V, E]{t: t}
+func newAsyncTracker[V comparable, E any](t *keyTracker[V, E]) *asyncTracker[V, E] {
+	return &asyncTracker[V, E]{t: t}
 }
 
-// add tells what happened to a key. The error may be that of an event before.
-func (l *lane[V, E]) add(key []byte, e E) error {
+// add queues an event for key. It may return the error of an earlier event.
+func (l *asyncTracker[V, E]) add(key []byte, e E) error {
 	if l.batch == nil {
-		l.batch, l.spare = make([]keyEvent[E], 0, laneBatch), make([]keyEvent[E], 0, laneBatch)
+		l.batch, l.spare = make([]keyEvent[E], 0, asyncBatchSize), make([]keyEvent[E], 0, asyncBatchSize)
 	}
 	l.batch = append(l.batch, keyEvent[E]{l.t.table.id(key), e})
-	if len(l.batch) < laneBatch {
+	if len(l.batch) < asyncBatchSize {
 		return nil
 	}
-	return l.hand()
+	return l.dispatch()
 }
 
-// hand lets the batch be worked off, once the one before is done.
-func (l *lane[V, E]) hand() error {
+// dispatch waits for the previous batch and starts processing the current one.
+func (l *asyncTracker[V, E]) dispatch() error {
 	if err := l.wait(); err != nil {
 		return err
 	}
 	batch := l.batch
 	l.batch, l.spare = l.spare[:0], batch
-	l.beside = make(chan error, 1)
-	go func(done chan<- error) { done <- l.t.addAll(batch) }(l.beside)
+	l.inFlight = make(chan error, 1)
+	go func(done chan<- error) { done <- l.t.addAll(batch) }(l.inFlight)
 	return nil
 }
 
-func (l *lane[V, E]) wait() error {
-	if l.beside == nil {
+func (l *asyncTracker[V, E]) wait() error {
+	if l.inFlight == nil {
 		return nil
 	}
-	err := <-l.beside
-	l.beside = nil
+	err := <-l.inFlight
+	l.inFlight = nil
 	return err
 }
 
-// finish does what is left; see tally.finish.
-func (l *lane[V, E]) finish(ctx context.Context) error {
+// finish processes the remaining events. See keyTracker.finish.
+func (l *asyncTracker[V, E]) finish(ctx context.Context) error {
 	if err := l.wait(); err != nil {
 		return err
 	}
@@ -71,8 +70,8 @@ func (l *lane[V, E]) finish(ctx context.Context) error {
 	return l.t.finish(ctx, nil, nil)
 }
 
-// close gives back what an unfinished lane holds.
-func (l *lane[V, E]) close() {
+// close releases the resources of an unfinished asyncTracker.
+func (l *asyncTracker[V, E]) close() {
 	_ = l.wait()
 	l.t.close()
 }

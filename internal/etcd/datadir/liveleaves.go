@@ -6,52 +6,52 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
-// liveBatch and liveBytes bound what is read beside who goes through what was
-// read before: so many leaves, or the first bytes beyond so many, so that the two
-// seldom wait for each other. A leaf with a large value is a batch by itself.
+// liveBatch and liveBytes limit a prefetched batch: it ends after liveBatch leaves, or with the leaf
+// that takes it to liveBytes. Batches are large enough that reader and consumer rarely wait for each
+// other. A leaf with a very large value can fill a batch on its own.
 const (
 	liveBatch = 512
 	liveBytes = 2 << 20
 )
 
-// keptBuffer is the largest buffer, in bytes, that is kept for another leaf.
-const keptBuffer = 16 << 10
+// maxReusedBuffer is the size in bytes of the largest buffer that is reused for another leaf.
+const maxReusedBuffer = 16 << 10
 
-// liveLeaves reads the leaves of a survey that hold a live record, a batch ahead
-// of who goes through them, with buffers of its own.
+// liveLeaves reads the leaves that contain live records, one batch ahead of the consumer. It has its
+// own page buffers.
 type liveLeaves struct {
-	s    *survey
+	s    *liveIndex
 	p    pageFile
 	keys bucket
-	// leaf is the one to look at next, ordinal the place of its first record in
-	// the row of all.
+	// leaf is the index of the next leaf, and ordinal the position of its first record among all
+	// records.
 	leaf, ordinal int
 	spare         *leafBatch
-	reads         bool // a batch is being read; ready gives it
+	reading       bool // a batch is being read and will arrive on ready
 	ready         chan *leafBatch
 }
 
-// leafBatch is some leaves.
+// leafBatch is a batch of leaves.
 type leafBatch struct {
 	leaves []liveLeaf
 	bufs   [liveBatch][]byte
-	// last tells that no leaf follows; err is why not.
+	// last marks the final batch. err is set if reading stopped early.
 	last bool
 	err  error
 }
 
-// liveLeaf is a leaf that was met before with so many records, and the place of
-// the first.
+// liveLeaf is a leaf page with the ordinal of its first record and the record count from the first
+// walk.
 type liveLeaf struct {
 	page
 	first, records int
 }
 
-// eachLive visits the live records again in the order of revisions, and reads
-// only the leaves that hold one.
-func (s *survey) eachLive(ctx context.Context, visit visitor) error {
-	r := &liveLeaves{s: s, keys: s.all[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
-	r.p = pageFile{f: s.p.f, size: s.p.size, meta: s.p.meta, ahead: window{on: s.p.ahead.on}}
+// eachLive calls visit for each live record in revision order. It reads only the leaves that
+// contain one.
+func (s *liveIndex) eachLive(ctx context.Context, visit visitor) error {
+	r := &liveLeaves{s: s, keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
+	r.p = pageFile{f: s.p.f, size: s.p.size, meta: s.p.meta, window: readWindow{on: s.p.window.on}}
 	defer r.close()
 	r.begin(&leafBatch{})
 	for {
@@ -66,36 +66,36 @@ func (s *survey) eachLive(ctx context.Context, visit visitor) error {
 	}
 }
 
-// begin lets a batch be read.
+// begin starts filling b in the background.
 func (r *liveLeaves) begin(b *leafBatch) {
-	r.reads = true
+	r.reading = true
 	go func() {
 		b.last, b.err = r.fill(b)
 		r.ready <- b
 	}()
 }
 
-// take gives the batch that was read and lets the next be.
+// take waits for the current batch and starts reading the next one.
 func (r *liveLeaves) take() *leafBatch {
 	b := <-r.ready
-	if r.reads = false; !b.last {
+	if r.reading = false; !b.last {
 		r.begin(r.spare)
 	}
 	return b
 }
 
 func (r *liveLeaves) close() {
-	if r.reads {
+	if r.reading {
 		<-r.ready
 	}
-	r.p.ahead.close()
+	r.p.window.close()
 }
 
-// fill reads leaves until the batch is full; last tells that there are no more.
+// fill reads leaves until the batch is full. last reports that there are no more.
 func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 	b.leaves = b.leaves[:0]
 	for i := range b.bufs {
-		if cap(b.bufs[i]) > keptBuffer {
+		if cap(b.bufs[i]) > maxReusedBuffer {
 			b.bufs[i] = nil
 		}
 	}
@@ -119,7 +119,7 @@ func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 	return r.leaf == len(r.s.leaves), nil
 }
 
-// visit visits the live records of a batch.
+// visit calls visit for each live record in b.
 func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit visitor) error {
 	for _, l := range b.leaves {
 		if err := ctx.Err(); err != nil {
@@ -131,9 +131,9 @@ func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit visitor) err
 			}
 			_, key, value, ok := l.leaf(i)
 			if !ok {
-				return &defect{r.p.offset(place{page: l.number}), "the page has changed"}
+				return newDefect(r.p.offset(location{page: l.number}), "the page changed while it was being read")
 			}
-			if err := visit(place{l.number, i}, key, value); err != nil {
+			if err := visit(location{l.number, i}, key, value); err != nil {
 				return err
 			}
 		}

@@ -25,7 +25,7 @@ func TestLiveLeavesInOrder(t *testing.T) {
 	enough := errors.New("enough")
 	for _, stop := range []int{1, 2_000, len(want), len(want) + 1} {
 		var got [][]byte
-		err := s.eachLive(t.Context(), func(_ place, key, value []byte) error {
+		err := s.eachLive(t.Context(), func(_ location, key, value []byte) error {
 			if got = append(got, slices.Concat(key, value)); len(got) == stop {
 				return enough
 			}
@@ -37,7 +37,7 @@ func TestLiveLeavesInOrder(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	n := 0
-	err := s.eachLive(ctx, func(place, []byte, []byte) error {
+	err := s.eachLive(ctx, func(location, []byte, []byte) error {
 		if n++; n == 3_000 {
 			cancel()
 		}
@@ -69,7 +69,7 @@ func TestLiveLeavesOfADamagedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := 0
-	err = s.eachLive(t.Context(), func(place, []byte, []byte) error { n++; return nil })
+	err = s.eachLive(t.Context(), func(location, []byte, []byte) error { n++; return nil })
 	var d *defect
 	if !errors.As(err, &d) || d.offset != int64(bad)*4096 || n != before {
 		t.Errorf("%d records, %v; want %d and the damage at byte %d", n, err, before, int64(bad)*4096)
@@ -77,7 +77,7 @@ func TestLiveLeavesOfADamagedFile(t *testing.T) {
 }
 
 // surveyed makes a db of 150,000 keys and surveys it.
-func surveyed(t *testing.T) (path string, s *survey) {
+func surveyed(t *testing.T) (path string, s *liveIndex) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "db")
 	chronicle(t, path, 300_000, 150_000, false)
@@ -86,28 +86,28 @@ func surveyed(t *testing.T) (path string, s *survey) {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.close)
-	p.ahead.on = true
-	if s, err = takeSurvey(t.Context(), p, 0, false, ""); err != nil {
+	p.window.on = true
+	if s, err = buildLiveIndex(t.Context(), p, 0, false, ""); err != nil {
 		t.Fatal(err)
 	}
 	return path, s
 }
 
-func places(t *testing.T, s *survey) []place {
+func places(t *testing.T, s *liveIndex) []location {
 	t.Helper()
-	var all []place
-	if err := s.eachLive(t.Context(), func(at place, _, _ []byte) error { all = append(all, at); return nil }); err != nil {
+	var all []location
+	if err := s.eachLive(t.Context(), func(at location, _, _ []byte) error { all = append(all, at); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	return all
 }
 
 // liveOneByOne reads the live records as a walk through the tree meets them.
-func liveOneByOne(t *testing.T, s *survey) [][]byte {
+func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	t.Helper()
 	var all [][]byte
 	ordinal := 0
-	err := s.p.each(t.Context(), s.all[string(schema.Key.Name())], func(_ place, key, value []byte) error {
+	err := s.p.each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		if s.isLive(ordinal) {
 			all = append(all, slices.Concat(key, value))
 		}
@@ -150,11 +150,11 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	s, err := takeSurvey(t.Context(), p, 0, false, "")
+	s, err := buildLiveIndex(t.Context(), p, 0, false, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &liveLeaves{s: s, keys: s.all[string(schema.Key.Name())]}
+	r := &liveLeaves{s: s, keys: s.buckets[string(schema.Key.Name())]}
 	r.p = pageFile{f: p.f, size: p.size, meta: p.meta}
 	b, seen := &leafBatch{}, 0
 	for last := false; !last; {
@@ -165,7 +165,7 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 		for i := range b.bufs {
 			held += cap(b.bufs[i])
 		}
-		if held > liveBytes+2*size+liveBatch*keptBuffer || len(b.leaves) == 0 {
+		if held > liveBytes+2*size+liveBatch*maxReusedBuffer || len(b.leaves) == 0 {
 			t.Fatalf("%d bytes are held for %d leaves", held, len(b.leaves))
 		}
 		for _, l := range b.leaves {

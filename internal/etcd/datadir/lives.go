@@ -2,47 +2,49 @@ package datadir
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// change is an entry by which a member joined.
-type change struct {
+// memberJoin is a WAL entry that adds a member.
+type memberJoin struct {
 	index uint64
 	id    cluster.ID
-	// context is the member as server/etcdserver/server.go (configure) writes it.
+	// context is the member in JSON, as written by server/etcdserver/server.go (configure).
 	context []byte
 }
 
-// joins reads a change of the membership; ok is false when nobody joins by it.
-func joins(index uint64, e rawEntry) (c change, ok bool) {
+// parseJoin parses a configuration change. ok is false unless it adds a member or a learner.
+func parseJoin(index uint64, e rawEntry) (c memberJoin, ok bool) {
 	var cc raftpb.ConfChange
 	if e.kind != raftpb.EntryConfChange || proto.Unmarshal(e.data, &cc) != nil {
 		return c, false
 	}
 	switch cc.GetType() {
 	case raftpb.ConfChangeAddNode, raftpb.ConfChangeAddLearnerNode:
-		return change{index, cluster.ID(cc.GetNodeId()), cc.GetContext()}, true
+		return memberJoin{index, cluster.ID(cc.GetNodeId()), cc.GetContext()}, true
 	default:
 		return c, false
 	}
 }
 
-// byForce tells an entry by which an etcd that was started with --force-new-cluster has
-// removed another member: it alone has no number of a request (server/storage/util.go,
-// CreateConfigChangeEnts; server/etcdserver/server.go, configure).
-func byForce(e rawEntry) bool {
+// isForcedRemoval reports whether e is a member removal written by --force-new-cluster. Only those
+// have no request ID (server/storage/util.go, CreateConfigChangeEnts; server/etcdserver/server.go,
+// configure).
+func isForcedRemoval(e rawEntry) bool {
 	var cc raftpb.ConfChange
 	return e.kind == raftpb.EntryConfChange && proto.Unmarshal(e.data, &cc) == nil && cc.GetType() == raftpb.ConfChangeRemoveNode && cc.GetId() == 0
 }
 
-// restoredAt gives the entry at which a restore began the log: it writes the new
-// members' joining and a snapshot record behind it (etcdutl/snapshot/v3_snapshot.go,
-// saveWALAndSnap). 0 when the log was not made so, or does not reach back to there.
+// restoredAt returns the index of the last entry written by the restore that created this WAL. A
+// restore writes one entry for each member, followed by a snapshot record
+// (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap). It returns 0 if no restore created the WAL, or
+// if those entries have been purged.
 func (l *walLog) restoredAt() uint64 {
 	if len(l.runs) == 0 || l.runs[0].base != 0 || len(l.snapshots) == 0 {
 		return 0
@@ -61,22 +63,24 @@ func (l *walLog) restoredAt() uint64 {
 	return 0
 }
 
-// beside holds a db against the log that lies beside it, of the member own. Both are
-// read from one folder, but each may have come there by itself: by a restore that did
-// not know of the log's own folder, by a copy, by one volume of two that was put back.
+// checkAgainstDB checks that db and this WAL, which belongs to member own, are from the same history.
+// Being in one data dir does not prove it: a restore may have missed a separate WAL directory, a file
+// may have been copied in, or only one of two volumes may have been reverted.
 //
-// What a restore by an etcdctl 3.4 has left belongs together, although its db still
-// tells the term and the members of the life before; the facts are set right.
-func (l *walLog) beside(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster.Damage {
+// After a restore by etcdctl 3.4 the two do belong together, even though the db still has the term
+// and the members from before the restore. In that case checkAgainstDB corrects db.
+func (l *walLog) checkAgainstDB(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster.Damage {
 	first, applied := &l.runs[0], db.ConsistentIndex
 	if first.last() < applied {
-		return nil // the log adds nothing to it
+		return nil // the WAL has nothing to add to the db
 	}
+	// The db knows the WAL's member if it lists it as current or removed, or if the member joins in an
+	// entry that the db has yet to apply. Without an ID or a member list there is nothing to contradict.
 	listed := !own.OK || len(db.Members) == 0 || slices.Contains(db.RemovedMembers, own.Value) ||
 		slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == own.Value }) ||
-		slices.ContainsFunc(l.joined, func(c change) bool { return c.id == own.Value && c.index > applied })
-	hurt := func(kind cluster.DamageKind, what string, args ...any) []cluster.Damage {
-		return []cluster.Damage{{Kind: kind, File: l.dir, Offset: -1, What: fmt.Sprintf(what, args...)}}
+		slices.ContainsFunc(l.joined, func(c memberJoin) bool { return c.id == own.Value && c.index > applied })
+	mismatch := func(kind cluster.DamageKind, what i18n.Text) []cluster.Damage {
+		return []cluster.Damage{newDamage(kind, l.dir, -1, what)}
 	}
 	began := l.restoredAt()
 	if began > 0 && applied <= began && first.last() == began {
@@ -87,28 +91,28 @@ func (l *walLog) beside(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster
 		if list := l.members(began); len(list) > 0 {
 			db.Members, db.RemovedMembers = list, nil
 		}
-		return hurt(cluster.DamageOldMembers, "an etcdctl 3.4 restored this folder, and its db still lists the members of the life before: etcd 3.6 and later do not find themselves in it")
+		return mismatch(cluster.DamageOldMembers, i18n.Textf("etcdctl 3.4 restored this data dir, and its db still lists the members from before the restore: etcd 3.6 and later cannot find their own member in it"))
 	}
 	if term, ok := first.term(applied); ok && applied > 0 && db.Term > 0 && term != db.Term {
-		return hurt(cluster.DamageOtherLog, "the log's entry %d has term %d, the db applied it with term %d", applied, term, db.Term)
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("WAL entry %d has term %d, but the db applied it with term %d", applied, term, db.Term))
 	}
 	if !listed {
-		return hurt(cluster.DamageOtherLog, "the log is that of member %s, whom the db beside it does not know", own.Value)
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("the WAL belongs to member %s, which the db does not list", own.Value))
 	}
 	if l.lacksWritesOf(*db) {
-		return hurt(cluster.DamageOtherLog, "the db holds revision %d, but up to entry %d, which it has applied, the log can have made %d", db.Revision, applied, l.revisionsUpTo(applied)+1)
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("the db is at revision %d, but the WAL up to its applied entry %d accounts for at most revision %d", db.Revision, applied, l.revisionsUpTo(applied)+1))
 	}
 	return nil
 }
 
-// lacksWritesOf reports whether a log that started with an empty cluster has too few writes to
+// lacksWritesOf reports whether a WAL that started with an empty cluster has too few writes to
 // explain a db's revision.
 func (l *walLog) lacksWritesOf(db cluster.DB) bool {
 	writes := l.revisionsUpTo(db.ConsistentIndex)
 	return l.restoredAt() == 0 && writes >= 0 && db.Revision > writes+1
 }
 
-// members are those who joined up to an entry.
+// members returns the members that joined up to and including entry upTo.
 func (l *walLog) members(upTo uint64) []cluster.MemberEntry {
 	var out []cluster.MemberEntry
 	for _, c := range l.joined {
@@ -125,8 +129,8 @@ func (l *walLog) members(upTo uint64) []cluster.MemberEntry {
 	return out
 }
 
-// revisionsUpTo is how many revisions the entries from the first to one can have
-// made; -1 when the log does not hold them all.
+// revisionsUpTo returns the maximum number of revisions that entries 1 to index can have created, or
+// -1 if the WAL does not have all of them.
 func (l *walLog) revisionsUpTo(index uint64) int64 {
 	first := &l.runs[0]
 	if first.base != 0 || first.baseTerm != 0 || first.count() == 0 || index > first.last() {

@@ -10,15 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// LogFile is one file of a member's log.
+// WALFile is one segment file of a member's WAL.
 type LogFile struct {
 	Path string
-	// Seq numbers the files; Index is the entry that was next when this one began.
+	// Seq is the file's sequence number, and Index the next raft index when the file was created.
 	Seq, Index uint64
 }
 
-// LogFiles lists a log's files in their order. The first folder is etcd's own and must
-// hold some; the others add older ones, which etcd has purged.
+// WALFiles lists the files of a WAL in order. The first directory is etcd's own and must not be empty.
+// The others contribute older files that etcd has purged.
 func LogFiles(dirs ...string) ([]LogFile, error) {
 	var all []LogFile
 	for i, dir := range dirs {
@@ -27,7 +27,7 @@ func LogFiles(dirs ...string) ([]LogFile, error) {
 			return nil, err
 		}
 		if i == 0 && len(names) == 0 {
-			return nil, i18n.Errorf("%s holds no WAL file", dir)
+			return nil, i18n.Errorf("%s contains no WAL files", dir)
 		}
 		for _, n := range names {
 			if i == 0 || n.seq < all[0].Seq {

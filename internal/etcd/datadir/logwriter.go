@@ -10,11 +10,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// LogWriter makes a log of committed entries, for Salvage to replay on a db. It syncs
-// nothing: the image that comes of it is what has to last.
+// WALWriter writes committed entries to a temporary WAL for Salvage to replay on a db. It never syncs,
+// because only the resulting image must be durable.
 type LogWriter struct{ w *wal.WAL }
 
-// CreateLog begins such a log for a db, in a folder that does not exist yet.
+// CreateWAL creates a WAL for db in dir, which must not exist.
 func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
 	defer recoverAs(&err)
 	var own uint64
@@ -25,19 +25,19 @@ func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := wal.Create(quiet(), dir, metadata)
+	w, err := wal.Create(panicLogger(), dir, metadata)
 	if err != nil {
-		return nil, i18n.Errorf("create a log in %s: %w", dir, err)
+		return nil, i18n.Errorf("create a WAL in %s: %w", dir, err)
 	}
 	w.SetUnsafeNoFsync()
 	return &LogWriter{w}, nil
 }
 
-// Append adds entries that follow those before.
+// Append adds entries, which must directly follow the previous ones.
 func (l *LogWriter) Append(entries []Entry) (err error) {
 	defer recoverAs(&err)
 	if len(entries) == 0 {
-		return i18n.Errorf("append to a log: no entries")
+		return i18n.Errorf("append to the WAL: no entries")
 	}
 	all := make([]*raftpb.Entry, len(entries))
 	for i, e := range entries {
@@ -47,5 +47,5 @@ func (l *LogWriter) Append(entries []Entry) (err error) {
 	return l.w.Save(&raftpb.HardState{Term: &last.Term, Commit: &last.Index}, all)
 }
 
-// Close ends the log.
+// Close closes the WAL.
 func (l *LogWriter) Close() error { return l.w.Close() }

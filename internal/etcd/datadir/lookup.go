@@ -13,9 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Lookup finds what is live at one revision of a db by its key and reads the values
-// when they are asked for. It keeps the keys in memory, with 16 bytes for each, and
-// the file open, but not locked. It may be used by many goroutines at once.
+// Lookup is an index of the keys that are live at one revision of a db. It keeps the keys in memory,
+// with 16 bytes of overhead each, and reads values on demand. The file stays open but not locked. A
+// Lookup is safe for concurrent use.
 type Lookup struct {
 	path     string
 	revision int64
@@ -24,10 +24,9 @@ type Lookup struct {
 	keys     keySorter
 }
 
-// OpenLookup reads a stopped member's db or a snapshot file once, for a revision
-// between the last compaction and the newest; 0 is the newest. Any damage is an
-// error, and so is ErrInUse. The lookup has to be closed; the file may lose its name
-// before that.
+// OpenLookup indexes a stopped member's db or a snapshot file at atRevision, which must not be
+// compacted; 0 means the latest revision. It fails on any damage, or with ErrInUse. The caller must
+// close the Lookup, but may unlink the file before that.
 func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
@@ -38,32 +37,32 @@ func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, 
 		l.revision = db.Revision
 	}
 	if l.revision < db.CompactRevision || l.revision > db.Revision {
-		err = i18n.Errorf("it holds the revisions %d to %d, not %d", db.CompactRevision, db.Revision, l.revision)
+		err = i18n.Errorf("the db has revisions %d to %d, but not %d", db.CompactRevision, db.Revision, l.revision)
 	} else {
-		err = l.find(ctx)
+		err = l.index(ctx)
 	}
 	if err != nil {
 		l.Close()
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	p.unlock() // whoever looks may do so for hours, and an etcd that starts waits for the lock
+	p.unlock() // a Lookup may stay open for hours, and must not block etcd from starting
 	return l, nil
 }
 
-// find notes where the live records are, in the order of their keys.
-func (l *Lookup) find(ctx context.Context) error {
-	live, err := takeSurvey(ctx, l.p, l.revision, false, "")
+// index collects the locations of the live records and sorts them by key.
+func (l *Lookup) index(ctx context.Context) error {
+	live, err := buildLiveIndex(ctx, l.p, l.revision, false, "")
 	if err != nil {
 		return err
 	}
-	l.bucket = live.all[string(schema.Key.Name())]
-	err = live.eachLive(ctx, func(at place, _, value []byte) error {
+	l.bucket = live.buckets[string(schema.Key.Name())]
+	err = live.eachLive(ctx, func(at location, _, value []byte) error {
 		r, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
 		if len(l.keys.arena)+len(r.key) > math.MaxUint32 {
-			return i18n.Errorf("its keys are too many to be kept in memory")
+			return i18n.Errorf("too many keys to index in memory")
 		}
 		return l.keys.add(r.key, at)
 	})
@@ -71,51 +70,51 @@ func (l *Lookup) find(ctx context.Context) error {
 	return err
 }
 
-// Close gives the file back.
+// Close closes the file.
 func (l *Lookup) Close() {
 	l.p.close()
 	l.keys.close()
 }
 
-// Revision is the one whose records are found.
+// Revision returns the revision that was indexed.
 func (l *Lookup) Revision() int64 { return l.revision }
 
-// Len is how many keys are live.
-func (l *Lookup) Len() int { return len(l.keys.places) }
+// Len returns the number of live keys.
+func (l *Lookup) Len() int { return len(l.keys.locations) }
 
-// Keys visits the live keys that begin with prefix and are not less than from, in
-// their order, until visit says no. No value is read. A key is valid during the call.
+// Keys calls visit, in order, for the live keys that start with prefix and are not less than from,
+// until visit returns false. It reads no values. key is valid only during the call.
 func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
-	_ = l.each(prefix, from, func(p keyPlace) error {
+	_ = l.each(prefix, from, func(p keyLocation) error {
 		if !visit(l.keys.name(p)) {
-			return errEnough
+			return errStopIteration
 		}
 		return nil
 	})
 }
 
-var errEnough = i18n.Errorf("enough")
+var errStopIteration = i18n.Errorf("iteration stopped")
 
-// looksEvery is after how many records it is looked whether the db was written to.
-const looksEvery = 64
+// recheckEvery is the number of records between checks for concurrent writes to the db.
+const recheckEvery = 64
 
-// Each visits the live records whose key begins with prefix and is not less than from,
-// in the order of the keys. kv is valid during the call only. An error of visit ends it
-// and is returned as it is. ErrCommits tells that an etcd was started on the file
-// meanwhile and has written to it: then the last records may be torn.
+// Each calls visit, in key order, for the live records whose key starts with prefix and is not less
+// than from. kv is valid only during the call. An error from visit stops the iteration and is returned
+// unchanged. ErrConcurrentWrite means that etcd has since started and written to the file, so the last
+// records visited may be corrupt.
 func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error {
 	r := pageFile{f: l.p.f, size: l.p.size, meta: l.p.meta}
 	var kv mvccpb.KeyValue
 	var stopped error
 	seen := 0
-	err := l.each(prefix, from, func(p keyPlace) error {
+	err := l.each(prefix, from, func(p keyLocation) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if seen++; seen%looksEvery == 0 && !l.p.unchanged() {
+		if seen++; seen%recheckEvery == 0 && !l.p.unchanged() {
 			return ErrCommits
 		}
-		_, value, err := r.at(l.bucket, place{uint64(p.page), int(p.index)})
+		_, value, err := r.at(l.bucket, location{uint64(p.page), int(p.index)})
 		if err != nil {
 			return err
 		}
@@ -124,7 +123,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 			return err
 		}
 		if !bytes.Equal(kv.Key, l.keys.name(p)) {
-			return i18n.Errorf("a record is not where it was")
+			return i18n.Errorf("a record has moved since the db was indexed")
 		}
 		stopped = visit(&kv)
 		return stopped
@@ -140,9 +139,9 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 	return err
 }
 
-func (l *Lookup) each(prefix, from string, visit func(keyPlace) error) error {
+func (l *Lookup) each(prefix, from string, visit func(keyLocation) error) error {
 	start := []byte(max(prefix, from))
-	all := l.keys.places
+	all := l.keys.locations
 	first := sort.Search(len(all), func(i int) bool { return bytes.Compare(l.keys.name(all[i]), start) >= 0 })
 	for _, p := range all[first:] {
 		if !bytes.HasPrefix(l.keys.name(p), []byte(prefix)) {

@@ -58,7 +58,7 @@ func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 			if err == nil {
 				err = o.Each(ctx, func([]byte, []byte) error { n++; return nil })
 			}
-			if err == nil && (!o.found || n != s.Keys || n < 1000 || len(s.Damage) > 0) {
+			if err == nil && (!o.indexed || n != s.Keys || n < 1000 || len(s.Damage) > 0) {
 				err = fmt.Errorf("%d objects of %d: %+v", n, s.Keys, s.Damage)
 			}
 			return err

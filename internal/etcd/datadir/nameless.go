@@ -10,51 +10,51 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// onDisk is where large temporary files go when the usual folder for them lies
-// in memory (file-hierarchy(7)).
-const onDisk = "/var/tmp"
+// diskTempDir is used for large temporary files if the default temporary directory is in memory
+// (file-hierarchy(7)).
+const diskTempDir = "/var/tmp"
 
-// namelessRoom is how many bytes have to be free in the system's folder for a
-// temporary file to be begun there: nobody's last room is taken for a look.
-const namelessRoom = 64 << 20
+// minTempFree is the free space, in bytes, required to create a file in the system's temporary
+// directory. A read-only command should not use up the last free space on a host.
+const minTempFree = 64 << 20
 
-// nameless makes a temporary file that goes with its process, in dir or, where
-// that is empty, in the system's folder for them.
-func nameless(dir string) (*os.File, error) {
+// unlinkedTempFile creates a temporary file that has no name, so it disappears when it is closed or
+// the process exits. An empty dir means the system's temporary directory.
+func unlinkedTempFile(dir string) (*os.File, error) {
 	if dir == "" {
 		dir = TempDir("")
-		if err := durable.Room(dir, namelessRoom); err != nil {
-			return nil, i18n.Errorf("make a temporary file (TMPDIR says where): %w", err)
+		if err := durable.Room(dir, minTempFree); err != nil {
+			return nil, i18n.Errorf("create a temporary file (set TMPDIR to use another directory): %w", err)
 		}
 	}
 	if f, err := os.OpenFile(dir, os.O_RDWR|unix.O_TMPFILE, 0o600); err == nil {
 		return f, nil
 	}
-	f, err := os.CreateTemp(dir, "salvor-keys-") // a file system that cannot do it
+	f, err := os.CreateTemp(dir, "salvor-keys-") // the file system lacks O_TMPFILE
 	if err != nil {
-		return nil, i18n.Errorf("make a temporary file in %s: %w", dir, err)
+		return nil, i18n.Errorf("create a temporary file in %s: %w", dir, err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(i18n.Errorf("make a temporary file: %w", err), f.Close())
+		return nil, errors.Join(i18n.Errorf("create a temporary file: %w", err), f.Close())
 	}
 	return f, nil
 }
 
-// TempDir gives the folder for temporary files that may be as large as a db: dir, or,
-// where that is empty, the system's, unless that lies in memory and another does not.
+// TempDir returns the directory for temporary files that may be as large as a db. That is dir if it is
+// set. Otherwise it is the system's temporary directory, or /var/tmp if TMPDIR is unset and only
+// /var/tmp is on disk.
 func TempDir(dir string) string {
 	if dir != "" {
 		return dir
 	}
 	dir = os.TempDir()
-	if os.Getenv("TMPDIR") == "" && inMemory(dir) && !inMemory(onDisk) {
-		return onDisk
+	if os.Getenv("TMPDIR") == "" && inMemory(dir) && !inMemory(diskTempDir) {
+		return diskTempDir
 	}
 	return dir
 }
 
-// inMemory tells whether a folder's files lie in memory, or whether that cannot
-// be told.
+// inMemory reports whether dir is on tmpfs or ramfs. It also returns true if statfs fails.
 func inMemory(dir string) bool {
 	var s unix.Statfs_t
 	return unix.Statfs(dir, &s) != nil || int64(s.Type) == unix.TMPFS_MAGIC || int64(s.Type) == unix.RAMFS_MAGIC

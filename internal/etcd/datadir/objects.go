@@ -8,84 +8,80 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Objects is what is live at the newest revision of a db that was inspected:
-// the walk that looked for damage has found which records are, so that only
-// those are read again. It keeps the file open, but not locked, and some bytes
-// for each record: it has to be closed.
+// Objects gives access to the live keys at the latest revision of an inspected db. The inspection has
+// already located the live records, so only those are read again. It must be closed, because it keeps
+// the file open (though not locked) and a few bytes of memory per record.
 type Objects struct {
 	path  string
 	p     *pageFile
-	live  *survey
+	live  *liveIndex
 	inUse bool
-	// found tells that live is complete; seen is what the walk has met that
-	// stood in the way of that.
-	found bool
-	seen  error
-	// why says why there is nothing to be read.
-	why error
+	// indexed means that live is complete. indexErr is the error that prevented that, if any.
+	indexed  bool
+	indexErr error
+	// unavailable, if not nil, is the reason why the objects cannot be read.
+	unavailable error
 }
 
-// ObjectsOf are the objects of a stopped member's db or of a snapshot file that
-// was not inspected: Each opens it, and reads it twice.
+// ObjectsOf returns the objects of a stopped member's db or a snapshot file that has not been
+// inspected. Each opens the file and reads it twice.
 func ObjectsOf(dbPath string) *Objects { return &Objects{path: dbPath} }
 
-// unread are objects that cannot be read.
-func unread(why error) *Objects { return &Objects{why: why} }
+// unavailableObjects returns Objects whose Each method fails with why.
+func unavailableObjects(why error) *Objects { return &Objects{unavailable: why} }
 
-// InspectObjects is Inspect and gives the objects of the db, which have to be
-// closed, from the same reading. They are never nil. Those of a db in use cannot
-// be read: see InspectUnlocked.
+// InspectObjects is like [Inspect], but also returns the db's objects from the same read. They are
+// never nil and must be closed. The objects of a running etcd cannot be read; see [InspectUnlocked].
 //
-// The lock of a db at rest is given back with the inspection: where an etcd was
-// started since and has committed, Objects.Each gives ErrCommits.
+// The db's lock is released when the inspection ends. If etcd then starts and commits, Objects.Each
+// returns ErrConcurrentWrite.
 func InspectObjects(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
-	return inspectDir(ctx, dataDir, walDir, checking{objects: true})
+	return inspectDir(ctx, dataDir, walDir, checkOptions{objects: true})
 }
 
-// InspectUnlocked is InspectObjects that also reads, whole and without any lock,
-// the db of an etcd that runs: for one that has lost its quorum, and so commits
-// nothing. That is proven: what was read counts only if the db's newest meta page
-// is the same before and after it, and holds. Else the error is ErrCommits, which
-// comes soon after the first commit; Objects.Each may give it too.
+// InspectUnlocked is like [InspectObjects], but also reads the whole db of a running etcd, without
+// a lock. It is meant for a member that has lost quorum and therefore commits nothing. To be sure
+// of that, it checks that the latest meta page is valid and the same before and after the read.
+// Soon after any commit it fails with ErrConcurrentWrite, which Objects.Each can also return.
 func InspectUnlocked(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
-	d, o, err := inspectDir(ctx, dataDir, walDir, checking{objects: true, unlocked: true})
-	if err == nil && errors.Is(o.why, ErrCommits) {
-		err = i18n.Errorf("inspect %s: %w", dataDir, o.why)
+	d, o, err := inspectDir(ctx, dataDir, walDir, checkOptions{objects: true, unlocked: true})
+	if err == nil && errors.Is(o.unavailable, ErrCommits) {
+		err = i18n.Errorf("inspect %s: %w", dataDir, o.unavailable)
 	}
 	return d, o, err
 }
 
-// examineFor is examine with the objects, which own the file: where they are
-// not asked for, it is closed.
-func examineFor(ctx context.Context, p *pageFile, path string, how checking) (examined, []cluster.Damage, *Objects, error) {
+// examineWithObjects is like examine, but also returns the objects, which take ownership of p. If
+// opts.objects is not set, it closes p.
+func examineWithObjects(ctx context.Context, p *pageFile, path string, opts checkOptions) (examinedDB, []cluster.Damage, *Objects, error) {
 	o := &Objects{path: path, p: p, inUse: p.inUse}
-	if how.objects {
-		o.live = newSurvey(p, 0, "")
-		how.also = o.see(o.live.visitor(false))
+	if opts.objects {
+		o.live = newLiveIndex(p, 0, "")
+		opts.also = o.deferErrors(o.live.visitor(false))
 	}
-	if f, others := how.coming, how.also; f != nil {
-		how.also = f.see
+	if f, others := opts.forecast, opts.also; f != nil {
+		opts.also = f.visit
 		if others != nil {
-			how.also = func(at place, key, value []byte) error {
-				return errors.Join(f.see(at, key, value), others(at, key, value))
+			opts.also = func(at location, key, value []byte) error {
+				return errors.Join(f.visit(at, key, value), others(at, key, value))
 			}
 		}
 	}
-	db, damage, err := examine(ctx, p, path, how)
-	if how.coming != nil && err == nil && len(damage) == 0 {
-		how.coming.run(ctx, p, db.DB)
+	db, damage, err := examine(ctx, p, path, opts)
+	if opts.forecast != nil && err == nil && len(damage) == 0 {
+		opts.forecast.run(ctx, p, db.DB)
 	}
 	switch {
-	case !how.objects:
+	case !opts.objects:
 		o.Close()
 	case err != nil:
 		o.fail(err)
-	case p.inUse && !how.unlocked:
+	case p.inUse && !opts.unlocked:
 		o.fail(ErrInUse)
-	case len(db.walked.defects) == 0 && o.seen == nil:
-		o.live.all = db.walked.all
-		o.seen = o.live.finish(ctx)
-		o.found = o.seen == nil
+	case len(db.checked.defects) == 0 && o.indexErr == nil:
+		o.live.buckets = db.checked.buckets
+		o.indexErr = o.live.finish(ctx)
+		o.indexed = o.indexErr == nil
 	}
 	if o.p != nil {
 		o.p.unlock()
@@ -93,12 +89,12 @@ func examineFor(ctx context.Context, p *pageFile, path string, how checking) (ex
 	return db, damage, o, err
 }
 
-// see keeps what the survey cannot take to itself: it is no damage of its own
-// beside what the check says of the same record.
-func (o *Objects) see(visit visitor) visitor {
-	return func(at place, key, value []byte) error {
-		if o.seen == nil {
-			o.seen = visit(at, key, value)
+// deferErrors wraps the live index's visitor so that its first error is stored instead of returned.
+// The check already reports the same record as damage.
+func (o *Objects) deferErrors(visit visitor) visitor {
+	return func(at location, key, value []byte) error {
+		if o.indexErr == nil {
+			o.indexErr = visit(at, key, value)
 		}
 		return nil
 	}
@@ -106,13 +102,13 @@ func (o *Objects) see(visit visitor) visitor {
 
 func (o *Objects) fail(why error) {
 	o.Close()
-	o.why = why
+	o.unavailable = why
 }
 
-// InUse tells whether a running etcd held the db when it was opened.
+// InUse reports whether etcd had the db locked when it was opened.
 func (o *Objects) InUse() bool { return o.inUse }
 
-// Close gives the file back. It may be called again.
+// Close closes the file. It is safe to call more than once.
 func (o *Objects) Close() {
 	if o.live != nil {
 		o.live.close()
@@ -122,28 +118,27 @@ func (o *Objects) Close() {
 		o.p.close()
 		o.p = nil
 	}
-	if o.why == nil {
-		o.why = i18n.Errorf("its objects were not kept")
+	if o.unavailable == nil {
+		o.unavailable = i18n.Errorf("the objects of this db are closed or were not loaded")
 	}
 }
 
-// Each calls fn for the key and the value of everything that is live, in the
-// order of revisions. Both are valid during the call only. An error of fn ends
-// the reading and is returned as it is; any damage that stands in the way is an
-// error. Where the error is ErrCommits, what fn was given may be torn.
+// Each calls fn for every live key and its value, in revision order. Both are valid only during the
+// call. An error from fn stops the iteration and is returned unchanged. Damage that prevents reading
+// is an error. After ErrConcurrentWrite, the data already passed to fn may be corrupt.
 func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) error {
-	if o.why != nil {
-		return i18n.Errorf("read %s: %w", o.path, o.why)
+	if o.unavailable != nil {
+		return i18n.Errorf("read %s: %w", o.path, o.unavailable)
 	}
 	if o.p == nil {
 		p, _, err := openStopped(ctx, o.path)
 		if err != nil {
 			return i18n.Errorf("read %s: %w", o.path, err)
 		}
-		o.p, o.live = p, newSurvey(p, 0, "")
+		o.p, o.live = p, newLiveIndex(p, 0, "")
 	}
 	var stopped error
-	err := o.each(ctx, func(_ place, _, value []byte) error {
+	err := o.each(ctx, func(_ location, _, value []byte) error {
 		r, err := parseRecord(value)
 		if err != nil {
 			return err
@@ -160,16 +155,16 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 	return err
 }
 
-// each visits the live records, after a walk of its own where something stood in
-// the way of finding them beside the check: its first damage is the error.
+// each visits the live records. If the inspection did not locate them, it first walks the db again,
+// and fails on the first damage.
 func (o *Objects) each(ctx context.Context, visit visitor) error {
-	if !o.found {
+	if !o.indexed {
 		o.live.close()
-		live, err := takeSurvey(ctx, o.p, 0, false, "")
+		live, err := buildLiveIndex(ctx, o.p, 0, false, "")
 		if err != nil {
 			return err
 		}
-		o.live, o.found = live, true
+		o.live, o.indexed = live, true
 	}
 	return o.live.eachLive(ctx, o.p.watching(visit))
 }

@@ -3,12 +3,11 @@ package datadir
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 )
 
-// page is one page of a bbolt file with its overflow, or the inline page of a
-// small bucket (then number is that of the page around it).
+// page is a bbolt page including its overflow pages, or the inline page of a small bucket. For an
+// inline page, number is that of the containing page.
 type page struct {
 	number   uint64
 	flags    uint16
@@ -17,22 +16,21 @@ type page struct {
 	data     []byte
 }
 
-// pageHeader is what stands at a page's beginning: its own number, its type,
-// the count of its elements and the number of pages that follow it.
+// pageHeader parses the header of a page: its ID, type, element count and number of overflow pages.
 func pageHeader(b []byte) (id uint64, flags uint16, count int, overflow uint32) {
 	ne := binary.NativeEndian
 	return ne.Uint64(b), ne.Uint16(b[8:]), int(ne.Uint16(b[10:])), ne.Uint32(b[12:])
 }
 
-// page reads page number n into the buffer of a depth and checks its header.
+// page reads page n into the buffer for the given tree depth and validates its header.
 func (p *pageFile) page(n uint64, depth int) (page, error) {
 	size := p.meta.pageSize
 	off := int64(n) * int64(size)
 	if n < 2 || n >= p.meta.end {
-		return page{}, &defect{off, fmt.Sprintf("page %d is outside the db (pages 2 to %d)", n, p.meta.end-1)}
+		return page{}, newDefect(off, "page %d is outside the db (pages 2 to %d)", n, p.meta.end-1)
 	}
 	if depth > maxDepth {
-		return page{}, &defect{off, fmt.Sprintf("page %d lies deeper than a tree can be", n)}
+		return page{}, newDefect(off, "page %d exceeds the maximum tree depth", n)
 	}
 	buf, err := p.read(off, size, depth)
 	if err != nil {
@@ -40,10 +38,10 @@ func (p *pageFile) page(n uint64, depth int) (page, error) {
 	}
 	id, flags, count, overflow := pageHeader(buf)
 	if id != n {
-		return page{}, &defect{off, fmt.Sprintf("page %d says that it is page %d", n, id)}
+		return page{}, newDefect(off, "page %d has ID %d in its header", n, id)
 	}
 	if n+uint64(overflow) >= p.meta.end {
-		return page{}, &defect{off, fmt.Sprintf("page %d claims %d more pages than the db has", n, overflow)}
+		return page{}, newDefect(off, "page %d has %d overflow pages, which extend past the end of the db", n, overflow)
 	}
 	if overflow > 0 {
 		if buf, err = p.read(off, size*(1+int(overflow)), depth); err != nil {
@@ -52,7 +50,7 @@ func (p *pageFile) page(n uint64, depth int) (page, error) {
 	}
 	pg := page{n, flags, count, overflow, buf}
 	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > len(buf) {
-		return page{}, &defect{off, fmt.Sprintf("page %d is neither branch nor leaf (flags %#x, count %d)", n, flags, count)}
+		return page{}, newDefect(off, "page %d is not a valid branch or leaf (flags %#x, count %d)", n, flags, count)
 	}
 	return pg, p.mark(pg)
 }
@@ -62,46 +60,46 @@ func (p *pageFile) read(off int64, size, depth int) ([]byte, error) {
 		p.bufs[depth] = make([]byte, size)
 	}
 	buf := p.bufs[depth][:size]
-	if p.ahead.take(p.f, buf, off) {
+	if p.window.read(p.f, buf, off) {
 		return buf, nil
 	}
 	if _, err := p.f.ReadAt(buf, off); err != nil {
 		if errors.Is(err, io.EOF) {
-			return nil, &defect{off, "the file ends inside this page"}
+			return nil, newDefect(off, "the file ends inside this page")
 		}
-		return nil, &defect{off, "cannot read: " + err.Error()}
+		return nil, newDefect(off, "cannot read: %v", err)
 	}
 	return buf, nil
 }
 
-// mark notes the pages of pg as used, in a full walk.
+// mark records pg's pages as used during a full walk, and fails if one already is.
 func (p *pageFile) mark(pg page) error {
 	if p.seen == nil {
 		return nil
 	}
 	for n := pg.number; n <= pg.number+uint64(pg.overflow); n++ {
 		if p.seen[n/64]&(1<<(n%64)) != 0 {
-			return &defect{int64(n) * int64(p.meta.pageSize), fmt.Sprintf("page %d is used twice", n)}
+			return newDefect(int64(n)*int64(p.meta.pageSize), "page %d is used twice", n)
 		}
 		p.seen[n/64] |= 1 << (n % 64)
 	}
 	return nil
 }
 
-// inline reads the page inside a bucket's value.
+// inline returns the page stored inside an inline bucket's value.
 func (p *pageFile) inline(b bucket) (page, error) {
-	off := int64(b.around) * int64(p.meta.pageSize)
+	off := int64(b.parent) * int64(p.meta.pageSize)
 	if len(b.inline) < pageHeaderSize {
-		return page{}, &defect{off, "a small bucket is shorter than a page header"}
+		return page{}, newDefect(off, "an inline bucket is shorter than a page header")
 	}
 	_, flags, count, _ := pageHeader(b.inline)
 	if flags != leafPage || pageHeaderSize+count*elementSize > len(b.inline) {
-		return page{}, &defect{off, fmt.Sprintf("a small bucket is no leaf (flags %#x, count %d)", flags, count)}
+		return page{}, newDefect(off, "an inline bucket is not a valid leaf (flags %#x, count %d)", flags, count)
 	}
-	return page{number: b.around, flags: flags, count: count, data: b.inline}, nil
+	return page{number: b.parent, flags: flags, count: count, data: b.inline}, nil
 }
 
-// leaf gives element i of a leaf page; ok is false when it reaches outside.
+// leaf returns element i of a leaf page. ok is false if the element extends past the page.
 func (pg page) leaf(i int) (flags uint32, key, value []byte, ok bool) {
 	ne := binary.NativeEndian
 	at := pageHeaderSize + i*elementSize
@@ -124,14 +122,14 @@ func (pg page) hasZeroSector(i, n int) bool {
 	at := pageHeaderSize + i*elementSize
 	from := at + int(binary.NativeEndian.Uint32(pg.data[at+4:]))
 	for start := from - from%sector; start < from+n; start += sector {
-		if zero(pg.data[start:min(start+sector, len(pg.data))]) {
+		if allZero(pg.data[start:min(start+sector, len(pg.data))]) {
 			return true
 		}
 	}
 	return false
 }
 
-// branch gives element i of a branch page; ok is false when it reaches outside.
+// branch returns element i of a branch page. ok is false if the element extends past the page.
 func (pg page) branch(i int) (key []byte, child uint64, ok bool) {
 	ne := binary.NativeEndian
 	at := pageHeaderSize + i*elementSize

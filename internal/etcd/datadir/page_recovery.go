@@ -12,56 +12,55 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// RecoveredPages tells what was found among the pages of a db whose tree is broken,
-// and how far it can be believed.
+// RecoveredPages reports what was recovered from the pages of a db with a broken B+tree, and how
+// reliable it is.
 type RecoveredPages struct {
-	// Image is the snapshot file that was made, SHA256 the digest of the whole file.
+	// Image is the path of the resulting snapshot file, and SHA256 the checksum of the whole file.
 	Image  string `json:"image"`
 	SHA256 string `json:"sha256"`
 	Bytes  int64  `json:"bytes"`
-	// Revision is the image's newest revision, Content its fingerprint there.
+	// Revision is the snapshot's latest revision, and Content its fingerprint at that revision.
 	Revision int64           `json:"revision"`
 	Keys     int64           `json:"keys"`
 	Content  cluster.Content `json:"content"`
-	// Index and Term are the last entry that the db had applied; IndexProven
-	// is true when that is certain: from the newest root, whose keys could be
-	// read at their end, or from an older one with a whole tree, above which
-	// nothing was found.
+	// Index and Term identify the last entry that the db had applied. IndexProven is true if they are
+	// certain: they come from the newest root and the end of its key bucket was readable, or from an
+	// older root with an intact tree and no later record was found.
 	Index       uint64 `json:"index"`
 	Term        uint64 `json:"term"`
 	IndexProven bool   `json:"indexProven"`
-	// Applied counts the entries of the log that were applied on top, to
-	// LastIndex; LogProblem says why none was, although a log was given.
+	// Applied is the number of WAL entries that were applied on top, up to LastIndex. LogProblem
+	// explains, in English, why the given WAL could not be applied.
 	Applied    int    `json:"applied"`
 	LastIndex  uint64 `json:"lastIndex"`
 	LogProblem string `json:"logProblem,omitempty"`
-	// CompactRevision is that of the damaged db. The image is compacted at its
-	// own newest revision: a history with holes is not passed on.
+	// LogProblemText is LogProblem as a translatable message.
+	LogProblemText i18n.Text `json:"logProblemText,omitzero"`
+	// CompactRevision is that of the damaged db. The snapshot itself is compacted at its latest
+	// revision, because its history may have gaps.
 	CompactRevision int64 `json:"compactRevision"`
 	PageSize        int   `json:"pageSize"`
-	// Tree says which root was used: "newest", "stale" (an older one that a
-	// former transaction left) or "none".
+	// Tree is the root that was used: "newest", "stale" (left by an earlier transaction) or "none".
 	Tree string `json:"tree"`
-	// Leaves counts the leaf pages of keys in the tree, Strays those outside
-	// it, Broken the pages that the tree names and that cannot be read.
+	// Leaves is the number of leaf pages with keys in the tree, and Strays the number outside it.
+	// Broken is the number of pages that the tree refers to but that cannot be read.
 	Leaves int `json:"leaves"`
 	Strays int `json:"strays"`
 	Broken int `json:"broken"`
 	// Damage lists the broken pages, at most MaxPageList.
 	Damage []cluster.Damage `json:"damage,omitempty"`
-	// Records counts the revisions that were found, StrayRecords those of
-	// them that are only in strays, Conflicts those of which two copies differ.
+	// Records is the number of records found. StrayRecords counts those found only outside the tree,
+	// and Conflicts those with copies that differ.
 	Records      int64 `json:"records"`
 	StrayRecords int64 `json:"strayRecords"`
 	Conflicts    int64 `json:"conflicts"`
-	// Missing counts the revisions above CompactRevision of which nothing was
-	// found, and MissingRanges lists them, at most MaxPageList. Below it,
-	// what is missing cannot be counted: LostRanges are the revisions between
-	// which broken pages lie.
+	// Missing is the number of revisions after CompactRevision for which no record was found, and
+	// MissingRanges lists them, in at most MaxPageList ranges. Earlier losses cannot be counted;
+	// LostRanges lists the revision ranges that the broken pages covered.
 	Missing       int64           `json:"missing"`
 	MissingRanges []RevisionRange `json:"missingRanges,omitempty"`
 	LostRanges    []RevisionRange `json:"lostRanges,omitempty"`
-	// Proven counts the objects of the db, before the log, whose newest record is in the
+	// Proven counts the objects of the db, before the WAL is applied, whose newest record is in the
 	// tree or above CompactRevision, has no differing copy and overlaps no all-zero sector
 	// (even of an intact binary value). No later record may be missing, be under a broken
 	// page or have a damaged key. Pages have no checksum, so other damage inside a record
@@ -70,48 +69,46 @@ type RecoveredPages struct {
 	Proven       int64    `json:"proven"`
 	Probable     int64    `json:"probable"`
 	ProbableKeys []string `json:"probableKeys,omitempty"`
-	// Unbound counts the objects whose lease is lost: they are no longer bound
-	// to it, and do not expire.
+	// Unbound is the number of objects whose lease was lost. They were detached from it and will
+	// not expire.
 	Unbound int64 `json:"unbound"`
-	// LostBuckets names what else of the db could not be read: "lease",
-	// "members", "auth" and so on. It is missing in the image.
+	// LostBuckets lists the other buckets that could not be read, such as "lease", "members" or
+	// "auth". Their contents are missing from the snapshot.
 	LostBuckets []string `json:"lostBuckets,omitempty"`
 	// Source identifies the files that were read, by size and time.
 	Source string `json:"source"`
 }
 
-// RevisionRange are revisions from First to Last, both included. Last is 0
-// where the end is not known.
+// RevisionRange is an inclusive range of revisions. Last is 0 if the end is unknown.
 type RevisionRange struct {
 	First int64 `json:"first"`
 	Last  int64 `json:"last"`
 }
 
-// MaxPageList bounds the lists of a scavenge's report.
+// MaxPageList limits the length of each list in RecoveredPages.
 const MaxPageList = 1000
 
-// RecoverPages is the last resort for a db whose tree is broken: it looks at every
-// page of the file for records of the key bucket, in the tree and outside it,
-// and makes a clean, compacted snapshot file at out of the newest record of
-// every key; then it applies the log, where one is given and goes on from
-// there. A page carries no checksum and no transaction, so that what is found
-// is graded, in the report: proven, probable, missing. A db that is whole is
-// better salvaged: Salvage loses nothing and keeps the history. The source is only
-// read. What is at out.part and out.work is overwritten; repeating a finished
-// scavenge returns its report, which lies beside as out.json.
+// RecoverPages is the last resort for a db whose B+tree is broken. It scans every page of the file,
+// reachable or not, for records of the key bucket, and writes the latest record of each key to a
+// compacted snapshot file at out. It then applies the WAL, if one is given and continues from there.
+// Pages have neither checksums nor transaction IDs, so the report classifies the data as proven,
+// probable or missing. For an intact db use [Salvage], which loses nothing and keeps the history.
+//
+// The source is not modified. out.part and out.work are overwritten. Repeating a finished recovery
+// returns its report, which is stored in out.json.
 func RecoverPages(ctx context.Context, s Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
-	return told("scavenge "+s.DB, progress, func(progress func(done, total int64)) (RecoveredPages, error) {
-		return scavenge(ctx, s, out, progress)
+	return runOperation(i18n.Textf("recover pages of %s", s.DB), progress, func(progress func(done, total int64)) (RecoveredPages, error) {
+		return recoverPages(ctx, s, out, progress)
 	})
 }
 
-func scavenge(ctx context.Context, s Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
-	source, err := identify(s)
+func recoverPages(ctx context.Context, s Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
+	source, err := sourceFingerprint(s)
 	if err != nil {
 		return RecoveredPages{}, err
 	}
 	var before RecoveredPages
-	done, err := madeBefore(ctx, out, &before, func() bool { return before.Source == source }, &before.SHA256)
+	done, err := loadExistingImage(ctx, out, &before, func() bool { return before.Source == source }, &before.SHA256)
 	if before.Image = out; done || err != nil {
 		return before, err
 	}
@@ -120,7 +117,7 @@ func scavenge(ctx context.Context, s Source, out string, progress func(done, tot
 		return RecoveredPages{}, err
 	}
 	defer sc.p.close()
-	sc.m = &meter{total: 3 * sc.p.size, report: progress}
+	sc.m = &progressMeter{total: 3 * sc.p.size, report: progress}
 	if err := durable.Room(filepath.Dir(out), 3*sc.p.size+64<<20); err != nil {
 		return RecoveredPages{}, err
 	}
@@ -136,18 +133,18 @@ func scavenge(ctx context.Context, s Source, out string, progress func(done, tot
 	return sc.finish(ctx, s, bare, out)
 }
 
-// finish applies the log, where it can be, and makes the image.
+// finish applies the WAL to the recovered db if possible, and publishes the image.
 func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (RecoveredPages, error) {
 	r := &sc.r
 	r.LastIndex = r.Index
 	var rep Report
-	quiet := &meter{total: math.MaxInt64, report: func(int64, int64) {}}
+	quiet := &progressMeter{total: math.MaxInt64, report: func(int64, int64) {}}
 	if s.WALDir != "" {
-		if err := sc.applyLog(ctx, s.WALDir, bare, out, &rep, quiet); err != nil {
+		if err := sc.applyWAL(ctx, s.WALDir, bare, out, &rep, quiet); err != nil {
 			if ctx.Err() != nil {
 				return RecoveredPages{}, err
 			}
-			r.LogProblem = err.Error()
+			r.LogProblem, r.LogProblemText = err.Error(), i18n.ErrorText(err)
 		}
 	}
 	if rep.Applied == 0 {
@@ -155,7 +152,7 @@ func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (R
 			return RecoveredPages{}, err
 		}
 	}
-	if err := seal(ctx, out+".part", &rep, quiet); err != nil {
+	if err := finalizeImage(ctx, out+".part", &rep, quiet); err != nil {
 		return RecoveredPages{}, errors.Join(err, os.Remove(out+".part"))
 	}
 	r.Image, r.SHA256, r.Bytes, r.Revision, r.Keys, r.Content = out, rep.SHA256, rep.Bytes, rep.Revision, rep.Keys, rep.Content
@@ -163,17 +160,17 @@ func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (R
 		r.Applied, r.LastIndex = rep.Applied, rep.LastIndex
 	}
 	r.Damage = append(r.Damage, rep.Damage...)
-	if again, err := identify(s); err != nil || again != r.Source {
-		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was read"), err, os.Remove(out+".part"))
+	if again, err := sourceFingerprint(s); err != nil || again != r.Source {
+		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, os.Remove(out+".part"))
 	}
 	sc.m.add(sc.m.total)
 	return *r, publish(out, *r)
 }
 
-// applyLog makes out.part of what was scavenged and a log.
-func (sc *pageReader) applyLog(ctx context.Context, walDir, bare, out string, rep *Report, m *meter) error {
+// applyWAL replays the WAL on the recovered db and writes the result to out.part.
+func (sc *pageReader) applyWAL(ctx context.Context, walDir, bare, out string, rep *Report, m *progressMeter) error {
 	if !sc.r.IndexProven {
-		return i18n.Errorf("it is not known which entry the db had applied last, so that the log cannot go on from there")
+		return i18n.Errorf("the db's last applied entry is unknown, so there is no safe point to replay the WAL from")
 	}
 	p, err := openPages(bare)
 	if err != nil {
@@ -181,11 +178,11 @@ func (sc *pageReader) applyLog(ctx context.Context, walDir, bare, out string, re
 	}
 	defer p.close()
 	t, err := tailOf(ctx, Source{DB: bare, WALDir: walDir}, p)
-	if err != nil || t.left() == 0 {
+	if err != nil || t.remaining() == 0 {
 		return err
 	}
 	part := out + ".part"
-	if err := recreate(ctx, bare, p, part, t, rep, m); err != nil {
+	if err := rebuildDB(ctx, bare, p, part, t, rep, m); err != nil {
 		*rep = Report{}
 		return errors.Join(err, os.Remove(part))
 	}

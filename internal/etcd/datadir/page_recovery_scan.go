@@ -5,39 +5,39 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
 	"syscall"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// pageReader collects what can be read of a broken db.
+// pageReader collects the readable records of a broken db.
 type pageReader struct {
 	p *pageFile
-	m *meter
+	m *progressMeter
 	r RecoveredPages
-	// root is the leaf that names the buckets, all what it names; whole are
-	// the buckets that could be read to their ends.
+	// root is the page number of the root bucket, and all the buckets that it lists.
 	root    uint64
 	all     map[string]bucket
-	records []found
-	// reached marks the pages of the tree, lost are the revisions between which
-	// its broken pages lie.
+	records []foundRecord
+	// reached marks the pages that are reachable in the tree. lost holds the revision ranges of its
+	// broken pages.
 	reached bitmap
 	lost    []RevisionRange
-	// end is the newest revision in the tree, when its right edge holds.
+	// end is the latest revision in the tree, or 0 if the tree's right edge is broken.
 	end int64
 	// damagedKeyRevision is the newest revision whose key is partly zeroed. That record
 	// could have changed or deleted any older object.
 	damagedKeyRevision int64
 }
 
-// found is where a record lies.
-type found struct {
+// foundRecord is the revision and location of a recovered record.
+type foundRecord struct {
 	revision revision
 	page     uint32
 	index    uint16
@@ -46,7 +46,7 @@ type found struct {
 	stray, suspect bool
 }
 
-// openPageReader opens a db of which nothing has to hold, not even its metas.
+// openPageReader opens a db in any condition, even without a valid meta page.
 func openPageReader(path string) (*pageReader, error) {
 	p, err := openPages(path)
 	if err != nil {
@@ -61,8 +61,8 @@ func openPageReader(path string) (*pageReader, error) {
 	return &pageReader{p: p, root: p.meta.root, r: RecoveredPages{PageSize: p.meta.pageSize}}, nil
 }
 
-// openBroken opens a file whose metas do not hold, or that ends too early.
-// why says what openPages missed.
+// openBroken opens a file that has no valid meta page or is truncated. why is the error from
+// openPages, which is returned if the file is beyond use.
 func openBroken(path string, why error) (*pageFile, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -75,7 +75,7 @@ func openBroken(path string, why error) (*pageFile, error) {
 	}
 	p := &pageFile{f: f, size: info.Size()}
 	p.inUse = errors.Is(syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
-	if p.meta, p.bad, err = readMeta(f); err != nil {
+	if p.meta, p.metaDefects, err = readMeta(f); err != nil {
 		p.meta = boltMeta{}
 		if p.meta.pageSize = guessPageSize(f, p.size); p.meta.pageSize == 0 {
 			_ = f.Close()
@@ -86,8 +86,8 @@ func openBroken(path string, why error) (*pageFile, error) {
 	return p, nil
 }
 
-// guessPageSize finds the page size at which most of the file's pages say their
-// own number; 0 where none does.
+// guessPageSize returns the page size at which the most bytes are in pages whose header has the right
+// ID. It returns 0 if there are no such pages at any size.
 func guessPageSize(f *os.File, size int64) int {
 	best, most := 0, 0
 	for shift := 12; shift <= 16; shift++ {
@@ -107,7 +107,7 @@ func guessPageSize(f *os.File, size int64) int {
 	return best
 }
 
-// collect finds the root, what the tree still holds, and the strays.
+// collect finds the root, the records still in the tree, and the records in unreachable pages.
 func (sc *pageReader) collect(ctx context.Context) error {
 	sc.r.Tree = "newest"
 	if !sc.readRoot(ctx) {
@@ -120,10 +120,10 @@ func (sc *pageReader) collect(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return sc.strays(ctx)
+	return sc.collectStrays(ctx)
 }
 
-// readRoot reads the buckets' names; it is false where they are lost.
+// readRoot reads the list of buckets and reports whether it includes the key bucket.
 func (sc *pageReader) readRoot(ctx context.Context) bool {
 	if sc.root < 2 || sc.root >= sc.p.meta.end {
 		return false
@@ -137,14 +137,14 @@ func (sc *pageReader) readRoot(ctx context.Context) bool {
 	return keys
 }
 
-// findRoot looks for the root that an older transaction left: a leaf that
-// names etcd's buckets, with the greatest consistent index.
+// findRoot looks for a root left by an earlier transaction. Of the leaves that list etcd's buckets, it
+// picks the one with the highest consistent index.
 func (sc *pageReader) findRoot(ctx context.Context) error {
 	sc.r.Tree, sc.all = "none", nil
 	var best uint64
 	newest := uint64(0)
 	err := sc.eachPage(ctx, func(pg page) {
-		if !namesBuckets(pg) {
+		if !isRootPage(pg) {
 			return
 		}
 		sc.p.meta.root = pg.number
@@ -152,7 +152,7 @@ func (sc *pageReader) findRoot(ctx context.Context) error {
 		if err != nil {
 			return
 		}
-		meta, err := values(ctx, sc.p, all, schema.Meta.Name())
+		meta, err := readBucket(ctx, sc.p, all, schema.Meta.Name())
 		index := bigEndian(meta[string(schema.MetaConsistentIndexKeyName)])
 		if err == nil && (best == 0 || index > newest) {
 			best, newest = pg.number, index
@@ -166,8 +166,8 @@ func (sc *pageReader) findRoot(ctx context.Context) error {
 	return err
 }
 
-// namesBuckets tells whether a leaf is a root of etcd's.
-func namesBuckets(pg page) bool {
+// isRootPage reports whether pg is a leaf that lists only buckets, including the key bucket.
+func isRootPage(pg page) bool {
 	if pg.flags != leafPage || pg.count == 0 {
 		return false
 	}
@@ -182,24 +182,23 @@ func namesBuckets(pg page) bool {
 	return keys
 }
 
-// maxStray bounds the length of a page that is believed without a tree that
-// leads to it, in bytes: far above any request that etcd takes.
+// maxStray limits the size in bytes of a page that is found by scanning rather than through the tree.
+// It is far above etcd's request size limit.
 const maxStray = 32 << 20
 
-// eachPage visits every page of the file that has the shape of a leaf or a
-// branch, in the order of the file; what overflows is passed over.
+// eachPage calls visit, in file order, for every page that has a valid leaf or branch header.
 func (sc *pageReader) eachPage(ctx context.Context, visit func(pg page)) error {
 	p := sc.p
-	p.ahead.on = true
+	p.window.on = true
 	size := int64(p.meta.pageSize)
 	head := make([]byte, pageHeaderSize)
 	for n := uint64(2); n < p.meta.end; n++ {
 		if n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if !p.ahead.take(p.f, head, int64(n)*size) {
+		if !p.window.read(p.f, head, int64(n)*size) {
 			if _, err := p.f.ReadAt(head, int64(n)*size); err != nil && !errors.Is(err, io.EOF) {
-				continue // a sector that cannot be read
+				continue // unreadable sector
 			}
 		}
 		id, flags, _, overflow := pageHeader(head)
@@ -215,7 +214,7 @@ func (sc *pageReader) eachPage(ctx context.Context, visit func(pg page)) error {
 	return nil
 }
 
-// walkKeys collects the records of the tree, and notes its broken pages.
+// walkKeys collects the records in the tree and notes its broken pages.
 func (sc *pageReader) walkKeys(ctx context.Context) {
 	b, ok := sc.all[string(schema.Key.Name())]
 	if !ok {
@@ -223,7 +222,7 @@ func (sc *pageReader) walkKeys(ctx context.Context) {
 	}
 	if b.root == 0 {
 		if pg, err := sc.p.inline(b); err == nil {
-			sc.take(pg, false)
+			sc.addLeaf(pg, false)
 		}
 		sc.end = sc.last()
 		return
@@ -233,7 +232,7 @@ func (sc *pageReader) walkKeys(ctx context.Context) {
 	}
 }
 
-// last is the newest revision of what was collected.
+// last returns the latest revision collected so far.
 func (sc *pageReader) last() int64 {
 	newest := int64(0)
 	for _, f := range sc.records {
@@ -242,29 +241,29 @@ func (sc *pageReader) last() int64 {
 	return newest
 }
 
-// subtree collects the records below a page whose keys lie in [low, high); it
-// tells whether the right edge could be read to its end.
+// subtree collects the records under a page whose keys must be in [low, high). It reports whether the
+// subtree's right edge is readable.
 func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low, high []byte) (edge bool) {
 	if ctx.Err() != nil {
 		return false
 	}
 	if number < sc.p.meta.end && sc.reached.at(number) {
-		sc.broken(number, low, high, fmt.Sprintf("page %d is used twice", number))
+		sc.addBroken(number, low, high, i18n.Textf("page %d is used twice", number))
 		return false
 	}
 	pg, err := sc.p.page(number, depth+1)
 	if err != nil {
-		what := err.Error()
+		what := i18n.ErrorText(err)
 		var d *defect
 		if errors.As(err, &d) {
-			what = d.what // the place is told beside it
+			what = d.what // the offset is reported separately
 		}
-		sc.broken(number, low, high, what)
+		sc.addBroken(number, low, high, what)
 		return false
 	}
 	if pg.flags == leafPage {
-		if !sc.take(pg, false) {
-			sc.broken(number, low, high, fmt.Sprintf("page %d holds no records of keys", number))
+		if !sc.addLeaf(pg, false) {
+			sc.addBroken(number, low, high, i18n.Textf("page %d does not contain valid key records", number))
 			return false
 		}
 		sc.r.Leaves++
@@ -279,7 +278,7 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 			next, _, ok = pg.branch(i + 1)
 		}
 		if !ok || !between(key, low, next) {
-			sc.broken(number, low, high, fmt.Sprintf("page %d: branch key %d is out of order or outside", number, i))
+			sc.addBroken(number, low, high, i18n.Textf("page %d: branch key %d is out of order or out of bounds", number, i))
 			edge = false
 			continue
 		}
@@ -288,7 +287,7 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 	return edge
 }
 
-// at is has, for places beyond the end too.
+// at is like has, but returns false for bits beyond the end.
 func (b bitmap) at(n uint64) bool { return int(n/64) < len(b) && b.has(int(n)) }
 
 func (sc *pageReader) reach(pg page) {
@@ -297,13 +296,12 @@ func (sc *pageReader) reach(pg page) {
 	}
 }
 
-// broken notes a page of the tree that cannot be read, and between which
-// revisions its records lay.
-func (sc *pageReader) broken(number uint64, low, high []byte, what string) {
+// addBroken records an unreadable page of the tree and the revision range that it covered.
+func (sc *pageReader) addBroken(number uint64, low, high []byte, what i18n.Text) {
 	sc.r.Broken++
 	if len(sc.r.Damage) < MaxPageList {
-		sc.r.Damage = append(sc.r.Damage, cluster.Damage{
-			Kind: cluster.DamageDB, File: sc.p.f.Name(), Offset: int64(number) * int64(sc.p.meta.pageSize), What: what})
+		offset := int64(number) * int64(sc.p.meta.pageSize)
+		sc.r.Damage = append(sc.r.Damage, newDamage(cluster.DamageDB, sc.p.f.Name(), offset, what))
 	}
 	var lost RevisionRange
 	if r, err := parseRevision(low); err == nil {
@@ -319,9 +317,9 @@ func (sc *pageReader) broken(number uint64, low, high []byte, what string) {
 // empty contentEncoding and contentType fields of runtime.Unknown.
 const kubernetesTrailer = "\x1a\x00\x22\x00"
 
-// take collects the records of a leaf of the key bucket; it is false, and
-// nothing was taken, where any element is none.
-func (sc *pageReader) take(pg page, stray bool) bool {
+// addLeaf collects the records of a leaf of the key bucket. If any element is not a valid record, it
+// collects nothing and returns false.
+func (sc *pageReader) addLeaf(pg page, stray bool) bool {
 	if pg.number > 1<<32-1 {
 		return false
 	}
@@ -339,12 +337,12 @@ func (sc *pageReader) take(pg page, stray bool) bool {
 		if bytes.HasSuffix(value, []byte(kubernetesTrailer)) {
 			size-- // its final zero may be the only byte in a sector
 		}
-		sc.records = append(sc.records, found{revision: r, page: uint32(pg.number), index: uint16(i), stray: stray, suspect: pg.hasZeroSector(i, size)})
+		sc.records = append(sc.records, foundRecord{revision: r, page: uint32(pg.number), index: uint16(i), stray: stray, suspect: pg.hasZeroSector(i, size)})
 	}
 	return true
 }
 
-// isRecord tells whether an element is what mvcc writes.
+// isRecord reports whether mvcc could have written this element.
 func isRecord(key, value []byte) bool {
 	r, err := parseRevision(key)
 	if err != nil {
@@ -354,28 +352,28 @@ func isRecord(key, value []byte) bool {
 		return true // etcdutl's revision bump
 	}
 	rec, err := parseRecord(value)
-	return err == nil && plausible(rec, r) == nil
+	return err == nil && validateRecord(rec, r) == nil
 }
 
-// strays collects the leaves of keys that are not in the tree.
-func (sc *pageReader) strays(ctx context.Context) error {
+// collectStrays collects the records of leaves outside the tree, and sorts all records by revision.
+func (sc *pageReader) collectStrays(ctx context.Context) error {
 	skip := uint64(0)
 	err := sc.eachPage(ctx, func(pg page) {
 		sc.m.add(int64(sc.p.meta.pageSize) * (1 + int64(pg.overflow)))
 		if pg.number < skip || pg.flags != leafPage || pg.count == 0 || sc.reached.at(pg.number) {
 			return
 		}
-		if sc.take(pg, true) {
+		if sc.addLeaf(pg, true) {
 			sc.r.Strays++
 			skip = pg.number + uint64(pg.overflow) + 1
 		}
 	})
-	sc.p.ahead.on = false
-	slices.SortFunc(sc.records, func(a, b found) int {
+	sc.p.window.on = false
+	slices.SortFunc(sc.records, func(a, b foundRecord) int {
 		if c := a.revision.compare(b.revision); c != 0 {
 			return c
 		}
-		switch { // the tree's copy before any other
+		switch { // the copy in the tree comes first
 		case a.stray == b.stray:
 			return int(a.page) - int(b.page)
 		case a.stray:
@@ -386,7 +384,7 @@ func (sc *pageReader) strays(ctx context.Context) error {
 	return err
 }
 
-// compare orders revisions as the key bucket does; a deletion follows a put.
+// compare orders revisions as the key bucket does. A tombstone sorts after a put.
 func (r revision) compare(o revision) int {
 	switch {
 	case r.main != o.main:

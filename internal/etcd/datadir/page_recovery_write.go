@@ -14,16 +14,16 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// write makes a compacted db of the newest record of every key, and says in the
-// report how far each can be believed.
+// write writes a compacted db with the latest record of each key, and classifies each object as
+// proven or probable in the report.
 func (sc *pageReader) write(ctx context.Context, path string) error {
 	own := sc.buckets(ctx)
-	sc.frame(own[string(schema.Meta.Name())])
+	sc.setBounds(own[string(schema.Meta.Name())])
 	if len(sc.records) == 0 {
-		return i18n.Errorf("no page of it holds records of keys")
+		return i18n.Errorf("no page in the file contains key records")
 	}
-	sc.gaps()
-	live, err := sc.newest(ctx)
+	sc.countMissing()
+	live, err := sc.findLive(ctx)
 	if err != nil {
 		return err
 	}
@@ -43,8 +43,8 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		sc.grade(sc.records[i], value, certain)
-		if err := t.add(0, key, sc.unbind(value, leases)); err != nil {
+		sc.classify(sc.records[i], value, certain)
+		if err := t.add(0, key, sc.detachLostLease(value, leases)); err != nil {
 			return err
 		}
 	}
@@ -59,15 +59,15 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 	return finishDB(w, map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}, own, 1)
 }
 
-// buckets reads all buckets but the keys'; those that cannot be read to their
-// end are lost.
+// buckets reads every bucket except the key bucket. A bucket that cannot be read completely is
+// reported as lost.
 func (sc *pageReader) buckets(ctx context.Context) map[string]smallBucket {
 	own := map[string]smallBucket{string(schema.Meta.Name()): {}}
 	for _, name := range slices.Sorted(maps.Keys(sc.all)) {
 		if name == string(schema.Key.Name()) {
 			continue
 		}
-		m, err := values(ctx, sc.p, sc.all, []byte(name))
+		m, err := readBucket(ctx, sc.p, sc.all, []byte(name))
 		if err != nil {
 			sc.r.LostBuckets = append(sc.r.LostBuckets, name)
 			continue
@@ -80,19 +80,24 @@ func (sc *pageReader) buckets(ctx context.Context) map[string]smallBucket {
 	return own
 }
 
-// frame fixes between which revisions the db was.
-func (sc *pageReader) frame(meta smallBucket) {
+// setBounds determines the db's applied index and revision range, and drops the records that the db no
+// longer or never contained.
+func (sc *pageReader) setBounds(meta smallBucket) {
 	r := &sc.r
 	sc.mergeLost()
 	r.Index, r.Term = bigEndian(meta[string(schema.MetaConsistentIndexKeyName)]), bigEndian(meta[string(schema.MetaTermKeyName)])
 	r.CompactRevision = max(int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])), int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
-	r.IndexProven = sc.end > 0 && r.Index > 0 && (r.Tree == "newest" ||
-		r.Broken == 0 && sc.last() <= sc.end)
+	// The applied index can be trusted only if the end of the key bucket was readable. A stale root
+	// must also have an intact tree and no later records, or the db had moved on since that root.
+	rootIsCurrent := r.Tree == "newest" || r.Broken == 0 && sc.last() <= sc.end
+	r.IndexProven = sc.end > 0 && r.Index > 0 && rootIsCurrent
 	if r.IndexProven {
-		// What lies above was written by a transaction that did not end, and
-		// what is outside the tree but not lost there was compacted.
-		sc.records = slices.DeleteFunc(sc.records, func(f found) bool {
-			return f.revision.main > sc.end || f.stray && !sc.isLost(f.revision.main)
+		sc.records = slices.DeleteFunc(sc.records, func(f foundRecord) bool {
+			// Records after the end of the tree are from a transaction that never committed.
+			uncommitted := f.revision.main > sc.end
+			// A record outside the tree was compacted, unless the tree is broken at its revision.
+			compacted := f.stray && !sc.isLost(f.revision.main)
+			return uncommitted || compacted
 		})
 	}
 	r.LostRanges = sc.lost[:min(len(sc.lost), MaxPageList)]
@@ -102,7 +107,7 @@ func (sc *pageReader) frame(meta smallBucket) {
 	}
 }
 
-// mergeLost puts the lost ranges in order and joins those that overlap.
+// mergeLost sorts the lost ranges and merges those that overlap.
 func (sc *pageReader) mergeLost() {
 	slices.SortFunc(sc.lost, func(a, b RevisionRange) int { return cmp.Compare(a.First, b.First) })
 	merged := sc.lost[:0]
@@ -118,7 +123,7 @@ func (sc *pageReader) mergeLost() {
 	sc.lost = merged
 }
 
-// isLost tells whether a broken page of the tree may have held a revision.
+// isLost reports whether a broken page may have contained the revision.
 func (sc *pageReader) isLost(main int64) bool {
 	i, same := slices.BinarySearchFunc(sc.lost, main, func(l RevisionRange, main int64) int { return cmp.Compare(l.First, main) })
 	if same {
@@ -127,9 +132,9 @@ func (sc *pageReader) isLost(main int64) bool {
 	return i > 0 && (sc.lost[i-1].Last == 0 || main <= sc.lost[i-1].Last)
 }
 
-// gaps counts the revisions above the compaction of which nothing was found:
-// each revision is of at least one record.
-func (sc *pageReader) gaps() {
+// countMissing finds the revisions after the compaction for which no record was found. Each of those
+// revisions must have had at least one.
+func (sc *pageReader) countMissing() {
 	miss := func(first, last int64) {
 		if last != 0 {
 			sc.r.Missing += last - first + 1
@@ -148,8 +153,8 @@ func (sc *pageReader) gaps() {
 	}
 }
 
-// certainFrom is the revision above which nothing is missing: an object whose
-// newest record is above it, or at it, has no newer one. Call it after newest.
+// certainFrom returns the revision from which no record is missing. If a key's latest recovered record
+// is at or after it, the key has no newer record. It must be called after findLive.
 func (sc *pageReader) certainFrom() int64 {
 	from := sc.damagedKeyRevision
 	for _, m := range sc.r.MissingRanges {
@@ -166,9 +171,9 @@ func (sc *pageReader) certainFrom() int64 {
 	return from
 }
 
-// newest finds the newest record of every key that is not deleted, and drops
-// all but one copy of a record.
-func (sc *pageReader) newest(ctx context.Context) (bitmap, error) {
+// findLive marks the latest record of each key that is not deleted. It uses only the first copy of a
+// record, and counts a conflict if another copy differs.
+func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 	var live bitmap
 	keys := newKeyTable[uint32]()
 	var last []byte
@@ -195,13 +200,13 @@ func (sc *pageReader) newest(ctx context.Context) (bitmap, error) {
 			sc.r.StrayRecords++
 		}
 		if len(key) == 18 || len(value) > 0 {
-			sc.note(&live, keys, i, value)
+			sc.trackLatest(&live, keys, i, value)
 		}
 	}
 	return live, nil
 }
 
-func (sc *pageReader) note(live *bitmap, keys *keyTable[uint32], i int, value []byte) {
+func (sc *pageReader) trackLatest(live *bitmap, keys *keyTable[uint32], i int, value []byte) {
 	rec, err := parseRecord(value)
 	if err != nil {
 		return
@@ -220,17 +225,17 @@ func (sc *pageReader) note(live *bitmap, keys *keyTable[uint32], i int, value []
 	}
 }
 
-// read reads a record again.
-func (sc *pageReader) read(f found) (key, value []byte, err error) {
+// read reads a record from the file again.
+func (sc *pageReader) read(f foundRecord) (key, value []byte, err error) {
 	b := sc.all[string(schema.Key.Name())]
-	if f.stray || uint64(f.page) != b.around {
+	if f.stray || uint64(f.page) != b.parent {
 		b = bucket{root: 1}
 	}
-	return sc.p.at(b, place{page: uint64(f.page), index: int(f.index)})
+	return sc.p.at(b, location{page: uint64(f.page), index: int(f.index)})
 }
 
-// unbind takes a lease that is lost out of a record.
-func (sc *pageReader) unbind(value []byte, leases smallBucket) []byte {
+// detachLostLease removes the lease from a record if that lease no longer exists.
+func (sc *pageReader) detachLostLease(value []byte, leases smallBucket) []byte {
 	rec, err := parseRecord(value)
 	if err != nil || rec.lease == 0 || leases[leaseKey(rec.lease)] != nil {
 		return value
@@ -239,10 +244,12 @@ func (sc *pageReader) unbind(value []byte, leases smallBucket) []byte {
 	return kvRecord{rec.key, rec.value, rec.create, rec.mod, rec.version, 0}.appendTo(nil)
 }
 
-// grade counts an object as proven or probable.
-func (sc *pageReader) grade(f found, value []byte, certain int64) {
+// classify counts an object as proven or probable.
+func (sc *pageReader) classify(f foundRecord, value []byte, certain int64) {
 	main := f.revision.main
-	if !f.suspect && main >= certain && (!f.stray || main > sc.r.CompactRevision) {
+	// An unreachable record from before the compaction may be one that the compaction removed.
+	notCompacted := !f.stray || main > sc.r.CompactRevision
+	if !f.suspect && main >= certain && notCompacted {
 		sc.r.Proven++
 		return
 	}

@@ -3,7 +3,6 @@ package datadir
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
@@ -39,12 +38,12 @@ const (
 // boltMeta is one meta page.
 type boltMeta struct {
 	pageSize            int
-	root, freelist, end uint64 // end is the first page number that does not exist
+	root, freelist, end uint64 // end is the number of pages in the db
 	txid                uint64
 }
 
-// parseMeta reads a meta from the bytes after a page header; ok is false when
-// magic, version or checksum are wrong.
+// parseMeta parses a meta page from the bytes after its header. It returns false if the magic number,
+// version, checksum or sizes are invalid.
 func parseMeta(b []byte) (boltMeta, bool) {
 	ne := binary.NativeEndian
 	if len(b) < metaSize || ne.Uint32(b) != boltMagic || ne.Uint32(b[4:]) != boltVersion {
@@ -61,24 +60,20 @@ func parseMeta(b []byte) (boltMeta, bool) {
 	return m, sane && h.Sum64() == ne.Uint64(b[56:])
 }
 
-// defect is something wrong at a place of a file.
-type defect struct {
-	offset int64
-	what   string
-}
+// notDBError reports that a file is not a db at all.
+type notDBError struct{ why i18n.Text }
 
-func (d *defect) Error() string { return fmt.Sprintf("at byte %d: %s", d.offset, d.what) }
+func (e *notDBError) Error() string { return e.Text().String() }
 
-// notDB says why a file is no db at all.
-type notDB struct{ why string }
+func (e *notDBError) Text() i18n.Text { return e.why }
 
-func (e *notDB) Error() string { return e.why }
+// truncatedError reports that a db file ends before its last page.
+type truncatedError struct{ size, want int64 }
 
-// cutShort says that a db file ends before its own last page.
-type cutShort struct{ size, want int64 }
+func (e *truncatedError) Error() string { return e.Text().String() }
 
-func (e *cutShort) Error() string {
-	return fmt.Sprintf("the file has %d bytes but its meta page needs %d", e.size, e.want)
+func (e *truncatedError) Text() i18n.Text {
+	return i18n.Textf("the file is truncated: it has %d bytes, but its meta page requires %d", e.size, e.want)
 }
 
 // pageFile reads a bbolt file with pread.
@@ -86,26 +81,26 @@ type pageFile struct {
 	f    *os.File
 	size int64
 	meta boltMeta
-	// bad are the meta pages that do not hold.
-	bad []*defect
+	// metaDefects holds the defects of the meta pages.
+	metaDefects []*defect
 	// inUse is true when another process holds bbolt's exclusive lock.
 	inUse bool
-	// unlocked is true when the lock was given back while the file is read on.
+	// unlocked is true if the lock was released while the file is still being read.
 	unlocked bool
-	// seen marks the pages that a full walk has met; nil in a partial read.
+	// seen marks the pages that a full walk has visited. It is nil for a partial read.
 	seen []uint64
-	// report takes a defect and lets a walk go on; nil makes the first defect
-	// the error of the walk.
+	// report, if not nil, receives each defect and the walk continues. Otherwise the first defect
+	// stops the walk and is returned as its error.
 	report func(*defect)
 	bufs   [maxDepth + 1][]byte
-	ahead  window
-	// stopWarm ends the reading that warm began.
+	window readWindow
+	// stopWarm stops the background reads that warm started.
 	stopWarm func()
 }
 
-// openPages opens path. While it is open, it holds a shared lock unless a
-// running etcd holds the exclusive one: the lock is asked for without waiting,
-// and an etcd that starts meanwhile waits for the end of the reading.
+// openPages opens a db and tries to take a shared lock without waiting. If a running etcd holds the
+// exclusive lock, it sets inUse instead. An etcd that starts while the shared lock is held waits until
+// it is released.
 func openPages(path string) (*pageFile, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -126,22 +121,22 @@ func (p *pageFile) open() error {
 	}
 	switch {
 	case info.IsDir():
-		return &notDB{"it is a folder, not a file"}
+		return &notDBError{i18n.Textf("it is a directory, not a file")}
 	case !info.Mode().IsRegular():
-		return &notDB{"it is not a regular file"}
+		return &notDBError{i18n.Textf("it is not a regular file")}
 	case info.Size() == 0:
-		return &notDB{"the file is empty"}
+		return &notDBError{i18n.Textf("the file is empty")}
 	}
 	p.size = info.Size()
 	p.inUse = errors.Is(syscall.Flock(int(p.f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
-	if p.meta, p.bad, err = readMeta(p.f); err != nil {
+	if p.meta, p.metaDefects, err = readMeta(p.f); err != nil {
 		return err
 	}
 	if info, err = p.f.Stat(); err == nil {
-		p.size = info.Size() // a live db may have grown before its meta was written
+		p.size = info.Size() // a running etcd may have grown the file before writing this meta page
 	}
 	if want := int64(p.meta.end) * int64(p.meta.pageSize); p.size < want {
-		return &cutShort{p.size, want}
+		return &truncatedError{p.size, want}
 	}
 	return nil
 }
@@ -151,14 +146,14 @@ func (p *pageFile) close() {
 		p.stopWarm()
 		p.stopWarm = nil
 	}
-	p.ahead.close()
+	p.window.close()
 	_ = p.f.Close()
 }
 
-// consistent tells whether what was read since the opening belongs together.
-// bbolt writes a new transaction only into pages that the last committed one
-// does not use; so the tree of transaction T stays whole on disk until T+2
-// begins to be written, which is only after the meta of T+1 was.
+// consistent reports whether everything read since the file was opened belongs to one transaction.
+// bbolt writes a transaction only to pages that the last committed one does not use. So the tree of
+// transaction T stays intact on disk until T+2 is written, which starts only after the meta page of
+// T+1 has been written.
 func (p *pageFile) consistent() bool {
 	if !p.inUse {
 		return true
@@ -167,40 +162,38 @@ func (p *pageFile) consistent() bool {
 	return err == nil && now.txid == p.meta.txid
 }
 
-// ErrCommits is the error of reading a db without its lock while its etcd goes
-// on to write it.
-var ErrCommits = i18n.Errorf("its etcd commits to the db while it is read: stop it, or save a snapshot of it and look at that")
+// ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
+var ErrCommits = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")
 
-// unlock gives the lock back: an etcd that starts need not wait any longer. What
-// is read from then on counts only as long as nothing was committed.
+// unlock releases the lock, so that etcd can start. Later reads are valid only if etcd has committed
+// nothing.
 func (p *pageFile) unlock() {
 	p.unlocked = true
 	_ = syscall.Flock(int(p.f.Fd()), syscall.LOCK_UN)
 }
 
-// unchanged tells whether nothing was committed to a db that is read without its
-// lock since it was opened, and both meta pages hold still: then all that was
-// read of the tree since belongs to one commit (see consistent).
+// unchanged reports whether a db that is read without a lock has had no commit since it was opened,
+// and its meta pages are as valid as they were. If so, everything read from the tree belongs to one
+// transaction (see consistent).
 func (p *pageFile) unchanged() bool {
 	if !p.inUse && !p.unlocked {
 		return true
 	}
 	now, bad, err := readMeta(p.f)
-	return err == nil && now == p.meta && len(bad) == len(p.bad)
+	return err == nil && now == p.meta && len(bad) == len(p.metaDefects)
 }
 
-// watchEvery is after how many leaves a reading without the lock looks whether
-// it is still worth to go on: some 4 MiB.
+// watchEvery is the number of leaves, about 4 MiB, between checks for a commit during an unlocked
+// read.
 const watchEvery = 1024
 
-// watching ends a walk through a db without its lock as soon as something was
-// committed.
+// watching wraps visit so that an unlocked walk stops with ErrConcurrentWrite soon after a commit.
 func (p *pageFile) watching(visit visitor) visitor {
 	if !p.inUse && !p.unlocked {
 		return visit
 	}
 	leaves, leaf := 0, uint64(0)
-	return func(at place, key, value []byte) error {
+	return func(at location, key, value []byte) error {
 		if at.page != leaf {
 			leaf = at.page
 			if leaves++; leaves%watchEvery == 0 && !p.unchanged() {
@@ -211,7 +204,7 @@ func (p *pageFile) watching(visit visitor) visitor {
 	}
 }
 
-// readMeta gives the newest meta that holds, and the defects of both pages.
+// readMeta returns the latest valid meta page, and the defects of both meta pages.
 func readMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	m, bad, err := newestMeta(r)
 	if err != nil {
@@ -225,26 +218,26 @@ func readMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	return m, bad, nil
 }
 
-// metaHeaders tells which of the two first pages does not say that it is a meta
-// page. An etcd starts without looking, and mends it with its next writes; whatever
-// checks a db with bbolt refuses it (bbolt internal/common/page.go, FastCheck).
+// metaHeaders returns a defect for each of the first two pages whose header does not identify it as a
+// meta page. etcd starts anyway and repairs the header with its next writes, but any tool that checks
+// the db with bbolt rejects it (bbolt internal/common/page.go, FastCheck).
 func metaHeaders(r io.ReaderAt, pageSize int) []*defect {
 	var bad []*defect
 	for n := range uint64(2) {
 		b, off := make([]byte, pageHeaderSize), int64(n)*int64(pageSize)
 		if _, err := r.ReadAt(b, off); err != nil {
-			continue // said elsewhere
+			continue // reported elsewhere
 		}
 		if id, flags, _, _ := pageHeader(b); id != n || flags != metaPage {
-			bad = append(bad, &defect{off, fmt.Sprintf("meta page %d says that it is page %d of type %#x", n, id, flags)})
+			bad = append(bad, newDefect(off, "meta page %d has ID %d and type %#x in its header", n, id, flags))
 		}
 	}
 	return bad
 }
 
-// newestMeta gives the newest meta that holds, and what is wrong with the other.
-// Where the first does not hold, the second is looked for at every page size,
-// as bbolt does (db.go, getPageSizeFromSecondMeta).
+// newestMeta returns the latest valid meta page, and a defect if the other one is invalid. If the
+// first is invalid, it looks for the second at every possible page size, as bbolt does (db.go,
+// getPageSizeFromSecondMeta).
 func newestMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	at := func(off int64) (boltMeta, bool) {
 		b := make([]byte, pageHeaderSize+metaSize)
@@ -257,7 +250,7 @@ func newestMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	if ok {
 		second, ok := at(int64(first.pageSize))
 		if !ok {
-			return first, []*defect{{int64(first.pageSize), "meta page 1 is invalid; the other one is used"}}, nil
+			return first, []*defect{newDefect(int64(first.pageSize), "meta page %d is invalid; using the other one", 1)}, nil
 		}
 		if second.txid > first.txid {
 			return second, nil, nil
@@ -266,26 +259,26 @@ func newestMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	}
 	for shift := minPageShift; shift <= maxPageShift; shift++ {
 		if second, ok := at(1 << shift); ok && second.pageSize == 1<<shift {
-			return second, []*defect{{0, "meta page 0 is invalid; the other one is used"}}, nil
+			return second, []*defect{newDefect(0, "meta page %d is invalid; using the other one", 0)}, nil
 		}
 	}
-	return boltMeta{}, nil, whyNoDB(r)
+	return boltMeta{}, nil, explainNoMeta(r)
 }
 
-// whyNoDB tells a file that was never a db from one whose metas are destroyed.
-func whyNoDB(r io.ReaderAt) error {
+// explainNoMeta distinguishes a file that was never a db from a db whose meta pages are destroyed.
+func explainNoMeta(r io.ReaderAt) error {
 	b := make([]byte, 4096)
 	n, _ := r.ReadAt(b, 0)
 	b = b[:n]
 	switch {
 	case archive.Kind(b) != "":
-		return &notDB{"it is " + archive.Kind(b) + " data: decompress it first"}
+		return &notDBError{i18n.Textf("it is %s data: decompress it first", archive.Kind(b))}
 	case isText(b):
-		return &notDB{"it is a text file, not an etcd db"}
+		return &notDBError{i18n.Textf("it is a text file, not an etcd db")}
 	case n < pageHeaderSize+metaSize:
-		return &notDB{fmt.Sprintf("its %d bytes are too few for an etcd db", n)}
+		return &notDBError{i18n.Textf("the file has only %d bytes, too few for an etcd db", n)}
 	}
-	return &defect{0, "neither meta page is valid: it is no etcd db, or both are destroyed"}
+	return newDefect(0, "neither meta page is valid: the file is not an etcd db, or both pages are destroyed")
 }
 
 func isText(b []byte) bool {

@@ -9,26 +9,26 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-// pageWriter appends pages to a bbolt file, in the order of their numbers.
+// pageWriter appends consecutive pages to a bbolt file.
 type pageWriter struct {
-	ctx      context.Context
-	f        *os.File
-	pageSize int
-	next     uint64 // number of the next page
-	buf      []byte
-	at       int64 // where buf goes
-	begun    int64 // up to where writing to the disk has begun
-	seen     func(n int)
-	err      error // what an appender met
+	ctx        context.Context
+	f          *os.File
+	pageSize   int
+	next       uint64 // number of the next page
+	buf        []byte
+	at         int64 // file offset of buf
+	begun      int64 // offset up to which writeback has been started
+	onProgress func(n int)
+	err        error // set by an appender when a write fails
 }
 
 func newPageWriter(ctx context.Context, f *os.File, pageSize int, next uint64, seen func(n int)) *pageWriter {
 	at := int64(next) * int64(pageSize)
-	return &pageWriter{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), at: at, begun: at, seen: seen}
+	return &pageWriter{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), at: at, begun: at, onProgress: seen}
 }
 
-// page begins a page of size bytes with its overflow and gives its number and
-// its zeroed bytes, which are valid until the next call.
+// page allocates a page of at least size bytes, with overflow pages as needed. It returns the page
+// number and the page's bytes, zeroed after the header and valid until the next call.
 func (w *pageWriter) page(flags uint16, count, size int) (uint64, []byte, error) {
 	pages := max(1, (size+w.pageSize-1)/w.pageSize)
 	bytes := pages * w.pageSize
@@ -69,17 +69,17 @@ func (w *pageWriter) flush() error {
 		return err
 	}
 	w.at += int64(len(w.buf))
-	if w.seen != nil {
-		w.seen(len(w.buf))
+	if w.onProgress != nil {
+		w.onProgress(len(w.buf))
 	}
 	w.buf = w.buf[:0]
 	w.begun = durable.StartWriting(w.f, w.begun, w.at)
 	return nil
 }
 
-// metas writes both meta pages, so that no older state of the db is left, and
-// cuts the file behind its last page.
-func (w *pageWriter) metas(root, txid uint64) error {
+// writeMetas writes both meta pages, so that no older state of the db remains, and truncates the file
+// after its last page.
+func (w *pageWriter) writeMetas(root, txid uint64) error {
 	if err := w.flush(); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (w *pageWriter) metas(root, txid uint64) error {
 	return w.f.Truncate(int64(w.next) * int64(w.pageSize))
 }
 
-// putMeta writes what parseMeta reads.
+// putMeta is the inverse of parseMeta.
 func putMeta(b []byte, m boltMeta) {
 	ne := binary.NativeEndian
 	ne.PutUint32(b, boltMagic)

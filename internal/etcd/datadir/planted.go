@@ -3,36 +3,43 @@ package datadir
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// planted holds a snapshot that lies in the place of a db against the log. Its applied
-// index may be that of an earlier life with the same members and terms, since a restore
-// counts anew: etcd then passes over entries that the snapshot has never seen. Only the
-// content tells that.
+// checkCopiedSnapshot detects a db that is really a snapshot from another history, copied into the
+// data dir. A restore restarts the raft indexes, so such a snapshot can have the same members and
+// terms as the WAL and a plausible applied index. etcd would then skip entries that the snapshot
+// never applied. Only the content reveals this.
 //
-// etcd and etcdutl leave no db with a snapshot's trailer, so no other is read. What
-// cannot be read is damage of another kind, and nothing is said of it here.
-func (l *walLog) planted(ctx context.Context, path string, db cluster.DB) []cluster.Damage {
-	if _, trailer := bodyOf(db.Size); !trailer {
+// Neither etcd nor etcdutl leaves a db with a snapshot trailer, so dbs without one are not read.
+// Read errors are ignored here, because other checks report them as damage.
+func (l *walLog) checkCopiedSnapshot(ctx context.Context, path string, db cluster.DB) []cluster.Damage {
+	if _, trailer := splitTrailer(db.Size); !trailer {
 		return nil
 	}
-	h := l.heldBy(ctx, path, db)
+	h := l.compareWrites(ctx, path, db)
 	restored := l.restoredAt() > 0
-	var what string
+	// A missing write proves a mismatch unless the request may have failed. Even then, a snapshot that
+	// has none of a restored WAL's writes must be from before the restore.
+	lacksWrite := h.firstMissing > 0 && (!h.mayHaveFailed || restored && h.found == 0)
+	// If a restored WAL is intact but ends before the snapshot's index, the snapshot must have at
+	// least one of its writes.
+	sharesNoWrite := !h.reaches && l.intact && restored && h.puts > 0 && h.found == 0
+	var what i18n.Text
 	switch {
-	case h.lacking > 0 && (!h.barred || restored && h.found == 0):
-		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it lacks the write of the log's entry %d", db.ConsistentIndex, h.lacking)
-	case !h.reaches && l.whole && restored && h.puts > 0 && h.found == 0:
-		what = fmt.Sprintf("the db is a snapshot that says it has applied entry %d, but it holds none of the log's writes", db.ConsistentIndex)
+	case lacksWrite:
+		what = i18n.Textf("the db is a snapshot with applied index %d, but it lacks the write in WAL entry %d", db.ConsistentIndex, h.firstMissing)
+	case sharesNoWrite:
+		what = i18n.Textf("the db is a snapshot with applied index %d, but it contains none of the WAL's writes", db.ConsistentIndex)
 	default:
 		return nil
 	}
-	return []cluster.Damage{{Kind: cluster.DamageOtherLog, File: l.dir, Offset: -1, What: what}}
+	return []cluster.Damage{newDamage(cluster.DamageOtherLog, l.dir, -1, what)}
 }
 
 // Relation is what the writes in a snapshot and in a WAL prove about their histories.
@@ -56,93 +63,99 @@ func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.Sn
 		return out
 	}
 	for i, s := range snapshots {
-		switch h := l.heldBy(ctx, s.Path, s.DB.Value); {
-		case h.reaches && (h.foreignWrite || h.lacking > 0 && !h.barred):
+		h := l.compareWrites(ctx, s.Path, s.DB.Value)
+		// The histories differ if the snapshot has a write that the WAL lacks, or lacks one that cannot
+		// have failed. Either is proof only if the WAL reaches the snapshot's applied index.
+		diverges := h.foreignWrite || h.firstMissing > 0 && !h.mayHaveFailed
+		switch {
+		case h.reaches && diverges:
 			out[i] = Forked
-		case h.lacking == 0 && h.found > 0:
+		case h.firstMissing == 0 && h.found > 0:
 			out[i] = SameHistory
 		}
 	}
 	return out
 }
 
-// held is how much of a log a db has; the zero value says nothing.
-type held struct {
-	// reaches tells that the log goes as far as the db, barred that requests may have failed.
-	reaches, barred bool
-	// lacking is the first entry that the db cannot have applied.
-	lacking uint64
-	// puts are the last writes of the log's keys, found those that the db has.
+// writeComparison is the result of looking for a WAL's writes in a db. The zero value proves nothing.
+type writeComparison struct {
+	// reaches means that the WAL extends to the db's applied index. mayHaveFailed means that auth or an
+	// alarm may have rejected requests.
+	reaches, mayHaveFailed bool
+	// firstMissing is the first entry whose write the db provably lacks, or 0.
+	firstMissing uint64
+	// puts counts the keys whose last write in the WAL is a put, and found those that the db has.
 	puts, found int
-	// foreignWrite means that the db has a write of the log, and a later one that is not in the log.
+	// foreignWrite means that the db has a write from the WAL, and a later one that is not in the WAL.
 	foreignWrite bool
 }
 
-// heldBy looks into a db for what the log wrote up to the entry that the db says it has applied.
-func (l *walLog) heldBy(ctx context.Context, path string, db cluster.DB) held {
-	r, reaches := l.from(db.ConsistentIndex)
+// compareWrites looks in the db for the WAL's writes up to the db's applied index.
+func (l *walLog) compareWrites(ctx context.Context, path string, db cluster.DB) writeComparison {
+	r, reaches := l.runFrom(db.ConsistentIndex)
 	last := db.ConsistentIndex
 	if !reaches {
 		r = l.runs[0]
 		last = min(last, r.last(), l.hard.GetCommit())
 	}
-	c := claims{keys: map[string]*claim{}, values: map[[sha256.Size]byte]bool{}, barred: db.AuthEnabled || len(db.Alarms) > 0}
-	if last <= r.base || c.collect(ctx, tail{log: l, run: r, next: r.base + 1}, last) != nil || len(c.keys) == 0 || c.look(ctx, path) != nil {
-		return held{}
+	c := expectedWrites{keys: map[string]*expectedWrite{}, values: map[[sha256.Size]byte]bool{}, mayHaveFailed: db.AuthEnabled || len(db.Alarms) > 0}
+	if last <= r.base || c.collect(ctx, walTail{log: l, run: r, next: r.base + 1}, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
+		return writeComparison{}
 	}
-	lacking, puts, found := c.judge(reaches, db.CompactRevision > 0)
-	return held{reaches, c.barred, lacking, puts, found, found > 0 && !c.reusesValues && !c.values[sha256.Sum256(c.newest)]}
+	lacking, puts, found := c.compare(reaches, db.CompactRevision > 0)
+	return writeComparison{reaches, c.mayHaveFailed, lacking, puts, found, found > 0 && !c.reusesValues && !c.values[sha256.Sum256(c.newest)]}
 }
 
-// claims is what applied entries say of a db, key by key.
-type claims struct {
-	keys map[string]*claim
-	// swept is the last entry that may have deleted keys which it does not name,
-	// revoked the last that ended a lease.
-	swept, revoked uint64
-	// barred tells that an alarm or a lack of rights may have made a request fail.
-	barred bool
-	// values are the hashes of all values in the log. With reusesValues, a put has kept an earlier one.
+// expectedWrites is what a db must contain, key by key, if it applied a WAL's entries.
+type expectedWrites struct {
+	keys map[string]*expectedWrite
+	// lastRangeDelete is the index of the last range delete, and lastRevoke that of the last lease
+	// revocation. Both can delete keys that they do not name.
+	lastRangeDelete, lastRevoke uint64
+	// mayHaveFailed means that an alarm or missing permissions may have rejected a request.
+	mayHaveFailed bool
+	// values holds the hashes of all values in the WAL. reusesValues means that a put kept a previous
+	// value.
 	values       map[[sha256.Size]byte]bool
 	reusesValues bool
-	// newest is the last value that the db has stored.
+	// newest is the last value stored in the db.
 	newest []byte
 }
 
-// claim is the last write of a key in the log, and what the db has of that key.
-type claim struct {
+// expectedWrite is a key's last write in the WAL, together with the key's state in the db.
+type expectedWrite struct {
 	index uint64
-	// plain tells a write that depends on nothing but its guard, which is as in Write.
+	// plain means that the write succeeds whenever its guard holds. guard is as in Write.Guard.
 	plain, put bool
 	guard      int64
 	value      [sha256.Size]byte
-	// mod is the revision of the key in the db, 0 where it does not exist; seen tells that
-	// it has had the value.
+	// mod is the key's mod revision in the db, or 0 if it does not exist. seen means that some
+	// revision of the key in the db has the value.
 	mod  int64
 	seen bool
 }
 
-// collect notes the entries up to one.
-func (c *claims) collect(ctx context.Context, t tail, last uint64) error {
+// collect records the writes of the entries up to index last.
+func (c *expectedWrites) collect(ctx context.Context, t walTail, last uint64) error {
 	return t.each(ctx, func(ref entryRef, raw rawEntry) error {
 		if ref.index > last || len(raw.data) == 0 {
 			return nil
 		}
 		req, _, err := unmarshalRequest(raw.data)
 		switch {
-		case err != nil || req == nil: // a change of the membership
+		case err != nil || req == nil: // a membership change or a v2 request
 		case ref.revokes:
-			c.revoked = ref.index
+			c.lastRevoke = ref.index
 		case req.AuthDisable != nil, req.GetAlarm().GetAction() != etcdserverpb.AlarmRequest_GET:
-			c.barred = true
+			c.mayHaveFailed = true
 		case ref.writes:
-			c.note(claim{index: ref.index, plain: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
+			c.addWrite(expectedWrite{index: ref.index, plain: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
 		}
 		return nil
 	})
 }
 
-func (c *claims) note(w claim, put *etcdserverpb.PutRequest, del *etcdserverpb.DeleteRangeRequest, txn *etcdserverpb.TxnRequest) {
+func (c *expectedWrites) addWrite(w expectedWrite, put *etcdserverpb.PutRequest, del *etcdserverpb.DeleteRangeRequest, txn *etcdserverpb.TxnRequest) {
 	switch {
 	case put != nil:
 		w.put, w.value = true, sha256.Sum256(put.Value)
@@ -150,7 +163,7 @@ func (c *claims) note(w claim, put *etcdserverpb.PutRequest, del *etcdserverpb.D
 		c.keys[string(put.Key)], c.values[w.value] = &w, true
 		c.reusesValues = c.reusesValues || put.IgnoreValue
 	case del != nil && len(del.RangeEnd) > 0:
-		c.swept = w.index
+		c.lastRangeDelete = w.index
 	case del != nil:
 		c.keys[string(del.Key)] = &w
 	case txn != nil:
@@ -158,15 +171,15 @@ func (c *claims) note(w claim, put *etcdserverpb.PutRequest, del *etcdserverpb.D
 		w.plain, w.guard = w.plain && ok, guard
 		for _, ops := range [][]*etcdserverpb.RequestOp{txn.Success, txn.Failure} {
 			for _, op := range ops {
-				c.note(w, op.GetRequestPut(), op.GetRequestDeleteRange(), op.GetRequestTxn())
+				c.addWrite(w, op.GetRequestPut(), op.GetRequestDeleteRange(), op.GetRequestTxn())
 			}
 			w.plain = false
 		}
 	}
 }
 
-// guardOf reads a transaction as Kubernetes makes them: one write, if its key was last
-// changed at a revision.
+// guardOf returns the guard of a transaction in the form that Kubernetes uses: a single write,
+// conditional on the mod revision of the same key.
 func guardOf(txn *etcdserverpb.TxnRequest) (revision int64, ok bool) {
 	if len(txn.Compare) != 1 || len(txn.Success) != 1 || len(txn.Compare[0].RangeEnd) > 0 {
 		return 0, false
@@ -179,8 +192,8 @@ func guardOf(txn *etcdserverpb.TxnRequest) (revision int64, ok bool) {
 	return c.GetModRevision(), c.Target == etcdserverpb.Compare_MOD && c.Result == etcdserverpb.Compare_EQUAL && string(c.Key) == string(key)
 }
 
-// look reads what a db has of the keys.
-func (c *claims) look(ctx context.Context, path string) error {
+// readDB records the state of the expected keys in the db at path.
+func (c *expectedWrites) readDB(ctx context.Context, path string) error {
 	p, err := openPages(path)
 	if err != nil {
 		return err
@@ -190,13 +203,13 @@ func (c *claims) look(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return p.each(ctx, all[string(schema.Key.Name())], func(_ place, key, value []byte) error {
+	return p.each(ctx, all[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
 			return err
 		}
 		kv, err := parseRecord(value)
-		if !r.tombstone && len(kv.key) > 0 { // raising the revision leaves a record without a key
+		if !r.tombstone && len(kv.key) > 0 { // a revision bump leaves a record without a key
 			c.newest = append(c.newest[:0], kv.value...)
 		}
 		switch w := c.keys[string(kv.key)]; {
@@ -210,10 +223,10 @@ func (c *claims) look(ctx context.Context, path string) error {
 	})
 }
 
-// judge gives the first entry that the db cannot have applied, and counts the puts and
-// those of them that it has. A compaction keeps the last write of a key; which that is,
-// is known only where the log reaches as far as the db.
-func (c *claims) judge(reaches, compacted bool) (lacking uint64, puts, found int) {
+// compare returns the first entry whose write the db provably lacks, the number of puts, and how many
+// of them the db has. Compaction keeps only a key's last write, and which write that is can be known
+// only if the WAL reaches the db's applied index.
+func (c *expectedWrites) compare(reaches, compacted bool) (lacking uint64, puts, found int) {
 	for _, w := range c.keys {
 		if !w.plain {
 			continue
@@ -221,14 +234,14 @@ func (c *claims) judge(reaches, compacted bool) (lacking uint64, puts, found int
 		if w.put {
 			puts++
 		}
-		last, lacks := reaches && w.index > c.swept, false
+		last, lacks := reaches && w.index > c.lastRangeDelete, false
 		switch {
 		case w.seen:
 			found++
 		case w.guard > 0:
-			lacks = w.mod == w.guard // it would have gone through, and has changed nothing
+			lacks = w.mod == w.guard // the guard still holds, so the write would have succeeded
 		case w.guard == 0:
-			lacks = w.put && w.mod == 0 && last && w.index > c.revoked
+			lacks = w.put && w.mod == 0 && last && w.index > c.lastRevoke
 		case w.put:
 			lacks = last || !compacted
 		default:

@@ -10,15 +10,15 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 )
 
-// quick applies the requests that fill a log (puts, deletions, and
-// transactions of them, guarded by revisions and versions, as kube-apiserver
-// sends them) to etcd's own store without the layers above it, which only
-// fill responses nobody waits for. It is false, and nothing was done, for
-// everything else: values compared, nested transactions, ranges of the past,
-// missing leases, and whatever happens while auth is on or an alarm is raised.
-// TestQuickIsTheApplier holds it against the applier.
-func (r *replayer) quick(req *etcdserverpb.InternalRaftRequest) bool {
-	if !r.plain || r.slowly {
+// applyDirect applies the most common requests directly to etcd's mvcc store, skipping the layers
+// above it, which only build responses. These are puts, deletes, and transactions of them that
+// compare revisions or versions, as kube-apiserver sends them.
+//
+// It does nothing and returns false for anything else: value comparisons, nested transactions,
+// reads of past revisions, unknown leases, and every request while auth is enabled or an alarm is
+// active. TestDirectApplyMatchesApplier compares it with etcd's applier.
+func (r *replayer) applyDirect(req *etcdserverpb.InternalRaftRequest) bool {
+	if !r.unrestricted || r.applierOnly {
 		return false
 	}
 	switch {
@@ -26,20 +26,19 @@ func (r *replayer) quick(req *etcdserverpb.InternalRaftRequest) bool {
 		if !r.simplePut(req.Put) {
 			return false
 		}
-		r.within(func(tx mvcc.TxnWrite) { putIn(tx, req.Put) })
+		r.inWriteTxn(func(tx mvcc.TxnWrite) { putIn(tx, req.Put) })
 		return true
 	case req.DeleteRange != nil:
-		r.within(func(tx mvcc.TxnWrite) { deleteIn(tx, req.DeleteRange) })
+		r.inWriteTxn(func(tx mvcc.TxnWrite) { deleteIn(tx, req.DeleteRange) })
 		return true
 	case req.Txn != nil:
-		return r.quickTxn(req.Txn)
+		return r.applyTxnDirect(req.Txn)
 	}
 	return false
 }
 
-// within runs one write transaction; without its trace of steps, which nobody
-// reads.
-func (r *replayer) within(do func(tx mvcc.TxnWrite)) {
+// inWriteTxn runs do in one write transaction, without recording trace steps.
+func (r *replayer) inWriteTxn(do func(tx mvcc.TxnWrite)) {
 	trace := traceutil.TODO()
 	trace.StepWithFunction(func() {
 		tx := r.kv.Write(trace)
@@ -60,8 +59,8 @@ func deleteIn(tx mvcc.TxnWrite, d *etcdserverpb.DeleteRangeRequest) {
 	tx.DeleteRange(d.Key, openEnd(d.RangeEnd))
 }
 
-// openEnd is etcd's way to say "to the end" (server/etcdserver/txn/delete.go,
-// mkGteRange).
+// openEnd converts the range end "\x00", meaning no upper bound, to the form that mvcc expects
+// (server/etcdserver/txn/delete.go, mkGteRange).
 func openEnd(end []byte) []byte {
 	if len(end) == 1 && end[0] == 0 {
 		return []byte{}
@@ -69,13 +68,13 @@ func openEnd(end []byte) []byte {
 	return end
 }
 
-func (r *replayer) quickTxn(t *etcdserverpb.TxnRequest) bool {
+func (r *replayer) applyTxnDirect(t *etcdserverpb.TxnRequest) bool {
 	for _, c := range t.Compare {
 		if !simpleCompare(c) {
 			return false
 		}
 	}
-	holds, ok := r.compares(t.Compare)
+	holds, ok := r.evalCompares(t.Compare)
 	if !ok {
 		return false
 	}
@@ -107,7 +106,7 @@ func (r *replayer) quickTxn(t *etcdserverpb.TxnRequest) bool {
 	if !writes {
 		return true
 	}
-	r.within(func(tx mvcc.TxnWrite) {
+	r.inWriteTxn(func(tx mvcc.TxnWrite) {
 		for _, op := range ops {
 			switch q := op.Request.(type) {
 			case *etcdserverpb.RequestOp_RequestPut:
@@ -120,8 +119,7 @@ func (r *replayer) quickTxn(t *etcdserverpb.TxnRequest) bool {
 	return true
 }
 
-// simpleCompare tells whether a guard asks for what the index knows of one
-// key.
+// simpleCompare reports whether c is about a single key and can be answered from the key index.
 func simpleCompare(c *etcdserverpb.Compare) bool {
 	if len(c.RangeEnd) > 0 || c.Result < etcdserverpb.Compare_EQUAL || c.Result > etcdserverpb.Compare_NOT_EQUAL {
 		return false
@@ -133,9 +131,9 @@ func simpleCompare(c *etcdserverpb.Compare) bool {
 	return false
 }
 
-// compares evaluates guards as etcd does (server/etcdserver/txn/txn.go,
-// compareKV); a key that does not exist has the number 0 everywhere.
-func (r *replayer) compares(list []*etcdserverpb.Compare) (holds, ok bool) {
+// evalCompares evaluates comparisons as etcd does (server/etcdserver/txn/txn.go, compareKV). The
+// revisions and the version of a missing key are 0.
+func (r *replayer) evalCompares(list []*etcdserverpb.Compare) (holds, ok bool) {
 	if len(list) == 0 {
 		return true, true
 	}

@@ -25,7 +25,7 @@ func TestQuickIsTheApplier(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.slowly = slowly
+			r.applierOnly = slowly
 			random := rand.New(rand.NewPCG(seed, 7))
 			for n := range 3000 {
 				req := anyRequest(random, n)
@@ -37,7 +37,7 @@ func TestQuickIsTheApplier(t *testing.T) {
 					t.Fatalf("seed %d: %v: %v", seed, req, err)
 				}
 			}
-			quick[i] = r.quickly
+			quick[i] = r.directCount
 			if err := r.close(); err != nil {
 				t.Fatal(err)
 			}

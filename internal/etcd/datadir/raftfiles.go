@@ -14,16 +14,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// firstTerm is the term of a restored log.
+// firstTerm is the term of the entries that a restore writes.
 const firstTerm = uint64(1)
 
-// writeRaftFiles writes a restored member's log, whose entries add the members,
-// and the .snap file, from which etcd 3.4 and 3.5 read the members and which
-// 3.6 wants and 3.7 ignores; exactly as etcdutl does (etcdutl/snapshot/
-// v3_snapshot.go, saveWALAndSnap). snapDir exists, walDir does not.
+// writeRaftFiles writes a restored member's WAL, with one entry to add each member, and its .snap
+// file, exactly as etcdutl does (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap). etcd 3.4 and 3.5
+// read the membership from the .snap file, 3.6 requires it to exist, and 3.7 ignores it. snapDir
+// must exist and walDir must not.
 func writeRaftFiles(group *membership.RaftCluster, name, snapDir, walDir string) (err error) {
 	defer recoverAs(&err)
-	lg := quiet()
+	lg := panicLogger()
 	m := group.MemberByName(name)
 	metadata, err := proto.Marshal(&etcdserverpb.Metadata{NodeID: new(uint64(m.ID)), ClusterID: new(uint64(group.ID()))})
 	if err != nil {
@@ -33,7 +33,7 @@ func writeRaftFiles(group *membership.RaftCluster, name, snapDir, walDir string)
 	if err != nil {
 		return err
 	}
-	if err := os.RemoveAll(walDir + ".tmp"); err != nil { // wal.Create's own leftover
+	if err := os.RemoveAll(walDir + ".tmp"); err != nil { // left by an interrupted wal.Create
 		return err
 	}
 	w, err := wal.Create(lg, walDir, metadata)

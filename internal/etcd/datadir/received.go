@@ -9,14 +9,13 @@ import (
 	"path/filepath"
 )
 
-// effectiveDB gives the file that an etcd which is started on a db and a log would
-// take for its db: the one at the path, or the one beside it that a leader has sent
-// and that was not put in its place any more (server/storage/backend.go,
-// RecoverSnapshotBackend; its name is from server/etcdserver/api/snap/db.go). A db
-// that is in use is always the one at the path.
+// effectiveDB returns the file that etcd would use as its db at startup. That is path, unless the
+// leader sent a newer snapshot that etcd stopped before installing (server/storage/backend.go,
+// RecoverSnapshotBackend; for its name see server/etcdserver/api/snap/db.go). While etcd is
+// running, it is always path.
 func effectiveDB(ctx context.Context, path, walDir string) string {
 	if path == "" {
-		return "" // only the log is replayed
+		return "" // only the WAL is replayed
 	}
 	if sent, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.snap.db")); err != nil || len(sent) == 0 || walDir == "" {
 		return path

@@ -8,19 +8,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// record is a stored mvccpb.KeyValue (api/mvccpb/kv.proto) read in place: key
-// and value are parts of the bytes it was read from.
+// record is a stored mvccpb.KeyValue (api/mvccpb/kv.proto), parsed without copying. key and value
+// point into the input.
 type record struct {
 	key, value           []byte
 	create, mod, version int64
 	lease                int64
-	unknown              bool // it has fields that etcd does not know
+	unknown              bool // the record has unknown fields
 }
 
-var errRecordShape = i18n.Errorf("the record is no KeyValue")
+var errRecordShape = i18n.Errorf("the record is not a valid KeyValue")
 
-// parseRecord reads a record without copying it. Like proto.Unmarshal it takes
-// the last of a field that stands there twice, and passes over unknown fields.
+// parseRecord parses a record without copying. Like proto.Unmarshal, it uses the last occurrence of a
+// repeated field and skips unknown fields.
 func parseRecord(b []byte) (r record, err error) {
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
@@ -79,12 +79,12 @@ type kvRecord struct {
 	lease                int64
 }
 
-// The tags of mvccpb.KeyValue's fields, each of one byte.
+// The one-byte protobuf tags of mvccpb.KeyValue's fields.
 const (
 	tagKey, tagCreate, tagMod, tagVersion, tagValue, tagLease = 0x0a, 0x10, 0x18, 0x20, 0x2a, 0x30
 )
 
-// size is how many bytes appendTo writes.
+// size returns the number of bytes that appendTo appends.
 func (r kvRecord) size() int {
 	n := 0
 	for _, b := range [][]byte{r.key, r.value} {
@@ -100,8 +100,8 @@ func (r kvRecord) size() int {
 	return n
 }
 
-// appendTo writes the record as etcd stores it: proto.Marshal's order of
-// fields, what is empty left out.
+// appendTo appends the record as etcd stores it: in proto.Marshal's field order, omitting empty
+// fields.
 func (r kvRecord) appendTo(b []byte) []byte {
 	bytes := func(tag byte, v []byte) {
 		if len(v) > 0 {
@@ -122,8 +122,7 @@ func (r kvRecord) appendTo(b []byte) []byte {
 	return b
 }
 
-// bytes writes a revision as etcd stores it (server/storage/mvcc/revision.go,
-// RevToBytes).
+// bytes encodes a revision as etcd stores it (server/storage/mvcc/revision.go, RevToBytes).
 func (r revision) bytes() []byte { return r.appendTo(make([]byte, 0, 18)) }
 
 func (r revision) appendTo(b []byte) []byte {

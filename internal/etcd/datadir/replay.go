@@ -28,24 +28,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// minLeaseTTL is what an etcd with its default election timeout of a second
-// grants at least, in seconds (server/etcdserver/server.go, NewServer).
+// minLeaseTTL is the shortest TTL, in seconds, that etcd grants with its default election timeout
+// of one second (server/etcdserver/server.go, NewServer).
 const minLeaseTTL = 2
 
-// bcryptCost is etcd's default; only passwords that an etcd older than 3.5
-// logged in plain text are hashed here.
+// bcryptCost is etcd's default. It matters only for the plaintext passwords that etcd before 3.5 wrote
+// to the WAL.
 const bcryptCost = 10
 
-// quiet is a logger that says nothing and that turns etcd's fatal and panic
-// messages into panics with the message's fields, for apply to recover.
-func quiet() *zap.Logger {
-	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(raise{}), zap.WithPanicHook(raise{}))
+// panicLogger returns a logger that discards everything, and turns etcd's fatal and panic messages
+// into panics that carry the message and its errors. recoverAs converts them to errors.
+func panicLogger() *zap.Logger {
+	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(panicHook{}), zap.WithPanicHook(panicHook{}))
 }
 
-type raise struct{}
+type panicHook struct{}
 
-func (raise) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
-	err := errors.New(e.Message)
+func (panicHook) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
+	err := i18n.Verbatim(e.Message).Err()
 	for _, f := range fields {
 		if cause, ok := f.Interface.(error); ok {
 			err = i18n.Errorf("%w: %w", err, cause)
@@ -54,9 +54,9 @@ func (raise) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	panic(err)
 }
 
-// replayer applies raft entries to a db with etcd's own applier, wired as
-// server/etcdserver/server.go (NewServer) wires it, without raft, network and
-// clock: the lessor is never promoted, so no lease expires.
+// replayer applies raft entries to a db with etcd's own applier. It is set up as in
+// server/etcdserver/server.go (NewServer), but without raft, network or clock. The lessor is never
+// promoted, so leases do not expire.
 type replayer struct {
 	be      backend.Backend
 	index   cindex.ConsistentIndexer
@@ -71,28 +71,28 @@ type replayer struct {
 	alarms  *v3alarm.AlarmStore
 	users   auth.AuthStore
 	waiters wait.Wait
-	// plain is true while neither auth nor an alarm stands between a request
-	// and the store; slowly sends all through the applier, for tests.
-	plain, slowly bool
-	quickly       int // requests that did not need the applier
+	// unrestricted is true while auth is disabled and no alarm is active. applierOnly disables
+	// applyDirect, for tests.
+	unrestricted, applierOnly bool
+	directCount               int // number of requests handled by applyDirect
 }
 
-// openReplayer opens a private copy of a db. After an error, and after an
-// error of apply, the replayer is unusable and the copy is worthless.
+// openReplayer opens a private copy of a db. After an error from it or from apply, both the
+// replayer and the copy must be discarded.
 func openReplayer(ctx context.Context, path string, size int64) (r *replayer, err error) {
 	defer recoverAs(&err)
-	lg := quiet()
+	lg := panicLogger()
 	r = &replayer{lg: lg, index: cindex.NewConsistentIndex(nil)}
 	cfg := backend.DefaultBackendConfig(lg)
 	cfg.Path = path
-	cfg.BatchInterval = 24 * time.Hour // commits happen here, not in a goroutine that could only crash
+	cfg.BatchInterval = 24 * time.Hour // avoid background commits, whose panics could not be recovered
 	cfg.MmapSize = uint64(2*size) + 64<<20
-	cfg.UnsafeNoFsync = true // the finished image is what is synced
+	cfg.UnsafeNoFsync = true // only the finished image is synced
 	cfg.Timeout = time.Second
 	cfg.Hooks = serverstorage.NewBackendHooks(lg, r.index)
 	r.be = backend.New(cfg)
 	r.index.SetBackend(r.be)
-	mendMarks(r.be)
+	repairCompactMarks(r.be)
 	r.members = schema.NewMembershipBackend(lg, r.be)
 	r.members.MustCreateBackendBuckets()
 	group := membership.NewCluster(lg)
@@ -118,23 +118,23 @@ func openReplayer(ctx context.Context, path string, size int64) (r *replayer, er
 			r.index.SetConsistentIndex(i, term)
 		}
 	})
-	r.look()
-	return r, r.settle(ctx)
+	r.updateUnrestricted()
+	return r, r.waitResumedCompaction(ctx)
 }
 
-// look finds out whether requests reach the store as they are.
-func (r *replayer) look() {
-	r.plain = !r.users.IsAuthEnabled() && len(r.alarms.Get(etcdserverpb.AlarmType_NONE)) == 0
+// updateUnrestricted checks whether auth or an alarm could reject requests.
+func (r *replayer) updateUnrestricted() {
+	r.unrestricted = !r.users.IsAuthEnabled() && len(r.alarms.Get(etcdserverpb.AlarmType_NONE)) == 0
 }
 
-// compactionPatience is how long etcd's own code may take for one compaction.
-const compactionPatience = 10 * time.Minute
+// compactionTimeout limits how long etcd's code may take for one compaction.
+const compactionTimeout = 10 * time.Minute
 
-var errCompaction = i18n.Errorf("a compaction did not end within %s: etcd's own code is stuck, or the disk is", compactionPatience)
+var errCompaction = i18n.Errorf("compaction did not finish within %s: etcd's storage code or the disk is stuck", compactionTimeout)
 
-// settle waits for a compaction that the db had begun and etcd resumes.
-func (r *replayer) settle(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, compactionPatience, errCompaction)
+// waitResumedCompaction waits for etcd to finish a compaction that was in progress in the db.
+func (r *replayer) waitResumedCompaction(ctx context.Context) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, compactionTimeout, errCompaction)
 	defer cancel()
 	for {
 		tx := r.be.ReadTx()
@@ -153,9 +153,9 @@ func (r *replayer) settle(ctx context.Context) error {
 	}
 }
 
-// await waits for the end of a compaction that was applied.
-func (r *replayer) await(ctx context.Context, done <-chan struct{}) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, compactionPatience, errCompaction)
+// waitCompaction waits for an applied compaction to finish.
+func (r *replayer) waitCompaction(ctx context.Context, done <-chan struct{}) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, compactionTimeout, errCompaction)
 	defer cancel()
 	select {
 	case <-done:
@@ -165,44 +165,44 @@ func (r *replayer) await(ctx context.Context, done <-chan struct{}) error {
 	}
 }
 
-// recoverAs turns a panic of etcd's packages into an error.
+// recoverAs, when deferred, turns a panic in etcd's packages into an error.
 func recoverAs(err *error) {
 	switch p := recover().(type) {
 	case nil:
 	case error:
-		*err = i18n.Errorf("etcd's own code gave up: %w", p)
+		*err = i18n.Errorf("etcd's code panicked: %w", p)
 	default:
-		*err = i18n.Errorf("etcd's own code gave up: %v", p)
+		*err = i18n.Errorf("etcd's code panicked: %v", p)
 	}
 }
 
-// The kinds of entries, for the report.
-type kind int
+// entryKind classifies an entry for the report.
+type entryKind int
 
 const (
-	kindRequest kind = iota
+	kindRequest entryKind = iota
 	kindEmpty
 	kindMembership
 	kindV2
 )
 
-// apply applies one entry as server/etcdserver/server.go (apply and
-// applyEntryNormal) does. Membership is left alone: a restore replaces it.
-func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (kind, error) {
+// apply applies one entry as server/etcdserver/server.go does (apply and applyEntryNormal). It ignores
+// membership changes, because a restore replaces the members.
+func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (entryKind, error) {
 	return r.applyDecoded(ctx, decode(e))
 }
 
-// decoded is an entry with its request.
-type decoded struct {
+// decodedEntry is an entry with its decoded request.
+type decodedEntry struct {
 	entry *raftpb.Entry
 	req   *etcdserverpb.InternalRaftRequest
-	kind  kind
+	kind  entryKind
 	err   error
 }
 
-// decode reads an entry's request and tells what it is about.
-func decode(e *raftpb.Entry) decoded {
-	d := decoded{entry: e}
+// decode decodes and classifies an entry's request.
+func decode(e *raftpb.Entry) decodedEntry {
+	d := decodedEntry{entry: e}
 	switch {
 	case e.GetType() != raftpb.EntryNormal:
 		d.kind = kindMembership
@@ -215,11 +215,11 @@ func decode(e *raftpb.Entry) decoded {
 	return d
 }
 
-// unmarshalRequest decodes a request and tells what it is about; there is none
-// for the v2 API. An etcd up to 3.5 takes whatever it cannot decode for one of that
-// API (server/etcdserver/server.go, applyEntryNormal); but those are known by isV2,
-// and what else cannot be decoded is a write that would be lost in silence.
-func unmarshalRequest(data []byte) (*etcdserverpb.InternalRaftRequest, kind, error) {
+// unmarshalRequest decodes and classifies a request. It returns a nil request for the v2 API. etcd 3.5
+// and earlier treat anything undecodable as a v2 request (server/etcdserver/server.go,
+// applyEntryNormal). Here isV2 identifies those, and any other decoding failure is an error, because
+// skipping it could silently lose a write.
+func unmarshalRequest(data []byte) (*etcdserverpb.InternalRaftRequest, entryKind, error) {
 	req := &etcdserverpb.InternalRaftRequest{}
 	if isV2(data) {
 		return nil, kindV2, nil
@@ -231,7 +231,7 @@ func unmarshalRequest(data []byte) (*etcdserverpb.InternalRaftRequest, kind, err
 	return req, k, err
 }
 
-func (r *replayer) applyDecoded(ctx context.Context, d decoded) (k kind, err error) {
+func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKind, err error) {
 	defer recoverAs(&err)
 	e, req := d.entry, d.req
 	r.index.SetConsistentApplyingIndex(e.GetIndex(), e.GetTerm())
@@ -250,21 +250,21 @@ func (r *replayer) applyDecoded(ctx context.Context, d decoded) (k kind, err err
 		}
 		return kindMembership, err
 	}
-	if r.quick(req) {
-		r.quickly++
+	if r.applyDirect(req) {
+		r.directCount++
 		return d.kind, nil
 	}
-	defer r.look()
+	defer r.updateUnrestricted()
 	result, _ := apply.Apply(r.lg, e, r.applier, r.waiters, membership.ApplyBoth)
 	if result != nil && result.Physc != nil {
-		return d.kind, r.await(ctx, result.Physc)
+		return d.kind, r.waitCompaction(ctx, result.Physc)
 	}
 	return d.kind, nil
 }
 
-// classify tells what a request is about. A request of which this version of
-// etcd's packages knows nothing was made by a newer etcd.
-func classify(req *etcdserverpb.InternalRaftRequest) (kind, error) {
+// classify returns the kind of a request. It fails if the request has no operation that the linked
+// etcd packages know, which means that a newer etcd wrote it.
+func classify(req *etcdserverpb.InternalRaftRequest) (entryKind, error) {
 	if req.ClusterMemberAttrSet != nil || req.DowngradeInfoSet != nil || req.DowngradeVersionTest != nil {
 		return kindMembership, nil
 	}
@@ -276,10 +276,10 @@ func classify(req *etcdserverpb.InternalRaftRequest) (kind, error) {
 	if known {
 		return kindRequest, nil
 	}
-	return kindRequest, i18n.Errorf("the request is unknown to this version: a newer etcd wrote it")
+	return kindRequest, i18n.Errorf("unknown request type: it was written by a newer etcd than this version of Salvor supports")
 }
 
-// close commits what was applied and releases the db.
+// close commits the applied entries and closes the db.
 func (r *replayer) close() (err error) {
 	defer recoverAs(&err)
 	r.lessor.Stop()
@@ -288,8 +288,8 @@ func (r *replayer) close() (err error) {
 	return errors.Join(err, r.be.Close())
 }
 
-// The rest satisfies apply.RaftStatusGetter and apply.SnapshotServer, which
-// only fill response headers here.
+// The remaining methods implement apply.RaftStatusGetter and apply.SnapshotServer. They are used only
+// to fill in response headers.
 
 func (r *replayer) MemberID() types.ID     { return 0 }
 func (r *replayer) Leader() types.ID       { return 0 }

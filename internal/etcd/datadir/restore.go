@@ -11,37 +11,35 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// RestoreOptions says what Restore writes. The words are those of `etcdutl
-// snapshot restore`.
+// RestoreOptions configures [Restore]. The names follow the flags of `etcdutl snapshot restore`.
 type RestoreOptions struct {
 	// Source is a snapshot file, or the db of a stopped member.
 	Source string `json:"source"`
-	// SkipHashCheck accepts a source without a sha256 trailer, as a db is that
-	// was copied from a data dir, and does not look at one that is there.
+	// SkipHashCheck accepts a source without a SHA-256 trailer, such as a db copied from a data dir.
+	// If there is a trailer, it is not verified.
 	SkipHashCheck bool `json:"skipHashCheck,omitempty"`
-	// Members are the data dirs to write: one, several, or all of the cluster.
-	// They get the same db, which is read and made once.
+	// Members lists the data dirs to write, for some or all members of the cluster. They all get the
+	// same db, which is built only once.
 	Members []RestoreMember `json:"members"`
-	// InitialCluster names all members of the new cluster, as name=URL,name=URL.
+	// InitialCluster lists all members of the new cluster, as name=URL,name=URL.
 	InitialCluster string `json:"initialCluster"`
-	// Token must be new for each restore: with an old one the IDs of the old
-	// cluster come back, and a member of it can join and do harm.
+	// Token must be unique for each restore. Reusing one reproduces the old cluster's IDs, which
+	// would let an old member join and corrupt the new cluster.
 	Token string `json:"token"`
-	// BumpRevision is added to the newest revision, and with MarkCompacted,
-	// which it needs and which needs it, all below the sum is compacted, so
-	// that watchers from before are told to start anew.
+	// BumpRevision is added to the latest revision, and MarkCompacted marks all earlier revisions as
+	// compacted, which forces existing watchers to list again. They must be set together.
 	BumpRevision  int64 `json:"bumpRevision,omitempty"`
 	MarkCompacted bool  `json:"markCompacted,omitempty"`
-	// Compact writes what is live only, as a finished compaction at the newest
-	// revision (after the bump) leaves it: nothing is left to compact when
-	// etcd starts. Without it every revision is kept.
+	// Compact writes only the live keys, as a finished compaction at the latest revision (after the
+	// bump) would leave them, so etcd has nothing to compact at startup. Otherwise all revisions are
+	// kept.
 	Compact bool `json:"compact,omitempty"`
-	// Target is the etcd to write for.
+	// Target is the etcd minor version to write for.
 	Target Target `json:"target,omitempty"`
 }
 
-// RestoreMember is a data dir to write. It must not exist, or be empty; WALDir
-// empty means Dir/member/wal. PeerURLs empty means those of InitialCluster.
+// RestoreMember describes a data dir to write. Dir must be absent or empty. WALDir defaults to
+// Dir/member/wal, and PeerURLs to the member's URLs in InitialCluster.
 type RestoreMember struct {
 	Name     string   `json:"name"`
 	Dir      string   `json:"dir"`
@@ -49,52 +47,49 @@ type RestoreMember struct {
 	PeerURLs []string `json:"peerURLs,omitempty"`
 }
 
-// Restored is what was written.
+// Restored is the result of a restore.
 type Restored struct {
-	// ClusterID is that of the new cluster.
+	// ClusterID is the ID of the new cluster.
 	ClusterID cluster.ID       `json:"clusterID"`
 	Members   []RestoredMember `json:"members"`
-	// Revision and CompactRevision are those that an etcd reports after its
-	// start; Keys the live keys, Records all revisions in the db.
+	// Revision and CompactRevision are what etcd will report after it starts. Keys is the number of
+	// live keys, and Records the number of stored revisions.
 	Revision        int64 `json:"revision"`
 	CompactRevision int64 `json:"compactRevision"`
 	Keys            int64 `json:"keys"`
 	Records         int64 `json:"records"`
-	// Bytes is the size of each db.
+	// Bytes is the size of each member's db.
 	Bytes int64 `json:"bytes"`
-	// SameIDs are the IDs of new members that members of the source's cluster
-	// had: the token and the peer URLs are theirs. One of them that comes back
-	// can join the new cluster, and do harm.
+	// SameIDs lists the new member IDs that the source's cluster also had, because the token and the
+	// peer URLs are the same. If such an old member comes back, it can join and corrupt the new cluster.
 	SameIDs []cluster.ID `json:"sameIDs,omitempty"`
-	// SourceSHA256 is the digest of the source's whole file; empty when it was
-	// not computed.
+	// SourceSHA256 is the checksum of the whole source file. It is absent if it was not computed.
 	SourceSHA256 string `json:"sourceSHA256,omitempty"`
 }
 
-// RestoredMember is a data dir that was written.
+// RestoredMember describes a restored data dir.
 type RestoredMember struct {
 	Name     string     `json:"name"`
 	Dir      string     `json:"dir"`
 	MemberID cluster.ID `json:"memberID"`
-	// DirBytes is the path where it is no UTF-8, which JSON cannot carry as text.
+	// DirBytes is the raw path. It is set only if the path is not valid UTF-8.
 	DirBytes []byte `json:"dirBytes,omitempty"`
 }
 
-// AllMembers lists every member of an initial cluster, each with a data dir
-// dir/NAME.
+// AllMembers returns a RestoreMember for each member of initialCluster, with dir/NAME as its data dir.
 func AllMembers(dir, initialCluster string) ([]RestoreMember, error) {
 	urls, err := types.NewURLsMap(initialCluster)
 	if err != nil {
-		return nil, i18n.Errorf("read initial cluster %q: %w", initialCluster, err)
+		return nil, i18n.Errorf("parse initial cluster %q: %w", initialCluster, err)
 	}
 	var list []RestoreMember
 	for _, part := range strings.Split(initialCluster, ",") {
 		name, _, _ := strings.Cut(strings.TrimSpace(part), "=")
 		if urls[name] == nil {
-			continue // its other URL came before
+			continue // already added with an earlier URL
 		}
 		if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
-			return nil, i18n.Errorf("read initial cluster %q: %q cannot name a folder", initialCluster, name)
+			return nil, i18n.Errorf("parse initial cluster %q: member name %q is not a valid directory name", initialCluster, name)
 		}
 		list = append(list, RestoreMember{Name: name, Dir: filepath.Join(dir, name), PeerURLs: urls[name].StringSlice()})
 		delete(urls, name)
@@ -102,21 +97,20 @@ func AllMembers(dir, initialCluster string) ([]RestoreMember, error) {
 	return list, nil
 }
 
-// Restore writes new data dirs from a snapshot, for etcd to start from, with
-// one pass over the source, which is only read. Each is written beside its
-// place, synced and renamed; an interruption at any time leaves each target
-// absent or whole, and the same Restore again finishes the work. Alarms, the
-// old members and a pending downgrade do not come back; leases, users and roles
-// do. The whole structure of the source is verified on the way: damage is an
-// error, as is a wrong trailer and a disk without room. Progress counts bytes.
-// Files belong to the user who runs this.
+// Restore writes new data dirs from a snapshot, in one pass over the source, which it does not
+// modify. Each data dir is staged next to its target, synced and renamed. After an interruption,
+// each target is either absent or complete, and repeating the same call finishes the work. progress
+// counts bytes. The files are owned by the calling user.
 //
-// It differs from etcdutl's (etcdutl/snapshot/v3_snapshot.go) in what is named
-// here, and in that a compact restore leaves no record with an empty key: the
-// revision is then that of the finished compaction (server/storage/mvcc/
-// kvstore.go, restore).
+// Leases, users and roles are restored. Alarms, the old members and any pending downgrade are dropped.
+// The whole structure of the source is verified along the way. Restore fails on damage, on a wrong
+// trailer, or if there is not enough free space.
+//
+// These are the differences from etcdutl (etcdutl/snapshot/v3_snapshot.go), along with one more: a
+// compacting restore leaves no record with an empty key. etcd then takes its revision from the
+// finished compaction (server/storage/mvcc/kvstore.go, restore).
 func Restore(ctx context.Context, o RestoreOptions, progress func(done, total int64)) (Restored, error) {
-	return told("restore "+o.Source, progress, func(progress func(done, total int64)) (Restored, error) {
+	return runOperation(i18n.Textf("restore %s", o.Source), progress, func(progress func(done, total int64)) (Restored, error) {
 		w, err := newRestorer(o)
 		if err != nil {
 			return Restored{}, err
@@ -125,30 +119,30 @@ func Restore(ctx context.Context, o RestoreOptions, progress func(done, total in
 	})
 }
 
-// check refuses options that contradict each other.
+// check validates the options.
 func (o RestoreOptions) check() error {
 	if (o.BumpRevision > 0) != o.MarkCompacted || o.BumpRevision < 0 {
-		return i18n.Errorf("a revision bump and the compaction mark need each other")
+		return i18n.Errorf("a positive revision bump and marking as compacted must be used together")
 	}
 	if o.BumpRevision > 1<<62 {
-		return i18n.Errorf("a revision bump of %d is too high", o.BumpRevision)
+		return i18n.Errorf("revision bump %d is too high", o.BumpRevision)
 	}
 	if len(o.Members) == 0 {
-		return i18n.Errorf("no data dir is named")
+		return i18n.Errorf("no data dir specified")
 	}
 	dirs := map[string]bool{}
 	for _, m := range o.Members {
 		for _, d := range []string{m.Dir, m.WALDir} {
 			if d != "" && dirs[filepath.Clean(d)] {
-				return i18n.Errorf("the folder %s is named twice", d)
+				return i18n.Errorf("directory %s is specified twice", d)
 			}
 			dirs[filepath.Clean(d)] = true
 		}
 		if m.Dir == "" {
-			return i18n.Errorf("the member %q has no data dir", m.Name)
+			return i18n.Errorf("member %q has no data dir", m.Name)
 		}
 		if _, inside := within(m.WALDir, m.Dir); inside && m.WALDir != "" {
-			return i18n.Errorf("the data dir %s lies in the folder %s, which is to be its log's alone: choose another", m.Dir, m.WALDir)
+			return i18n.Errorf("data dir %s is inside %s, which must contain only its WAL: choose another directory", m.Dir, m.WALDir)
 		}
 	}
 	return o.Target.check()

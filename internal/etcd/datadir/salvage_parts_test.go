@@ -14,18 +14,18 @@ import (
 )
 
 func TestAGapNamesTheEntriesThatAreMissing(t *testing.T) {
-	l := &walLog{runs: []run{{base: 10}}}
-	if err := gap(l, 7); err == nil || !strings.Contains(err.Error(), "entries 8 to 10 ") {
+	l := &walLog{runs: []entryRun{{base: 10}}}
+	if err := gapError(l, 7); err == nil || !strings.Contains(err.Error(), "entries 8 to 10 ") {
 		t.Errorf("behind entry 7: %v", err)
 	}
-	if err := gap(l, 10); err != nil {
+	if err := gapError(l, 10); err != nil {
 		t.Errorf("behind entry 10: %v", err)
 	}
 }
 
 func TestAppliedEntriesAreCountedByKind(t *testing.T) {
 	r := Report{Commit: 2}
-	for i, k := range []kind{kindMembership, kindV2, kindV2} {
+	for i, k := range []entryKind{kindMembership, kindV2, kindV2} {
 		r.count(k, entryRef{index: uint64(i + 1)})
 	}
 	if got := fmt.Sprint(r.Applied, r.AboveCommit, r.Membership, r.V2); got != "3 1 1 2" {
@@ -61,8 +61,8 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 			announced = total
 		}
 	})
-	if err != nil || r.Applied == 0 || r.Commit == 0 || rest.left() != r.Applied {
-		t.Fatalf("%d entries were left and %d applied, %v", rest.left(), r.Applied, err)
+	if err != nil || r.Applied == 0 || r.Commit == 0 || rest.remaining() != r.Applied {
+		t.Fatalf("%d entries were left and %d applied, %v", rest.remaining(), r.Applied, err)
 	}
 	var entries int64
 	if err := rest.each(t.Context(), func(ref entryRef, _ rawEntry) error { entries += int64(ref.size); return nil }); err != nil {
@@ -72,8 +72,8 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 		t.Errorf("%d bytes were announced, %d are read and %d written", announced, read, written)
 	}
 	for next, want := range map[uint64]int{0: 0, r.LastIndex: 1, r.LastIndex + 5: 0} {
-		if rest.next = next; rest.left() != want {
-			t.Errorf("from entry %d of %d on, %d are left", next, r.LastIndex, rest.left())
+		if rest.next = next; rest.remaining() != want {
+			t.Errorf("from entry %d of %d on, %d are left", next, r.LastIndex, rest.remaining())
 		}
 	}
 }

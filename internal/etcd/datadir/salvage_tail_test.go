@@ -143,13 +143,13 @@ func TestAnOrdinaryLogNeedsNoApplierOfEtcds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer work.Close()
-	m := &meter{report: func(int64, int64) {}}
+	m := &progressMeter{report: func(int64, int64) {}}
 	rest, err := tailOf(t.Context(), s, p)
-	db, failed := copySound(t.Context(), s.DB, p, work, rest, m)
+	db, failed := copyVerified(t.Context(), s.DB, p, work, rest, m)
 	if err = errors.Join(err, failed); err != nil {
 		t.Fatal(err)
 	}
-	defer db.walked.h.close()
+	defer db.checked.checker.close()
 	if n, err := appendTail(t.Context(), work, p, db, rest, &Report{}, m); n != 2 || err != nil {
 		t.Errorf("%d of 2 entries are appended, %v", n, err)
 	}

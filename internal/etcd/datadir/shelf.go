@@ -7,12 +7,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// shelf is a table of keys that lies in a file that has no name: the slots of
-// every shard, as they were in memory, found in the same way. Memory: a few
-// numbers for each shard.
-type shelf[V any] struct {
+// spillTable is a keyTable stored in an unlinked temporary file. Each shard's slots are written as
+// they were in memory, and are probed in the same way. It keeps only each shard's offset and size
+// in memory.
+type spillTable[V any] struct {
 	f      *os.File
-	size   int // of a slot
+	size   int // bytes per slot
 	put    func(b []byte, v V)
 	get    func(b []byte) V
 	shards [tableShards]struct {
@@ -21,21 +21,21 @@ type shelf[V any] struct {
 	}
 	end int64
 	buf []byte
-	// err is the first error of a look; the work that asks has to end with it.
+	// err records a failed read, which otherwise looks like a missing key. Callers must check it.
 	err error
 }
 
-// newShelf makes a shelf for values that put writes and get reads in size bytes.
-func newShelf[V any](dir string, size int, put func(b []byte, v V), get func(b []byte) V) (*shelf[V], error) {
-	f, err := nameless(dir)
+// newSpillTable creates a spillTable for values of size bytes, encoded by put and decoded by get.
+func newSpillTable[V any](dir string, size int, put func(b []byte, v V), get func(b []byte) V) (*spillTable[V], error) {
+	f, err := unlinkedTempFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	return &shelf[V]{f: f, size: 16 + size, put: put, get: get}, nil
+	return &spillTable[V]{f: f, size: 16 + size, put: put, get: get}, nil
 }
 
-// take writes a shard.
-func (s *shelf[V]) take(shard int, from *tableShard[V]) error {
+// store writes a shard to the file.
+func (s *spillTable[V]) store(shard int, from *tableShard[V]) error {
 	ne := binary.NativeEndian
 	need := s.size * len(from.slots)
 	if cap(s.buf) < need {
@@ -53,18 +53,18 @@ func (s *shelf[V]) take(shard int, from *tableShard[V]) error {
 	}
 	at := s.end
 	if old := s.shards[shard]; old.slots == len(from.slots) && need > 0 {
-		at = old.at // in the place of the shard as it was
+		at = old.at // same size, so overwrite it in place
 	}
 	if _, err := s.f.WriteAt(b, at); err != nil {
-		return i18n.Errorf("write the index of the keys to a temporary file in %s: %w", s.f.Name(), err)
+		return i18n.Errorf("write the key index to a temporary file in %s: %w", s.f.Name(), err)
 	}
 	s.shards[shard].at, s.shards[shard].slots = at, len(from.slots)
 	s.end = max(s.end, at+int64(need))
 	return nil
 }
 
-// load reads a shard back; after an error it is empty.
-func (s *shelf[V]) load(shard int) tableShard[V] {
+// load reads a shard back into memory. On an error it sets s.err and returns an empty shard.
+func (s *spillTable[V]) load(shard int) tableShard[V] {
 	var t tableShard[V]
 	n := s.shards[shard].slots
 	if cap(s.buf) < n*s.size {
@@ -72,7 +72,7 @@ func (s *shelf[V]) load(shard int) tableShard[V] {
 	}
 	b := s.buf[:n*s.size]
 	if _, err := s.f.ReadAt(b, s.shards[shard].at); err != nil && n > 0 {
-		s.err = i18n.Errorf("read the index of the keys: %w", err)
+		s.err = i18n.Errorf("read the key index: %w", err)
 		return t
 	}
 	for ; len(b) > 0; b = b[s.size:] {
@@ -84,21 +84,21 @@ func (s *shelf[V]) load(shard int) tableShard[V] {
 	return t
 }
 
-// shelfReach is how many slots are read at once.
-const shelfReach = 8
+// probeSlots is the number of slots that a lookup reads at once.
+const probeSlots = 8
 
-// look finds the value of an ID.
-func (s *shelf[V]) look(id keyID) (v V, known bool) {
+// lookup returns the value of id.
+func (s *spillTable[V]) lookup(id keyID) (v V, known bool) {
 	n := s.shards[id.shard()].slots
 	if n == 0 || s.err != nil {
 		return v, false
 	}
-	var buf [shelfReach * 64]byte
+	var buf [probeSlots * 64]byte
 	for i, seen := id.home(n), 0; seen < n; {
-		reach := min(shelfReach, n-i, len(buf)/s.size)
+		reach := min(probeSlots, n-i, len(buf)/s.size)
 		b := buf[:reach*s.size]
 		if _, err := s.f.ReadAt(b, s.shards[id.shard()].at+int64(i)*int64(s.size)); err != nil {
-			s.err = i18n.Errorf("read the index of the keys: %w", err)
+			s.err = i18n.Errorf("read the key index: %w", err)
 			return v, false
 		}
 		for ; len(b) > 0; b = b[s.size:] {
@@ -118,4 +118,4 @@ func (s *shelf[V]) look(id keyID) (v V, known bool) {
 	return v, false
 }
 
-func (s *shelf[V]) close() { _ = s.f.Close() }
+func (s *spillTable[V]) close() { _ = s.f.Close() }

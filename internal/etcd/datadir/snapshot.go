@@ -10,23 +10,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// InspectSnapshot reads a file that is, or claims to be, an etcd snapshot: a
-// db, usually followed by the 32 bytes of its sha256. Every page and record is
-// verified. What is no db makes DB unknown with the reason; the error is for
-// what cannot be opened or read at all.
+// InspectSnapshot verifies every page and record of an etcd snapshot file, which is a db usually
+// followed by its 32-byte SHA-256. If the file is not a db, DB is unknown and gives the reason. An
+// error means that the file could not be opened or read at all.
 func InspectSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
-	s, _, err := inspectSnapshot(ctx, path, checking{})
+	s, _, err := inspectSnapshot(ctx, path, checkOptions{})
 	return s, err
 }
 
-// InspectSnapshotObjects is InspectSnapshot and gives the objects of the
-// snapshot, which have to be closed, from the same reading. They are never nil.
+// InspectSnapshotObjects is like [InspectSnapshot], but also returns the snapshot's objects from
+// the same read. They are never nil and must be closed.
 func InspectSnapshotObjects(ctx context.Context, path string) (cluster.SnapshotFacts, *Objects, error) {
-	return inspectSnapshot(ctx, path, checking{objects: true})
+	return inspectSnapshot(ctx, path, checkOptions{objects: true})
 }
 
-// InspectContent is InspectSnapshot with the fingerprint of what is live at the
-// newest revision, from the same reading; it is unknown where there is damage.
+// InspectContent is like [InspectSnapshot], but also returns the fingerprint of the live keys at the
+// latest revision, from the same read. The fingerprint is unknown if there is damage.
 func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cluster.Known[cluster.Content], error) {
 	found := cluster.Unknown[cluster.Content]("the snapshot is damaged")
 	s, o, err := InspectSnapshotObjects(ctx, path)
@@ -34,8 +33,8 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	switch {
 	case err != nil || !s.DB.OK || len(s.Damage) > 0 || o.InUse():
 		return s, found, err
-	case !o.found:
-		return s, cluster.Unknown[cluster.Content]("%v", o.seen), nil
+	case !o.indexed:
+		return s, cluster.Unknown[cluster.Content]("%v", o.indexErr), nil
 	}
 	found = cluster.From(o.live.content(ctx, s.DB.Value.Revision))
 	if ctx.Err() != nil {
@@ -47,17 +46,17 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	return s, found, nil
 }
 
-// inspectSnapshot also gives the snapshot's objects, where how asks for them:
-// then they have to be closed.
-func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.SnapshotFacts, *Objects, error) {
+// inspectSnapshot implements InspectSnapshot. If opts.objects is set, the caller must close the
+// Objects.
+func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (cluster.SnapshotFacts, *Objects, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return cluster.SnapshotFacts{}, unread(err), i18n.Errorf("inspect snapshot: %w", err)
+		return cluster.SnapshotFacts{}, unavailableObjects(err), i18n.Errorf("inspect snapshot: %w", err)
 	}
 	s := cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), Trailer: cluster.TrailerMissing}
-	var digests feed
+	var digests fileScan
 	if info.Mode().IsRegular() {
-		digests = feedOf(path, info.Size())
+		digests = newHashScan(path, info.Size())
 	}
 	p, err := openPages(path)
 	if err != nil {
@@ -65,7 +64,7 @@ func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.Sn
 		if d, ok := asDamage(path, err); ok && !isNotDB(err) {
 			s.Damage = append(s.Damage, d)
 		}
-		objects := unread(err)
+		objects := unavailableObjects(err)
 		if digests.path != "" {
 			err = digests.run(ctx)
 			s.SHA256, s.Trailer = digests.sum, digests.trailer
@@ -75,11 +74,11 @@ func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.Sn
 		}
 		return s, objects, nil
 	}
-	var db examined
+	var db examinedDB
 	var damage []cluster.Damage
 	var objects *Objects
-	feedErr, err := beside(ctx, p, &digests, func(ctx context.Context) (err error) {
-		db, damage, objects, err = examineFor(ctx, p, path, how)
+	feedErr, err := walkDuringScan(ctx, p, &digests, func(ctx context.Context) (err error) {
+		db, damage, objects, err = examineWithObjects(ctx, p, path, opts)
 		return err
 	})
 	if feedErr != nil || ctx.Err() != nil {
@@ -95,9 +94,9 @@ func inspectSnapshot(ctx context.Context, path string, how checking) (cluster.Sn
 	return s, objects, nil
 }
 
-// GlanceSnapshot is InspectSnapshot without reading the whole file: a few dozen
-// pages, whatever its size. Keys stays 0, SHA256 empty; Trailer is
-// TrailerUnread where one is expected.
+// QuickInspectSnapshot is like [InspectSnapshot], but reads only a few dozen pages of a db,
+// regardless of its size. It does not set Keys or SHA256, and Trailer is TrailerUnread if the file
+// should have one. A file that cannot be opened as a db is read in full.
 func GlanceSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	s, no := peek(ctx, path)
 	if no != nil {
@@ -109,9 +108,9 @@ func GlanceSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, er
 	return s, nil
 }
 
-// PeekSnapshot is GlanceSnapshot that reads no more than the beginning of what is
-// no db, and of a db that ends before its last page: Trailer is TrailerUnread
-// there, and DB says why it is none. The error is for what cannot be opened.
+// PeekSnapshot is like [QuickInspectSnapshot], but reads only the beginning of a file that is
+// truncated or not a db. For such a file, Trailer is TrailerUnread and DB gives the reason. An
+// error means that the file could not be opened.
 func PeekSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	s, no := peek(ctx, path)
 	if ctx.Err() != nil {
@@ -125,8 +124,7 @@ func PeekSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, erro
 	return s, nil
 }
 
-// peek reads a few dozen pages; the error says why the file cannot be opened as a
-// db.
+// peek reads a few dozen pages. An error explains why the file cannot be opened as a db.
 func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	s := cluster.SnapshotFacts{Path: path, Trailer: cluster.TrailerMissing}
 	if info, err := os.Stat(path); err == nil {
@@ -141,52 +139,51 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 		return s, err
 	}
 	defer p.close()
-	if _, expected := bodyOf(s.Size); expected {
+	if _, expected := splitTrailer(s.Size); expected {
 		s.Trailer = cluster.TrailerUnread
 	}
-	db, damage, err := examine(ctx, p, path, checking{glance: true})
+	db, damage, err := examine(ctx, p, path, checkOptions{quick: true})
 	s.Damage, s.DB = damage, cluster.From(db.DB, err)
 	return s, nil
 }
 
 func isNotDB(err error) bool {
-	var e *notDB
+	var e *notDBError
 	return errors.As(err, &e)
 }
 
-// digest computes the sha256 of a whole file and judges its trailer. A trailer
-// is expected where etcdutl expects one: at a size that is 32 above a multiple
-// of 512 (etcdutl/snapshot/v3_snapshot.go, hasChecksum).
-func digest(ctx context.Context, path string) (string, cluster.Trailer, error) {
+// hashFile returns the SHA-256 of a whole file and the state of its trailer. See splitTrailer for
+// when a trailer is expected.
+func hashFile(ctx context.Context, path string) (string, cluster.Trailer, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return "", "", err
 	}
-	f := feedOf(path, info.Size())
+	f := newHashScan(path, info.Size())
 	err = f.run(ctx)
 	return f.sum, f.trailer, err
 }
 
-// feedOf is a pass that computes a snapshot's digests.
-func feedOf(path string, size int64) feed {
-	body, _ := bodyOf(size)
-	return feed{path: path, body: body, hash: true}
+// newHashScan returns a scan that computes a snapshot's checksums.
+func newHashScan(path string, size int64) fileScan {
+	body, _ := splitTrailer(size)
+	return fileScan{path: path, body: body, hash: true}
 }
 
-// reader stops with the context's error and counts what passed.
-type reader struct {
-	ctx  context.Context
-	r    io.Reader
-	seen func(n int)
+// progressReader reports the bytes read, and fails once its context is done.
+type progressReader struct {
+	ctx        context.Context
+	r          io.Reader
+	onProgress func(n int)
 }
 
-func (r *reader) Read(b []byte) (int, error) {
+func (r *progressReader) Read(b []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}
 	n, err := r.r.Read(b)
-	if n > 0 && r.seen != nil {
-		r.seen(n)
+	if n > 0 && r.onProgress != nil {
+		r.onProgress(n)
 	}
 	return n, err
 }

@@ -13,83 +13,85 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// partName is the staging folder inside a folder that exists: a mount point, or
-// one that was made for the member.
+// partName is the name of the staging directory inside an existing target, such as a mount point or a
+// directory prepared for the member. For a target that does not exist, it is used as a suffix.
 const partName = ".salvor.part"
 
-// staging is where a data dir is written and where it goes.
+// staging describes where a data dir is written, and how it is then moved into place.
 type staging struct {
-	dir, wal string // wal is empty when it lies in dir
-	parts    []part // the data dir last
-	homes    []string
+	dir, wal string       // wal is empty for the default, member/wal in dir
+	parts    []stagedPart // the data dir comes last
+	targets  []string
 	note     string
 }
 
-// part is what is given its name at once. The log in a folder that exists is moved
-// file by file: that may be a mount point, and it has its owner and mode.
-type part struct {
+// stagedPart is one staged directory and its target. If files is set, the target is an existing WAL
+// directory and the files are moved one by one, because it may be a mount point and must keep its
+// owner and mode. Otherwise a single rename moves it.
+type stagedPart struct {
 	from, to string
 	files    bool
 }
 
-// db is where the db is written, log the folder of the log.
+// db returns the path of the staged db.
 func (s staging) db() string { return filepath.Join(s.dir, "member", "snap", "db") }
 
-func (s staging) log() string {
+// walDir returns the path of the staged WAL directory.
+func (s staging) walDir() string {
 	if s.wal != "" {
 		return s.wal
 	}
 	return filepath.Join(s.dir, "member", "wal")
 }
 
-// stagingOf decides where a data dir is written.
+// stagingOf chooses the staging directories for a data dir and its optional separate WAL directory.
 func stagingOf(dir, walDir string) staging {
 	dir = filepath.Clean(dir)
-	s := staging{dir: dir + partName, note: noteOf(dir), homes: []string{dir}}
-	data := part{from: s.dir, to: dir}
-	if isThere(dir) {
+	s := staging{dir: dir + partName, note: buildNotePath(dir), targets: []string{dir}}
+	data := stagedPart{from: s.dir, to: dir}
+	if pathExists(dir) {
 		s.dir = filepath.Join(dir, partName)
-		data = part{from: filepath.Join(s.dir, "member"), to: filepath.Join(dir, "member")}
+		data = stagedPart{from: filepath.Join(s.dir, "member"), to: filepath.Join(dir, "member")}
 	}
 	if wal := filepath.Clean(walDir); walDir != "" && wal != filepath.Join(dir, "member", "wal") {
-		s.homes = append(s.homes, wal)
+		s.targets = append(s.targets, wal)
 		switch below, inside := within(dir, wal); {
-		case isThere(wal):
+		case pathExists(wal):
 			s.wal = filepath.Join(wal, partName)
-			s.parts = append(s.parts, part{from: s.wal, to: wal, files: true})
-		case inside: // it comes into being with the data dir, or with its folder member
+			s.parts = append(s.parts, stagedPart{from: s.wal, to: wal, files: true})
+		case inside: // staged inside the data dir, and may be moved along with it
 			s.wal = filepath.Join(s.dir, below)
 			if _, comes := within(data.to, wal); !comes {
-				s.parts = append(s.parts, part{from: s.wal, to: wal})
+				s.parts = append(s.parts, stagedPart{from: s.wal, to: wal})
 			}
 		default:
 			s.wal = wal + partName
-			s.parts = append(s.parts, part{from: s.wal, to: wal})
+			s.parts = append(s.parts, stagedPart{from: s.wal, to: wal})
 		}
 	}
 	s.parts = append(s.parts, data)
 	return s
 }
 
-func isThere(path string) bool {
+func pathExists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
 }
 
-// within tells whether a path lies inside a folder, and where.
+// within reports whether path is strictly inside dir, and returns it relative to dir.
 func within(dir, path string) (below string, inside bool) {
 	below, err := filepath.Rel(dir, path)
 	return below, err == nil && below != "." && below != ".." && !strings.HasPrefix(below, "../")
 }
 
-// clear removes what an interrupted build left in the staging folders, which
-// are Salvor's own, and the note before them: a note says that they are whole.
-// The folder that exists now may not have existed then.
+// clear removes the staging directories of an interrupted build, which belong to Salvor. It removes
+// the note first, because a note declares them complete. It tries both possible locations, because
+// a target that exists now may not have existed then.
 func (s staging) clear() error {
 	left := []string{s.note}
-	for _, home := range s.homes {
+	for _, home := range s.targets {
 		for _, at := range []string{home + partName, filepath.Join(home, partName)} {
-			left = append(left, at, at+".tmp") // where etcd's own code begins a log
+			left = append(left, at, at+".tmp") // wal.Create works in a .tmp directory
 		}
 	}
 	for _, path := range left {
@@ -100,7 +102,7 @@ func (s staging) clear() error {
 	return nil
 }
 
-// publish writes the note, moves everything into place and makes that durable.
+// publish writes the note, then moves everything into place and syncs it.
 func (s staging) publish(built Built) error {
 	raw, err := json.MarshalIndent(built, "", "  ")
 	if err != nil {
@@ -109,12 +111,12 @@ func (s staging) publish(built Built) error {
 	if err := writeFile(s.note, append(raw, '\n')); err != nil {
 		return err
 	}
-	return s.place()
+	return s.moveIntoPlace()
 }
 
-// noted gives a value as it is read from a note again: a path that is no UTF-8 has
-// changed there.
-func noted[T any](v T) T {
+// jsonRoundTrip returns v as it would be read back from a note. JSON alters paths that are not valid
+// UTF-8.
+func jsonRoundTrip[T any](v T) T {
 	var again T
 	if b, err := json.Marshal(v); err != nil || json.Unmarshal(b, &again) != nil {
 		return v
@@ -122,19 +124,19 @@ func noted[T any](v T) T {
 	return again
 }
 
-// whole tells that every part waits in its staging folder or is in its place.
-func (s staging) whole() bool {
+// complete reports whether every part is either still staged or already in place.
+func (s staging) complete() bool {
 	for _, p := range s.parts {
-		if !p.waits() && !p.placed() {
+		if !p.isStaged() && !p.isInPlace() {
 			return false
 		}
 	}
 	return true
 }
 
-func (p part) waits() bool { return isThere(p.from) }
+func (p stagedPart) isStaged() bool { return pathExists(p.from) }
 
-func (p part) placed() bool {
+func (p stagedPart) isInPlace() bool {
 	if !p.files {
 		_, err := os.Stat(p.to)
 		return err == nil
@@ -143,36 +145,36 @@ func (p part) placed() bool {
 	return err == nil && len(names) > 0
 }
 
-// place moves the staging folders into place; what is there already is passed
-// over, and nothing is replaced.
-func (s staging) place() error {
+// moveIntoPlace moves the staged parts to their targets. It skips parts that were already moved, and
+// never replaces anything.
+func (s staging) moveIntoPlace() error {
 	for _, p := range s.parts {
-		if err := p.place(); err != nil {
+		if err := p.moveIntoPlace(); err != nil {
 			return err
 		}
 	}
 	if filepath.Base(s.dir) == partName {
-		if err := os.RemoveAll(s.dir); err != nil { // the folders that are left hold nothing any more
+		if err := os.RemoveAll(s.dir); err != nil { // only empty directories remain
 			return err
 		}
 	}
 	return nil
 }
 
-func (p part) place() error {
-	move := p.folder
+func (p stagedPart) moveIntoPlace() error {
+	move := p.moveDir
 	switch {
-	case !p.waits():
+	case !p.isStaged():
 		return nil
 	case p.files:
-		move = p.segments
+		move = p.moveSegments
 	}
 	return errors.Join(move(), syncPath(filepath.Dir(p.to)))
 }
 
-func (p part) folder() error {
-	if isThere(p.to) {
-		return i18n.Errorf("%s has come into being meanwhile: set it aside first", p.to)
+func (p stagedPart) moveDir() error {
+	if pathExists(p.to) {
+		return i18n.Errorf("%s was created by another process in the meantime: move it aside first", p.to)
 	}
 	if err := os.MkdirAll(filepath.Dir(p.to), 0o700); err != nil {
 		return err
@@ -180,16 +182,16 @@ func (p part) folder() error {
 	return os.Rename(p.from, p.to)
 }
 
-// segments moves the files of a log; what else etcd has prepared there goes.
-func (p part) segments() error {
+// moveSegments moves the WAL files one by one, and deletes any other files that etcd preallocated.
+func (p stagedPart) moveSegments() error {
 	names, err := segmentNames(p.from)
 	if err != nil {
 		return err
 	}
 	for _, n := range names {
 		to := filepath.Join(p.to, n.name)
-		if isThere(to) {
-			return i18n.Errorf("%s has come into being meanwhile: set it aside first", to)
+		if pathExists(to) {
+			return i18n.Errorf("%s was created by another process in the meantime: move it aside first", to)
 		}
 		if err := os.Rename(filepath.Join(p.from, n.name), to); err != nil {
 			return err
@@ -198,30 +200,30 @@ func (p part) segments() error {
 	return errors.Join(syncPath(p.to), os.RemoveAll(p.from))
 }
 
-// vacantLog makes sure that the folder of a log, where it has one of its own, does
-// not exist or holds nothing of anybody's.
-func vacantLog(walDir string) error {
+// checkWALDirVacant checks that a separate WAL directory is absent, or contains only leftovers of
+// Salvor.
+func checkWALDirVacant(walDir string) error {
 	if walDir == "" {
 		return nil
 	}
 	info, err := os.Stat(walDir)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && isThere(walDir):
-		return i18n.Errorf("%s, for the log, is a link to a folder that does not exist: make that folder first", walDir)
+	case errors.Is(err, fs.ErrNotExist) && pathExists(walDir):
+		return i18n.Errorf("WAL directory %s is a link to a directory that does not exist: create that directory first", walDir)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return err
 	case !info.IsDir():
-		return i18n.Errorf("%s, for the log, is there already and no folder: set it aside first", walDir)
+		return i18n.Errorf("WAL path %s exists and is not a directory: move it aside first", walDir)
 	case !onlyLeftover(walDir, walDir):
-		return i18n.Errorf("the folder %s of the log is not empty: set it aside first", walDir)
+		return i18n.Errorf("WAL directory %s is not empty: move it aside first", walDir)
 	}
 	return nil
 }
 
-// onlyLeftover tells whether a folder holds only what an interrupted build left in
-// it, what a file system has in its root, and the way to the log's folder.
+// onlyLeftover reports whether dir contains nothing but the leftovers of an interrupted build,
+// lost+found, and the directories that lead to walDir.
 func onlyLeftover(dir, walDir string) bool {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -237,19 +239,19 @@ func onlyLeftover(dir, walDir string) bool {
 	return err == nil
 }
 
-// occupied says why a data dir cannot be written there.
-func occupied(dir string, state cluster.DirState) error {
+// occupiedError explains why a data dir cannot be written to dir.
+func occupiedError(dir string, state cluster.DirState) error {
 	switch {
 	case state == cluster.DirEmpty:
-		return i18n.Errorf("%s is there already, without any data: remove it first, or set it aside", filepath.Join(dir, "member"))
+		return i18n.Errorf("%s already exists but contains no data: remove it or move it aside first", filepath.Join(dir, "member"))
 	case state == cluster.DirData:
-		return i18n.Errorf("a member's data are there already: set them aside first")
+		return i18n.Errorf("the target already contains a member's data: move it aside first")
 	}
-	return i18n.Errorf("something else is there already: set it aside first")
+	return i18n.Errorf("the target already contains other files: move it aside first")
 }
 
-// existingAbove is the nearest folder at or above a path that exists.
-func existingAbove(path string) string {
+// nearestExisting returns path if it exists, or else its nearest existing ancestor.
+func nearestExisting(path string) string {
 	for {
 		if _, err := os.Stat(path); err == nil || path == filepath.Dir(path) {
 			return path

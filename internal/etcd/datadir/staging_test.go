@@ -94,7 +94,7 @@ func killed(t *testing.T, o RestoreOptions, moved int) {
 	if err := w.write(t.Context(), func(int64, int64) {}); err != nil {
 		t.Fatal(err)
 	}
-	raw, err := json.Marshal(restoreNote{source, w.o, w.done})
+	raw, err := json.Marshal(restoreNote{source, w.o, w.result})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func killed(t *testing.T, o RestoreOptions, moved int) {
 		t.Fatal(err)
 	}
 	for _, p := range s.parts[:min(moved, len(s.parts))] {
-		if err := p.place(); err != nil {
+		if err := p.moveIntoPlace(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -133,7 +133,7 @@ func TestLogInsideTheDataDir(t *testing.T) {
 				if err != nil || lookErr != nil || !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 {
 					t.Errorf("%s, %q there, %d: %v %v %+v", below, there, moved, err, lookErr, d)
 				}
-				if left, _ := filepath.Glob(filepath.Join(root, "*.salvor*")); len(left) > 0 || isThere(filepath.Join(dir, partName)) {
+				if left, _ := filepath.Glob(filepath.Join(root, "*.salvor*")); len(left) > 0 || pathExists(filepath.Join(dir, partName)) {
 					t.Errorf("%s, %q there, %d: left behind: %v", below, there, moved, left)
 				}
 			}

@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -13,26 +12,28 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// startValue is a value that etcd parses when it starts, mostly with a panic for an
-// answer (server/storage/schema: cindex.go, confstate.go, membership.go, schema.go;
-// server/storage/mvcc/store.go). No digest protects it in a member's db, so a snapshot
-// of that member has the same damage under a sha256 that fits. Each may be absent.
+// startValue is a value that etcd parses at startup, and usually panics on if it is invalid
+// (server/storage/schema: cindex.go, confstate.go, membership.go, schema.go;
+// server/storage/mvcc/store.go). No checksum protects it in a member's db, so a snapshot of that
+// member has the same damage and a valid SHA-256. Any of these values may be absent.
 type startValue struct {
 	bucket backend.Bucket
 	key    []byte
-	sound  func([]byte) bool
+	valid  func([]byte) bool
 }
 
-// startValues are those that a restore can do without.
+// startValues returns the values that a restore does not need from its source.
 func startValues() []startValue {
 	return append(versionValues(),
 		startValue{schema.Meta, schema.MetaConsistentIndexKeyName, isNumber},
 		startValue{schema.Meta, schema.MetaTermKeyName, isNumber},
 		startValue{schema.Meta, schema.MetaConfStateName, isConfState},
-		startValue{schema.Meta, schema.ScheduledCompactKeyName, isMark},
-		startValue{schema.Meta, schema.FinishedCompactKeyName, isMark},
+		startValue{schema.Meta, schema.ScheduledCompactKeyName, isCompactMark},
+		startValue{schema.Meta, schema.FinishedCompactKeyName, isCompactMark},
 		startValue{schema.Cluster, schema.ClusterDowngradeKeyName, isDowngrade})
 }
 
@@ -43,18 +44,18 @@ func versionValues() []startValue {
 	}
 }
 
-// damagedIn tells that the value is there, and is none that an etcd writes.
+// damagedIn reports whether the value is present and is not one that etcd could have written.
 func (s startValue) damagedIn(own map[string]smallBucket) bool {
 	v, there := own[string(s.bucket.Name())][string(s.key)]
-	return there && !s.sound(v)
+	return there && !s.valid(v)
 }
 
 func isNumber(b []byte) bool { return len(b) == 8 }
 
 func isConfState(b []byte) bool { return json.Unmarshal(b, &raftpb.ConfState{}) == nil }
 
-// isMark tells the revision of a compaction, which unlike a record's may be 0.
-func isMark(b []byte) bool {
+// isCompactMark reports whether b is a valid compaction revision. Unlike a record's, it may be 0.
+func isCompactMark(b []byte) bool {
 	return len(b) == 17 && b[8] == '_' && int64(bigEndian(b)) >= 0 && int64(bigEndian(b[9:])) >= 0
 }
 
@@ -67,8 +68,8 @@ func isDowngrade(b []byte) bool {
 	return !d.Enabled || err == nil
 }
 
-// isMinorFrom tells a version as etcd stores it, without a patch level: to etcd 3.7.3
-// a cluster of 3.7.1 is newer than itself.
+// isMinorFrom returns a validator for a version of at least oldest, with patch level 0 as etcd
+// stores it. etcd 3.7.3 would consider a cluster version of 3.7.1 newer than itself.
 func isMinorFrom(oldest semver.Version) func([]byte) bool {
 	return func(b []byte) bool {
 		v, err := semver.NewVersion(string(b))
@@ -76,12 +77,12 @@ func isMinorFrom(oldest semver.Version) func([]byte) bool {
 	}
 }
 
-// startDefects lists the damage in what etcd parses at its start and a restore does
-// not need.
+// startDefects returns the damage in the values that etcd parses at startup but a restore does not
+// need.
 func startDefects(own map[string]smallBucket) (list []*defect) {
 	note := func(bucket, key, value []byte) {
-		list = append(list, &defect{-1, fmt.Sprintf(
-			"the value %q in the bucket %s is damaged (%.60q): etcd may die on it at its start; a restore by Salvor does not need it", key, bucket, value)})
+		list = append(list, newDefect(-1,
+			"the value of %q in bucket %s is damaged (%.60q): etcd may crash at startup, but a restore by Salvor does not need it", key, bucket, value))
 	}
 	for _, s := range startValues() {
 		if s.damagedIn(own) {
@@ -96,67 +97,68 @@ func startDefects(own map[string]smallBucket) (list []*defect) {
 	return list
 }
 
-// newerEtcd says that a db names a version above all that are known here; empty when it
-// does not. Nothing in the file tells a true one from a flipped digit.
-func newerEtcd(own map[string]smallBucket) string {
+// newerEtcd returns an explanation if the db records a newer etcd version than Salvor supports, or
+// else the zero Text. The file cannot show whether that version is real or a corrupted digit.
+func newerEtcd(own map[string]smallBucket) i18n.Text {
 	known := Targets()[len(Targets())-1]
 	for _, s := range versionValues() {
 		v := own[string(s.bucket.Name())][string(s.key)]
-		if s.sound(v) && semver.New(string(known)+".0").LessThan(*semver.New(string(v))) {
-			return fmt.Sprintf("its %s is %s, and this Salvor knows etcd up to %s, which does not start on it. "+
-				"If a newer etcd wrote it, it may be whole: check it with a newer Salvor. "+
-				"If you never ran one, that value is damaged: restore it with --target-version", s.key, v, known)
+		if s.valid(v) && semver.New(string(known)+".0").LessThan(*semver.New(string(v))) {
+			return i18n.Textf("its %s is %s, but this version of Salvor supports etcd up to %s, which cannot start on it. "+
+				"If a newer etcd wrote it, it may be intact: check it with a newer Salvor. "+
+				"If you have never run a newer etcd, the value is damaged: restore with --target-version", s.key, v, known)
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// mendStartValues keeps such damage out of a new db. A version is left out: etcd finds
-// it again. The others are written anew by every restore.
-func mendStartValues(own map[string]smallBucket) {
+// repairStartValues keeps damaged startup values out of a new db. It deletes a damaged version, which
+// etcd determines again, and repairs the compaction marks. Every restore rewrites the other values.
+func repairStartValues(own map[string]smallBucket) {
 	for _, s := range versionValues() {
 		if s.damagedIn(own) {
 			delete(own[string(s.bucket.Name())], string(s.key))
 		}
 	}
 	meta := own[string(schema.Meta.Name())]
-	for _, key := range markKeys() {
-		if v, there := meta[string(key)]; there && !isMark(v) {
-			meta[string(key)] = mendedMark(v)
+	for _, key := range compactMarkKeys() {
+		if v, there := meta[string(key)]; there && !isCompactMark(v) {
+			meta[string(key)] = repairedMark(v)
 		}
 	}
 }
 
-// mendMarks does so for a private copy, before etcd's own store reads it.
-func mendMarks(be backend.Backend) {
+// repairCompactMarks repairs the compaction marks in a private copy, before etcd's mvcc store reads
+// them.
+func repairCompactMarks(be backend.Backend) {
 	tx := be.BatchTx()
 	tx.LockOutsideApply()
 	tx.UnsafeCreateBucket(schema.Meta)
-	for _, key := range markKeys() {
-		if _, v := tx.UnsafeRange(schema.Meta, key, nil, 0); len(v) == 1 && !isMark(v[0]) {
-			tx.UnsafePut(schema.Meta, key, mendedMark(v[0]))
+	for _, key := range compactMarkKeys() {
+		if _, v := tx.UnsafeRange(schema.Meta, key, nil, 0); len(v) == 1 && !isCompactMark(v[0]) {
+			tx.UnsafePut(schema.Meta, key, repairedMark(v[0]))
 		}
 	}
 	tx.Unlock()
 	be.ForceCommit()
 }
 
-func markKeys() [][]byte {
+func compactMarkKeys() [][]byte {
 	return [][]byte{schema.ScheduledCompactKeyName, schema.FinishedCompactKeyName}
 }
 
-// mendedMark is the revision that the facts of a db take a damaged mark for.
-func mendedMark(b []byte) []byte { return revision{main: max(0, int64(bigEndian(b)))}.bytes() }
+// repairedMark returns a valid mark with the revision that dbFacts reads from the damaged mark b.
+func repairedMark(b []byte) []byte { return revision{main: max(0, int64(bigEndian(b)))}.bytes() }
 
-// atStart judges for L3 what etcd parses at its start: the damage, and why the db may be
-// beyond this Salvor.
-func (c *ladder) atStart(ctx context.Context, p *pageFile, all map[string]bucket) (list []*defect, newer string, err error) {
+// checkStartValues is the part of L3 that checks the values that etcd parses at startup. It returns
+// the damage, and an explanation if the db may be too new for this version of Salvor.
+func (c *levelChecker) checkStartValues(ctx context.Context, p *pageFile, all map[string]bucket) (list []*defect, newer i18n.Text, err error) {
 	if c.o.ForRestore {
-		return nil, "", nil
+		return nil, i18n.Text{}, nil
 	}
-	own, err := ownOf(ctx, p, all)
+	own, err := readRewrittenBuckets(ctx, p, all)
 	if err != nil {
-		return nil, "", err
+		return nil, i18n.Text{}, err
 	}
 	return startDefects(own), newerEtcd(own), nil
 }

@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -56,7 +57,7 @@ func (c crashed) startValues(t *testing.T) {
 		r := checkCopy(t, path, datadir.L4, false)
 		if d := r.Rungs[3].Damage; failed(r) != "L3" || len(d) != 1 || !strings.Contains(d[0].What, x[1]) {
 			t.Errorf("%q: want L3 to name it, got %+v", x, r.Rungs)
-		} else if zh := d[0].What; strings.Contains(zh, "damaged") {
+		} else if zh := d[0].WhatText.In(i18n.Chinese); strings.Contains(zh, "damaged") {
 			t.Errorf("not in Chinese: %s", zh)
 		}
 		o := options(path, filepath.Join(t.TempDir(), "n"))
@@ -83,7 +84,7 @@ func (c crashed) newerEtcd(t *testing.T) {
 		if r.Passed || failed(r) != "L3" || r.Damaged() || !strings.Contains(l3.Note, fmt.Sprintf("%s is %s", x[1], x[2])) {
 			t.Errorf("%q: want L3 to fail without damage, got %+v", x, r.Rungs)
 		}
-		if zh := l3.Note; strings.Contains(zh, "newer") {
+		if zh := l3.NoteText.In(i18n.Chinese); strings.Contains(zh, "newer") {
 			t.Errorf("not in Chinese: %s", zh)
 		}
 		if r := checkCopy(t, path, datadir.L3, true); !r.Passed {

@@ -12,15 +12,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Status is what `etcdutl snapshot status` tells of a db, in its own words
+// Status is the output of `etcdutl snapshot status`, with the same field names
 // (etcdutl/snapshot/v3_snapshot.go, Status).
 type Status struct {
 	// Hash is the CRC-32C of all buckets' names, keys and values, in order.
 	Hash uint32 `json:"hash"`
-	// Revision is that of the last record, 0 when there is none.
+	// Revision is the revision of the last record, or 0 if there is none.
 	Revision int64 `json:"revision"`
-	// TotalKey counts the live keys, with the empty key that etcdutl's
-	// revision bump leaves.
+	// TotalKey is the number of live keys, including the empty key left by etcdutl's revision bump.
 	TotalKey int `json:"totalKey"`
 	// TotalSize is the size of the db's pages in bytes, without a trailer.
 	TotalSize int64 `json:"totalSize"`
@@ -28,10 +27,9 @@ type Status struct {
 	Version string `json:"version"`
 }
 
-// StatusOf reads every record of a snapshot file or of a stopped member's db
-// as `etcdutl snapshot status` does, without its memory map and without
-// waiting for a lock: a truncated file is an error, and so is the first
-// damage. The trailer is not looked at, as etcdutl does not either.
+// StatusOf reads every record of a snapshot file or a stopped member's db, as `etcdutl snapshot
+// status` does, but without mmap and without waiting for a lock. It fails on a truncated file and
+// on the first damage. Like etcdutl, it does not verify the trailer.
 func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 	p, db, err := openStopped(ctx, dbPath)
 	if err != nil {
@@ -41,7 +39,7 @@ func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 	if wrong := metaHeaders(p.f, p.meta.pageSize); len(wrong) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
 	}
-	p.seen = make([]uint64, p.meta.end/64+1) // a page that is used twice is damage
+	p.seen = make([]uint64, p.meta.end/64+1) // to detect pages that are used twice
 	p.seen[0] |= 3
 	free := p.freeList()
 	s := Status{TotalSize: int64(p.meta.end) * int64(p.meta.pageSize)}
@@ -51,7 +49,7 @@ func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 	if err := s.read(ctx, p); err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
-	if free.judge(p, true); len(free.defects) > 0 {
+	if free.verify(p, true); len(free.defects) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, free.defects[0])
 	}
 	return s, nil
@@ -62,12 +60,12 @@ func (s *Status) read(ctx context.Context, p *pageFile) error {
 	if err != nil {
 		return err
 	}
-	live := newSurvey(p, 0, "")
+	live := newLiveIndex(p, 0, "")
 	defer live.close()
 	note := live.visitor(true)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		s.Hash = crc32.Update(s.Hash, castagnoli, []byte(name))
-		err := p.each(ctx, all[name], func(at place, key, value []byte) error {
+		err := p.each(ctx, all[name], func(at location, key, value []byte) error {
 			s.Hash = crc32.Update(s.Hash, castagnoli, key)
 			s.Hash = crc32.Update(s.Hash, castagnoli, value)
 			if name != string(schema.Key.Name()) {

@@ -3,7 +3,6 @@ package datadir
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -13,25 +12,26 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// survey is what one walk through a sound db finds out: where its buckets and
-// the leaves of the key bucket are, and which records are live at a revision.
-type survey struct {
-	p   *pageFile
-	all map[string]bucket
-	// at is the revision that live is about.
+// liveIndex is the result of one walk through an intact db: the locations of its buckets and of the
+// key bucket's leaves, and which records are live at a given revision. Records are identified by
+// their ordinal, which is their position in revision order.
+type liveIndex struct {
+	p       *pageFile
+	buckets map[string]bucket
+	// at is the revision that live refers to.
 	at      int64
 	leaves  []leafSpan
 	live    bitmap
 	records int
-	// latest is the greatest revision of all records.
+	// latest is the highest revision of any record.
 	latest revision
-	// keys counts the live ones, bytes their records.
+	// keys is the number of live records, and bytes their total size.
 	keys, bytes int64
-	// found goes through the records of each key.
-	found *lane[newest, sighted]
-	dir   string // where files of keys go, as for nameless
-	// phantom is the place of the last record with an empty key, plus one.
-	phantom int
+	// tracker follows the latest record of each key during the walk.
+	tracker *asyncTracker[latestRecord, liveEvent]
+	dir     string // passed to unlinkedTempFile
+	// emptyKeyRecord is the ordinal plus one of the last record with an empty key, or 0.
+	emptyKeyRecord int
 }
 
 // leafSpan is a leaf of the key bucket.
@@ -40,9 +40,9 @@ type leafSpan struct {
 	count uint16
 }
 
-// newest is what is known of a key so far: its newest record, by its place in
-// the row of all, plus one; 0 when the key is deleted.
-type newest struct {
+// latestRecord is the latest record of a key so far. record is its ordinal plus one, or 0 if the
+// key is deleted.
+type latestRecord struct {
 	record uint32
 	size   uint32
 }
@@ -60,49 +60,48 @@ func (b *bitmap) set(i int) {
 
 func (b bitmap) clear(i int) { b[i/64] &^= 1 << (i % 64) }
 
-// take walks the whole db in the order of its keys; the first damage is the
-// error. at is the revision at which records are live; 0 means the newest. The
-// empty key that etcdutl's revision bump leaves is live for etcd, and here only
-// when phantom is true. dir is where a file of keys may go, as for nameless.
-// Memory: that of a tally, a bit for each record and 8 bytes for each leaf.
-func takeSurvey(ctx context.Context, p *pageFile, at int64, phantom bool, dir string) (*survey, error) {
-	s := newSurvey(p, at, dir)
+// buildLiveIndex walks the whole db and finds the records that are live at revision at; 0 means the
+// latest. It fails on the first damage. etcd treats the empty key left by etcdutl's revision bump
+// as live; here it counts only if withEmptyKey is set. dir is passed to unlinkedTempFile. It needs
+// the memory of a keyTracker, plus one bit per record and 8 bytes per leaf.
+func buildLiveIndex(ctx context.Context, p *pageFile, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
+	s := newLiveIndex(p, at, dir)
 	defer s.close()
 	p.seen = make([]uint64, p.meta.end/64+1)
 	p.seen[0] |= 3
 	defer func() { p.seen = nil }()
 	var err error
-	if s.all, err = p.buckets(ctx); err != nil {
+	if s.buckets, err = p.buckets(ctx); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.all)) {
-		visit := func(place, []byte, []byte) error { return nil }
+	for _, name := range slices.Sorted(maps.Keys(s.buckets)) {
+		visit := func(location, []byte, []byte) error { return nil }
 		if name == string(schema.Key.Name()) {
-			visit = s.visitor(phantom)
+			visit = s.visitor(withEmptyKey)
 		}
-		if err := p.each(ctx, s.all[name], visit); err != nil {
+		if err := p.each(ctx, s.buckets[name], visit); err != nil {
 			return nil, i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
 	if err := s.finish(ctx); err != nil {
 		return nil, err
 	}
-	if _, ok := s.all[string(schema.Key.Name())]; !ok {
-		return nil, &defect{-1, "the db has no bucket \"key\": no etcd wrote it"}
+	if _, ok := s.buckets[string(schema.Key.Name())]; !ok {
+		return nil, newDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd")
 	}
 	return s, nil
 }
 
-// visitor looks at every record of the key bucket; finish has to follow.
-func (s *survey) visitor(phantom bool) visitor {
-	return func(at place, key, value []byte) error {
+// visitor returns the visitor for the key bucket. The caller must call finish after the walk.
+func (s *liveIndex) visitor(withEmptyKey bool) visitor {
+	return func(at location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return &defect{s.p.offset(at), err.Error()}
+			return newDefect(s.p.offset(at), "%v", err)
 		}
 		rec, err := parseRecord(value)
 		if err != nil {
-			return &defect{s.p.offset(at), fmt.Sprintf("revision %d cannot be decoded: %v", r.main, err)}
+			return newDefect(s.p.offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
 		if at.page > math.MaxUint32 || s.records == math.MaxUint32-1 {
 			return i18n.Errorf("the db is too large: page %d, %d records", at.page, s.records)
@@ -114,43 +113,43 @@ func (s *survey) visitor(phantom bool) visitor {
 		s.records++
 		s.latest = r
 		if len(rec.key) == 0 && r.main <= s.at {
-			s.phantom = s.records
+			s.emptyKeyRecord = s.records
 		}
-		if r.main > s.at || (len(rec.key) == 0 && !phantom) {
+		if r.main > s.at || (len(rec.key) == 0 && !withEmptyKey) {
 			return nil
 		}
-		return s.found.add(rec.key, sighted{newest{uint32(s.records), uint32(len(key) + len(value))}, r.tombstone, false})
+		return s.tracker.add(rec.key, liveEvent{latestRecord{uint32(s.records), uint32(len(key) + len(value))}, r.tombstone, false})
 	}
 }
 
-// finish makes the survey complete.
-func (s *survey) finish(ctx context.Context) error {
-	err := s.found.finish(ctx)
+// finish completes the index.
+func (s *liveIndex) finish(ctx context.Context) error {
+	err := s.tracker.finish(ctx)
 	if err == nil {
-		s.found = nil
+		s.tracker = nil
 	}
 	return err
 }
 
-// close gives back what an unfinished survey holds.
-func (s *survey) close() {
-	if s.found != nil {
-		s.found.close()
+// close releases the resources of an unfinished index.
+func (s *liveIndex) close() {
+	if s.tracker != nil {
+		s.tracker.close()
 	}
 }
 
-// sighted is a record of a key.
-type sighted struct {
-	newest
-	gone, restored bool
+// liveEvent is one record of a key, as passed to the tracker.
+type liveEvent struct {
+	latestRecord
+	deleted, restored bool
 }
 
-// survey is also the tallyRules of what is newest of each key.
+// The following methods implement trackerRules.
 
-// step makes a record the newest of its key.
-func (s *survey) step(_ keyID, n *newest, e sighted) error {
+// step makes e the latest record of its key.
+func (s *liveIndex) step(_ keyID, n *latestRecord, e liveEvent) error {
 	if e.restored {
-		*n = e.newest
+		*n = e.latestRecord
 		return nil
 	}
 	if n.record > 0 {
@@ -158,44 +157,44 @@ func (s *survey) step(_ keyID, n *newest, e sighted) error {
 		s.keys--
 		s.bytes -= int64(n.size)
 	}
-	*n = newest{}
-	if !e.gone {
+	*n = latestRecord{}
+	if !e.deleted {
 		s.live.set(int(e.record - 1))
 		s.keys++
 		s.bytes += int64(e.size)
-		*n = e.newest
+		*n = e.latestRecord
 	}
 	return nil
 }
 
-func (s *survey) restored(n newest) sighted { return sighted{n, false, true} }
+func (s *liveIndex) restored(n latestRecord) liveEvent { return liveEvent{n, false, true} }
 
-func (s *survey) pack(b []byte, e sighted) []byte {
-	b = append(b, flags(e.gone, e.restored))
+func (s *liveIndex) pack(b []byte, e liveEvent) []byte {
+	b = append(b, packFlags(e.deleted, e.restored))
 	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.record)), uint64(e.size))
 }
 
-func (s *survey) unpack(b []byte) (sighted, bool) {
+func (s *liveIndex) unpack(b []byte) (liveEvent, bool) {
 	u := unpacker{b: b}
-	var e sighted
-	u.flags(&e.gone, &e.restored)
+	var e liveEvent
+	u.flags(&e.deleted, &e.restored)
 	e.record, e.size = uint32(u.number()), uint32(u.number())
 	return e, u.done()
 }
 
-func newSurvey(p *pageFile, at int64, dir string) *survey {
-	s := &survey{p: p, at: at, dir: dir}
-	s.found = newLane(newTally(s, dir))
+func newLiveIndex(p *pageFile, at int64, dir string) *liveIndex {
+	s := &liveIndex{p: p, at: at, dir: dir}
+	s.tracker = newAsyncTracker(newKeyTracker(s, dir))
 	if at == 0 {
 		s.at = math.MaxInt64
 	}
 	return s
 }
 
-// isLive tells whether a record is live, by its place in the row of all.
-func (s *survey) isLive(ordinal int) bool { return ordinal/64 < len(s.live) && s.live.has(ordinal) }
+// isLive reports whether the record with the given ordinal is live.
+func (s *liveIndex) isLive(ordinal int) bool { return ordinal/64 < len(s.live) && s.live.has(ordinal) }
 
-func (s *survey) anyLive(from, to int) bool {
+func (s *liveIndex) anyLive(from, to int) bool {
 	for i := from; i < to; i++ {
 		if s.isLive(i) {
 			return true

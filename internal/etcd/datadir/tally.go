@@ -8,51 +8,50 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// slotsInMemory is how many slots the table of a tally may have: of 48 bytes
-// each in a check, of 24 in a survey. Some 800,000 to 1,200,000 keys fill it.
+// slotsInMemory limits the in-memory table of a keyTracker. A slot takes 48 bytes in a check and 24
+// in a liveIndex. The limit is reached at 800,000 to 1,200,000 keys.
 const slotsInMemory = 3 << 19
 
-// tally goes through what happens to keys, in the order in which it is told, and
-// keeps a small state for each. As long as few keys are known, their states are
-// in memory, and an event is done with when it was added. When their table would
-// grow above its limit, the states and all events from then on go to a file that
-// has no name, parted by the keys' IDs, and finish does them part by part: each
-// key's events still in their order. Memory: the table up to its limit, or
-// then 4 MiB and the states of one part in 256.
-type tally[V comparable, E any] struct {
-	rules tallyRules[V, E]
+// keyTracker keeps a small state V for each key and updates it with events E, in bounded memory.
+//
+// While there are few keys, the states are in memory and each event is applied immediately. Once
+// the table exceeds its limit, the states and all later events are spilled to an unlinked temporary
+// file, partitioned by key ID. finish then applies them one partition at a time, which preserves
+// the order of each key's events. After spilling it needs 4 MiB plus the states of one of the 256
+// partitions.
+type keyTracker[V comparable, E any] struct {
+	rules trackerRules[V, E]
 	table *keyTable[V]
 	limit int
-	// dir is where the file goes; empty means the system's temporary folder.
+	// dir is the directory for the spill file. Empty means the system's temporary directory.
 	dir  string
-	file *spill
+	file *spillFile
 	buf  []byte
 }
 
-// tallyRules say what a tally is about.
-type tallyRules[V comparable, E any] interface {
-	// step applies an event to the state of its key. An event that was made by
-	// restored only sets the state.
+// trackerRules defines the states and events of a keyTracker.
+type trackerRules[V comparable, E any] interface {
+	// step applies an event to the state of its key. An event from restored only sets the state.
 	step(id keyID, v *V, e E) error
-	// restored is an event that makes a new state v.
+	// restored returns an event that sets a key's state to v.
 	restored(v V) E
-	// pack and unpack write and read an event, in at most maxEvent bytes.
+	// pack and unpack encode and decode an event in at most maxEvent bytes.
 	pack(b []byte, e E) []byte
 	unpack(b []byte) (E, bool)
 }
 
-// maxEvent bounds a packed event.
+// maxEvent is the maximum size of a packed event.
 const maxEvent = 255
 
-func newTally[V comparable, E any](rules tallyRules[V, E], dir string) *tally[V, E] {
-	return &tally[V, E]{rules: rules, table: newKeyTable[V](), limit: slotsInMemory, dir: dir}
+func newKeyTracker[V comparable, E any](rules trackerRules[V, E], dir string) *keyTracker[V, E] {
+	return &keyTracker[V, E]{rules: rules, table: newKeyTable[V](), limit: slotsInMemory, dir: dir}
 }
 
-// add tells what happened to a key.
-func (t *tally[V, E]) add(key []byte, e E) error { return t.addID(t.table.id(key), e) }
+// add applies or spills an event for key.
+func (t *keyTracker[V, E]) add(key []byte, e E) error { return t.addID(t.table.id(key), e) }
 
-// addAll tells what happened to keys, in this order.
-func (t *tally[V, E]) addAll(batch []keyEvent[E]) error {
+// addAll adds a batch of events in order.
+func (t *keyTracker[V, E]) addAll(batch []keyEvent[E]) error {
 	for i := range batch {
 		if err := t.addID(batch[i].id, batch[i].e); err != nil {
 			return err
@@ -61,9 +60,9 @@ func (t *tally[V, E]) addAll(batch []keyEvent[E]) error {
 	return nil
 }
 
-func (t *tally[V, E]) addID(id keyID, e E) error {
+func (t *keyTracker[V, E]) addID(id keyID, e E) error {
 	if t.file != nil {
-		return t.later(id, e)
+		return t.spillEvent(id, e)
 	}
 	v, _ := t.table.atID(id)
 	if err := t.rules.step(id, v, e); err != nil {
@@ -75,22 +74,22 @@ func (t *tally[V, E]) addID(id keyID, e E) error {
 	return t.evict()
 }
 
-// later writes an event down.
-func (t *tally[V, E]) later(id keyID, e E) error {
+// spillEvent writes an event to the spill file.
+func (t *keyTracker[V, E]) spillEvent(id keyID, e E) error {
 	t.buf = t.rules.pack(t.buf[:0], e)
 	return t.file.add(id, t.buf)
 }
 
-// evict moves all states to a file.
-func (t *tally[V, E]) evict() (err error) {
-	if t.file, err = newSpill(t.dir); err != nil {
+// evict moves all states to a new spill file.
+func (t *keyTracker[V, E]) evict() (err error) {
+	if t.file, err = newSpillFile(t.dir); err != nil {
 		return err
 	}
-	var new V
+	var empty V
 	for i := range t.table.shards {
 		t.table.shards[i].each(func(id keyID, v V) {
-			if err == nil && v != new {
-				err = t.later(id, t.rules.restored(v))
+			if err == nil && v != empty {
+				err = t.spillEvent(id, t.rules.restored(v))
 			}
 		})
 		t.table.shards[i] = tableShard[V]{}
@@ -102,10 +101,10 @@ func (t *tally[V, E]) evict() (err error) {
 	return nil
 }
 
-// finish does what was written down; wrong, where it is not nil, gets what a
-// step finds wrong, and gives the error that ends the work. keep, where it is not nil, gets the states
-// of every part; what is not kept is forgotten where a file was needed.
-func (t *tally[V, E]) finish(ctx context.Context, wrong func(error) error, keep func(shard int, s *tableShard[V]) error) error {
+// finish applies the spilled events. onError, if not nil, receives each error from step, and
+// returns nil to continue. keep, if not nil, receives the final states of each shard. If the
+// tracker has spilled, any states that keep does not save are lost.
+func (t *keyTracker[V, E]) finish(ctx context.Context, onError func(error) error, keep func(shard int, s *tableShard[V]) error) error {
 	if t.file == nil {
 		for i := range t.table.shards {
 			if keep == nil {
@@ -131,8 +130,8 @@ func (t *tally[V, E]) finish(ctx context.Context, wrong func(error) error, keep 
 			}
 			v, _ := s.at(id)
 			err := t.rules.step(id, v, e)
-			if err != nil && wrong != nil {
-				err = wrong(err)
+			if err != nil && onError != nil {
+				err = onError(err)
 			}
 			return err
 		})
@@ -146,21 +145,21 @@ func (t *tally[V, E]) finish(ctx context.Context, wrong func(error) error, keep 
 	return nil
 }
 
-// close gives the file back.
-func (t *tally[V, E]) close() {
+// close closes the spill file.
+func (t *keyTracker[V, E]) close() {
 	if t.file != nil {
 		t.file.close()
 	}
 }
 
-// errSpill says that a file of our own is not what was written.
-var errSpill = i18n.Errorf("the temporary file of keys does not hold what was written: the disk is not to be trusted")
+// errSpill means that a spill file does not contain what was written to it.
+var errSpill = i18n.Errorf("the temporary key file is corrupt: the disk may be faulty")
 
-// spillBlock is how much of a part is written at once.
+// spillBlock is how many bytes of a partition are written at once.
 const spillBlock = 16 << 10
 
-// spill is a file of packed events, parted by the IDs of their keys.
-type spill struct {
+// spillFile holds packed events, partitioned by key ID.
+type spillFile struct {
 	f     *os.File
 	parts [tableShards]spillPart
 	end   int64
@@ -168,27 +167,27 @@ type spill struct {
 
 type spillPart struct {
 	buf    []byte
-	blocks []spillRun
+	blocks []spillExtent
 }
 
-// spillRun is a block of a part in the file.
-type spillRun struct {
+// spillExtent locates one block of a partition in the file.
+type spillExtent struct {
 	at   int64
 	size int32
 }
 
-func newSpill(dir string) (*spill, error) {
-	f, err := nameless(dir)
+func newSpillFile(dir string) (*spillFile, error) {
+	f, err := unlinkedTempFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	return &spill{f: f}, nil
+	return &spillFile{f: f}, nil
 }
 
-// spillHead is what stands before a packed event: its length and its key's ID.
+// spillHead is the size of the header before each packed event: its length and its key ID.
 const spillHead = 17
 
-func (s *spill) add(id keyID, b []byte) error {
+func (s *spillFile) add(id keyID, b []byte) error {
 	if len(b) > maxEvent {
 		return i18n.Errorf("an event of %d bytes is too long", len(b))
 	}
@@ -208,21 +207,21 @@ func (s *spill) add(id keyID, b []byte) error {
 	return nil
 }
 
-func (s *spill) flush(p *spillPart) error {
+func (s *spillFile) flush(p *spillPart) error {
 	if len(p.buf) == 0 {
 		return nil
 	}
 	if _, err := s.f.WriteAt(p.buf, s.end); err != nil {
-		return i18n.Errorf("write what happened to the keys to a temporary file in %s: %w", s.f.Name(), err)
+		return i18n.Errorf("write key events to a temporary file in %s: %w", s.f.Name(), err)
 	}
-	p.blocks = append(p.blocks, spillRun{s.end, int32(len(p.buf))})
+	p.blocks = append(p.blocks, spillExtent{s.end, int32(len(p.buf))})
 	s.end += int64(len(p.buf))
 	p.buf = p.buf[:0]
 	return nil
 }
 
-// each visits the events of a part in their order.
-func (s *spill) each(part int, visit func(id keyID, b []byte) error) error {
+// each calls visit for the events of one partition, in order.
+func (s *spillFile) each(part int, visit func(id keyID, b []byte) error) error {
 	p := &s.parts[part]
 	if err := s.flush(p); err != nil {
 		return err
@@ -236,7 +235,7 @@ func (s *spill) each(part int, visit func(id keyID, b []byte) error) error {
 		}
 		b := buf[:r.size]
 		if _, err := s.f.ReadAt(b, r.at); err != nil {
-			return i18n.Errorf("read what happened to the keys: %w", err)
+			return i18n.Errorf("read key events from a temporary file: %w", err)
 		}
 		for len(b) > 0 {
 			if len(b) < spillHead || len(b) < spillHead+int(b[0]) {
@@ -252,10 +251,10 @@ func (s *spill) each(part int, visit func(id keyID, b []byte) error) error {
 	return nil
 }
 
-func (s *spill) close() { _ = s.f.Close() }
+func (s *spillFile) close() { _ = s.f.Close() }
 
-// flags packs truths.
-func flags(list ...bool) byte {
+// packFlags packs up to eight booleans into a byte.
+func packFlags(list ...bool) byte {
 	var f byte
 	for i, yes := range list {
 		if yes {
@@ -265,7 +264,7 @@ func flags(list ...bool) byte {
 	return f
 }
 
-// unpacker reads what was packed; after an error it gives zeros.
+// unpacker decodes a packed event. After an error it returns zeros.
 type unpacker struct {
 	b   []byte
 	bad bool
@@ -292,5 +291,5 @@ func (u *unpacker) number() uint64 {
 	return v
 }
 
-// done tells whether everything was read and nothing is left.
+// done reports whether the input was consumed completely and without error.
 func (u *unpacker) done() bool { return !u.bad && len(u.b) == 0 }

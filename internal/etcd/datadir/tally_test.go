@@ -29,7 +29,7 @@ func chronicle(t testing.TB, path string, n, keys int, wrong bool) {
 	w := newPageWriter(context.Background(), f, 4096, 2, nil)
 	tree := newTreeWriter(w)
 	random := rand.New(rand.NewPCG(5, uint64(n)))
-	last := make([]history, keys)
+	last := make([]keyState, keys)
 	for rev := int64(2); rev < int64(n)+2; rev++ {
 		k := int(rev) - 2 // every key once, then any
 		if k >= keys {
@@ -40,7 +40,7 @@ func chronicle(t testing.TB, path string, n, keys int, wrong bool) {
 		switch {
 		case h.version > 0 && random.IntN(10) == 0:
 			r.tombstone = true
-			h = history{}
+			h = keyState{}
 		default:
 			if h.version == 0 {
 				h.create = rev
@@ -87,55 +87,55 @@ func TestTallyInFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	judge := func(slots int) (checked, []string, map[int64]int) {
+	judge := func(slots int) (checkResult, []string, map[int64]int) {
 		bound := map[int64]bool{1: true, 2: true, 3: true}
-		c, err := check(t.Context(), p, 0, checking{index: true, bound: bound, slots: slots})
+		c, err := check(t.Context(), p, 0, checkOptions{index: true, bound: bound, slots: slots})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var said []string
-		for _, d := range c.everything() {
+		for _, d := range c.dataDefects() {
 			said = append(said, d.Error())
 		}
 		slices.Sort(said)
 		n := map[int64]int{}
-		for id, keys := range c.h.bound {
+		for id, keys := range c.checker.bound {
 			n[id] = len(keys)
 		}
 		return c, said, n
 	}
 	want, said, bound := judge(1 << 30)
-	if len(said) < 3 || len(bound) != 3 || bound[1] < 500 || want.h.orphans < 1000 {
-		t.Fatalf("%q, %v, %d orphans: the test proves nothing", said, bound, want.h.orphans)
+	if len(said) < 3 || len(bound) != 3 || bound[1] < 500 || want.checker.orphans < 1000 {
+		t.Fatalf("%q, %v, %d orphans: the test proves nothing", said, bound, want.checker.orphans)
 	}
 	for _, slots := range []int{1, 3_000, 6_000} {
 		got, also, boundAlso := judge(slots)
-		if got.h.keys.below == nil {
+		if got.checker.keys.disk == nil {
 			t.Errorf("%d slots: nothing went to a file: the test proves nothing", slots)
 		}
 		if diff := cmp.Diff(said, also) + cmp.Diff(bound, boundAlso); diff != "" {
 			t.Errorf("%d slots: %s", slots, diff)
 		}
-		if got.keys != want.keys || got.records != want.records || got.h.orphans != want.h.orphans {
-			t.Errorf("%d slots: %d keys, %d records, %d orphans", slots, got.keys, got.records, got.h.orphans)
+		if got.keys != want.keys || got.records != want.records || got.checker.orphans != want.checker.orphans {
+			t.Errorf("%d slots: %d keys, %d records, %d orphans", slots, got.keys, got.records, got.checker.orphans)
 		}
 		for k := range 5_100 { // some do not exist
 			key := fmt.Appendf(nil, "k%d", k)
-			a, _ := want.h.keys.look(key)
-			b, _ := got.h.keys.look(key)
-			c, _ := got.h.keys.at(key)
+			a, _ := want.checker.keys.lookup(key)
+			b, _ := got.checker.keys.lookup(key)
+			c, _ := got.checker.keys.at(key)
 			if a != b || a != *c {
 				t.Fatalf("%d slots: %s is %+v and %+v, want %+v", slots, key, b, *c, a)
 			}
 		}
-		sheds(t, got.h.keys)
-		got.h.close()
+		sheds(t, got.checker.keys)
+		got.checker.close()
 		sameSurvey(t, p, slots)
 	}
 }
 
 // sheds changes an index in a file again and again, and adds to it.
-func sheds(t *testing.T, table *keyTable[history]) {
+func sheds(t *testing.T, table *keyTable[keyState]) {
 	t.Helper()
 	table.limit = 4096
 	want := map[string]int64{}
@@ -153,7 +153,7 @@ func sheds(t *testing.T, table *keyTable[history]) {
 		t.Errorf("%d slots in memory, %v", table.slots, err)
 	}
 	for key, rev := range want {
-		if h, known := table.look([]byte(key)); !known || h.mod != rev {
+		if h, known := table.lookup([]byte(key)); !known || h.mod != rev {
 			t.Fatalf("%s is %+v, want %d", key, h, rev)
 		}
 	}
@@ -167,16 +167,16 @@ func sameSurvey(t *testing.T, p *pageFile, slots int) {
 		t.Fatal(err)
 	}
 	for _, at := range []int64{0, 12_345} {
-		want, err := takeSurvey(t.Context(), p, at, true, "")
+		want, err := buildLiveIndex(t.Context(), p, at, true, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := newSurvey(p, at, t.TempDir())
-		s.found.t.limit = slots
+		s := newLiveIndex(p, at, t.TempDir())
+		s.tracker.t.limit = slots
 		if err := p.each(t.Context(), all[string(schema.Key.Name())], s.visitor(true)); err != nil {
 			t.Fatal(err)
 		}
-		found := s.found.t
+		found := s.tracker.t
 		if err := s.finish(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -198,7 +198,7 @@ func sameSurvey(t *testing.T, p *pageFile, slots int) {
 // what is overwritten.
 func TestRunOfEntries(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
-	r := run{base: 41}
+	r := entryRun{base: 41}
 	var want []entryRef
 	term, segment := uint64(1), uint32(0)
 	for range 60_000 {
@@ -206,7 +206,7 @@ func TestRunOfEntries(t *testing.T) {
 		case 0:
 			n := random.IntN(len(want) + 1)
 			want = want[:n]
-			r.cutBehind(41 + uint64(n))
+			r.truncateAfter(41 + uint64(n))
 			term++
 		case 1:
 			segment++

@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Target is the minor version of the etcd that a data dir is written for. The
-// zero value keeps the versions that the source names, as etcdutl does.
+// Target is the etcd minor version that a data dir is written for. The zero value keeps the versions
+// recorded in the source, as etcdutl does.
 type Target string
 
 // The targets.
@@ -29,12 +29,11 @@ const (
 	Target37   Target = "3.7"
 )
 
-// Targets lists what a data dir can be written for, the oldest first.
+// Targets returns the supported targets, oldest first.
 func Targets() []Target { return []Target{Target34, Target35, Target36, Target37} }
 
-// TargetOf gives the target for an etcd of a version, as "3.5.21" or "3.5".
-// Where this package knows no form for it, and where it is empty, that is
-// TargetAsIs.
+// TargetOf returns the target for an etcd version such as "3.5.21" or "3.5". It returns TargetAsIs
+// if the version is empty or unsupported.
 func TargetOf(version string) Target {
 	if t := Target(cluster.Minor(version)); slices.Contains(Targets(), t) {
 		return t
@@ -42,10 +41,9 @@ func TargetOf(version string) Target {
 	return TargetAsIs
 }
 
-// RecordedBy tells for which etcd a snapshot file or the db of a stopped member
-// was written, by the versions that it names; TargetAsIs when it names
-// none that is known here. A log names no version: where the db is lost, ask
-// another member's or the programs themselves (node.Version).
+// RecordedBy returns the target that matches the versions recorded in a snapshot file or a stopped
+// member's db, or TargetAsIs if they are missing or unsupported. A WAL records no version, so if
+// the db is lost, use another member's db or ask the etcd binary (node.Version).
 func RecordedBy(ctx context.Context, path string) (Target, error) {
 	db, err := Head(ctx, path)
 	if err != nil {
@@ -56,15 +54,15 @@ func RecordedBy(ctx context.Context, path string) (Target, error) {
 
 func (t Target) check() error {
 	if t != TargetAsIs && !slices.Contains(Targets(), t) {
-		return i18n.Errorf("etcd %s is no version to write for: use one of %v", t, Targets())
+		return i18n.Errorf("unsupported target version %s: use one of %v", t, Targets())
 	}
 	return nil
 }
 
-// smallBucket is a bucket that is read whole.
+// smallBucket is the contents of a bucket that fits in memory.
 type smallBucket map[string][]byte
 
-// pairs gives a bucket's records in order.
+// pairs returns the bucket's records in key order.
 func (b smallBucket) pairs() []pair {
 	list := make([]pair, 0, len(b))
 	for _, k := range slices.Sorted(maps.Keys(b)) {
@@ -73,26 +71,25 @@ func (b smallBucket) pairs() []pair {
 	return list
 }
 
-// ownBuckets are those that a restore writes anew. All others (leases, users
-// and roles) come back as they are.
-func ownBuckets() [][]byte {
+// rewrittenBuckets returns the names of the buckets that a restore rewrites. All others, such as
+// leases, users and roles, are copied unchanged.
+func rewrittenBuckets() [][]byte {
 	return [][]byte{schema.Meta.Name(), schema.Cluster.Name(), schema.Members.Name(), schema.MembersRemoved.Name(), schema.Alarm.Name()}
 }
 
-// rebirth is what a restore makes of a db's own buckets.
-type rebirth struct {
+// clusterReset describes how a restore changes the rewritten buckets.
+type clusterReset struct {
 	group  *membership.RaftCluster
 	target Target
-	// scheduled and finished are the compaction's revisions; 0 keeps the
-	// source's.
+	// scheduled and finished are the new compaction revisions. 0 keeps the source's value.
 	scheduled, finished int64
 }
 
-// apply edits the buckets in place: the members are the new ones, the log
-// begins anew with an entry for each, alarms and a pending downgrade go
-// (etcdutl/snapshot/v3_snapshot.go leaves the last two, and the ConfState).
-func (r rebirth) apply(b map[string]smallBucket) error {
-	mendStartValues(b)
+// apply edits the buckets in place. It replaces the members, resets the applied index to a new WAL
+// with one entry per member, and removes alarms and any pending downgrade. etcdutl leaves the
+// alarms, the downgrade and the ConfState unchanged (etcdutl/snapshot/v3_snapshot.go).
+func (r clusterReset) apply(b map[string]smallBucket) error {
+	repairStartValues(b)
 	meta, versions := b[string(schema.Meta.Name())], b[string(schema.Cluster.Name())]
 	clear(b[string(schema.Members.Name())])
 	clear(b[string(schema.MembersRemoved.Name())])
@@ -121,13 +118,13 @@ func (r rebirth) apply(b map[string]smallBucket) error {
 		meta[string(schema.FinishedCompactKeyName)] = revision{main: r.finished}.bytes()
 	}
 	delete(versions, string(schema.ClusterDowngradeKeyName))
-	return r.versions(meta, versions)
+	return r.setVersions(meta, versions)
 }
 
-// versions writes what the target expects: the cluster version, above which no
-// older server starts, and the storage version, which etcd 3.6 introduced. The
-// term and the ConfState in the db came with 3.5.
-func (r rebirth) versions(meta, versions smallBucket) error {
+// setVersions writes what the target version expects: the cluster version, which prevents older
+// servers from starting, and from etcd 3.6 on the storage version. The db's term and ConfState were
+// added in 3.5.
+func (r clusterReset) setVersions(meta, versions smallBucket) error {
 	if r.target == TargetAsIs {
 		return nil
 	}

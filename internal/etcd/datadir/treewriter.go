@@ -2,13 +2,12 @@ package datadir
 
 import "encoding/binary"
 
-// maxLeafPages bounds a leaf with its overflow. A leaf of several pages wastes
-// less than one for each pair of large records, as bbolt's own are.
+// maxLeafPages limits the size of a leaf including its overflow pages. With large records, one
+// multi-page leaf wastes less space than bbolt's leaves of two records each.
 const maxLeafPages = 16
 
-// treeWriter writes one bucket's B+tree from records that come in the order of
-// their keys: full pages, each level as soon as it is complete. Memory: one
-// open page for each level.
+// treeWriter bulk-loads one bucket's B+tree from records in key order. It fills pages completely and
+// writes each as soon as it is full, so it holds only one open page per level.
 type treeWriter struct {
 	w    *pageWriter
 	leaf openLeaf
@@ -32,7 +31,7 @@ type openBranch struct {
 	keys     []byte
 	ends     []int // where each key ends in keys
 	children []uint64
-	written  bool // a page of this level was written before
+	written  bool // a page of this level has already been written
 }
 
 func newTreeWriter(w *pageWriter) *treeWriter { return &treeWriter{w: w} }
@@ -46,8 +45,8 @@ func (t *treeWriter) add(flags uint32, key, value []byte) error {
 	return nil
 }
 
-// begin makes place for a record whose key and value, of these lengths, the
-// caller appends to leaf.data.
+// begin adds an element for a record with the given key and value lengths. The caller must then append
+// the key and the value to leaf.data.
 func (t *treeWriter) begin(flags uint32, key, value int) error {
 	if t.leaf.full(t.w.pageSize, elementSize+key+value) {
 		if err := t.closeLeaf(); err != nil {
@@ -60,9 +59,8 @@ func (t *treeWriter) begin(flags uint32, key, value int) error {
 
 func (l *openLeaf) size() int { return pageHeaderSize + len(l.elements)*elementSize + len(l.data) }
 
-// full tells whether a leaf is better closed than given more bytes: when the
-// new record needs another page and either little would be wasted without it,
-// or the leaf would become too long.
+// full reports whether the leaf should be closed before adding more bytes. That is the case if they
+// need another page, and either closing now wastes little space or the leaf would become too large.
 func (l *openLeaf) full(pageSize, more int) bool {
 	if len(l.elements) == 0 {
 		return false
@@ -75,7 +73,7 @@ func (l *openLeaf) full(pageSize, more int) bool {
 	return room-size <= room/16 || size+more > maxLeafPages*pageSize || len(l.elements) >= 0xfffe
 }
 
-// put writes the elements behind a page's header.
+// put writes the elements to b, after the page header.
 func (l *openLeaf) put(b []byte) {
 	ne := binary.NativeEndian
 	data := pageHeaderSize + len(l.elements)*elementSize
@@ -100,13 +98,13 @@ func (t *treeWriter) closeLeaf() error {
 	if len(t.leaf.elements) > 0 {
 		first = t.leaf.data[:t.leaf.elements[0].key]
 	}
-	err = t.child(0, first, number)
+	err = t.addChild(0, first, number)
 	t.leaf.elements, t.leaf.data = t.leaf.elements[:0], t.leaf.data[:0]
 	return err
 }
 
-// child adds a page to the branch level above it.
-func (t *treeWriter) child(level int, key []byte, number uint64) error {
+// addChild adds a page to the branch at the given level.
+func (t *treeWriter) addChild(level int, key []byte, number uint64) error {
 	if level == len(t.levels) {
 		t.levels = append(t.levels, &openBranch{})
 	}
@@ -142,14 +140,14 @@ func (t *treeWriter) closeBranch(level int) error {
 		ne.PutUint64(page[at+8:], b.children[i])
 		from = end
 	}
-	if err := t.child(level+1, b.keys[:b.ends[0]], number); err != nil {
+	if err := t.addChild(level+1, b.keys[:b.ends[0]], number); err != nil {
 		return err
 	}
 	*b = openBranch{keys: b.keys[:0], ends: b.ends[:0], children: b.children[:0], written: true}
 	return nil
 }
 
-// finish writes what is open and gives the number of the root page.
+// finish writes the open pages and returns the root's page number.
 func (t *treeWriter) finish() (uint64, error) {
 	if len(t.leaf.elements) > 0 || len(t.levels) == 0 {
 		if err := t.closeLeaf(); err != nil {
@@ -172,10 +170,9 @@ func (t *treeWriter) finish() (uint64, error) {
 // pair is a record of a small bucket.
 type pair struct{ key, value []byte }
 
-// bucketValue writes a small bucket and gives the value that names it: with its
-// page inside when it is small, as bbolt does (bucket.go, inlineable), else as
-// a tree of its own. The pairs come in the order of their keys.
-func bucketValue(w *pageWriter, pairs []pair) ([]byte, error) {
+// writeSmallBucket writes a bucket from pairs in key order and returns its root entry. Like bbolt, it
+// stores a small enough bucket inline in that entry (bucket.go, inlineable).
+func writeSmallBucket(w *pageWriter, pairs []pair) ([]byte, error) {
 	var l openLeaf
 	for _, p := range pairs {
 		l.elements = append(l.elements, leafElement{0, len(p.key), len(p.value)})
@@ -200,7 +197,7 @@ func bucketValue(w *pageWriter, pairs []pair) ([]byte, error) {
 	return bucketRef(root, 0), nil
 }
 
-// bucketRef is the value that names a bucket with a tree of its own.
+// bucketRef returns the root entry of a bucket that has its own tree.
 func bucketRef(root, sequence uint64) []byte {
 	b := make([]byte, bucketHeader)
 	binary.NativeEndian.PutUint64(b, root)

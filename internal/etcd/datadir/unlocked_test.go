@@ -77,8 +77,8 @@ func countUnlocked(t *testing.T, dir string) (revision, n int64, err error) {
 	return d.DB.Value.Revision, n, err
 }
 
-// held holds a db as bbolt does.
-func held(t *testing.T, path string) *os.File {
+// writeComparison holds a db as bbolt does.
+func writeComparison(t *testing.T, path string) *os.File {
 	t.Helper()
 	f := must(os.OpenFile(path, os.O_RDWR, 0))(t)
 	t.Cleanup(func() { _ = f.Close() })
@@ -99,7 +99,7 @@ func (c crashed) unlocked(t *testing.T) {
 	}
 	want := objectsIn(t, o)
 	o.Close()
-	f := held(t, dbOf(dir))
+	f := writeComparison(t, dbOf(dir))
 
 	d, o, err := datadir.InspectObjects(t.Context(), dir, "")
 	if err != nil || !o.InUse() || d.DB.Value.InUse != 0 {

@@ -5,36 +5,35 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 )
 
-// bucket is where a bucket's tree begins: a root page, or, for a small one, a
-// page inside the value that names it.
+// bucket is the start of a bucket's tree: either a root page or, for a small bucket, an inline page
+// that is stored within page parent.
 type bucket struct {
 	root   uint64
 	inline []byte
-	around uint64
+	parent uint64
 }
 
-// place is where an element lies: element index of page number.
-type place struct {
+// location identifies an element by its page number and its index in that page.
+type location struct {
 	page  uint64
 	index int
 }
 
-// visitor is called for each element of a bucket in key order; key and value
-// are valid during the call only. A *defect counts as damage of the element.
-type visitor func(at place, key, value []byte) error
+// visitor is called for each element of a bucket in key order. key and value are valid only during the
+// call. Returning a *defect reports the element as damaged.
+type visitor func(at location, key, value []byte) error
 
-// root is the bucket that holds the buckets.
+// root returns the root bucket, which lists all other buckets.
 func (p *pageFile) root() bucket { return bucket{root: p.meta.root} }
 
-// asBucket reads the value of an element that has the bucket flag.
+// asBucket parses the value of an element that has the bucket flag.
 func asBucket(value []byte, around uint64) (bucket, bool) {
 	if len(value) < bucketHeader {
 		return bucket{}, false
 	}
-	b := bucket{root: binary.NativeEndian.Uint64(value), around: around}
+	b := bucket{root: binary.NativeEndian.Uint64(value), parent: around}
 	if b.root == 0 {
 		b.inline = bytes.Clone(value[bucketHeader:])
 	}
@@ -44,10 +43,10 @@ func asBucket(value []byte, around uint64) (bucket, bool) {
 // buckets lists the buckets of the db.
 func (p *pageFile) buckets(ctx context.Context) (map[string]bucket, error) {
 	all := map[string]bucket{}
-	w := walk{p: p, ctx: ctx, element: func(at place, flags uint32, key, value []byte) error {
+	w := treeWalk{p: p, ctx: ctx, element: func(at location, flags uint32, key, value []byte) error {
 		b, ok := asBucket(value, at.page)
 		if flags&bucketFlag == 0 || !ok {
-			return &defect{p.offset(at), fmt.Sprintf("the root holds %q, which is no bucket", key)}
+			return newDefect(p.offset(at), "root entry %q is not a bucket", key)
 		}
 		all[string(key)] = b
 		return nil
@@ -60,29 +59,29 @@ func (p *pageFile) each(ctx context.Context, b bucket, visit visitor) error {
 	return p.eachFrom(ctx, b, nil, visit)
 }
 
-// eachFrom visits the elements of b from a key on, and of those before it what
-// lies on the way.
+// eachFrom visits the elements of b starting at the leaf that contains from, so it may also visit some
+// earlier keys.
 func (p *pageFile) eachFrom(ctx context.Context, b bucket, from []byte, visit visitor) error {
-	w := walk{p: p, ctx: ctx, from: from, element: func(at place, flags uint32, key, value []byte) error {
+	w := treeWalk{p: p, ctx: ctx, from: from, element: func(at location, flags uint32, key, value []byte) error {
 		if flags&bucketFlag != 0 {
-			return &defect{p.offset(at), fmt.Sprintf("a bucket %q lies inside a bucket", key)}
+			return newDefect(p.offset(at), "unexpected nested bucket %q", key)
 		}
 		return visit(at, key, value)
 	}}
 	return w.bucket(b)
 }
 
-func (p *pageFile) offset(at place) int64 { return int64(at.page) * int64(p.meta.pageSize) }
+func (p *pageFile) offset(at location) int64 { return int64(at.page) * int64(p.meta.pageSize) }
 
-// at reads one element again.
-func (p *pageFile) at(b bucket, at place) (key, value []byte, err error) {
+// at reads the element at a known location.
+func (p *pageFile) at(b bucket, at location) (key, value []byte, err error) {
 	pg, err := p.inlineOr(b, at.page, 0)
 	if err != nil {
 		return nil, nil, err
 	}
 	_, key, value, ok := pg.leaf(at.index)
 	if !ok || pg.flags != leafPage {
-		return nil, nil, &defect{p.offset(at), fmt.Sprintf("element %d has gone", at.index)}
+		return nil, nil, newDefect(p.offset(at), "element %d no longer exists", at.index)
 	}
 	return key, value, nil
 }
@@ -94,8 +93,7 @@ func (p *pageFile) inlineOr(b bucket, number uint64, depth int) (page, error) {
 	return p.page(number, depth)
 }
 
-// lastKey gives the greatest key of b, or nil when it is empty; it reads one
-// page per level.
+// lastKey returns the greatest key in b, or nil if b is empty. It reads one page per level.
 func (p *pageFile) lastKey(b bucket) ([]byte, error) {
 	number := b.root
 	for depth := 0; ; depth++ {
@@ -109,30 +107,30 @@ func (p *pageFile) lastKey(b bucket) ([]byte, error) {
 		if pg.flags == leafPage {
 			_, key, _, ok := pg.leaf(pg.count - 1)
 			if !ok {
-				return nil, &defect{p.offset(place{page: pg.number}), "the last element reaches outside its page"}
+				return nil, newDefect(p.offset(location{page: pg.number}), "the last element extends past the end of its page")
 			}
 			return bytes.Clone(key), nil
 		}
 		_, child, ok := pg.branch(pg.count - 1)
 		if !ok {
-			return nil, &defect{p.offset(place{page: pg.number}), "the last element reaches outside its page"}
+			return nil, newDefect(p.offset(location{page: pg.number}), "the last element extends past the end of its page")
 		}
 		number = child
 	}
 }
 
-// walk goes through one tree in key order and checks what bbolt's tx.Check
-// does: page numbers, types, single use, and the order of keys in a page and
-// between a page and its parent.
-type walk struct {
+// treeWalk traverses one tree in key order and checks what bbolt's tx.Check does: page IDs, page
+// types, that no page is used twice, and the order of keys within a page and relative to its
+// parent.
+type treeWalk struct {
 	p       *pageFile
 	ctx     context.Context
-	element func(at place, flags uint32, key, value []byte) error
-	// from lets what ends before it unread; nil lets nothing.
+	element func(at location, flags uint32, key, value []byte) error
+	// from, if not nil, skips the subtrees that end before this key.
 	from []byte
 }
 
-func (w *walk) bucket(b bucket) error {
+func (w *treeWalk) bucket(b bucket) error {
 	if b.root == 0 {
 		pg, err := w.p.inline(b)
 		if err != nil {
@@ -143,8 +141,9 @@ func (w *walk) bucket(b bucket) error {
 	return w.page(b.root, 0, nil, nil)
 }
 
-// fail reports a defect and goes on, or stops with it.
-func (w *walk) fail(err error) error {
+// fail passes a defect to the file's report function and returns nil. If there is no such function, or
+// err is not a defect, it returns err.
+func (w *treeWalk) fail(err error) error {
 	var d *defect
 	if errors.As(err, &d) && w.p.report != nil {
 		w.p.report(d)
@@ -153,8 +152,8 @@ func (w *walk) fail(err error) error {
 	return err
 }
 
-// page visits the subtree of page number, whose keys lie in [low, high).
-func (w *walk) page(number uint64, depth int, low, high []byte) error {
+// page visits the subtree at page number, whose keys must be in [low, high).
+func (w *treeWalk) page(number uint64, depth int, low, high []byte) error {
 	if err := w.ctx.Err(); err != nil {
 		return err
 	}
@@ -172,7 +171,7 @@ func (w *walk) page(number uint64, depth int, low, high []byte) error {
 			next, _, ok = pg.branch(i + 1)
 		}
 		if !ok || !between(key, low, next) {
-			err := &defect{w.p.offset(place{page: number}), fmt.Sprintf("page %d: branch key %d is out of order or outside", number, i)}
+			err := newDefect(w.p.offset(location{page: number}), "page %d: branch key %d is out of order or out of bounds", number, i)
 			if err := w.fail(err); err != nil {
 				return err
 			}
@@ -188,16 +187,16 @@ func (w *walk) page(number uint64, depth int, low, high []byte) error {
 	return nil
 }
 
-func (w *walk) leaf(pg page, low, high []byte) error {
+func (w *treeWalk) leaf(pg page, low, high []byte) error {
 	var before []byte
 	for i := range pg.count {
 		flags, key, value, ok := pg.leaf(i)
 		var err error
 		if !ok || !between(key, low, high) || (i > 0 && bytes.Compare(before, key) >= 0) {
-			err = &defect{w.p.offset(place{page: pg.number}), fmt.Sprintf("page %d: key %d is out of order or outside", pg.number, i)}
+			err = newDefect(w.p.offset(location{page: pg.number}), "page %d: key %d is out of order or out of bounds", pg.number, i)
 		} else {
 			before = key
-			err = w.element(place{pg.number, i}, flags, key, value)
+			err = w.element(location{pg.number, i}, flags, key, value)
 		}
 		if err != nil {
 			if err := w.fail(err); err != nil {
@@ -208,7 +207,7 @@ func (w *walk) leaf(pg page, low, high []byte) error {
 	return nil
 }
 
-// between tells whether key lies in [low, high); a nil bound is open.
+// between reports whether key is in [low, high). A nil bound is unlimited.
 func between(key, low, high []byte) bool {
 	return (low == nil || bytes.Compare(key, low) >= 0) && (high == nil || bytes.Compare(key, high) < 0)
 }

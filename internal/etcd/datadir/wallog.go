@@ -24,69 +24,69 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// from finds the run that goes on from an applied index: it holds the entry
-// behind it, or ends with it. Later runs win, because what was written later
-// overrules what was written before.
-func (l *walLog) from(applied uint64) (run, bool) {
+// runFrom returns the run that continues from an applied index: one that contains the next entry,
+// or ends exactly at that index. Later runs take precedence, because later writes supersede earlier
+// ones.
+func (l *walLog) runFrom(applied uint64) (entryRun, bool) {
 	for _, r := range slices.Backward(l.runs) {
 		if r.count() > 0 && r.base <= applied && applied <= r.last() {
 			return r, true
 		}
 	}
-	return run{}, false
+	return entryRun{}, false
 }
 
-// walLog is a write-ahead log, read frame by frame.
+// walLog is the result of reading a WAL frame by frame.
 type walLog struct {
 	dir      string
 	segments []cluster.Segment
 	modified time.Time
 	metadata []byte
 	hard     raftpb.HardState
-	// snapshots are the indexes of the snapshot records, in the log's order.
+	// snapshots holds the indexes of the snapshot records, in WAL order.
 	snapshots []uint64
-	// joined are the entries by which members joined, in the log's order.
-	joined []change
-	// forced are the entries by which --force-new-cluster threw the others out.
+	// joined holds the entries that added members, in WAL order.
+	joined []memberJoin
+	// forced holds the indexes of the member removals written by --force-new-cluster.
 	forced []uint64
-	// left is the run that a snapshot record has put an end to, for as long as
-	// nothing shows that etcd went on from that record; nil when there is none.
-	left *run
-	// runs has one element more than there are cuts; the last may be empty.
-	runs   []run
+	// beforeSnapshot is the run that a leader's snapshot record replaced. It is kept until something
+	// shows that etcd continued from that snapshot, and is nil otherwise.
+	beforeSnapshot *entryRun
+	// runs holds the stretches of entries between damage. The last one may be empty.
+	runs   []entryRun
 	damage []cluster.Damage
-	whole  bool
+	intact bool
 	// buf holds the segment that is being read.
 	buf []byte
 }
 
-// readWAL reads every segment of a log. live says that an etcd is writing it:
-// an unfinished last record is then no damage.
+// readWAL reads every segment of a WAL. live means that etcd is writing it, so an incomplete last
+// record is not damage.
 func readWAL(ctx context.Context, dir string, live bool) (*walLog, error) {
 	names, err := segmentNames(dir)
 	if err != nil {
 		return nil, err
 	}
-	l := &walLog{dir: dir, whole: true, runs: []run{{}}}
+	l := &walLog{dir: dir, intact: true, runs: []entryRun{{}}}
 	if len(names) == 0 {
-		l.hurt(cluster.DamageWALMissing, dir, -1, "the folder holds no WAL file"+movedLog(dir))
+		l.addDamage(cluster.DamageWALMissing, dir, -1, withMissingWALHint(i18n.Textf("the directory contains no WAL files"), dir))
 		return l, nil
 	}
-	var c chain
+	var c crcChain
 	for i, n := range names {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		if i > 0 && n.seq != names[i-1].seq+1 {
-			l.cut()
-			l.hurt(cluster.DamageWALMissing, filepath.Join(dir, n.name), -1,
-				fmt.Sprintf("the files between %s and this one are missing", names[i-1].name))
-			c = chain{}
+			l.startRun()
+			l.addDamage(cluster.DamageWALMissing, filepath.Join(dir, n.name), -1,
+				i18n.Textf("the files between %s and this one are missing", names[i-1].name))
+			c = crcChain{}
 		}
-		l.segment(n, i == len(names)-1, live, &c)
+		l.readSegment(n, i == len(names)-1, live, &c)
 	}
-	l.goBack()
-	l.doubt()
+	l.undoUncommittedSnapshot()
+	l.dropUncertainEntries()
 	l.buf = nil
 	return l, nil
 }
@@ -97,8 +97,8 @@ type segmentName struct {
 	seq, index uint64
 }
 
-// segmentNames lists a folder's WAL files in order. Anything else is ignored,
-// among it the *.tmp files that etcd keeps ready (server/storage/wal/util.go).
+// segmentNames lists the WAL files in dir in order. It ignores other files, including the *.tmp
+// files that etcd preallocates (server/storage/wal/util.go).
 func segmentNames(dir string) ([]segmentName, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -117,16 +117,16 @@ func segmentNames(dir string) ([]segmentName, error) {
 	return names, nil
 }
 
-// movedLog names the folders that hold a log beside that of a missing one, under its name
-// and more, or the link that leads to nothing, as the end of a sentence. What Salvor has set
-// aside belongs to its cases.
-func movedLog(dir string) string {
+// withMissingWALHint appends to problem where the missing WAL directory dir may have gone: it is a
+// dangling symbolic link, or a sibling directory with a similar name contains a WAL. Directories
+// that Salvor moved aside are not mentioned, because they belong to a case.
+func withMissingWALHint(problem i18n.Text, dir string) i18n.Text {
 	if to, err := os.Readlink(dir); err == nil {
 		if _, err := os.Stat(dir); err != nil {
-			return "; " + dir + " is a symbolic link to " + to + ", whose disk is probably not mounted"
+			return i18n.Textf("%s; %s is a symbolic link to %s, whose disk is probably not mounted", problem, dir, to)
 		}
 	}
-	entries, _ := os.ReadDir(filepath.Dir(dir)) // it is a hint and no more
+	entries, _ := os.ReadDir(filepath.Dir(dir)) // the hint is best effort
 	var found []string
 	for _, e := range entries {
 		if !strings.Contains(e.Name(), filepath.Base(dir)) || strings.Contains(e.Name(), ".salvor") || e.Name() == filepath.Base(dir)+".tmp" {
@@ -138,34 +138,35 @@ func movedLog(dir string) string {
 		}
 	}
 	if len(found) == 0 {
-		return ""
+		return problem
 	}
-	return "; a log lies in " + strings.Join(found, ", ")
+	return i18n.Textf("%s; found a WAL in %s", problem, strings.Join(found, ", "))
 }
 
-func (l *walLog) hurt(kind cluster.DamageKind, file string, off int64, what string) {
-	l.damage = append(l.damage, cluster.Damage{Kind: kind, File: file, Offset: off, What: what})
+// addDamage records damage. Anything but a torn tail means that the WAL is no longer intact.
+func (l *walLog) addDamage(kind cluster.DamageKind, file string, off int64, what i18n.Text) {
+	l.damage = append(l.damage, newDamage(kind, file, off, what))
 	if kind != cluster.DamageTornTail {
-		l.whole = false
+		l.intact = false
 	}
 }
 
-// cut begins a new run: what follows is not connected to what came before.
-func (l *walLog) cut() {
+// startRun starts a new run, because the following entries do not connect to the previous ones.
+func (l *walLog) startRun() {
 	last := len(l.runs) - 1
 	l.runs[last].commit = l.hard.GetCommit()
-	if l.left != nil { // what would have told which of the two holds is lost
-		l.left.commit = l.hard.GetCommit()
-		l.runs = append(l.runs[:last], *l.left, l.runs[last])
-		l.left = nil
+	if l.beforeSnapshot != nil { // the damage hides whether etcd continued from the snapshot, so keep both runs
+		l.beforeSnapshot.commit = l.hard.GetCommit()
+		l.runs = append(l.runs[:last], *l.beforeSnapshot, l.runs[last])
+		l.beforeSnapshot = nil
 	}
-	l.runs = append(l.runs, run{})
+	l.runs = append(l.runs, entryRun{})
 }
 
-// doubt drops from each run what may have been overwritten inside the damage
-// behind it: when the log goes on in a later term at or below the run's end,
-// only what was committed is certain.
-func (l *walLog) doubt() {
+// dropUncertainEntries truncates each run whose last entries may have been overwritten within the
+// damage after it. If a later run starts in a higher term at or before the run's end, only the
+// run's committed entries are certain.
+func (l *walLog) dropUncertainEntries() {
 	for i := range l.runs {
 		r := &l.runs[i]
 		for _, later := range l.runs[i+1:] {
@@ -173,20 +174,20 @@ func (l *walLog) doubt() {
 				continue
 			}
 			if later.base < r.last() && later.at(later.base+1).term > r.at(r.last()).term && r.commit < r.last() {
-				r.cutBehind(max(r.commit, r.base))
+				r.truncateAfter(max(r.commit, r.base))
 			}
 		}
 	}
 }
 
-// segment reads one file.
-func (l *walLog) segment(n segmentName, last, live bool, c *chain) {
+// readSegment reads one WAL file.
+func (l *walLog) readSegment(n segmentName, last, live bool, c *crcChain) {
 	path := filepath.Join(l.dir, n.name)
 	buf, err := readInto(path, &l.buf)
 	if err != nil {
-		l.cut()
-		l.hurt(cluster.DamageWAL, path, 0, "cannot read: "+err.Error())
-		*c = chain{}
+		l.startRun()
+		l.addDamage(cluster.DamageWAL, path, 0, i18n.Textf("cannot read: %v", err))
+		*c = crcChain{}
 		return
 	}
 	l.segments = append(l.segments, cluster.Segment{Name: n.name, Size: int64(len(buf))})
@@ -197,60 +198,63 @@ func (l *walLog) segment(n segmentName, last, live bool, c *chain) {
 		f, err := parseFrame(buf, off)
 		if err == nil {
 			next := *c
-			if !typed(f, second) {
+			if !hasValidType(f, second) {
 				err = errRecord
 			} else if next.accepts(f) {
-				if err = l.record(f); err == nil {
+				if err = l.addRecord(f); err == nil {
 					*c, off, second = next, f.end, off == 0
 					continue
 				}
 			} else {
-				err = i18n.Errorf("%w: the record stores %x", wal.ErrCRCMismatch, f.crc)
+				err = i18n.Errorf("%w: the record's stored checksum is %x", wal.ErrCRCMismatch, f.crc)
 			}
 		}
-		again, ok := l.stop(path, buf, f, err, last, live, c)
+		resumeAt, ok := l.handleBadFrame(path, buf, f, err, last, live, c)
 		if !ok {
 			return
 		}
-		off, second = again, false
+		off, second = resumeAt, false
 	}
 }
 
-// stop judges the place at which a segment cannot be read on, and finds where
-// it goes on behind damage.
-func (l *walLog) stop(path string, buf []byte, f frame, err error, last, live bool, c *chain) (int64, bool) {
-	var again int64
-	var next chain
+// handleBadFrame decides whether an unreadable frame is the normal end of a segment, a torn write or
+// damage. If valid records resume later in the segment, it returns their offset and true.
+func (l *walLog) handleBadFrame(path string, buf []byte, f frame, err error, last, live bool, c *crcChain) (int64, bool) {
+	var resumeAt int64
+	var next crcChain
 	found := false
-	if !errors.Is(err, errEnd) || (last && !live && !zero(buf[min(f.off, int64(len(buf))):])) {
-		again, next, found = resync(buf, f)
+	// Zeros normally end a segment. But in the last segment of a stopped member, data after the zeros
+	// means that records were wiped.
+	mayResume := !errors.Is(err, errEnd) || (last && !live && !allZero(buf[min(f.off, int64(len(buf))):]))
+	if mayResume {
+		resumeAt, next, found = resync(buf, f)
 	}
 	switch {
 	case found:
-		what := err.Error()
+		what := i18n.ErrorText(err)
 		if errors.Is(err, errEnd) {
-			what = "zeros stand where records were"
+			what = i18n.Textf("records were overwritten with zeros")
 		}
-		l.cut()
-		l.hurt(cluster.DamageWAL, path, f.off, fmt.Sprintf("%s; records can be read again from byte %d", what, again))
+		l.startRun()
+		l.addDamage(cluster.DamageWAL, path, f.off, i18n.Textf("%s; valid records resume at byte %d", what, resumeAt))
 		*c = next
-		return again, true
+		return resumeAt, true
 	case errors.Is(err, errEnd):
 		return 0, false
 	case last && live:
 		return 0, false
-	case last && (errors.Is(err, errOverrun) || torn(buf, f)):
-		l.hurt(cluster.DamageTornTail, path, f.off, "the last record was not written to its end")
+	case last && (errors.Is(err, errOverrun) || isTorn(buf, f)):
+		l.addDamage(cluster.DamageTornTail, path, f.off, i18n.Textf("the last record was only partly written"))
 		return 0, false
 	}
-	l.cut()
-	l.hurt(cluster.DamageWAL, path, f.off, err.Error())
-	*c = chain{}
+	l.startRun()
+	l.addDamage(cluster.DamageWAL, path, f.off, i18n.ErrorText(err))
+	*c = crcChain{}
 	return 0, false
 }
 
-// record takes one record that passed its checksum.
-func (l *walLog) record(f frame) error {
+// addRecord processes one record that has passed its checksum.
+func (l *walLog) addRecord(f frame) error {
 	switch f.kind {
 	case wal.MetadataType:
 		if l.metadata != nil && !bytes.Equal(l.metadata, f.data) {
@@ -264,47 +268,45 @@ func (l *walLog) record(f frame) error {
 		}
 		proto.Reset(&l.hard)
 		proto.Merge(&l.hard, &s)
-		if l.left != nil && l.hard.GetCommit() >= l.runs[len(l.runs)-1].base {
-			l.left = nil
+		if l.beforeSnapshot != nil && l.hard.GetCommit() >= l.runs[len(l.runs)-1].base {
+			l.beforeSnapshot = nil
 		}
 	case wal.SnapshotType:
 		var s walpb.Snapshot
 		if err := proto.Unmarshal(f.data, &s); err != nil {
 			return errRecord
 		}
-		l.takeSnapshot(&s)
+		l.addSnapshot(&s)
 	case wal.EntryType:
-		return l.takeEntry(f)
+		return l.addEntry(f)
 	}
 	return nil
 }
 
-// takeSnapshot notes a snapshot record. One above the last entry is a snapshot
-// that a leader sent: the log begins anew behind it, if etcd lived to save that
-// this is so (see goBack).
-func (l *walLog) takeSnapshot(s *walpb.Snapshot) {
+// addSnapshot processes a snapshot record. One beyond the last entry was sent by the leader, and
+// the log restarts after it, provided that etcd survived long enough to commit it (see
+// undoUncommittedSnapshot).
+func (l *walLog) addSnapshot(s *walpb.Snapshot) {
 	l.snapshots = append(l.snapshots, s.GetIndex())
 	r := &l.runs[len(l.runs)-1]
 	if s.GetIndex() > r.last() || (r.count() == 0 && s.GetIndex() == r.base) {
-		if before := *r; l.left == nil && before.last() > 0 && s.GetIndex() > l.hard.GetCommit() {
-			l.left = &before
+		if before := *r; l.beforeSnapshot == nil && before.last() > 0 && s.GetIndex() > l.hard.GetCommit() {
+			l.beforeSnapshot = &before
 		}
-		*r = run{base: s.GetIndex(), baseTerm: s.GetTerm()}
+		*r = entryRun{base: s.GetIndex(), baseTerm: s.GetTerm()}
 	}
 }
 
-// goBack takes up the run that a snapshot record has put an end to. The record is
-// written before the HardState that commits it; an etcd that ended in between
-// passes over the record and goes on from what it had (server/storage/wal/wal.go,
-// ValidSnapshotEntries).
-func (l *walLog) goBack() {
-	if l.left != nil {
-		l.runs[len(l.runs)-1], l.left = *l.left, nil
+// undoUncommittedSnapshot restores the run that a snapshot record replaced. etcd writes the record
+// before the HardState that commits it. If it stops in between, it ignores the record at the next
+// start and continues with its previous entries (server/storage/wal/wal.go, ValidSnapshotEntries).
+func (l *walLog) undoUncommittedSnapshot() {
+	if l.beforeSnapshot != nil {
+		l.runs[len(l.runs)-1], l.beforeSnapshot = *l.beforeSnapshot, nil
 	}
 }
 
-// snapshot is the index of the snapshot record that etcd would start from: the
-// last that was committed; 0 when there is none.
+// snapshot returns the index of the last committed snapshot record, which etcd would start from, or 0.
 func (l *walLog) snapshot() uint64 {
 	for _, index := range slices.Backward(l.snapshots) {
 		if index <= l.hard.GetCommit() {
@@ -314,10 +316,10 @@ func (l *walLog) snapshot() uint64 {
 	return 0
 }
 
-// takeEntry adds an entry to the current run. An entry with an index that the
-// run already has replaces it and drops all behind it: a new leader overwrote
-// what was not committed (server/storage/wal/wal.go, ReadAll).
-func (l *walLog) takeEntry(f frame) error {
+// addEntry adds an entry to the current run. If the run already has that index, a new leader
+// overwrote uncommitted entries, so the old entry and all later ones are dropped
+// (server/storage/wal/wal.go, ReadAll).
+func (l *walLog) addEntry(f frame) error {
 	e, index, term, err := wireEntry(f.data)
 	if err != nil {
 		return errRecord
@@ -329,56 +331,56 @@ func (l *walLog) takeEntry(f frame) error {
 	}
 	ref := entryRef{index: index, term: term, segment: uint32(number), off: uint32(f.off), size: uint32(f.end - f.off)}
 	if e.kind == raftpb.EntryNormal && len(e.data) > 0 {
-		ref.writes, ref.revokes = requestWrites(e.data), revokes(e.data)
+		ref.writes, ref.revokes = requestWrites(e.data), revokesLease(e.data)
 	}
 	r := &l.runs[len(l.runs)-1]
-	if l.left != nil {
+	if l.beforeSnapshot != nil {
 		if ref.index != r.base+1 {
-			l.goBack()
+			l.undoUncommittedSnapshot()
 		}
-		l.left = nil
+		l.beforeSnapshot = nil
 	}
 	switch {
 	case r.count() == 0 && (r.base == 0 || ref.index != r.base+1):
-		*r = run{base: ref.index - 1}
+		*r = entryRun{base: ref.index - 1}
 	case ref.index <= r.base:
-		*r = run{base: ref.index - 1}
+		*r = entryRun{base: ref.index - 1}
 	case ref.index > r.last()+1:
-		l.hurt(cluster.DamageWAL, filepath.Join(l.dir, l.segments[number].Name), f.off,
-			fmt.Sprintf("entry %d follows entry %d", ref.index, r.last()))
-		l.cut()
+		l.addDamage(cluster.DamageWAL, filepath.Join(l.dir, l.segments[number].Name), f.off,
+			i18n.Textf("gap in the WAL: entry %d follows entry %d", ref.index, r.last()))
+		l.startRun()
 		r = &l.runs[len(l.runs)-1]
 		r.base = ref.index - 1
 	default:
-		r.cutBehind(ref.index - 1)
+		r.truncateAfter(ref.index - 1)
 	}
 	r.add(ref)
 	if e.kind == raftpb.EntryNormal && len(e.data) > 0 {
-		r.sign(e.data)
+		r.checksumRequest(e.data)
 	}
 	l.forced = slices.DeleteFunc(l.forced, func(old uint64) bool { return old >= ref.index })
-	if byForce(e) {
+	if isForcedRemoval(e) {
 		l.forced = append(l.forced, ref.index)
 	}
-	if c, ok := joins(ref.index, e); ok {
-		l.joined = append(slices.DeleteFunc(l.joined, func(old change) bool { return old.index >= c.index }), change{c.index, c.id, bytes.Clone(c.context)})
+	if c, ok := parseJoin(ref.index, e); ok {
+		l.joined = append(slices.DeleteFunc(l.joined, func(old memberJoin) bool { return old.index >= c.index }), memberJoin{c.index, c.id, bytes.Clone(c.context)})
 	}
 	return nil
 }
 
-// ids reads the metadata record.
+// ids returns the cluster and member IDs from the metadata record.
 func (l *walLog) ids() (clusterID, memberID cluster.ID, err error) {
 	if l.metadata == nil {
-		return 0, 0, i18n.Errorf("the log has no metadata record that can be read")
+		return 0, 0, i18n.Errorf("the WAL has no readable metadata record")
 	}
 	var m etcdserverpb.Metadata
 	if err := proto.Unmarshal(l.metadata, &m); err != nil {
-		return 0, 0, i18n.Errorf("the log's metadata record cannot be decoded: %w", err)
+		return 0, 0, i18n.Errorf("the WAL's metadata record cannot be decoded: %w", err)
 	}
 	return cluster.ID(m.GetClusterID()), cluster.ID(m.GetNodeID()), nil
 }
 
-// readInto reads a whole file into a buffer that is used again.
+// readInto reads a whole file into a reusable buffer.
 func readInto(path string, buf *[]byte) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -396,7 +398,7 @@ func readInto(path string, buf *[]byte) ([]byte, error) {
 	written := writtenLength(f, info.Size())
 	n, err := f.ReadAt((*buf)[:written], 0)
 	if errors.Is(err, io.EOF) {
-		return (*buf)[:n], nil // it became shorter meanwhile
+		return (*buf)[:n], nil // the file shrank in the meantime
 	}
 	if !fresh {
 		clear((*buf)[written:info.Size()])
@@ -417,7 +419,7 @@ func writtenLength(f *os.File, size int64) int64 {
 	return hole
 }
 
-// entry reads an entry again from its file. Its data lies in buf.
+// entry parses the entry that ref locates in buf. The entry's data points into buf.
 func (l *walLog) entry(buf []byte, ref entryRef) (rawEntry, error) {
 	f, err := parseFrame(buf, int64(ref.off))
 	if err != nil {
@@ -428,7 +430,7 @@ func (l *walLog) entry(buf []byte, ref entryRef) (rawEntry, error) {
 		return rawEntry{}, err
 	}
 	if index != ref.index || term != ref.term {
-		return rawEntry{}, i18n.Errorf("entry %d has changed", ref.index)
+		return rawEntry{}, i18n.Errorf("entry %d changed while the WAL was being read", ref.index)
 	}
 	return e, nil
 }

@@ -9,18 +9,18 @@ import (
 
 var errWire = i18n.Errorf("the message cannot be decoded")
 
-// field is one field of a message, read in place.
-type field struct {
+// wireField is one field of a protobuf message, parsed without copying.
+type wireField struct {
 	id     protowire.Number
 	number uint64
 	data   []byte
-	// bytes and varint tell its form; fields of other forms have neither.
+	// bytes and varint give the wire type. Both are false for other types.
 	bytes, varint bool
 }
 
-// next reads the field at the beginning of b, which is not empty. rest is what
-// follows; ok is false where b is no message.
-func next(b []byte) (f field, rest []byte, ok bool) {
+// nextField parses the first field of b, which must not be empty, and returns the remaining bytes.
+// ok is false if b is not valid protobuf.
+func nextField(b []byte) (f wireField, rest []byte, ok bool) {
 	id, wire, n := protowire.ConsumeTag(b)
 	if n < 0 {
 		return f, nil, false
@@ -43,10 +43,10 @@ func next(b []byte) (f field, rest []byte, ok bool) {
 	return f, b[n:], true
 }
 
-// eachField visits the fields of a protobuf message that are byte strings.
+// eachField calls visit for each length-delimited field of a protobuf message.
 func eachField(b []byte, visit func(field protowire.Number, data []byte)) error {
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok {
 			return errWire
 		}
@@ -58,10 +58,10 @@ func eachField(b []byte, visit func(field protowire.Number, data []byte)) error 
 	return nil
 }
 
-// wireEntry reads a raftpb.Entry in place (raft/v3/raftpb/raft.proto).
+// wireEntry parses a raftpb.Entry without copying (raft/v3/raftpb/raft.proto).
 func wireEntry(b []byte) (e rawEntry, index, term uint64, err error) {
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok {
 			return e, 0, 0, errWire
 		}
@@ -80,11 +80,11 @@ func wireEntry(b []byte) (e rawEntry, index, term uint64, err error) {
 	return e, index, term, nil
 }
 
-// wireRecord reads a walpb.Record in place (server/storage/wal/walpb/
-// record.proto); ok is false without a type.
+// wireRecord parses a walpb.Record without copying (server/storage/wal/walpb/record.proto). ok is
+// false if it is invalid or has no type.
 func wireRecord(b []byte) (kind int64, crc uint32, data []byte, ok bool) {
 	for len(b) > 0 {
-		f, rest, fine := next(b)
+		f, rest, fine := nextField(b)
 		if !fine {
 			return 0, 0, nil, false
 		}
@@ -101,7 +101,7 @@ func wireRecord(b []byte) (kind int64, crc uint32, data []byte, ok bool) {
 	return kind, crc, data, ok
 }
 
-// The fields of etcdserverpb.InternalRaftRequest that can make a revision
+// The fields of etcdserverpb.InternalRaftRequest that can create a revision
 // (api/etcdserverpb/raft_internal.proto), and those of a transaction.
 const (
 	fieldV2          = 2
@@ -117,15 +117,14 @@ const (
 	maxNesting       = 64
 )
 
-// isV2 tells whether a request is one of the API before v3. An etcd up to 3.5
-// logs those as bare messages (api/etcdserverpb/etcdserver.proto, Request), whose
-// second field is the method, such as "QGET", or inside the second field of an
-// InternalRaftRequest, which newer ones have reserved. By their other fields
-// they would pass for a put of no key. A /health that is asked of an etcd 3.4, or
-// of one with --enable-v2, logs one each time.
+// isV2 reports whether b is a request of etcd's v2 API. etcd 3.5 and earlier log those either as a
+// bare Request (api/etcdserverpb/etcdserver.proto), whose field 2 is the method, such as "QGET", or
+// in field 2 of an InternalRaftRequest, which newer versions reserve. Without this test they would
+// decode as a put with an empty key. Every /health request to etcd 3.4, or to an etcd with
+// --enable-v2, logs one.
 func isV2(b []byte) bool {
 	for len(b) > 0 {
-		f, rest, ok := next(b)
+		f, rest, ok := nextField(b)
 		if !ok {
 			return false
 		}
@@ -137,8 +136,8 @@ func isV2(b []byte) bool {
 	return false
 }
 
-// requestWrites tells whether a request can make a revision; one that cannot
-// be decoded cannot.
+// requestWrites reports whether a request may create a revision. It returns false if b cannot be
+// decoded.
 func requestWrites(b []byte) bool {
 	writes, v2 := false, false
 	err := eachField(b, func(field protowire.Number, data []byte) {
@@ -154,8 +153,8 @@ func requestWrites(b []byte) bool {
 	return writes && !v2 && err == nil
 }
 
-// revokes tells whether a request ends a lease.
-func revokes(b []byte) bool {
+// revokesLease reports whether a request revokes a lease.
+func revokesLease(b []byte) bool {
 	is, v2 := false, false
 	err := eachField(b, func(field protowire.Number, _ []byte) {
 		is, v2 = is || field == fieldLeaseRevoke, v2 || field == fieldV2

@@ -7,19 +7,19 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Write is a put or a deletion that an entry asks for. Whether it came true depends on
-// its guard, and on the db.
+// Write is a put or a delete that an entry requests. Whether it took effect depends on its guard
+// and on the state of the db.
 type Write struct {
 	Key, Value []byte
 	Delete     bool
-	// End is that of a deleted range; empty for one key.
+	// End is the end of a deleted range. It is empty for a single key.
 	End []byte
-	// Guard is the revision at which the key must have been changed last: 0 if it must
-	// not exist, -1 without such a condition.
+	// Guard is the mod revision that the key must have for the write to take effect. It is 0 if the key
+	// must not exist, and -1 if there is no such condition.
 	Guard int64
 }
 
-// Covers tells whether a write is about a key.
+// Covers reports whether the write affects key.
 func (w Write) Covers(key string) bool {
 	if len(w.End) == 0 {
 		return string(w.Key) == key
@@ -27,7 +27,7 @@ func (w Write) Covers(key string) bool {
 	return string(w.Key) <= key && (key < string(w.End) || string(w.End) == "\x00")
 }
 
-// Writes lists what an entry asks for: of a transaction, what it does if it succeeds.
+// Writes returns the writes that the entry requests. For a transaction, that is its success branch.
 func (e Entry) Writes() []Write {
 	if raftpb.EntryType(e.Type) != raftpb.EntryNormal || !requestWrites(e.Data) {
 		return nil

@@ -12,10 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Convert gives an object in another version of its kind, where that has all fields that
-// the object uses under the same names, as most versions do. Else it is not ok, and the
-// object stays as it was stored. A custom resource is taken to be convertible: see its
-// definition.
+// Convert converts obj to another version of its kind. That works if the target version has all the
+// fields that obj uses under the same names, as most do. Otherwise it returns obj unchanged and
+// false. A custom resource only has its apiVersion changed; whether that is enough depends on its
+// CRD.
 func Convert(obj runtime.Object, to schema.GroupVersionKind) (runtime.Object, bool) {
 	if obj.GetObjectKind().GroupVersionKind() == to {
 		return obj, true
@@ -27,7 +27,7 @@ func Convert(obj runtime.Object, to schema.GroupVersionKind) (runtime.Object, bo
 	if e, ok := obj.(*corev1.Event); ok && to.Group == eventsv1.GroupName {
 		return newEvent(e), true
 	}
-	all, err := types()
+	all, err := scheme()
 	if err != nil {
 		return obj, false
 	}
@@ -48,7 +48,7 @@ func Convert(obj runtime.Object, to schema.GroupVersionKind) (runtime.Object, bo
 	return other, true
 }
 
-// newEvent gives an event, which is stored in the core group, as that of events.k8s.io
+// newEvent converts an Event from the core group, in which it is stored, to events.k8s.io
 // (k8s.io/kubernetes pkg/apis/events/v1/conversion.go).
 func newEvent(e *corev1.Event) *eventsv1.Event {
 	out := &eventsv1.Event{ObjectMeta: e.ObjectMeta, EventTime: e.EventTime, Action: e.Action, Reason: e.Reason, Type: e.Type, Related: e.Related,
@@ -61,8 +61,8 @@ func newEvent(e *corev1.Event) *eventsv1.Event {
 	return out
 }
 
-// Current gives an object of a built-in kind in the version that a recent API server
-// prefers, if Convert can; all others stay as they are.
+// ToPreferredVersion converts an object of a built-in kind to the version that a recent API server
+// prefers. It returns any object that it cannot convert unchanged.
 func Current(obj runtime.Object) runtime.Object {
 	of := obj.GetObjectKind().GroupVersionKind()
 	if version := preferred()[of.GroupKind()]; version != "" && version != of.Version {
@@ -71,13 +71,12 @@ func Current(obj runtime.Object) runtime.Object {
 	return obj
 }
 
-// preferred has the version of each built-in kind that is preferred; it is made on first
-// use and only read from then on.
+// preferred returns the preferred version of each built-in kind. The map must not be modified.
 var preferred = sync.OnceValue(func() map[schema.GroupKind]string {
 	all := map[schema.GroupKind]string{}
 	groups, err := PublishedDiscovery()
 	if err != nil {
-		return all // it is built in, and a test reads it
+		return all // the data is embedded, and a test checks that it parses
 	}
 	for _, g := range groups {
 		for _, v := range g.Versions {

@@ -1,9 +1,9 @@
 package api
 
-// modernDefinition makes a definition of v1 of a stored one, which is of v1beta1
-// (k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1/conversion.go): what all
-// versions have in common stands beside them there, and in each of them in v1.
-func modernDefinition(d map[string]any) {
+// convertCRDToV1 converts a CRD in place from v1beta1, in which CRDs are stored, to v1
+// (k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1/conversion.go). Settings that v1beta1
+// shares between all versions are copied into each version.
+func convertCRDToV1(d map[string]any) {
 	d["apiVersion"] = "apiextensions.k8s.io/v1"
 	spec, _ := d["spec"].(map[string]any)
 	if spec == nil {
@@ -24,7 +24,7 @@ func modernDefinition(d map[string]any) {
 			}
 		}
 		if columns, ok := version["additionalPrinterColumns"].([]any); ok {
-			version["additionalPrinterColumns"] = modernColumns(columns)
+			version["additionalPrinterColumns"] = convertColumnsToV1(columns)
 		}
 	}
 	if len(versions) > 0 {
@@ -37,12 +37,12 @@ func modernDefinition(d map[string]any) {
 		delete(spec, "preserveUnknownFields")
 	}
 	if conversion, ok := spec["conversion"].(map[string]any); ok {
-		modernConversion(conversion)
+		convertConversionToV1(conversion)
 	}
 }
 
-// modernColumns copies columns: several versions may share them.
-func modernColumns(columns []any) []any {
+// convertColumnsToV1 returns a converted copy, because several versions may share the columns.
+func convertColumnsToV1(columns []any) []any {
 	out := make([]any, 0, len(columns))
 	for _, c := range columns {
 		column := map[string]any{}
@@ -58,7 +58,7 @@ func modernColumns(columns []any) []any {
 	return out
 }
 
-func modernConversion(c map[string]any) {
+func convertConversionToV1(c map[string]any) {
 	client, reviews := c["webhookClientConfig"], c["conversionReviewVersions"]
 	delete(c, "webhookClientConfig")
 	delete(c, "conversionReviewVersions")

@@ -1,4 +1,3 @@
-// Package api knows the API that Kubernetes serves: its resources and the keys under
-// which they are stored, the versions, and how a stored object looks to a client. It
-// serves nothing itself.
+// Package api describes the Kubernetes API: its resources and their etcd keys, their versions, and
+// how a stored object appears to a client. It does not serve anything.
 package api

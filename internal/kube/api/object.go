@@ -17,18 +17,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// protobufMark begins a value that is stored as protobuf
+// protobufMagic is the prefix of a value that is stored as protobuf
 // (k8s.io/apimachinery/pkg/runtime/serializer/protobuf).
-const protobufMark = "k8s\x00"
+const protobufMagic = "k8s\x00"
 
-// Decode reads a stored value as an API server shows it: an object of a built-in kind
-// as its type from k8s.io/api, all others as *unstructured.Unstructured. Revision is
-// the one that wrote it last and becomes its resourceVersion; 0 leaves what it says
-// itself. The value has to be decrypted.
+// Decode decodes a stored value as an API server would return it: a built-in kind as its k8s.io/api
+// type, and anything else as *unstructured.Unstructured. revision is the key's mod revision and
+// becomes the resourceVersion, unless it is 0. The value must already be decrypted.
 func Decode(value []byte, revision int64) (runtime.Object, error) {
 	var obj runtime.Object
 	var err error
-	if raw, is := bytes.CutPrefix(value, []byte(protobufMark)); is {
+	if raw, is := bytes.CutPrefix(value, []byte(protobufMagic)); is {
 		obj, err = fromProtobuf(raw)
 	} else {
 		obj, err = fromJSON(value)
@@ -40,17 +39,16 @@ func Decode(value []byte, revision int64) (runtime.Object, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read stored object: %w", err)
 	}
-	complete(obj)
+	applyReadDefaults(obj)
 	if revision != 0 {
 		m.SetResourceVersion(strconv.FormatInt(revision, 10))
 	}
 	return obj, nil
 }
 
-// complete fills in what API servers do not store and say all the same (k8s.io/kubernetes
-// pkg/apis/core/v1/defaults.go, pkg/apis/apps/v1/conversion.go). All other defaults are in
-// what they have stored.
-func complete(obj runtime.Object) {
+// applyReadDefaults sets the fields that API servers return but do not store (k8s.io/kubernetes
+// pkg/apis/core/v1/defaults.go, pkg/apis/apps/v1/conversion.go). All other defaults are stored.
+func applyReadDefaults(obj runtime.Object) {
 	switch o := obj.(type) {
 	case *corev1.PersistentVolumeClaim:
 		if o.Status.Phase == "" {
@@ -73,13 +71,13 @@ func fromProtobuf(raw []byte) (runtime.Object, error) {
 		return nil, i18n.Errorf("read stored object: protobuf envelope: %w", err)
 	}
 	kind := envelope.GroupVersionKind()
-	all, err := types()
+	all, err := scheme()
 	if err != nil {
 		return nil, err
 	}
 	obj, err := all.New(kind)
 	if err != nil {
-		return nil, i18n.Errorf("read stored object: this version of salvor does not know the kind %s of %s", kind.Kind, kind.GroupVersion())
+		return nil, i18n.Errorf("read stored object: this version of Salvor does not support kind %s in %s", kind.Kind, kind.GroupVersion())
 	}
 	message, ok := obj.(interface{ Unmarshal([]byte) error })
 	if !ok {
@@ -94,19 +92,19 @@ func fromProtobuf(raw []byte) (runtime.Object, error) {
 
 func fromJSON(value []byte) (runtime.Object, error) {
 	var fields map[string]any
-	if err := utiljson.Unmarshal(value, &fields); err != nil { // numbers stay whole
+	if err := utiljson.Unmarshal(value, &fields); err != nil { // keeps integers as int64
 		return nil, i18n.Errorf("read stored object: %w", err)
 	}
 	u := &unstructured.Unstructured{Object: fields}
 	kind := u.GroupVersionKind()
 	if kind.Kind == "" || kind.Version == "" {
-		return nil, i18n.Errorf("read stored object: its JSON names no kind and no API version")
+		return nil, i18n.Errorf("read stored object: the JSON lacks kind or apiVersion")
 	}
 	if kind.GroupKind() == (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) && kind.Version == "v1beta1" {
-		modernDefinition(fields)
+		convertCRDToV1(fields)
 		return u, nil
 	}
-	all, err := types()
+	all, err := scheme()
 	if err != nil {
 		return nil, err
 	}
@@ -123,19 +121,19 @@ func fromJSON(value []byte) (runtime.Object, error) {
 	return obj, nil
 }
 
-// JSON writes an object as an API server does.
+// JSON encodes an object as an API server does.
 func JSON(obj runtime.Object) ([]byte, error) {
 	if u, ok := obj.(*unstructured.Unstructured); ok {
 		return json.Marshal(u.Object)
 	}
 	b, err := json.Marshal(obj)
-	if _, ok := obj.(*storagev1.CSINode); ok { // up to 1.36 it has no status
+	if _, ok := obj.(*storagev1.CSINode); ok { // CSINode has no status up to Kubernetes 1.36
 		b = bytes.Replace(b, []byte(`,"status":{}}`), []byte("}"), 1)
 	}
 	return b, err
 }
 
-// Map gives an object as decoded JSON.
+// Map returns an object as decoded JSON.
 func Map(obj runtime.Object) (map[string]any, error) {
 	if u, ok := obj.(*unstructured.Unstructured); ok {
 		return u.Object, nil

@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The names of what an API server says of itself, beside its OpenAPI descriptions, which
-// are under the paths by which it lists them: "openapi/v3/apis/apps/v1".
+// The names of the documents in an API description. OpenAPI documents are named by the path at
+// which the server lists them, such as "openapi/v3/apis/apps/v1".
 const (
 	VersionName = "version"
 	CoreName    = "api"
@@ -25,18 +25,18 @@ const (
 	OpenAPIName = "openapi/v3/"
 )
 
-// aggregated is what to accept for discovery in one document.
+// aggregated is the Accept header that requests aggregated discovery.
 const aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 
-// Describe asks an API server for its description and packs it, for Described. get asks
-// for a path. Of custom resources only discovery is taken: their definitions hold the
-// rest.
+// Describe fetches an API server's version, discovery and OpenAPI documents with get, and packs
+// them into an archive for [ReadDocument]. It skips the OpenAPI documents of custom resources,
+// because their CRDs contain the schemas.
 func Describe(ctx context.Context, get func(ctx context.Context, path, accept string) ([]byte, error)) ([]byte, error) {
 	all := map[string][]byte{}
 	for name, accept := range map[string]string{VersionName: "application/json", CoreName: aggregated, GroupsName: aggregated} {
 		b, err := get(ctx, "/"+name, accept)
 		if err != nil {
-			return nil, i18n.Errorf("ask the API server for its description: %w", err)
+			return nil, i18n.Errorf("fetch the API description: %w", err)
 		}
 		all[name] = b
 	}
@@ -51,7 +51,7 @@ func Describe(ctx context.Context, get func(ctx context.Context, path, accept st
 	}
 	for path, at := range list.Paths {
 		parts := strings.Split(path, "/")
-		if path != "api/v1" && (len(parts) != 3 || !ours(parts[1])) {
+		if path != "api/v1" && (len(parts) != 3 || !servedByKubernetes(parts[1])) {
 			continue
 		}
 		if err == nil {
@@ -59,21 +59,21 @@ func Describe(ctx context.Context, get func(ctx context.Context, path, accept st
 		}
 	}
 	if err != nil {
-		return nil, i18n.Errorf("ask the API server for its description: %w", err)
+		return nil, i18n.Errorf("fetch the API description: %w", err)
 	}
 	return pack(all)
 }
 
-// ours tells whether Kubernetes itself serves a group.
-func ours(group string) bool {
+// servedByKubernetes reports whether an API group is part of Kubernetes itself.
+func servedByKubernetes(group string) bool {
 	return !strings.Contains(group, ".") || builtinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
 }
 
-// window is how far back the same text is found again: the descriptions have much in
-// common, and are a hundredth of their size when packed together.
+// window is the zstd window size. The documents have so much in common that, with a large window, they
+// compress to a hundredth of their size.
 const window = 32 << 20
 
-// maxWindow is that of the published documents, which were packed once and for all.
+// maxWindow is the window size that the embedded documents were compressed with.
 const maxWindow = 128 << 20
 
 func pack(all map[string][]byte) ([]byte, error) {
@@ -83,22 +83,22 @@ func pack(all map[string][]byte) ([]byte, error) {
 		return nil, err
 	}
 	t := tar.NewWriter(z)
-	names := slices.Sorted(maps.Keys(all)) // "api" and "apis" come first, and are found soon
+	names := slices.Sorted(maps.Keys(all)) // puts "api" and "apis" first, where they are found quickly
 	for _, name := range names {
 		if err = t.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(all[name])), Typeflag: tar.TypeReg}); err == nil {
 			_, err = t.Write(all[name])
 		}
 		if err != nil {
-			return nil, i18n.Errorf("pack the API's description: %w", err)
+			return nil, i18n.Errorf("pack the API description: %w", err)
 		}
 	}
 	if err := errors.Join(t.Close(), z.Close()); err != nil {
-		return nil, i18n.Errorf("pack the API's description: %w", err)
+		return nil, i18n.Errorf("pack the API description: %w", err)
 	}
 	return b.Bytes(), nil
 }
 
-// Described gives one part of a packed description; nil where it has none.
+// ReadDocument returns one document from a packed API description, or nil if it is not there.
 func Described(packed []byte, name string) ([]byte, error) {
 	if len(packed) == 0 {
 		return nil, nil
@@ -114,7 +114,7 @@ func Described(packed []byte, name string) ([]byte, error) {
 		case errors.Is(err, io.EOF):
 			return nil, nil
 		case err != nil:
-			return nil, i18n.Errorf("read an API's description: %w", err)
+			return nil, i18n.Errorf("read the API description: %w", err)
 		case h.Name == name:
 			return io.ReadAll(t)
 		}

@@ -11,23 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// PublishedVersion is the release whose description of its API is built in.
+// PublishedVersion is the Kubernetes release whose API description is embedded.
 const PublishedVersion = "v1.36.3"
 
-// published holds what Kubernetes publishes of its own API (k8s.io/kubernetes, folder
-// api, Apache License 2.0): discovery/api__v1.json, discovery/aggregated_v2.json, and
-// openapi-spec/v3 as the folder openapi, packed with "tar --sort=name | zstd -19 --long=27".
+// published is the API description that Kubernetes publishes (directory api of k8s.io/kubernetes,
+// Apache License 2.0): discovery/api__v1.json, discovery/aggregated_v2.json, and openapi-spec/v3
+// renamed to openapi. It was packed with "tar --sort=name | zstd -19 --long=27".
 //
 //go:embed kubernetes-1.36.tar.zst
 var published []byte
 
-// PublishedOpenAPI gives the OpenAPI v3 description of a group and version ("api/v1",
-// "apis/apps/v1") as JSON; nil where there is none.
+// PublishedOpenAPI returns the OpenAPI v3 document for a path such as "api/v1" or "apis/apps/v1" as
+// JSON, or nil if there is none.
 func PublishedOpenAPI(path string) ([]byte, error) {
 	return Described(published, "openapi/"+strings.ReplaceAll(path, "/", "__")+"_openapi.json")
 }
 
-// PublishedDiscovery gives the resources of all groups, the core group first.
+// PublishedDiscovery returns the resources of all built-in groups, starting with the core group.
 func PublishedDiscovery() ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	core, err := Described(published, "api__v1.json")
 	if err != nil {
@@ -54,7 +54,7 @@ func ReadDiscovery(b []byte) ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	return list.Items, nil
 }
 
-// coreGroup puts the older form of discovery into the aggregated one.
+// coreGroup converts the core group's legacy discovery document to the aggregated form.
 func coreGroup(list metav1.APIResourceList) apidiscoveryv2.APIGroupDiscovery {
 	v := apidiscoveryv2.APIVersionDiscovery{Version: "v1", Freshness: apidiscoveryv2.DiscoveryFreshnessCurrent}
 	for _, r := range list.APIResources {

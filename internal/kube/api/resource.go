@@ -5,18 +5,18 @@ import (
 	"sync"
 )
 
-// Resource is a kind of objects as the API's paths and etcd's keys name it.
+// Resource is an API resource, with its names in API paths and in etcd keys.
 type Resource struct {
 	Group, Name, Kind string
 	Namespaced        bool
-	// Path is where the objects are stored, below /registry/.
+	// Path is the key prefix of its objects, relative to /registry/.
 	Path string
 }
 
-// ByPath finds what is stored below a path of /registry/: a resource of Kubernetes', or a
-// custom one, whose Kind and Namespaced only its definition tells. It is not ok for what
-// no API serves, and for kinds that came after this version of salvor or went long
-// before.
+// ByPath returns the resource that is stored under a path relative to /registry/. For a custom
+// resource, Kind and Namespaced are not set, because only its CRD has them. It returns false for
+// data that no API serves, and for built-in kinds that are newer than this version of Salvor or
+// were removed long ago.
 func ByPath(path string) (Resource, bool) {
 	if r, ok := builtin()[path]; ok {
 		return r, true
@@ -25,8 +25,7 @@ func ByPath(path string) (Resource, bool) {
 	return Resource{Group: group, Name: name, Path: path}, ok && strings.Contains(group, ".")
 }
 
-// builtin has the resources that Kubernetes stores, by their paths. It is made on first
-// use and only read from then on.
+// builtin returns the resources that Kubernetes stores, by path. The map must not be modified.
 var builtin = sync.OnceValue(func() map[string]Resource {
 	all := map[string]Resource{}
 	add := func(group string, namespaced bool, kinds ...string) {
@@ -125,10 +124,9 @@ var builtin = sync.OnceValue(func() map[string]Resource {
 	return all
 })
 
-// Path gives where the objects of a resource are stored, below /registry/
-// (k8s.io/kubernetes pkg/kubeapiserver/default_storage_factory_builder.go). Custom
-// resources have their group in it, and so have the two kinds whose servers were once
-// programs of their own.
+// Path returns the key prefix of a resource's objects, relative to /registry/ (k8s.io/kubernetes
+// pkg/kubeapiserver/default_storage_factory_builder.go). It includes the group for custom
+// resources, and for CRDs and APIServices, whose servers used to be separate binaries.
 func Path(group, resource string) string {
 	switch group {
 	case "":
@@ -155,8 +153,8 @@ func Path(group, resource string) string {
 	return group + "/" + resource
 }
 
-// builtinGroup tells Kubernetes' own groups from those of definitions, some of which
-// end in k8s.io too.
+// builtinGroup distinguishes the built-in k8s.io groups from those of CRDs, which can also end in
+// k8s.io.
 func builtinGroup(group string) bool {
 	switch group {
 	case "admissionregistration.k8s.io", "auditregistration.k8s.io", "authentication.k8s.io", "authorization.k8s.io", "certificates.k8s.io", "coordination.k8s.io", "discovery.k8s.io", "events.k8s.io", "flowcontrol.apiserver.k8s.io", "internal.apiserver.k8s.io", "lifecycle.k8s.io", "networking.k8s.io", "node.k8s.io", "rbac.authorization.k8s.io", "resource.k8s.io", "scheduling.k8s.io", "storage.k8s.io", "storagemigration.k8s.io":

@@ -56,9 +56,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// types has every type that API servers store as protobuf. It is made on first use
-// and only read from then on.
-var types = sync.OnceValues(func() (*runtime.Scheme, error) {
+// scheme returns a scheme with every type that API servers store as protobuf. It must not be modified.
+var scheme = sync.OnceValues(func() (*runtime.Scheme, error) {
 	s := runtime.NewScheme()
 	add := runtime.NewSchemeBuilder(
 		admissionregistrationv1.AddToScheme, admissionregistrationv1alpha1.AddToScheme, admissionregistrationv1beta1.AddToScheme,

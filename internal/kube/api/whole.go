@@ -10,16 +10,16 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Whole decodes a stored object that will be written back. It refuses protobuf in which an
+// DecodeLossless decodes a stored object that will be written back. It refuses protobuf in which an
 // unknown field holds a value, because decoding would drop that value.
 func Whole(value []byte) (map[string]any, error) {
-	raw, is := bytes.CutPrefix(value, []byte(protobufMark))
+	raw, is := bytes.CutPrefix(value, []byte(protobufMagic))
 	if !is {
 		var out map[string]any
 		d := json.NewDecoder(bytes.NewReader(value))
 		d.UseNumber()
 		if err := d.Decode(&out); err != nil || out == nil {
-			return nil, i18n.Errorf("it is encrypted, or no object")
+			return nil, i18n.Errorf("the value is encrypted or is not a Kubernetes object")
 		}
 		return out, nil
 	}
@@ -40,7 +40,7 @@ func Whole(value []byte) (map[string]any, error) {
 		return nil, i18n.Errorf("encode %s: %w", envelope.Kind, err)
 	}
 	if !preserved(envelope.Raw, encoded) {
-		return nil, i18n.Errorf("it has fields that Kubernetes %s, which this salvor knows, does not have", PublishedVersion)
+		return nil, i18n.Errorf("the object has fields that are not in Kubernetes %s, the version that this Salvor supports", PublishedVersion)
 	}
 	return Map(obj)
 }

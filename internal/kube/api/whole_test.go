@@ -38,7 +38,7 @@ func TestWholeRefusesOnlyUnknownValues(t *testing.T) {
 		"value in a short form": {slices.Concat(field(1, field(1, []byte("gc"))), field(unknown, []byte("x"))), true},
 	} {
 		envelope := &runtime.Unknown{TypeMeta: runtime.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"}, Raw: c.raw}
-		o, err := Whole(append([]byte(protobufMark), encode(envelope)...))
+		o, err := Whole(append([]byte(protobufMagic), encode(envelope)...))
 		if (err != nil) != c.refused || err == nil && o["subjects"] == nil {
 			t.Errorf("%s: got %v, %v; want refused = %v", name, o, err, c.refused)
 		}

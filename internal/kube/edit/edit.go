@@ -1,6 +1,6 @@
-// Package edit describes a change to one Kubernetes object as data: a plan holds it, a
-// person reads it as a diff, and it has an opposite. The same edit is made in a data dir
-// that is being built or through an API server; this package writes to neither.
+// Package edit describes a change to one Kubernetes object as data, so that it can be stored in a
+// plan, shown as a diff and reversed. The same edit can be applied to a data dir that is being
+// built or through an API server. This package does neither itself.
 package edit
 
 import (
@@ -16,16 +16,17 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Ref names an object.
+// Ref identifies an object.
 type Ref struct {
-	// Group is empty for the core group; Resource is as in the API's paths. The version is v1.
+	// Group is the API group, absent for the core group. Resource is the plural name used in API
+	// paths. The version is always v1.
 	Group     string `json:"group,omitempty"`
 	Resource  string `json:"resource"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 }
 
-// String gives RESOURCE/NAMESPACE/NAME.
+// String returns RESOURCE/NAMESPACE/NAME.
 func (r Ref) String() string {
 	if r.Namespace == "" {
 		return r.Resource + "/" + r.Name
@@ -33,12 +34,12 @@ func (r Ref) String() string {
 	return r.Resource + "/" + r.Namespace + "/" + r.Name
 }
 
-// Key is the object's in etcd.
+// Key returns the object's key in etcd.
 func (r Ref) Key() string {
 	return kube.Place{Resource: api.Path(r.Group, r.Resource), Namespace: r.Namespace, Name: r.Name}.String()
 }
 
-// Collection is the path at which an API server makes such objects.
+// Collection returns the API path at which such objects are created.
 func (r Ref) Collection() string {
 	at := "/api/v1/"
 	if r.Group != "" {
@@ -50,10 +51,10 @@ func (r Ref) Collection() string {
 	return at + r.Resource
 }
 
-// Path is where an API server serves the object.
+// Path returns the object's API path.
 func (r Ref) Path() string { return r.Collection() + "/" + url.PathEscape(r.Name) }
 
-// NameOf gives a name that any object may have, for one that a case makes.
+// NameOf derives a name that is valid for any kind of object from the name of a case.
 func NameOf(caseName string) string {
 	return fmt.Sprintf("salvor-%.5x", sha256.Sum256([]byte(caseName)))
 }
@@ -63,9 +64,9 @@ type Op string
 
 // The operations.
 const (
-	// Add makes the object of the body.
+	// Add creates the object in Body.
 	Add Op = "add"
-	// Park takes the object out; the body is what it was, if it can come back.
+	// Park deletes the object. If it can be restored later, Body holds a copy.
 	Park Op = "park"
 	// Change sets fields.
 	Change Op = "change"
@@ -79,30 +80,30 @@ type Edit struct {
 	Op     Op     `json:"op"`
 	Object Ref    `json:"object"`
 	Body   Object `json:"body,omitempty"`
-	// Fields are what a change sets.
+	// Fields lists what a "change" operation sets.
 	Fields []Field `json:"fields,omitempty"`
-	// If are values that tell the object from another of its name.
+	// If lists values that the object must have, to distinguish it from another with the same name.
 	If []Field `json:"if,omitempty"`
-	// Why says what it is good for.
+	// Why explains the purpose of the edit.
 	Why i18n.Text `json:"why"`
 }
 
-// Means tells whether an object is the one that the edit is about.
+// Matches reports whether o satisfies the conditions in e.If.
 func (e Edit) Means(o Object) bool {
-	return !slices.ContainsFunc(e.If, func(f Field) bool { return !same(Get(o, f.Path...), f.To) })
+	return !slices.ContainsFunc(e.If, func(f Field) bool { return !equalJSON(Get(o, f.Path...), f.To) })
 }
 
-// Apply sets the fields that still have their old value. Others names those that hold
-// neither value: somebody has changed them, and they stay.
+// Apply sets the fields that are forced or still have their old value. others lists the fields that
+// have neither the old nor the new value: something else changed them, so they are left alone.
 func (e Edit) Apply(o Object) (changed bool, others []string) {
 	if !e.Means(o) {
 		return false, nil
 	}
 	for _, f := range e.Fields {
 		switch is := Get(o, f.Path...); {
-		case same(is, f.To):
-		case same(is, f.From) || f.Forced:
-			set(o, f.Path, plain(f.To))
+		case equalJSON(is, f.To):
+		case equalJSON(is, f.From) || f.Forced:
+			set(o, f.Path, normalize(f.To))
 			changed = true
 		default:
 			others = append(others, strings.Join(f.Path, "."))
@@ -111,7 +112,7 @@ func (e Edit) Apply(o Object) (changed bool, others []string) {
 	return changed, others
 }
 
-// Reverse gives the edits that take these back, as far as they can be.
+// Reverse returns the edits that undo all, omitting those that cannot be undone.
 func Reverse(all []Edit) []Edit {
 	var out []Edit
 	for _, e := range slices.Backward(all) {
@@ -131,9 +132,10 @@ func Reverse(all []Edit) []Edit {
 	return out
 }
 
-// Fresh gives a copy of an object without what an API server sets, to be made anew.
+// WithoutServerFields returns a copy of o without the fields that an API server sets, ready to be
+// created again.
 func Fresh(o Object) Object {
-	out, _ := plain(o).(Object)
+	out, _ := normalize(o).(Object)
 	delete(out, "status")
 	for _, name := range []string{"uid", "resourceVersion", "creationTimestamp", "generation", "managedFields", "deletionTimestamp", "deletionGracePeriodSeconds"} {
 		set(out, []string{"metadata", name}, nil)
@@ -141,8 +143,9 @@ func Fresh(o Object) Object {
 	return out
 }
 
-// Stored gives what etcd is to hold in the place of a stored value; nil is no value. An
-// object that is gone stays so. API servers read JSON wherever they write protobuf.
+// ApplyToStored applies the edit to a value stored in etcd and returns the new value. A nil value
+// means that the object does not exist, and a change does not recreate it. The result is JSON,
+// which API servers accept wherever they store protobuf.
 func (e Edit) Stored(value []byte) ([]byte, error) {
 	switch {
 	case e.Op == Add:

@@ -7,26 +7,26 @@ import (
 	"strings"
 )
 
-// Field is one value of an object, before and after.
+// Field is a change to one value of an object.
 type Field struct {
-	// Path leads to it; "name=web" chooses the entry of a list whose name is web.
+	// Path locates the value. An element such as "name=web" selects the list entry whose name is web.
 	Path []string `json:"path"`
-	// From and To are absent where there is no value.
+	// From and To are the old and the new value. Each is absent if the field is unset.
 	From any `json:"from,omitempty"`
 	To   any `json:"to,omitempty"`
-	// Forced sets it whatever it was, and for good: it is not taken back.
+	// Forced sets the value regardless of its old one. Such a change is never undone.
 	Forced bool `json:"forced,omitempty"`
 }
 
-// Set is a field that changes from one value to another.
+// Set returns a Field that changes from one value to another.
 func Set(from, to any, path ...string) Field {
-	return Field{Path: path, From: plain(from), To: plain(to)}
+	return Field{Path: path, From: normalize(from), To: normalize(to)}
 }
 
-// Force is a field that is set for good.
-func Force(to any, path ...string) Field { return Field{Path: path, To: plain(to), Forced: true} }
+// Force returns a Field that is set unconditionally and never undone.
+func Force(to any, path ...string) Field { return Field{Path: path, To: normalize(to), Forced: true} }
 
-// Back gives the fields that take these back.
+// ReverseFields returns the changes that undo all, omitting forced ones.
 func Back(all []Field) []Field {
 	var out []Field
 	for _, f := range all {
@@ -37,15 +37,15 @@ func Back(all []Field) []Field {
 	return out
 }
 
-// String is the field's line of a diff.
+// String returns the field's line in a diff.
 func (f Field) String() string {
 	if f.Forced {
-		return strings.Join(f.Path, ".") + " → " + short(f.To)
+		return strings.Join(f.Path, ".") + " → " + formatValue(f.To)
 	}
-	return strings.Join(f.Path, ".") + ": " + short(f.From) + " → " + short(f.To)
+	return strings.Join(f.Path, ".") + ": " + formatValue(f.From) + " → " + formatValue(f.To)
 }
 
-func short(v any) string {
+func formatValue(v any) string {
 	if v == nil {
 		return "–"
 	}
@@ -56,46 +56,46 @@ func short(v any) string {
 	return string(b)
 }
 
-// plain copies a value as JSON gives it back.
-func plain(v any) (out any) {
+// normalize returns a deep copy of v as it would be decoded from JSON.
+func normalize(v any) (out any) {
 	if b, err := json.Marshal(v); err == nil {
 		_ = json.Unmarshal(b, &out)
 	}
 	return out
 }
 
-func same(a, b any) bool { return reflect.DeepEqual(plain(a), plain(b)) }
+func equalJSON(a, b any) bool { return reflect.DeepEqual(normalize(a), normalize(b)) }
 
-// Get gives the value at a path; nil where there is none.
+// Get returns the value at path, or nil if there is none.
 func Get(v any, path ...string) any {
 	for _, step := range path {
 		list, _ := v.([]any)
 		m, _ := v.(Object)
-		if v = m[step]; entry(list, step) >= 0 {
-			v = list[entry(list, step)]
+		if v = m[step]; entryIndex(list, step) >= 0 {
+			v = list[entryIndex(list, step)]
 		}
 	}
 	return v
 }
 
-// Text is Get for a string.
+// Text is like Get, but returns a string.
 func Text(v any, path ...string) string {
 	s, _ := Get(v, path...).(string)
 	return s
 }
 
-// List is Get for a list.
+// List is like Get, but returns a list.
 func List(v any, path ...string) []any {
 	l, _ := Get(v, path...).([]any)
 	return l
 }
 
-func entry(list []any, step string) int {
+func entryIndex(list []any, step string) int {
 	key, value, _ := strings.Cut(step, "=")
 	return slices.IndexFunc(list, func(e any) bool { return Get(e, key) == value })
 }
 
-// set gives v with another value at a path; nil removes it.
+// set sets the value at path in v and returns the result. A nil value removes it.
 func set(v any, path []string, to any) any {
 	switch {
 	case len(path) == 0:
@@ -117,7 +117,7 @@ func set(v any, path []string, to any) any {
 }
 
 func setEntry(list []any, path []string, to any) []any {
-	if i := entry(list, path[0]); i >= 0 {
+	if i := entryIndex(list, path[0]); i >= 0 {
 		list[i] = set(list[i], path[1:], to)
 	} else if len(path) == 1 {
 		list = append(list, to)

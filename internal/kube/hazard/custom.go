@@ -6,8 +6,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// custom reads what is stored as JSON.
-func (s *Scan) custom(key string, p kube.Place, value []byte) error {
+// scanJSONKinds handles APIServices, CRDs and GitOps resources, which are stored as JSON.
+func (s *Scan) scanJSONKinds(key string, p kube.Place, value []byte) error {
 	switch {
 	case p.Resource == "apiregistration.k8s.io/apiservices":
 		b, err := kube.APIServiceBackend(value)
@@ -15,7 +15,7 @@ func (s *Scan) custom(key string, p kube.Place, value []byte) error {
 			s.aggregated[p.Name] = b.Namespace + "/" + b.Name
 		}
 		return err
-	case p.Resource == definitions:
+	case p.Resource == crds:
 		d, err := kube.ReadDefinition(value)
 		if err != nil {
 			return err
@@ -28,7 +28,7 @@ func (s *Scan) custom(key string, p kube.Place, value []byte) error {
 			s.out.Unserved.Add(p.Name + " (" + strings.Join(d.Unserved, ", ") + ")")
 		}
 	case kube.GitOps(p.Resource):
-		return counted(&s.out.GitOps, key, value, func(b []byte) (bool, error) { return kube.Reconciles(p.Resource, b) })
+		return addIfActive(&s.out.GitOps, key, value, func(b []byte) (bool, error) { return kube.Reconciles(p.Resource, b) })
 	}
 	return nil
 }

@@ -4,23 +4,24 @@ import (
 	"errors"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// sealed notes with which key a value is encrypted, and tries to open the
-// first of each key.
-func (s *Scan) sealed(key string, value []byte, o kube.Object) {
+// countEncrypted counts an encrypted value under its key, and tries to decrypt the first value for
+// each key.
+func (s *Scan) countEncrypted(key string, value []byte, o kube.Object) {
 	id := o.Provider + "/" + o.KeyName
 	e := s.encrypted[id]
 	if e == nil {
 		e = &cluster.EncryptedWith{Provider: o.Provider, Key: o.KeyName, Example: key}
 		s.encrypted[id] = e
-		s.try(e, key, value)
+		s.tryDecrypt(e, key, value)
 	}
 	e.Values++
 }
 
-func (s *Scan) try(e *cluster.EncryptedWith, key string, value []byte) {
+func (s *Scan) tryDecrypt(e *cluster.EncryptedWith, key string, value []byte) {
 	if !s.in.Encryption.OK {
 		e.Configured = cluster.Unknown[bool]("%s", s.in.Encryption.Explain())
 		e.Opened = cluster.Unknown[bool]("%s", s.in.Encryption.Explain())
@@ -32,7 +33,7 @@ func (s *Scan) try(e *cluster.EncryptedWith, key string, value []byte) {
 	case errors.Is(err, kube.ErrNoTrial):
 		e.Opened = cluster.Unknown[bool]("%v", err)
 	case err != nil:
-		e.Opened = cluster.Known[bool]{OK: true, Why: err.Error()}
+		e.Opened = cluster.Known[bool]{OK: true, Why: err.Error(), WhyText: i18n.ErrorText(err)}
 	default:
 		e.Opened = cluster.Is(true)
 	}

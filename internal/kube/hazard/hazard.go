@@ -1,6 +1,6 @@
-// Package hazard reads the objects of a candidate's data before it is restored
-// and tells what of them would hurt afterwards. It takes stored bytes one key
-// after the other, changes nothing, and keeps no value.
+// Package hazard scans a candidate's Kubernetes objects before a restore, and reports those that
+// would cause trouble afterwards. It processes one stored key at a time, changes nothing and
+// retains no values.
 package hazard
 
 import (
@@ -13,44 +13,44 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Inputs is what lies on the machine that the data is held against.
+// Inputs is the state of the host that the data is compared with.
 type Inputs struct {
-	// Encryption is the API server's configuration; when it is not known,
-	// whether a key is configured is not known either.
+	// Encryption is the API server's encryption configuration. If it is unknown, so is whether a key is
+	// configured.
 	Encryption cluster.Known[kube.Encryption]
-	// TokenKey is the public key of service account tokens in PEM.
+	// TokenKey is the public key for service account tokens, in PEM.
 	TokenKey cluster.Known[[]byte]
-	// Minor is the minor version of the API server, 0 when not known.
+	// Minor is the API server's minor version, or 0 if it is unknown.
 	Minor int
-	// Inventory are the nodes that the configuration names.
+	// Inventory lists the nodes in Salvor's configuration.
 	Inventory []string
-	// Now is the machine's clock; zero when it is not known.
+	// Now is the host's time, or zero if it is unknown.
 	Now time.Time
-	// Stores are places beside this etcd that the API server is told to keep
-	// objects in (--etcd-servers-overrides).
+	// Stores lists the other etcd clusters in which the API server stores objects
+	// (--etcd-servers-overrides).
 	Stores []string
 }
 
-// Scan takes the objects of one candidate in. The zero value is not usable.
+// Scan collects the hazards in one candidate's objects. Use New to create one.
 type Scan struct {
 	in  Inputs
 	out cluster.Hazards
 
-	uids       map[string]bool
-	owned      []owned
-	claims     map[string]bool
-	volumes    []volume
-	present    map[string]bool // names of all persistent volumes
-	services   map[string]bool
-	readied    map[string]bool
-	hooks      []hook
-	namespaces map[string]map[string]string // name → labels
-	pods       []pod
-	encrypted  map[string]*cluster.EncryptedWith
-	gone       map[string]bool
-	names      map[string]bool
-	listed     map[string][]string // resource → names of what is not being deleted
-	tokens     int
+	uids            map[string]bool
+	owned           []owned
+	claims          map[string]bool
+	volumes         []volume
+	volumeNames     map[string]bool // names of all persistent volumes
+	services        map[string]bool
+	readyServices   map[string]bool
+	hooks           []hook
+	namespaces      map[string]map[string]string // name → labels
+	pods            []pod
+	encrypted       map[string]*cluster.EncryptedWith
+	removedVersions map[string]bool
+	names           map[string]bool
+	listed          map[string][]string // resource → names of the objects that are not being deleted
+	tokens          int
 	pending
 }
 
@@ -64,16 +64,16 @@ type volume struct {
 	kube.Volume
 }
 
-// New begins a scan.
+// New starts a scan.
 func New(in Inputs) *Scan {
-	s := &Scan{in: in, uids: map[string]bool{}, claims: map[string]bool{}, present: map[string]bool{}, services: map[string]bool{}, readied: map[string]bool{},
-		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, gone: map[string]bool{}, names: map[string]bool{}, listed: map[string][]string{}, pending: newPending(in)}
-	s.out.Authority = cluster.Unknown[string]("the data holds no ConfigMap kube-root-ca.crt in kube-system")
+	s := &Scan{in: in, uids: map[string]bool{}, claims: map[string]bool{}, volumeNames: map[string]bool{}, services: map[string]bool{}, readyServices: map[string]bool{},
+		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, removedVersions: map[string]bool{}, names: map[string]bool{}, listed: map[string][]string{}, pending: newPending(in)}
+	s.out.Authority = cluster.Unknown[string]("the data has no ConfigMap kube-system/kube-root-ca.crt")
 	s.out.TokensSigned = cluster.Unknown[bool]("no stored token was found")
 	return s
 }
 
-// Add takes one live key and its value in, in any order. The value is not kept.
+// Add scans one live key and its value. Keys may come in any order, and value is not retained.
 func (s *Scan) Add(key string, value []byte) {
 	place, ok := kube.Split(key)
 	if !ok {
@@ -92,7 +92,7 @@ func (s *Scan) Add(key string, value []byte) {
 		s.listed[place.Resource] = append(s.listed[place.Resource], place.Name)
 	}
 	if o.Encoding == kube.Encrypted {
-		s.sealed(key, value, o)
+		s.countEncrypted(key, value, o)
 		return
 	}
 	if o.UID != "" {
@@ -105,54 +105,56 @@ func (s *Scan) Add(key string, value []byte) {
 		s.owned = append(s.owned, owned{key, o.Owners})
 	}
 	if at := kube.Removed(o.Group, o.Version); at > 0 && s.in.Minor >= at {
-		s.gone[fmt.Sprintf("%s/%s %s (removed in 1.%d)", o.Group, o.Version, o.Kind, at)] = true
+		s.removedVersions[fmt.Sprintf("%s/%s %s (removed in 1.%d)", o.Group, o.Version, o.Kind, at)] = true
 	}
-	if err := s.special(key, place, value, o); err != nil {
+	if err := s.scanKind(key, place, value, o); err != nil {
 		s.out.Unreadable.Add(key)
 	}
 }
 
-// The resources whose names are held against what an API server has.
+// The resources whose object names are later compared with those in the running cluster.
 const (
-	namespaces  = "namespaces"
-	definitions = "apiextensions.k8s.io/customresourcedefinitions"
+	namespaces = "namespaces"
+	crds       = "apiextensions.k8s.io/customresourcedefinitions"
 )
 
-func compared(resource string) bool { return resource == namespaces || resource == definitions }
+func compared(resource string) bool { return resource == namespaces || resource == crds }
 
-// list gives the names of one resource, or why they are not known.
+// list returns the sorted object names of one resource. It is unknown if there are too many.
 func (s *Scan) list(resource string) cluster.Known[[]string] {
 	all := s.listed[resource]
 	if len(all) > cluster.MaxListed {
-		return cluster.Unknown[[]string]("the data has %d, and more than %d are not kept", len(all), cluster.MaxListed)
+		return cluster.Unknown[[]string]("the data has %d such objects, more than the %d that can be listed", len(all), cluster.MaxListed)
 	}
 	sort.Strings(all)
 	return cluster.Is(append([]string{}, all...))
 }
 
-// essentials are the keys without which no cluster of Kubernetes stands.
+// essentials returns the keys that every Kubernetes cluster must have.
 func essentials() []string {
 	return []string{"/registry/namespaces/default", "/registry/namespaces/kube-system", "/registry/services/specs/default/kubernetes",
 		"/registry/clusterroles/cluster-admin", "/registry/clusterrolebindings/cluster-admin"}
 }
 
-// Done ends the scan and gives what was found.
+// Done finishes the scan and returns the hazards.
 func (s *Scan) Done() cluster.Hazards {
 	for _, h := range s.hooks {
-		if w, blocks := s.judge(h); blocks {
+		if w, blocks := s.evaluateHook(h); blocks {
 			s.out.Webhooks = append(s.out.Webhooks, w)
 		}
 	}
 	sort.Strings(s.out.Nodes)
-	s.out.Namespaces, s.out.Definitions = s.list(namespaces), s.list(definitions)
+	s.out.Namespaces, s.out.Definitions = s.list(namespaces), s.list(crds)
 	sort.Strings(s.out.MasterLeases)
-	s.settle()
+	s.evaluatePending()
 	for _, v := range s.volumes {
-		if v.Released || v.Claim != "" && !s.claims[v.ClaimNamespace+"/"+v.Claim] {
+		// Kubernetes deletes a volume with reclaim policy Delete once it is released or its PVC is gone.
+		claimGone := v.Claim != "" && !s.claims[v.ClaimNamespace+"/"+v.Claim]
+		if v.Released || claimGone {
 			s.out.Volumes.Add(v.name)
 		}
 	}
-	if len(s.encrypted) == 0 { // else an owner may be among what cannot be read
+	if len(s.encrypted) == 0 { // otherwise an owner may be among the encrypted objects
 		for _, o := range s.owned {
 			if !s.anyOwner(o.owners) {
 				s.out.Dangling.Add(o.name)
@@ -167,7 +169,7 @@ func (s *Scan) Done() cluster.Hazards {
 		return strings.Compare(a.Provider+"/"+a.Key, b.Provider+"/"+b.Key) < 0
 	})
 	var gone []string
-	for g := range s.gone {
+	for g := range s.removedVersions {
 		gone = append(gone, g)
 	}
 	sort.Strings(gone)

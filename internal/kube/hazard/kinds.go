@@ -4,12 +4,13 @@ import (
 	"errors"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// special reads the kinds that can hurt.
-func (s *Scan) special(key string, p kube.Place, value []byte, o kube.Object) error {
+// scanKind handles the kinds that can cause trouble after a restore.
+func (s *Scan) scanKind(key string, p kube.Place, value []byte, o kube.Object) error {
 	switch p.Resource {
 	case "masterleases":
 		s.out.MasterLeases = append(s.out.MasterLeases, p.Name)
@@ -30,32 +31,32 @@ func (s *Scan) special(key string, p kube.Place, value []byte, o kube.Object) er
 		if err != nil {
 			return err
 		}
-		s.readied[p.Namespace+"/"+service] = s.readied[p.Namespace+"/"+service] || ready
+		s.readyServices[p.Namespace+"/"+service] = s.readyServices[p.Namespace+"/"+service] || ready
 	case "persistentvolumes":
 		v, err := kube.ReadVolume(value)
 		if err != nil {
 			return err
 		}
-		s.present[p.Name] = true
+		s.volumeNames[p.Name] = true
 		if v.Delete {
 			s.out.DeletePolicy++
 			s.volumes = append(s.volumes, volume{p.Name, v})
 		}
 	case "jobs":
-		return counted(&s.out.Jobs, key, value, kube.JobRuns)
+		return addIfActive(&s.out.Jobs, key, value, kube.JobRuns)
 	case "cronjobs":
-		return counted(&s.out.CronJobs, key, value, kube.CronJobRuns)
+		return addIfActive(&s.out.CronJobs, key, value, kube.CronJobRuns)
 	case "validatingwebhookconfigurations", "mutatingwebhookconfigurations":
 		return s.webhooks(p, value, o)
 	case "configmaps":
-		return errors.Join(s.authority(p, value), s.otherStore(p, value))
+		return errors.Join(s.readRootCA(p, value), s.findExternalStore(p, value))
 	case "secrets":
-		return s.token(value)
+		return s.checkToken(value)
 	}
 	return s.collect(key, p, value, o)
 }
 
-func counted(n *cluster.Names, key string, value []byte, runs func([]byte) (bool, error)) error {
+func addIfActive(n *cluster.Names, key string, value []byte, runs func([]byte) (bool, error)) error {
 	is, err := runs(value)
 	if is {
 		n.Add(key)
@@ -63,7 +64,7 @@ func counted(n *cluster.Names, key string, value []byte, runs func([]byte) (bool
 	return err
 }
 
-func (s *Scan) authority(p kube.Place, value []byte) error {
+func (s *Scan) readRootCA(p kube.Place, value []byte) error {
 	if p.Namespace != "kube-system" || p.Name != "kube-root-ca.crt" {
 		return nil
 	}
@@ -75,8 +76,8 @@ func (s *Scan) authority(p kube.Place, value []byte) error {
 	return nil
 }
 
-// token holds the first stored tokens against the public key at hand.
-func (s *Scan) token(value []byte) error {
+// checkToken verifies the signatures of the first three stored tokens with the host's public key.
+func (s *Scan) checkToken(value []byte) error {
 	token, err := kube.LegacyToken(value)
 	if err != nil || token == "" || s.tokens >= 3 {
 		return err
@@ -91,7 +92,8 @@ func (s *Scan) token(value []byte) error {
 		s.out.TokensSigned = cluster.Is(true)
 	case s.out.TokensSigned.OK:
 	case errors.Is(err, pki.ErrSignature):
-		s.out.TokensSigned = cluster.Known[bool]{OK: true, Why: "signed with another key than sa.pub"}
+		why := i18n.Textf("signed with a key other than sa.pub")
+		s.out.TokensSigned = cluster.Known[bool]{OK: true, Why: why.String(), WhyText: why}
 	default:
 		s.out.TokensSigned = cluster.Unknown[bool]("%v", err)
 	}

@@ -15,9 +15,9 @@ func (s *Scan) external(key string, value []byte) error {
 	return err
 }
 
-// otherStore reads the configurations of the networks that can keep their state
-// in an etcd of their own (Calico, Cilium).
-func (s *Scan) otherStore(p kube.Place, value []byte) error {
+// findExternalStore checks whether Calico or Cilium is configured to keep its state in a separate
+// store.
+func (s *Scan) findExternalStore(p kube.Place, value []byte) error {
 	field, what := "", ""
 	switch p.Name {
 	case "calico-config":

@@ -10,37 +10,37 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// pending is what can only be judged when all objects are known.
+// pending holds what can be evaluated only after all objects have been seen.
 type pending struct {
-	policies    map[string]kube.Policy // that deny what they cannot decide
-	denying     map[string]bool        // policies with a binding that denies
-	kinds       map[string]bool        // GROUP/KIND of the custom resource definitions
-	aggregated  map[string]string      // APIService → its service
-	converters  map[string]string      // definition → the service of its webhook
+	policies    map[string]kube.Policy // policies that fail closed and take parameters
+	denying     map[string]bool        // policies that have a binding with the Deny action
+	kinds       map[string]bool        // GROUP/KIND of each CRD
+	aggregated  map[string]string      // APIService → its Service
+	converters  map[string]string      // CRD → the Service of its conversion webhook
 	attachments map[string]kube.Attachment
 	leases      map[string]kube.Lease
 	inventory   map[string]bool
 	nodes       map[string]bool
-	plane       map[string]int // workload → its turn
+	dataPlane   map[string]int // data plane workload → its dataPlaneRank
 }
 
 func newPending(in Inputs) pending {
 	l := pending{policies: map[string]kube.Policy{}, denying: map[string]bool{}, kinds: map[string]bool{}, aggregated: map[string]string{}, converters: map[string]string{},
-		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, inventory: map[string]bool{}, nodes: map[string]bool{}, plane: map[string]int{}}
+		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, inventory: map[string]bool{}, nodes: map[string]bool{}, dataPlane: map[string]int{}}
 	for _, n := range in.Inventory {
 		l.inventory[n] = true
 	}
 	return l
 }
 
-// collect reads the kinds that are judged at the end.
+// collect records the kinds that are evaluated at the end of the scan.
 func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) error {
 	switch p.Resource {
 	case "pods":
 		return s.pod(p, value, o)
 	case "daemonsets", "deployments":
-		if turn := turnOf(p); turn > 0 {
-			s.plane[p.Resource+"/"+p.Namespace+"/"+p.Name] = turn
+		if rank := dataPlaneRank(p); rank > 0 {
+			s.dataPlane[p.Resource+"/"+p.Namespace+"/"+p.Name] = rank
 		}
 	case "leases":
 		l, err := kube.ReadLease(value)
@@ -62,7 +62,7 @@ func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) er
 		s.out.Admins = append(s.out.Admins, admins...)
 		return err
 	case "horizontalpodautoscalers":
-		return counted(&s.out.Autoscalers, key, value, kube.Scales)
+		return addIfActive(&s.out.Autoscalers, key, value, kube.Scales)
 	case "validatingadmissionpolicies":
 		policy, closed, err := kube.ReadPolicy(value)
 		if closed && policy.Kind != "" {
@@ -74,11 +74,11 @@ func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) er
 		s.denying[name] = s.denying[name] || denies
 		return err
 	}
-	return s.custom(key, p, value)
+	return s.scanJSONKinds(key, p, value)
 }
 
-// settle judges what needed all objects.
-func (s *Scan) settle() {
+// evaluatePending evaluates the hazards that depend on more than one object.
+func (s *Scan) evaluatePending() {
 	for _, n := range s.out.Nodes {
 		s.nodes[n] = true
 	}
@@ -98,19 +98,19 @@ func (s *Scan) settle() {
 	add(&s.out.Aggregated, s.unready(s.aggregated))
 	add(&s.out.Converters, s.unready(s.converters))
 	for name, a := range s.attachments {
-		if !s.nodes[a.Node] || a.Volume != "" && !s.present[a.Volume] {
+		if !s.nodes[a.Node] || a.Volume != "" && !s.volumeNames[a.Volume] {
 			attachments = append(attachments, fmt.Sprintf("%s (%s at %s)", name, a.Volume, a.Node))
 		}
 	}
 	add(&s.out.Attachments, attachments)
 	add(&s.out.Leases, s.strayLeases())
 	s.out.Renewed = s.lastRenewed()
-	for name := range s.plane {
+	for name := range s.dataPlane {
 		s.out.DataPlane = append(s.out.DataPlane, name)
 	}
 	sort.Slice(s.out.DataPlane, func(i, j int) bool {
 		a, b := s.out.DataPlane[i], s.out.DataPlane[j]
-		return s.plane[a] < s.plane[b] || s.plane[a] == s.plane[b] && a < b
+		return s.dataPlane[a] < s.dataPlane[b] || s.dataPlane[a] == s.dataPlane[b] && a < b
 	})
 	s.out.DataPlane = s.out.DataPlane[:min(len(s.out.DataPlane), cluster.MaxHazardNames)]
 	s.out.Stores = append(slices.Clone(s.in.Stores), s.out.Stores...)
@@ -118,11 +118,11 @@ func (s *Scan) settle() {
 	s.out.Admins = slices.Compact(s.out.Admins)
 }
 
-// unready names what stands on a service without a ready endpoint.
+// unready returns the entries of on whose Service is missing or has no ready endpoint.
 func (s *Scan) unready(on map[string]string) []string {
 	var out []string
 	for name, service := range on {
-		if !s.services[service] || !s.readied[service] {
+		if !s.services[service] || !s.readyServices[service] {
 			out = append(out, name+" ("+service+")")
 		}
 	}

@@ -13,7 +13,7 @@ type hook struct {
 	kube.Hook
 }
 
-// pod is what of a stored pod a webhook's selectors look at.
+// pod holds the parts of a Pod that a webhook's selectors use.
 type pod struct {
 	namespace string
 	labels    map[string]string
@@ -29,16 +29,15 @@ func (s *Scan) webhooks(p kube.Place, value []byte, o kube.Object) error {
 	return err
 }
 
-// judge holds a webhook against the namespaces and pods of the data. blocks is
-// false for one whose selectors take in nothing that it could stand in the way
-// of.
-func (s *Scan) judge(h hook) (w cluster.Webhook, blocks bool) {
+// evaluateHook matches a webhook against the namespaces and Pods in the data. blocks is false if
+// its selectors exclude everything critical.
+func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 	backend := h.Namespace + "/" + h.Service
 	w = cluster.Webhook{Object: h.object, Name: h.Name, Service: backend, Hits: h.Hits, Conditions: h.Conditions,
-		Backend: s.services[backend] && s.readied[backend]}
+		Backend: s.services[backend] && s.readyServices[backend]}
 	var in []string
 	for name, labels := range s.namespaces {
-		if h.InNamespace(named(name, labels)) {
+		if h.InNamespace(withNameLabel(name, labels)) {
 			in = append(in, name)
 		}
 	}
@@ -55,15 +54,15 @@ func (s *Scan) judge(h hook) (w cluster.Webhook, blocks bool) {
 		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return hit == "pods" })
 	}
 	if len(in) == 0 && len(s.namespaces) > 0 {
-		// What lies in no namespace is asked about whatever the selector says.
-		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return !clustered(hit) })
+		// The namespace selector does not apply to cluster-scoped objects.
+		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return !mayBeClusterScoped(hit) })
 	}
 	w.Own = slices.Contains(in, h.Namespace)
 	return w, len(w.Hits) > 0
 }
 
-// named adds the label that every namespace has since Kubernetes 1.21.
-func named(name string, labels map[string]string) map[string]string {
+// withNameLabel adds the name label that every namespace has had since Kubernetes 1.21.
+func withNameLabel(name string, labels map[string]string) map[string]string {
 	const label = "kubernetes.io/metadata.name"
 	if labels[label] != "" {
 		return labels
@@ -75,8 +74,8 @@ func named(name string, labels map[string]string) map[string]string {
 	return out
 }
 
-// clustered tells the resources of Hits that lie in no namespace, or may.
-func clustered(hit string) bool {
+// mayBeClusterScoped reports whether an entry of Hits can match cluster-scoped objects.
+func mayBeClusterScoped(hit string) bool {
 	switch hit {
 	case "nodes", "customresourcedefinitions", "everything":
 		return true

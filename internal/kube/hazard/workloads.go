@@ -6,9 +6,9 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// uidSigns is how much of a pod's uid is kept: enough to tell those of one
-// node apart.
-const uidSigns = 8
+// uidPrefixLen is how many characters of a Pod's UID are kept, enough to distinguish the Pods on
+// one node.
+const uidPrefixLen = 8
 
 func (s *Scan) pod(p kube.Place, value []byte, o kube.Object) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
@@ -23,13 +23,13 @@ func (s *Scan) pod(p kube.Place, value []byte, o kube.Object) error {
 		if s.out.Pods == nil {
 			s.out.Pods = map[string][]string{}
 		}
-		s.out.Pods[node] = append(s.out.Pods[node], o.UID[:min(len(o.UID), uidSigns)])
+		s.out.Pods[node] = append(s.out.Pods[node], o.UID[:min(len(o.UID), uidPrefixLen)])
 	}
 	return nil
 }
 
-// turnOf gives the turn of a workload of the data plane: what routes first, then
-// the pod network, names, ways in; 0 for everything else.
-func turnOf(p kube.Place) int {
+// dataPlaneRank returns a workload's position in the data plane's dependency order, starting at 1:
+// kube-proxy, the Pod network, DNS, ingress. It returns 0 for other workloads.
+func dataPlaneRank(p kube.Place) int {
 	return slices.Index(kube.Layers(), kube.LayerOf(p.Namespace, p.Name)) + 1
 }

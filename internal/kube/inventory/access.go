@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Webhooks is a configuration of admission webhooks.
+// Webhooks is a validating or mutating webhook configuration.
 type Webhooks struct {
 	Meta
 	Hooks []Hook
@@ -22,9 +22,9 @@ type Webhooks struct {
 // Hook is one webhook.
 type Hook struct {
 	Name string
-	// Service is the ID of its backend; empty where that is a URL.
+	// Service is the ID of its backend Service, or empty if the backend is a URL.
 	Service string
-	// Closed tells that it refuses what it cannot be asked about.
+	// Closed is true if it fails closed, rejecting requests while it is unreachable.
 	Closed   bool
 	Timeout  *int32
 	CABundle []byte
@@ -47,14 +47,14 @@ func (in *Inventory) backends(o *discoveryv1.EndpointSlice) {
 	}
 }
 
-// Subject is who a binding gives its role to.
+// Subject is a user, group or service account in a role binding.
 type Subject = rbacv1.Subject
 
-// AutoUpdate is the annotation without which an API server repairs its own bindings when
-// it starts.
+// AutoUpdate is the annotation that, when set to false, stops an API server from repairing a
+// default binding at startup.
 const AutoUpdate = rbacv1.AutoUpdateAnnotationKey
 
-// Binding gives a role to subjects.
+// Binding is a RoleBinding or a ClusterRoleBinding.
 type Binding struct {
 	Meta
 	Role        edit.Ref
@@ -62,7 +62,8 @@ type Binding struct {
 	Annotations map[string]string
 }
 
-// Account gives the ID of a subject that is a service account, and else nothing.
+// Account returns the ID of the service account that s refers to, or "" if it is another kind of
+// subject.
 func (b Binding) Account(s Subject) string {
 	if s.Kind == rbacv1.ServiceAccountKind {
 		return cmp.Or(s.Namespace, b.Namespace) + "/" + s.Name
@@ -81,8 +82,9 @@ func (in *Inventory) bind(m Meta, to rbacv1.RoleRef, subjects []Subject, annotat
 	in.Bindings = append(in.Bindings, Binding{m, role, subjects, annotations})
 }
 
-// writing tells a rule that lets change more than signs of life.
-func writing(r rbacv1.PolicyRule) bool {
+// allowsWrites reports whether a rule allows changing anything other than events, Leases, statuses
+// and reviews.
+func allowsWrites(r rbacv1.PolicyRule) bool {
 	changes := func(verb string) bool {
 		return slices.Contains([]string{"*", "create", "update", "patch", "delete", "deletecollection"}, verb)
 	}
@@ -92,7 +94,7 @@ func writing(r rbacv1.PolicyRule) bool {
 	return slices.ContainsFunc(r.Verbs, changes) && slices.ContainsFunc(r.Resources, matters)
 }
 
-// Writers are the IDs of the service accounts that may change objects, in order.
+// Writers returns the sorted IDs of the service accounts that may change objects.
 func (in *Inventory) Writers() []string {
 	out, groups := map[string]bool{}, map[string]bool{}
 	for _, b := range in.Bindings {
@@ -114,7 +116,7 @@ func (in *Inventory) Writers() []string {
 	return slices.Sorted(maps.Keys(out))
 }
 
-// Published is the field of a ConfigMap that holds the cluster's CA.
+// CAConfigMap is a ConfigMap entry that contains the cluster's CA certificate.
 type Published struct {
 	Meta
 	Field, Text string

@@ -1,5 +1,5 @@
-// Package inventory reads stored objects, of a living cluster or of a dead one, and keeps
-// what tells who runs where, on which volumes, and who may do what. It judges nothing.
+// Package inventory summarizes the stored objects of a cluster, whether or not it is running: what
+// runs where, on which volumes, and with which permissions. It does not evaluate them.
 package inventory
 
 import (
@@ -22,69 +22,69 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Meta is what is kept of every object.
+// Meta is the metadata that is kept for every object.
 type Meta struct {
 	edit.Ref
 	UID      string
 	Created  time.Time
 	Deleting bool
-	// Owners are their uids.
+	// Owners holds the UIDs of the object's owners.
 	Owners []string
 }
 
-// ID gives NAMESPACE/NAME.
+// ID returns NAMESPACE/NAME.
 func (m Meta) ID() string { return m.Namespace + "/" + m.Name }
 
-// Whole is an object with all its fields.
+// FullObject is an object with all its fields.
 type Whole struct {
 	Meta
 	Object edit.Object
 }
 
-// Mark is the label of objects that a quarantine has made or changed.
+// QuarantineLabel is the label on objects that a quarantine created or changed.
 const Mark = "salvor-quarantine"
 
-// Inventory is what a cluster has, in the order in which it was added.
+// Inventory holds a cluster's objects, in the order in which they were added.
 type Inventory struct {
 	All         []Meta
 	Nodes       []Node
 	Pods        []Pod
 	Volumes     []Volume
 	Claims      map[string]Claim // by ID
-	Jobs        []Meta           // that have not ended
-	CronJobs    []CronJob        // that are not suspended
+	Jobs        []Meta           // only unfinished ones
+	CronJobs    []CronJob        // only those that are not suspended
 	Autoscalers []Autoscaler
 	Webhooks    []Webhooks
 	Bindings    []Binding
 	Leases      []Lease
-	// Backends are the uids of the ready pods behind a service, by its ID; an address
-	// that is no pod has an empty one.
+	// Backends maps a Service ID to the UIDs of its ready Pods. An endpoint that is not a Pod has an
+	// empty UID.
 	Backends map[string][]string
-	// Attached are the nodes to which a volume is attached.
+	// Attached maps a volume name to the nodes that it is attached to.
 	Attached map[string][]string
-	// Revisions are the newest of StatefulSets, by their uids.
+	// Revisions maps a StatefulSet's UID to its update revision.
 	Revisions map[string]string
-	// APIServers are the addresses of those that have announced themselves.
+	// APIServers lists the addresses of the API servers that have a master lease.
 	APIServers []string
-	// Marked are those with the label Mark, Backups those of Velero and of volume snapshots.
+	// Marked holds the objects with QuarantineLabel, and Backups the Velero and volume snapshot objects.
 	Marked, Backups []Whole
-	// Trust is where the cluster's CA is published, Tokens are the IDs of Secrets that hold
-	// a service account's, and Kubeadm is its configuration and the kubelets'.
+	// Trust lists the ConfigMaps that publish the cluster's CA. Tokens holds the IDs of service
+	// account token Secrets. Kubeadm holds the text of the kubeadm and kubelet configurations.
 	Trust           []Published
 	Tokens, Kubeadm []string
-	// Unread counts by resource what is encrypted or cannot be decoded.
+	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int
 
-	writes map[edit.Ref]bool // roles
+	writes map[edit.Ref]bool // whether each role allows writes
 }
 
-// New begins an inventory.
+// New returns an empty Inventory.
 func New() *Inventory {
 	return &Inventory{Claims: map[string]Claim{}, Backends: map[string][]string{}, Attached: map[string][]string{},
 		Revisions: map[string]string{}, Unread: map[string]int{}, writes: map[edit.Ref]bool{}}
 }
 
-// Add takes a key of etcd with its value, which is not kept.
+// Add adds the object stored under an etcd key. value is not retained.
 func (in *Inventory) Add(key string, value []byte) {
 	at, ok := kube.Split(key)
 	if at.Resource == "masterleases" {
@@ -107,20 +107,20 @@ func (in *Inventory) Add(key string, value []byte) {
 }
 
 func (in *Inventory) decode(m Meta, value []byte, marked bool) error {
-	backs := m.Group == "velero.io" || m.Group == "snapshot.storage.k8s.io"
-	if !marked && !backs && !detailed(m.Resource) {
+	isBackup := m.Group == "velero.io" || m.Group == "snapshot.storage.k8s.io"
+	if !marked && !isBackup && !detailed(m.Resource) {
 		return nil
 	}
 	obj, err := api.Decode(value, 0)
 	if err != nil {
 		return err
 	}
-	in.take(m, api.Current(obj))
-	if !marked && !backs {
+	in.addTyped(m, api.Current(obj))
+	if !marked && !isBackup {
 		return nil
 	}
 	whole, err := api.Map(obj)
-	if backs {
+	if isBackup {
 		in.Backups = append(in.Backups, Whole{m, whole})
 	} else {
 		in.Marked = append(in.Marked, Whole{m, whole})
@@ -137,7 +137,7 @@ func detailed(resource string) bool {
 	return false
 }
 
-func (in *Inventory) take(m Meta, obj runtime.Object) {
+func (in *Inventory) addTyped(m Meta, obj runtime.Object) {
 	switch o := obj.(type) {
 	case *corev1.Node:
 		in.Nodes = append(in.Nodes, nodeOf(m, o))
@@ -181,9 +181,9 @@ func (in *Inventory) take(m Meta, obj runtime.Object) {
 		}
 		in.Webhooks = append(in.Webhooks, w)
 	case *rbacv1.Role:
-		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, writing)
+		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
 	case *rbacv1.ClusterRole:
-		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, writing)
+		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
 	case *rbacv1.RoleBinding:
 		in.bind(m, o.RoleRef, o.Subjects, o.Annotations)
 	case *rbacv1.ClusterRoleBinding:
@@ -198,21 +198,23 @@ func value[T any](p *T) (v T) {
 	return v
 }
 
-// Doomed gives, by uid, what Kubernetes would delete by itself: what is being deleted,
-// lies in such a namespace, or is left without an owner.
+// PendingDeletion returns the UIDs of the objects that Kubernetes would delete on its own: those
+// that are being deleted, are in a namespace that is being deleted, or have no remaining owner.
 func (in *Inventory) Doomed() map[string]bool {
-	there, ending, doomed := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	exists, terminating, doomed := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, m := range in.All {
-		there[m.UID] = true
+		exists[m.UID] = true
 		if m.Resource == "namespaces" && m.Deleting {
-			ending[m.Name] = true
+			terminating[m.Name] = true
 		}
 	}
-	stays := func(uid string) bool { return there[uid] && !doomed[uid] }
+	stays := func(uid string) bool { return exists[uid] && !doomed[uid] }
 	for more := true; more; {
 		more = false
 		for _, m := range in.All {
-			if !doomed[m.UID] && (m.Deleting || ending[m.Namespace] || len(m.Owners) > 0 && !slices.ContainsFunc(m.Owners, stays)) {
+			// The garbage collector deletes an object once all its owners are gone, which can cascade.
+			orphaned := func() bool { return len(m.Owners) > 0 && !slices.ContainsFunc(m.Owners, stays) }
+			if !doomed[m.UID] && (m.Deleting || terminating[m.Namespace] || orphaned()) {
 				doomed[m.UID], more = true, true
 			}
 		}

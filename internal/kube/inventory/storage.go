@@ -10,22 +10,23 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Claim is a persistent volume claim.
+// Claim is a PersistentVolumeClaim.
 type Claim struct {
 	Meta
 	Volume, Phase string
 }
 
-// Volume is a persistent volume.
+// Volume is a PersistentVolume.
 type Volume struct {
 	Meta
-	// Claim is the ID of the one that it is bound to or kept for.
+	// Claim and ClaimUID identify the PVC that the volume is bound to or reserved for.
 	Claim, ClaimUID string
 	Reclaim, Phase  string
-	// Handle names the disk to its Driver, and stands at HandlePath in the object.
+	// Handle is the Driver's identifier for the disk. HandlePath is the path of that field in the
+	// object.
 	Driver, Handle string
 	HandlePath     []string
-	// Node and Zone are where it can be used; empty is anywhere.
+	// Node and Zone restrict where the volume can be used. Empty means anywhere.
 	Node, Zone string
 }
 
@@ -34,7 +35,7 @@ func volumeOf(m Meta, o *corev1.PersistentVolume) Volume {
 	if c := o.Spec.ClaimRef; c != nil {
 		v.Claim, v.ClaimUID = c.Namespace+"/"+c.Name, string(c.UID)
 	}
-	var sources map[string]edit.Object // there is one
+	var sources map[string]edit.Object // exactly one is set
 	b, _ := json.Marshal(o.Spec.PersistentVolumeSource)
 	_ = json.Unmarshal(b, &sources)
 	for kind, s := range sources {
@@ -60,19 +61,20 @@ func volumeOf(m Meta, o *corev1.PersistentVolume) Volume {
 	return v
 }
 
-// IsZone tells a label that names a zone; drivers have their own.
+// IsZone reports whether a label key names a zone. CSI drivers define their own such labels.
 func IsZone(label string) bool { return strings.HasSuffix(label, "/zone") }
 
-// IsHost tells a label that names one machine.
+// IsHost reports whether a label key names a single node.
 func IsHost(label string) bool {
 	return label == corev1.LabelHostname || strings.HasSuffix(label, "/node") || strings.HasSuffix(label, "/nodename")
 }
 
-// Abandoned gives the names of the volumes that have lost their claim or are about to:
-// under the reclaim policy Delete their disks are deleted.
+// Abandoned returns the names of the volumes that have lost their PVC or are about to. With the
+// reclaim policy Delete, their disks would be deleted.
 func (in *Inventory) Abandoned() map[string]bool {
 	doomed, out := in.Doomed(), map[string]bool{}
 	for _, v := range in.Volumes {
+		// The PVC is lost if it is missing, was recreated with another UID, or is about to be deleted.
 		lost := v.ClaimUID != "" && (in.Claims[v.Claim].UID != v.ClaimUID || doomed[v.ClaimUID])
 		if lost || doomed[v.UID] || v.Phase == "Released" || v.Phase == "Failed" {
 			out[v.Name] = true

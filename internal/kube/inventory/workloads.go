@@ -12,22 +12,22 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Node is a machine as Kubernetes knows it.
+// Node is a Kubernetes Node.
 type Node struct {
 	Meta
 	Ready, Cordoned bool
-	// Since is when Ready became what it is.
+	// Since is the last transition time of the Ready condition.
 	Since time.Time
-	// Address is its internal one, Kubelet the host and port at which that listens.
+	// Address is the internal IP, and Kubelet the kubelet's host:port.
 	Address, Kubelet string
-	// Version is the kubelet's.
+	// Version is the kubelet version.
 	Version, Kernel, Image, Runtime, ProviderID string
 	Labels, Annotations                         map[string]string
-	// Taints are their keys.
+	// Taints holds the keys of the node's taints.
 	Taints []string
 }
 
-// Zone is the node's failure domain.
+// Zone returns the node's topology zone.
 func (n Node) Zone() string { return n.Labels[corev1.LabelTopologyZone] }
 
 func nodeOf(m Meta, o *corev1.Node) Node {
@@ -58,8 +58,8 @@ func (in *Inventory) Node(name string) (Node, bool) {
 	return Node{}, false
 }
 
-// Minor is the newest minor version among the kubelets, which are never newer than an API
-// server; 0 without nodes.
+// Minor returns the highest minor version of any kubelet, or 0 if there are no nodes. A kubelet is
+// never newer than the API server.
 func (in *Inventory) Minor() (newest int) {
 	for _, n := range in.Nodes {
 		var minor int
@@ -70,16 +70,16 @@ func (in *Inventory) Minor() (newest int) {
 	return newest
 }
 
-// Pod is one that has not ended, and is no mirror of a static pod.
+// Pod is a Pod that has not terminated and is not the mirror of a static Pod.
 type Pod struct {
 	Meta
 	Node, Phase string
-	// Account is the ID of its service account, Claims are those of its claims.
+	// Account is the ID of its service account, and Claims holds the IDs of its PVCs.
 	Account        string
 	Claims, Images []string
-	// Controller is the KIND/NAME of its own.
+	// Controller is the KIND/NAME of its controlling owner.
 	Controller string
-	// Once tells that it runs to an end.
+	// Once is true if the Pod runs to completion: its restart policy is Never or OnFailure.
 	Once, Ready bool
 }
 
@@ -115,11 +115,11 @@ func (in *Inventory) job(m Meta, o *batchv1.Job) {
 	}
 }
 
-// CronJob starts jobs by a schedule.
+// CronJob is a CronJob that is not suspended.
 type CronJob struct {
 	Meta
 	Schedule, Zone string
-	// Last is when it did, or was made.
+	// Last is when it was last scheduled or, if never, when it was created.
 	Last time.Time
 }
 
@@ -129,12 +129,12 @@ func (in *Inventory) cronJob(m Meta, o *batchv1.CronJob) {
 	}
 }
 
-// Autoscaler has a number of replicas, and wants one.
+// Autoscaler is a HorizontalPodAutoscaler with its current and desired replica counts.
 type Autoscaler struct {
 	Meta
 	Target     string
 	Has, Wants int32
-	// Refused tells that it was kept from scaling; its status then lacks what it wants.
+	// Refused is true if its scale update was rejected. Its status then lacks the desired count.
 	Refused bool
 }
 
@@ -144,7 +144,7 @@ func autoscalerOf(m Meta, o *autoscalingv2.HorizontalPodAutoscaler) Autoscaler {
 		slices.ContainsFunc(o.Status.Conditions, func(c autoscalingv2.HorizontalPodAutoscalerCondition) bool { return c.Reason == "FailedUpdateScale" })}
 }
 
-// Lease is held by somebody.
+// Lease is a Kubernetes Lease.
 type Lease struct {
 	Meta
 	Holder  string

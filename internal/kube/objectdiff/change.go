@@ -14,35 +14,32 @@ type Kind string
 
 // The kinds of changes.
 const (
-	// Created: only B has the key.
+	// Created means that only B has the key.
 	Created Kind = "created"
-	// Changed: both have the key, with different values or leases, or B's was
-	// deleted and created again.
+	// Changed means that the value or the lease differs, or that the key was deleted and created again.
 	Changed Kind = "changed"
-	// Deleted: only A has the key.
+	// Deleted means that only A has the key.
 	Deleted Kind = "deleted"
 )
 
-// Change is one key that is not the same on both sides.
+// Change is one key that differs between the two sides.
 type Change struct {
 	Kind Kind   `json:"change"`
 	Key  string `json:"key"`
-	// KeyBytes is the key where it is no UTF-8, which JSON cannot carry as text.
+	// KeyBytes is the raw key. It is set only if the key is not valid UTF-8.
 	KeyBytes []byte `json:"keyBytes,omitempty"`
-	// Resource, Namespace and Name are what the key says. All
-	// are empty for keys outside /registry. Where the stored object names its
-	// own namespace and name, these win.
+	// Resource, Namespace and Name are parsed from the key, and are absent for keys outside
+	// /registry. The namespace and name in the stored object take precedence.
 	Resource  string `json:"resource,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
-	// SameSpec tells of a changed object that its API server has counted no change of
-	// its spec: what differs is its status or its metadata. False also where nothing
-	// is counted, as in ConfigMaps.
+	// SameSpec is true if a changed object has the same generation, so only its status or metadata
+	// differs. It is always false for kinds without a generation, such as ConfigMaps.
 	SameSpec bool `json:"sameSpec,omitempty"`
-	// Routine tells that Kubernetes wrote it by itself and would again: events, leases,
-	// a status, and objects that belong to another. Nobody has to make it good.
+	// Routine is true for changes that Kubernetes makes on its own and would make again: Events,
+	// Leases, status updates and owned objects. They do not need to be restored.
 	Routine bool `json:"routine,omitempty"`
-	// A and B are the two sides; the one that does not have the key is absent.
+	// A and B are the key's state on each side. A side that does not have the key is absent.
 	A *Version `json:"a,omitempty"`
 	B *Version `json:"b,omitempty"`
 }
@@ -54,25 +51,25 @@ type Version struct {
 	Version        int64 `json:"version"`
 	Lease          int64 `json:"lease,omitempty"`
 	Bytes          int   `json:"bytes"`
-	// Kind, UID and Created are the object's own; empty when the value is
-	// encrypted or no object.
+	// Kind, UID and Created come from the object. They are absent if the value is encrypted or not an
+	// object.
 	Kind    string    `json:"objectKind,omitempty"`
 	UID     string    `json:"uid,omitempty"`
 	Created time.Time `json:"created,omitzero"`
-	// Written is when somebody wrote the object, as far as it says so itself: some writes
-	// leave no time.
+	// Written is the time of the last write according to the object's managedFields. Some writes do
+	// not update it.
 	Written time.Time `json:"written,omitzero"`
-	// Images are those of the object's pod or pod template, each once.
+	// Images lists the distinct container images of the object's Pod or Pod template.
 	Images []string `json:"images,omitempty"`
-	// Encrypted names the provider of an encrypted value.
+	// Encrypted is the encryption provider, if the value is encrypted.
 	Encrypted string `json:"encrypted,omitempty"`
-	// Unreadable says why the value is not what its key promises.
+	// Unreadable explains why the value could not be decoded.
 	Unreadable string `json:"unreadable,omitempty"`
 
-	said kube.Object
+	meta kube.Object
 }
 
-// describe says what keys and values tell of a change.
+// describe builds a Change from the key's state on both sides.
 func describe(kind Kind, a, b *Object) Change {
 	c := Change{Kind: kind}
 	if kind != Created {
@@ -82,20 +79,22 @@ func describe(kind Kind, a, b *Object) Change {
 		c.B = c.version(b)
 	}
 	if kind == Changed {
-		c.SameSpec = c.A.UID == c.B.UID && c.A.said.Generation > 0 && c.A.said.Generation == c.B.said.Generation
+		c.SameSpec = c.A.UID == c.B.UID && c.A.meta.Generation > 0 && c.A.meta.Generation == c.B.meta.Generation
 	}
-	c.Routine = kube.Routine(c.Key) || len(c.newest().said.Owners) > 0 || c.SameSpec && c.statusAlone()
+	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
+	owned := len(c.newest().meta.Owners) > 0
+	statusOnly := c.SameSpec && c.sameLabelsAndAnnotations()
+	c.Routine = kube.Routine(c.Key) || owned || statusOnly
 	return c
 }
 
-// statusAlone tells of an object with the same spec whether people's part of its metadata
-// is the same, too.
-func (c *Change) statusAlone() bool {
-	a, b := c.A.said, c.B.said
+// sameLabelsAndAnnotations reports whether the user-managed metadata is the same on both sides.
+func (c *Change) sameLabelsAndAnnotations() bool {
+	a, b := c.A.meta, c.B.meta
 	return maps.Equal(a.Labels, b.Labels) && maps.Equal(a.Annotations, b.Annotations)
 }
 
-// version describes one side, and takes the object's place from it.
+// version returns the state of one side, and sets c's key, resource, namespace and name from it.
 func (c *Change) version(o *Object) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
@@ -108,17 +107,17 @@ func (c *Change) version(o *Object) *Version {
 		v.Unreadable = o.Unreadable.Error()
 		return v
 	}
-	said, err := kube.Decode(c.Key, o.Value)
+	meta, err := kube.Decode(c.Key, o.Value)
 	if err != nil {
 		v.Unreadable = err.Error()
 		return v
 	}
-	if ok && said.Name != "" && strings.HasSuffix(c.Key, "/"+said.Name) {
-		c.Namespace, c.Name = said.Namespace, said.Name
+	if ok && meta.Name != "" && strings.HasSuffix(c.Key, "/"+meta.Name) {
+		c.Namespace, c.Name = meta.Namespace, meta.Name
 	}
-	v.said, v.Kind, v.UID, v.Created, v.Written = said, said.Kind, said.UID, said.Created, said.Written
-	if said.Encoding == kube.Encrypted {
-		v.Encrypted = said.Provider
+	v.meta, v.Kind, v.UID, v.Created, v.Written = meta, meta.Kind, meta.UID, meta.Created, meta.Written
+	if meta.Encoding == kube.Encrypted {
+		v.Encrypted = meta.Provider
 		return v
 	}
 	v.Images = kube.Images(o.Value)

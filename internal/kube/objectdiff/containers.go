@@ -11,13 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Pods is the prefix of the keys of pods.
+// PodPrefix is the prefix of all Pod keys.
 const Pods = kube.Root + "pods/"
 
-// CompareRunning holds the pods of a source against those that container runtimes run, by
-// the names of their nodes: they are witnesses even where no disk is left. A pod is the
-// same if its uid is. Nothing is said of pods of other nodes, of those that had ended, and
-// of static ones.
+// CompareRunning compares the Pods in a source with those that the container runtimes on nodes,
+// keyed by node name, are running. The runtimes provide evidence even if no etcd disk survived.
+// Pods are matched by UID. Pods on other nodes, terminated Pods and static Pods are ignored.
 func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster.RunningPod, visit func(Change) error) (Summary, error) {
 	running, uids := map[string]Object{}, map[string]string{}
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
@@ -33,7 +32,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 	stored := map[string]Object{}
 	err := pods(ctx, func(o Object) error {
 		key := string(o.Key)
-		uid, node, err := placed(o)
+		uid, node, err := podPlacement(o)
 		if err != nil {
 			return i18n.Errorf("read %s: %w", key, err)
 		}
@@ -52,23 +51,24 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 	return Compare(ctx, sorted(stored), sorted(running), visit)
 }
 
-// placed gives a stored pod's uid, and the node that is to run it for the API, if any is.
-func placed(o Object) (uid, node string, err error) {
+// podPlacement returns a stored Pod's UID and its node. The node is empty for terminated and static
+// Pods.
+func podPlacement(o Object) (uid, node string, err error) {
 	if o.Unreadable != nil {
 		return "", "", o.Unreadable
 	}
-	said, err := kube.Decode(string(o.Key), o.Value)
+	meta, err := kube.Decode(string(o.Key), o.Value)
 	if err != nil {
 		return "", "", err
 	}
 	node, runs, err := kube.PodNode(o.Value)
-	if !runs || said.Annotations["kubernetes.io/config.mirror"] != "" {
+	if !runs || meta.Annotations["kubernetes.io/config.mirror"] != "" {
 		node = ""
 	}
-	return said.UID, node, err
+	return meta.UID, node, err
 }
 
-// asStored writes what a runtime knows of a pod as an API server would.
+// asStored encodes a Pod reported by a container runtime as an API server would store it.
 func asStored(p cluster.RunningPod) ([]byte, error) {
 	type fields = map[string]any
 	var containers []fields

@@ -10,29 +10,28 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// CSV writes the changes as a table for spreadsheets (RFC 4180, UTF-8, a line of names
-// first). The zero value is not usable; call NewCSV.
+// CSV writes changes as RFC 4180 CSV in UTF-8, with a header row. Use NewCSV to create one.
 type CSV struct {
 	w     *csv.Writer
 	begun bool
 }
 
-// NewCSV makes a writer to w.
+// NewCSV returns a CSV that writes to w.
 func NewCSV(w io.Writer) *CSV { return &CSV{w: csv.NewWriter(w)} }
 
-// Change writes one line.
+// Change writes one row.
 func (t *CSV) Change(c Change) error {
 	if err := t.open(); err != nil {
 		return err
 	}
-	before, after := given(c.A), given(c.B)
+	before, after := versionOrZero(c.A), versionOrZero(c.B)
 	newest := c.newest()
 	line := []string{
-		string(c.Kind), c.Resource, c.Namespace, c.Name, newest.Kind, moment(newest.Created), moment(newest.Written), strconv.FormatBool(c.SameSpec), strconv.FormatBool(c.Routine),
+		string(c.Kind), c.Resource, c.Namespace, c.Name, newest.Kind, formatTime(newest.Created), formatTime(newest.Written), strconv.FormatBool(c.SameSpec), strconv.FormatBool(c.Routine),
 		strings.Join(before.Images, " "), strings.Join(after.Images, " "), revision(before), revision(after), newest.Encrypted, newest.Unreadable, c.Key,
 	}
 	for i := range line {
-		line[i] = inert(cluster.PrintableLine(line[i]))
+		line[i] = escapeFormula(cluster.PrintableLine(line[i]))
 	}
 	return t.w.Write(line)
 }
@@ -48,7 +47,7 @@ func (t *CSV) open() error {
 	})
 }
 
-// Summary ends the table. The counts are left out: each line of a table is an object.
+// Summary finishes the output. It omits the counts, so that every row is an object.
 func (t *CSV) Summary(Summary) error {
 	if err := t.open(); err != nil {
 		return err
@@ -57,21 +56,20 @@ func (t *CSV) Summary(Summary) error {
 	return t.w.Error()
 }
 
-// Counts writes only how many objects of each resource differ, as a table for
-// spreadsheets.
+// Counts writes only the number of changed objects per resource, as CSV.
 type Counts struct{ w io.Writer }
 
-// NewCounts makes a writer to w.
+// NewCounts returns a Counts that writes to w.
 func NewCounts(w io.Writer) Counts { return Counts{w} }
 
-// Change passes over a change: the summary has counted it.
+// Change does nothing, because the summary has the counts.
 func (Counts) Change(Change) error { return nil }
 
 // Summary writes the table.
 func (t Counts) Summary(s Summary) error {
 	lines := [][]string{{"resource", "created", "changed", "deleted"}}
 	for _, n := range s.Resources {
-		line := []string{inert(cluster.PrintableLine(n.Resource))}
+		line := []string{escapeFormula(cluster.PrintableLine(n.Resource))}
 		for _, count := range []int64{n.Created, n.Changed, n.Deleted} {
 			line = append(line, strconv.FormatInt(count, 10))
 		}
@@ -80,14 +78,14 @@ func (t Counts) Summary(s Summary) error {
 	return csv.NewWriter(t.w).WriteAll(lines)
 }
 
-func given(v *Version) Version {
+func versionOrZero(v *Version) Version {
 	if v == nil {
 		return Version{}
 	}
 	return *v
 }
 
-func moment(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
@@ -101,10 +99,10 @@ func revision(v Version) string {
 	return strconv.FormatInt(v.ModRevision, 10)
 }
 
-// inert keeps a spreadsheet from taking text for a formula, by an apostrophe before what
-// would begin one. Where the list separator is a semicolon, a cell may be torn there, so
-// what follows one counts as a beginning too.
-func inert(s string) string {
+// escapeFormula prevents a spreadsheet from evaluating text as a formula, by inserting an
+// apostrophe. In locales whose list separator is a semicolon a cell may be split there, so it also
+// escapes text after a semicolon.
+func escapeFormula(s string) string {
 	var b strings.Builder
 	begins := true
 	for _, r := range s {

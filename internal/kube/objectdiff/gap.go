@@ -1,18 +1,17 @@
-// Package objectdiff tells what of a cluster's objects was created, changed or deleted
-// between two moments: between a backup and the disk that survived, say, which is what
-// a restore of the backup takes away.
+// Package objectdiff reports which of a cluster's objects were created, changed or deleted between
+// two points in time. For example, comparing a backup with a surviving disk shows what restoring
+// the backup would lose.
 //
-// Compare merges two streams of objects that are in the order of their keys, so it
-// holds one object of each and no more. A stream is any function that visits them;
-// datadir/diff makes one of a db, and whoever reads objects from elsewhere wraps it:
+// [Compare] merges two streams of objects in key order, so it holds only one object from each in
+// memory. Package datadir/diff provides a stream for a db. Other sources can be adapted like this:
 //
-//	before := func(ctx context.Context, visit func(gap.Object) error) error {
+//	before := func(ctx context.Context, visit func(objectdiff.Object) error) error {
 //		return backup.Each(ctx, "", func(o objects.Object) error {
-//			return visit(gap.Object{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
+//			return visit(objectdiff.Object{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 //		})
 //	}
-//	csv := gap.NewCSV(file)
-//	sum, err := gap.Compare(ctx, before, after, csv.Change)
+//	csv := objectdiff.NewCSV(file)
+//	sum, err := objectdiff.Compare(ctx, before, after, csv.Change)
 package objectdiff
 
 import (
@@ -24,38 +23,38 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Object is one object of a stream, or any other key of etcd.
+// Object is one etcd key in a stream, usually a Kubernetes object.
 type Object struct {
 	Key []byte
-	// Value is what is stored. Two encrypted values count as the same only if they
-	// are so byte for byte; decrypted ones tell more.
+	// Value is the stored value. Encrypted values are equal only if their bytes are, so decrypt them
+	// if possible.
 	Value []byte
-	// CreateRevision is 0 where a source knows none.
+	// CreateRevision is 0 if the source does not know it.
 	CreateRevision, ModRevision, Version, Lease int64
-	// Unreadable says why there is no value. Such an object is the same on both sides
-	// if its revisions and checksums are.
+	// Unreadable explains why there is no value. Such an object is unchanged if its revisions and
+	// checksums match.
 	Unreadable error
 	// Checksum is the checksum of the value as etcd stores it, or 0 if that is unknown.
 	Checksum uint32
 }
 
-// Stream visits objects in ascending byte order of their keys. They are valid during
-// the visit only. An error of visit ends it and is returned, also wrapped.
+// Stream calls visit for each object in ascending key order. An object is valid only during the
+// call. An error from visit must stop the stream and be returned, possibly wrapped.
 type Stream func(ctx context.Context, visit func(Object) error) error
 
-// Compare calls visit for every key that is not the same in a and b, in the order of
-// keys, and sums up. An error of visit ends the comparison and is returned as it is. So
-// does an error of a stream: what it did not show must not be taken for deleted.
+// Compare calls visit, in key order, for every key that differs between a and b, and returns a
+// summary. An error from visit stops the comparison and is returned unchanged. An error from a
+// stream also stops it, so that the objects it did not deliver are not reported as deleted.
 func Compare(ctx context.Context, a, b Stream, visit func(Change) error) (Summary, error) {
 	s := Summary{resources: map[string]*Count{}}
-	left, right := pull(ctx, a), pull(ctx, b)
+	left, right := newCursor(ctx, a), newCursor(ctx, b)
 	defer left.stop()
 	defer right.stop()
 	left.step()
 	right.step()
 	for (left.head != nil || right.head != nil) && left.err == nil && right.err == nil {
-		kind, same := meet(left.head, right.head)
-		s.note(kind, same, left.head, right.head)
+		kind, same := compareHeads(left.head, right.head)
+		s.countKeys(kind, same, left.head, right.head)
 		if !same {
 			change := describe(kind, left.head, right.head)
 			s.count(change)
@@ -70,21 +69,21 @@ func Compare(ctx context.Context, a, b Stream, visit func(Change) error) (Summar
 			right.step()
 		}
 	}
-	s.settle()
+	s.sortResources()
 	return s, errors.Join(left.err, right.err)
 }
 
-// meet compares what stands at the head of the two streams. The kind tells on which
-// side the lesser key is.
-func meet(a, b *Object) (k Kind, same bool) {
+// compareHeads compares the current objects of the two streams. It returns Deleted if a's key comes
+// first, Created if b's does, and otherwise Changed together with whether the objects are equal.
+func compareHeads(a, b *Object) (k Kind, same bool) {
 	switch {
 	case b == nil || (a != nil && bytes.Compare(a.Key, b.Key) < 0):
 		return Deleted, false
 	case a == nil || bytes.Compare(a.Key, b.Key) > 0:
 		return Created, false
 	}
-	anew := a.CreateRevision != b.CreateRevision && a.CreateRevision > 0 && b.CreateRevision > 0
-	if anew || a.Lease != b.Lease {
+	recreated := a.CreateRevision != b.CreateRevision && a.CreateRevision > 0 && b.CreateRevision > 0
+	if recreated || a.Lease != b.Lease {
 		return Changed, false
 	}
 	if a.Unreadable != nil || b.Unreadable != nil {
@@ -94,8 +93,8 @@ func meet(a, b *Object) (k Kind, same bool) {
 	return Changed, bytes.Equal(a.Value, b.Value)
 }
 
-// pulled is one side while it is read: head is nil at its end.
-type pulled struct {
+// cursor iterates over one stream. head is nil at the end.
+type cursor struct {
 	head *Object
 	last []byte
 	next func() (Object, bool)
@@ -105,8 +104,8 @@ type pulled struct {
 
 var errStopped = i18n.Errorf("stopped")
 
-func pull(ctx context.Context, stream Stream) *pulled {
-	p := &pulled{}
+func newCursor(ctx context.Context, stream Stream) *cursor {
+	p := &cursor{}
 	p.next, p.stop = iter.Pull(func(yield func(Object) bool) {
 		err := stream(ctx, func(o Object) error {
 			if !yield(o) {
@@ -121,8 +120,8 @@ func pull(ctx context.Context, stream Stream) *pulled {
 	return p
 }
 
-// step moves on.
-func (p *pulled) step() {
+// step advances to the next object and checks the key order.
+func (p *cursor) step() {
 	o, ok := p.next()
 	if !ok {
 		p.head = nil

@@ -8,21 +8,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Document is a whole comparison.
+// Document is the result of comparing two snapshots.
 type Document struct {
-	// Changes are in byte order of their keys; none with --summary.
+	// Changes lists the differences in key order. It is empty with --summary.
 	Changes []Change `json:"changes"`
 	Summary Summary  `json:"summary"`
 }
 
-// JSON writes a comparison as one JSON object: its kind, the changes as they
-// come, and the summary. The zero value is not usable; call NewJSON.
+// JSON writes a comparison as one JSON object, streaming the changes before the summary. Use
+// NewJSON to create one.
 type JSON struct {
 	w     io.Writer
 	begun bool
 }
 
-// NewJSON makes a writer to w.
+// NewJSON returns a JSON that writes to w.
 func NewJSON(w io.Writer) *JSON { return &JSON{w: w} }
 
 // Change writes one element of the list.
@@ -47,7 +47,7 @@ func (j *JSON) open() error {
 	return err
 }
 
-// Summary ends the object.
+// Summary writes the summary and closes the object.
 func (j *JSON) Summary(s Summary) error {
 	if err := j.open(); err != nil {
 		return err

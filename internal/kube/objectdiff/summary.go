@@ -5,53 +5,55 @@ import (
 	"slices"
 )
 
-// Count is how many keys of one resource differ.
+// Count is the number of changed keys of one resource.
 type Count struct {
-	// Resource is that of the keys, "(other)" for keys outside /registry.
+	// Resource is the resource name in the keys, or "(other)" for keys outside /registry.
 	Resource string `json:"resource"`
 	Created  int64  `json:"created"`
 	Changed  int64  `json:"changed"`
 	Deleted  int64  `json:"deleted"`
 }
 
-// Other is the Resource of keys that are no Kubernetes objects.
+// Other is the Resource of keys that are not Kubernetes objects.
 const Other = "(other)"
 
-// Side names one of the two that are compared, at a revision.
+// Side identifies one of the two compared sources and its revision.
 type Side struct {
 	Path     string `json:"path"`
 	Revision int64  `json:"revision"`
 }
 
-// Summary sums up a comparison.
+// Summary holds the totals of a comparison.
 type Summary struct {
-	// A and B are for the caller of Compare to fill in.
+	// A and B identify the compared sources.
+	//
+	// The caller of Compare sets them.
 	A Side `json:"a"`
 	B Side `json:"b"`
-	// KeysA and KeysB are the live keys of each side, Same those that are
-	// equal in value on both.
+	// KeysA and KeysB are the numbers of live keys on each side. Same is the number with equal values
+	// on both.
 	KeysA int64 `json:"keysA"`
 	KeysB int64 `json:"keysB"`
 	Same  int64 `json:"same"`
-	// Rewritten counts those of Same whose modification revision differs:
-	// written again with the value they had.
+	// Rewritten counts the keys in Same that have different mod revisions, because they were written
+	// again with the same value.
 	Rewritten int64 `json:"rewritten"`
 	Created   int64 `json:"created"`
 	Changed   int64 `json:"changed"`
 	Deleted   int64 `json:"deleted"`
-	// Routine counts the changes that nobody has to make good.
+	// Routine counts the changes that Kubernetes makes on its own, which do not need to be restored.
 	Routine int64 `json:"routine"`
-	// Resources are the counts by resource, in byte order.
+	// Resources lists the counts per resource, sorted by name.
 	Resources []Count `json:"resources"`
 
 	resources map[string]*Count
 }
 
-// Equal tells whether both sides hold the same objects.
+// Equal reports whether both sides have the same objects.
 func (s Summary) Equal() bool { return s.Created+s.Changed+s.Deleted == 0 }
 
-// note counts the keys that were met.
-func (s *Summary) note(kind Kind, same bool, a, b *Object) {
+// countKeys updates the key totals for one step of the comparison.
+func (s *Summary) countKeys(kind Kind, same bool, a, b *Object) {
 	if kind != Created {
 		s.KeysA++
 	}
@@ -92,7 +94,7 @@ func (s *Summary) count(c Change) {
 	}
 }
 
-func (s *Summary) settle() {
+func (s *Summary) sortResources() {
 	for _, name := range slices.Sorted(maps.Keys(s.resources)) {
 		s.Resources = append(s.Resources, *s.resources[name])
 	}

@@ -8,20 +8,27 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Text writes a comparison for people, change by change as they come. The zero
-// value is not usable; call NewText.
+// Text writes a comparison in human-readable form, streaming the changes. Use NewText to create one.
 type Text struct {
 	w        io.Writer
+	lang     i18n.Language
 	resource string
 	begun    bool
 }
 
-// NewText makes a writer to w.
-func NewText(w io.Writer) *Text { return &Text{w: w} }
+// NewText returns a Text that writes to w in English.
+func NewText(w io.Writer) *Text { return &Text{w: w, lang: i18n.English} }
 
-// Change writes one line, and a heading before the first of a resource.
+// In sets the output language and returns t.
+func (t *Text) In(lang i18n.Language) *Text {
+	t.lang = lang
+	return t
+}
+
+// Change writes one line, preceded by a heading if it is the first change of its resource.
 func (t *Text) Change(c Change) error {
 	resource := c.Resource
 	if resource == "" {
@@ -33,7 +40,7 @@ func (t *Text) Change(c Change) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(t.w, "  %s %-48s %s\n", sign(c.Kind), c.label(), cluster.PrintableLine(c.detail()))
+	_, err := fmt.Fprintf(t.w, "  %s %-48s %s\n", sign(c.Kind), c.label(), cluster.PrintableLine(c.detail().In(t.lang)))
 	return err
 }
 
@@ -47,7 +54,7 @@ func sign(k Kind) string {
 	return "~"
 }
 
-// label names the object within its resource.
+// label returns the object's name within its resource.
 func (c Change) label() string {
 	switch {
 	case c.Resource == "":
@@ -58,49 +65,49 @@ func (c Change) label() string {
 	return cluster.PrintableKey(c.Namespace + "/" + c.Name)
 }
 
-// detail tells revisions and times.
-func (c Change) detail() string {
-	var parts []string
+// detail describes the revisions, times and images of a change.
+func (c Change) detail() i18n.Text {
+	var parts []i18n.Text
 	switch {
-	case c.newest().ModRevision == 0: // of a witness that is no etcd
+	case c.newest().ModRevision == 0: // the source is not etcd, so it has no revisions
 		if c.Kind == Changed && c.A.UID != c.B.UID {
-			parts = append(parts, "created anew")
+			parts = append(parts, i18n.Textf("recreated"))
 		}
 	case c.A == nil:
-		parts = append(parts, fmt.Sprintf("revision %d", c.B.ModRevision))
+		parts = append(parts, i18n.Textf("revision %d", c.B.ModRevision))
 	case c.B == nil:
-		parts = append(parts, fmt.Sprintf("revision %d", c.A.ModRevision))
+		parts = append(parts, i18n.Textf("revision %d", c.A.ModRevision))
 	default:
-		parts = append(parts, fmt.Sprintf("revision %d -> %d", c.A.ModRevision, c.B.ModRevision))
+		parts = append(parts, i18n.Textf("revision %d -> %d", c.A.ModRevision, c.B.ModRevision))
 		if c.A.CreateRevision != c.B.CreateRevision {
-			parts = append(parts, "created anew")
+			parts = append(parts, i18n.Textf("recreated"))
 		}
 		if c.A.Lease != c.B.Lease {
-			parts = append(parts, "another lease")
+			parts = append(parts, i18n.Textf("lease changed"))
 		}
 	}
 	v := c.newest()
 	switch {
 	case v.Unreadable != "":
-		parts = append(parts, "unreadable")
+		parts = append(parts, i18n.Textf("unreadable"))
 	case v.Encrypted != "":
-		parts = append(parts, "encrypted ("+v.Encrypted+")")
+		parts = append(parts, i18n.Textf("encrypted (%s)", v.Encrypted))
 	case !v.Created.IsZero():
-		parts = append(parts, "created "+v.Created.Format(time.RFC3339))
+		parts = append(parts, i18n.Textf("created %s", v.Created.Format(time.RFC3339)))
 	}
 	if v.Written.After(v.Created) {
-		parts = append(parts, "written "+v.Written.Format(time.RFC3339))
+		parts = append(parts, i18n.Textf("written %s", v.Written.Format(time.RFC3339)))
 	}
 	if c.SameSpec {
-		parts = append(parts, "spec as before")
+		parts = append(parts, i18n.Textf("spec unchanged"))
 	}
-	if i := c.images(); i != "" {
-		parts = append(parts, i)
+	if images := c.images(); !images.IsZero() {
+		parts = append(parts, images)
 	}
-	return strings.Join(parts, ", ")
+	return i18n.Join(parts, ", ")
 }
 
-// newest is the object as it was last: in B, or in A if B lacks it.
+// newest returns the state in B, or in A if the key was deleted.
 func (c Change) newest() *Version {
 	if c.B != nil {
 		return c.B
@@ -108,49 +115,54 @@ func (c Change) newest() *Version {
 	return c.A
 }
 
-// images names the images, and both sides' where they differ.
-func (c Change) images() string {
-	list := func(v *Version) string {
+// images describes the container images, showing both sides if they differ.
+func (c Change) images() i18n.Text {
+	list := func(v *Version) i18n.Text {
 		if len(v.Images) == 0 {
-			return "none"
+			return i18n.Textf("none")
 		}
-		return strings.Join(v.Images, " ")
+		return i18n.Verbatim(strings.Join(v.Images, " "))
 	}
 	newest := c.newest()
 	switch {
 	case c.A != nil && c.B != nil && !slices.Equal(c.A.Images, c.B.Images):
-		return "images " + list(c.A) + " -> " + list(c.B)
+		return i18n.Textf("images %s -> %s", list(c.A), list(c.B))
 	case len(newest.Images) > 0:
-		return "images " + list(newest)
+		return i18n.Textf("images %s", list(newest))
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// label names a side, with its revision if it has one.
-func (s Side) label() string {
+// label returns the side's path, and its revision if it has one.
+func (s Side) label() i18n.Text {
 	if s.Revision == 0 {
-		return cluster.PrintableLine(s.Path)
+		return i18n.Verbatim(cluster.PrintableLine(s.Path))
 	}
-	return fmt.Sprintf("%s at revision %d", cluster.PrintableLine(s.Path), s.Revision)
+	return i18n.Textf("%s at revision %d", cluster.PrintableLine(s.Path), s.Revision)
 }
 
 // Summary writes the counts.
 func (t *Text) Summary(s Summary) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "A: %s, %d keys\nB: %s, %d keys\n", s.A.label(), s.KeysA, s.B.label(), s.KeysB)
+	line := func(text i18n.Text) { b.WriteString(text.In(t.lang) + "\n") }
+	line(i18n.Textf("A: %s, %d keys", s.A.label(), s.KeysA))
+	line(i18n.Textf("B: %s, %d keys", s.B.label(), s.KeysB))
 	if len(s.Resources) > 0 {
-		fmt.Fprintf(&b, "\n  %-44s %9s %9s %9s\n", "RESOURCE", "CREATED", "CHANGED", "DELETED")
+		b.WriteString("\n")
+		line(i18n.Textf("  RESOURCE                                       CREATED   CHANGED   DELETED"))
 		for _, n := range s.Resources {
 			fmt.Fprintf(&b, "  %-44s %9d %9d %9d\n", cluster.PrintableLine(n.Resource), n.Created, n.Changed, n.Deleted)
 		}
 	}
-	fmt.Fprintf(&b, "\nB has %d keys that A has not, lacks %d that A has, and differs in %d; %d are the same", s.Created, s.Deleted, s.Changed, s.Same)
+	b.WriteString("\n")
 	if s.Rewritten > 0 {
-		fmt.Fprintf(&b, " (%d of them written again with the same value)", s.Rewritten)
+		line(i18n.Textf("From A to B: %d keys created, %d deleted, %d changed, %d unchanged (%d of them rewritten with the same value).",
+			s.Created, s.Deleted, s.Changed, s.Same, s.Rewritten))
+	} else {
+		line(i18n.Textf("From A to B: %d keys created, %d deleted, %d changed, %d unchanged.", s.Created, s.Deleted, s.Changed, s.Same))
 	}
-	b.WriteString(".\n")
 	if s.Routine > 0 {
-		fmt.Fprintf(&b, "%d of the changes are routine: Kubernetes makes them again by itself.\n", s.Routine)
+		line(i18n.Textf("%d of the changes are routine: Kubernetes will make them again on its own.", s.Routine))
 	}
 	_, err := io.WriteString(t.w, b.String())
 	return err

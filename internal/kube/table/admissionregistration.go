@@ -13,24 +13,24 @@ func admissionregistration() map[string]Kind {
 		text("ParamRef", "ParamRef indicates the param resource which sets the configuration param"), age(),
 	}
 	return map[string]Kind{
-		"MutatingWebhookConfiguration": kind(func(o *admissionv1.MutatingWebhookConfiguration, now moment) []any {
+		"MutatingWebhookConfiguration": kind(func(o *admissionv1.MutatingWebhookConfiguration, now clock) []any {
 			return []any{o.Name, int64(len(o.Webhooks)), now.age(o.ObjectMeta)}
 		}, webhooks...),
-		"ValidatingWebhookConfiguration": kind(func(o *admissionv1.ValidatingWebhookConfiguration, now moment) []any {
+		"ValidatingWebhookConfiguration": kind(func(o *admissionv1.ValidatingWebhookConfiguration, now clock) []any {
 			return []any{o.Name, int64(len(o.Webhooks)), now.age(o.ObjectMeta)}
 		}, webhooks...),
-		"ValidatingAdmissionPolicy": kind(func(o *admissionv1.ValidatingAdmissionPolicy, now moment) []any {
+		"ValidatingAdmissionPolicy": kind(func(o *admissionv1.ValidatingAdmissionPolicy, now clock) []any {
 			return []any{o.Name, int64(len(o.Spec.Validations)), parameters(o.Spec.ParamKind), now.age(o.ObjectMeta)}
 		}, name(), number("Validations", "Validations indicates the number of validation rules defined in this configuration"), parameterKind, age()),
-		"MutatingAdmissionPolicy": kind(func(o *admissionv1.MutatingAdmissionPolicy, now moment) []any {
+		"MutatingAdmissionPolicy": kind(func(o *admissionv1.MutatingAdmissionPolicy, now clock) []any {
 			return []any{o.Name, int64(len(o.Spec.Mutations)), parameters(o.Spec.ParamKind), now.age(o.ObjectMeta)}
 		}, name(), number("Mutations", "Mutation indicates the number of mutations rules defined in this configuration"), parameterKind, age()),
-		"ValidatingAdmissionPolicyBinding": kind(func(o *admissionv1.ValidatingAdmissionPolicyBinding, now moment) []any {
-			p := given(o.Spec.ParamRef, admissionv1.ParamRef{})
+		"ValidatingAdmissionPolicyBinding": kind(func(o *admissionv1.ValidatingAdmissionPolicyBinding, now clock) []any {
+			p := deref(o.Spec.ParamRef, admissionv1.ParamRef{})
 			return []any{o.Name, o.Spec.PolicyName, parameter(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
 		}, bindings...),
-		"MutatingAdmissionPolicyBinding": kind(func(o *admissionv1.MutatingAdmissionPolicyBinding, now moment) []any {
-			p := given(o.Spec.ParamRef, admissionv1.ParamRef{})
+		"MutatingAdmissionPolicyBinding": kind(func(o *admissionv1.MutatingAdmissionPolicyBinding, now clock) []any {
+			p := deref(o.Spec.ParamRef, admissionv1.ParamRef{})
 			return []any{o.Name, o.Spec.PolicyName, parameter(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
 		}, bindings...),
 	}
@@ -43,7 +43,7 @@ func parameters(k *admissionv1.ParamKind) string {
 	return k.APIVersion + "/" + k.Kind
 }
 
-// parameter names the object that a policy is used with, or what selects it.
+// parameter formats a policy binding's parameter reference, which is a name or a selector.
 func parameter(namespace, name string, selector *metav1.LabelSelector) string {
 	switch {
 	case name != "" && namespace != "":

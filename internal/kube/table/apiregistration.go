@@ -2,7 +2,7 @@ package table
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// apiService is what is shown of an APIService (k8s.io/kube-aggregator
+// apiService holds the displayed fields of an APIService (k8s.io/kube-aggregator
 // pkg/registry/apiservice/etcd).
 type apiService struct {
 	metav1.ObjectMeta `json:"metadata"`
@@ -19,7 +19,7 @@ type apiService struct {
 
 func apiregistration() map[string]Kind {
 	return map[string]Kind{
-		"APIService": kind(func(o *apiService, now moment) []any {
+		"APIService": kind(func(o *apiService, now clock) []any {
 			service, available := "Local", "Unknown"
 			if s := o.Spec.Service; s != nil {
 				service = s.Namespace + "/" + s.Name

@@ -9,12 +9,12 @@ import (
 func apiserverinternal() map[string]Kind {
 	status := internalv1alpha1.StorageVersionStatus{}
 	return map[string]Kind{
-		"StorageVersion": kind(func(o *internalv1alpha1.StorageVersion, now moment) []any {
+		"StorageVersion": kind(func(o *internalv1alpha1.StorageVersion, now clock) []any {
 			var versions []string
 			for _, v := range o.Status.StorageVersions {
 				versions = append(versions, v.APIServerID+"="+v.EncodingVersion)
 			}
-			return []any{o.Name, given(o.Status.CommonEncodingVersion, "<unset>"), cmp.Or(first(3, versions, ","), "<unset>"), now.age(o.ObjectMeta)}
+			return []any{o.Name, deref(o.Status.CommonEncodingVersion, "<unset>"), cmp.Or(joinFirst(3, versions, ","), "<unset>"), now.age(o.ObjectMeta)}
 		}, name(), text("CommonEncodingVersion", doc(status, "commonEncodingVersion")), text("StorageVersions", doc(status, "storageVersions")), age()),
 	}
 }

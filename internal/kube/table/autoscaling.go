@@ -12,7 +12,7 @@ func autoscaling() map[string]Kind {
 	scaleName.Format = ""
 	return map[string]Kind{
 		"HorizontalPodAutoscaler": autoscalers(),
-		"Scale": kind(func(o *autoscalingv1.Scale, now moment) []any {
+		"Scale": kind(func(o *autoscalingv1.Scale, now clock) []any {
 			return []any{o.Name, int64(o.Spec.Replicas), int64(o.Status.Replicas), now.age(o.ObjectMeta)}
 		}, scaleName, number("Desired", doc(autoscalingv1.ScaleSpec{}, "replicas")), number("Available", doc(autoscalingv1.ScaleStatus{}, "replicas")), age()),
 	}
@@ -20,7 +20,7 @@ func autoscaling() map[string]Kind {
 
 func autoscalers() Kind {
 	spec := autoscalingv2.HorizontalPodAutoscalerSpec{}
-	k := kindOf(readAutoscaler, func(o *autoscalingv2.HorizontalPodAutoscaler, now moment) []any {
+	k := kindOf(readAutoscaler, func(o *autoscalingv2.HorizontalPodAutoscaler, now clock) []any {
 		least := "<unset>"
 		if o.Spec.MinReplicas != nil {
 			least = fmt.Sprint(*o.Spec.MinReplicas)
@@ -31,7 +31,7 @@ func autoscalers() Kind {
 		}
 	}, name(), text("Reference", doc(spec, "scaleTargetRef")), text("Targets", doc(spec, "metrics")), text("MinPods", doc(spec, "minReplicas")),
 		text("MaxPods", doc(spec, "maxReplicas")), text("Replicas", doc(autoscalingv2.HorizontalPodAutoscalerStatus{}, "currentReplicas")), age())
-	k.hidden = "autoscaling.alpha.kubernetes.io/"
+	k.hiddenPrefix = "autoscaling.alpha.kubernetes.io/"
 	return k
 }
 
@@ -47,11 +47,11 @@ func scalingTargets(o *autoscalingv2.HorizontalPodAutoscaler) string {
 		}
 		all = append(all, scalingTarget(m, now))
 	}
-	return first(2, all, ", ")
+	return joinFirst(2, all, ", ")
 }
 
-// scalingTarget is one metric as "current/target". What is measured counts only if it is
-// a metric of the same type.
+// scalingTarget formats one metric as "current/target". The current value is used only if it is for
+// the same metric type.
 func scalingTarget(m autoscalingv2.MetricSpec, now autoscalingv2.MetricStatus) string {
 	var current *autoscalingv2.MetricValueStatus
 	switch {
@@ -84,7 +84,7 @@ func scalingTarget(m autoscalingv2.MetricSpec, now autoscalingv2.MetricStatus) s
 	return "<unknown type>"
 }
 
-// amount shows a metric that counts as a whole, or per pod.
+// amount formats a metric whose target is either a total or an average per Pod.
 func amount(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
 	now := "<unknown>"
 	if target.AverageValue == nil {
@@ -99,8 +99,7 @@ func amount(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValu
 	return now + "/" + target.AverageValue.String() + " (avg)"
 }
 
-// average shows a metric that is per pod: as a quantity, or in percent of what the pods
-// request.
+// average formats a per-Pod metric, either as a quantity or as a percentage of the Pods' requests.
 func average(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
 	now, want := "<unknown>", "<auto>"
 	if target.AverageValue != nil {

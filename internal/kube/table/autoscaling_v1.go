@@ -8,9 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// readAutoscaler reads both versions. The first, in which older API servers store, has
-// fields for the CPU only; all other metrics are in annotations
-// (k8s.io/kubernetes pkg/apis/autoscaling/v1/conversion.go).
+// readAutoscaler accepts both autoscaling/v1 and v2. Older API servers store v1, which has fields
+// only for CPU and keeps all other metrics in annotations (k8s.io/kubernetes
+// pkg/apis/autoscaling/v1/conversion.go).
 func readAutoscaler(obj runtime.Object) (*autoscalingv2.HorizontalPodAutoscaler, error) {
 	_, old := obj.(*autoscalingv1.HorizontalPodAutoscaler)
 	if !old && obj.GetObjectKind().GroupVersionKind().Version != "v1" {
@@ -30,12 +30,12 @@ func autoscalerOfV1(o *autoscalingv1.HorizontalPodAutoscaler) *autoscalingv2.Hor
 	out.Status.CurrentReplicas = o.Status.CurrentReplicas
 	var metrics []autoscalingv1.MetricSpec
 	var current []autoscalingv1.MetricStatus
-	// API servers pass over an annotation that they cannot read, too.
+	// API servers also ignore an invalid annotation.
 	_ = json.Unmarshal([]byte(o.Annotations["autoscaling.alpha.kubernetes.io/metrics"]), &metrics)
 	_ = json.Unmarshal([]byte(o.Annotations["autoscaling.alpha.kubernetes.io/current-metrics"]), &current)
 	cpu := o.Spec.TargetCPUUtilizationPercentage
 	if cpu == nil && len(metrics) == 0 {
-		cpu = new(int32(80)) // what controllers have always gone by
+		cpu = new(int32(80)) // the default target
 	}
 	if cpu != nil {
 		metrics = append(metrics, autoscalingv1.MetricSpec{Resource: &autoscalingv1.ResourceMetricSource{Name: "cpu", TargetAverageUtilization: cpu}})

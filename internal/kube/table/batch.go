@@ -13,22 +13,22 @@ func batch() map[string]Kind {
 	spec, status := batchv1.CronJobSpec{}, batchv1.CronJobStatus{}
 	selector := wide(text("Selector", doc(batchv1.JobSpec{}, "selector")))
 	return map[string]Kind{
-		"Job": kind(func(o *batchv1.Job, now moment) []any {
+		"Job": kind(func(o *batchv1.Job, now clock) []any {
 			return append([]any{o.Name, jobStatus(o), completions(o), jobDuration(o, now.now), now.age(o.ObjectMeta)},
 				template(o.Spec.Template, o.Spec.Selector)...)
 		}, name(), text("Status", "Status of the job."), text("Completions", doc(batchv1.JobStatus{}, "succeeded")),
 			text("Duration", "Time required to complete the job."), age(), wide(containerNames()), wide(containerImages()), selector),
-		"CronJob": kind(func(o *batchv1.CronJob, now moment) []any {
+		"CronJob": kind(func(o *batchv1.CronJob, now clock) []any {
 			last := "<none>"
 			if o.Status.LastScheduleTime != nil {
 				last = now.since(o.Status.LastScheduleTime.Time)
 			}
 			suspended := "False"
-			if given(o.Spec.Suspend, false) {
+			if deref(o.Spec.Suspend, false) {
 				suspended = "True"
 			}
 			return append([]any{
-				o.Name, o.Spec.Schedule, given(o.Spec.TimeZone, "<none>"), suspended, int64(len(o.Status.Active)), last, now.age(o.ObjectMeta),
+				o.Name, o.Spec.Schedule, deref(o.Spec.TimeZone, "<none>"), suspended, int64(len(o.Status.Active)), last, now.age(o.ObjectMeta),
 			}, template(o.Spec.JobTemplate.Spec.Template, o.Spec.JobTemplate.Spec.Selector)...)
 		}, name(), text("Schedule", doc(spec, "schedule")), text("Timezone", doc(spec, "timeZone")), flag("Suspend", doc(spec, "suspend")),
 			number("Active", doc(status, "active")), text("Last Schedule", doc(status, "lastScheduleTime")), age(),
@@ -62,13 +62,13 @@ func completions(o *batchv1.Job) string {
 	if o.Spec.Completions != nil {
 		return fmt.Sprintf("%d/%d", o.Status.Succeeded, *o.Spec.Completions)
 	}
-	if parallel := given(o.Spec.Parallelism, 0); parallel > 1 {
+	if parallel := deref(o.Spec.Parallelism, 0); parallel > 1 {
 		return fmt.Sprintf("%d/1 of %d", o.Status.Succeeded, parallel)
 	}
 	return fmt.Sprintf("%d/1", o.Status.Succeeded)
 }
 
-// jobDuration is how long a job has taken, or takes until now.
+// jobDuration returns how long a Job ran or, if it has not completed, how long it has run until end.
 func jobDuration(o *batchv1.Job, end time.Time) string {
 	if o.Status.StartTime == nil {
 		return ""

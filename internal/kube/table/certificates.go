@@ -13,7 +13,7 @@ import (
 func certificates() map[string]Kind {
 	spec, pod := certificatesv1beta1.CertificateSigningRequestSpec{}, certificatesv1beta1.PodCertificateRequestSpec{}
 	return map[string]Kind{
-		"CertificateSigningRequest": kind(func(o *certificatesv1.CertificateSigningRequest, now moment) []any {
+		"CertificateSigningRequest": kind(func(o *certificatesv1.CertificateSigningRequest, now clock) []any {
 			lasts := "<none>"
 			if s := o.Spec.ExpirationSeconds; s != nil {
 				lasts = duration.HumanDuration(time.Duration(*s) * time.Second)
@@ -22,10 +22,10 @@ func certificates() map[string]Kind {
 		}, name(), age(), text("SignerName", doc(spec, "signerName")), text("Requestor", doc(spec, "request")),
 			text("RequestedDuration", doc(spec, "expirationSeconds")),
 			text("Condition", doc(certificatesv1beta1.CertificateSigningRequestStatus{}, "conditions"))),
-		"ClusterTrustBundle": kind(func(o *certificatesv1beta1.ClusterTrustBundle, _ moment) []any {
+		"ClusterTrustBundle": kind(func(o *certificatesv1beta1.ClusterTrustBundle, _ clock) []any {
 			return []any{o.Name, cmp.Or(o.Spec.SignerName, "<none>")}
 		}, name(), text("SignerName", doc(certificatesv1beta1.ClusterTrustBundleSpec{}, "signerName"))),
-		"PodCertificateRequest": kind(func(o *certificatesv1beta1.PodCertificateRequest, _ moment) []any {
+		"PodCertificateRequest": kind(func(o *certificatesv1beta1.PodCertificateRequest, _ clock) []any {
 			return []any{
 				o.Name, o.Spec.PodName, o.Spec.ServiceAccountName, string(o.Spec.NodeName), o.Spec.SignerName, podRequestState(o),
 				labels.FormatLabels(o.Spec.UnverifiedUserAnnotations),

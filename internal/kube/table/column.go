@@ -29,41 +29,41 @@ func flag(name, description string) column {
 	return column{Name: name, Type: "boolean", Description: description}
 }
 
-// wide is a column that kubectl shows with "-o wide" only.
+// wide marks a column that kubectl shows only with "-o wide".
 func wide(c column) column {
 	c.Priority = 1
 	return c
 }
 
-// doc is what the API's documentation says of a field. Where the linked types say it
-// in other words than Kubernetes 1.36, the column has that text itself.
+// doc returns the API documentation of a field. Columns whose text in Kubernetes 1.36 differs from
+// the linked types spell it out instead.
 func doc(of interface{ SwaggerDoc() map[string]string }, field string) string {
 	return of.SwaggerDoc()[field]
 }
 
-// moment is when a table is made.
-type moment struct{ now time.Time }
+// clock holds the time against which ages are computed.
+type clock struct{ now time.Time }
 
-// since tells in words for people how long ago t was.
-func (m moment) since(t time.Time) string {
+// since returns the time since t in human-readable form.
+func (m clock) since(t time.Time) string {
 	if t.IsZero() {
 		return "<unknown>"
 	}
 	return duration.HumanDuration(m.now.Sub(t))
 }
 
-func (m moment) age(o metav1.ObjectMeta) string { return m.since(o.CreationTimestamp.Time) }
+func (m clock) age(o metav1.ObjectMeta) string { return m.since(o.CreationTimestamp.Time) }
 
-// given is what a pointer leads to, or otherwise when it is nil.
-func given[T any](p *T, otherwise T) T {
+// deref returns *p, or otherwise if p is nil.
+func deref[T any](p *T, otherwise T) T {
 	if p == nil {
 		return otherwise
 	}
 	return *p
 }
 
-// first joins the first few of some texts and counts the others.
-func first(few int, all []string, separator string) string {
+// joinFirst joins the first few elements of all, and appends the number of remaining ones.
+func joinFirst(few int, all []string, separator string) string {
 	if len(all) <= few {
 		return strings.Join(all, separator)
 	}

@@ -16,16 +16,16 @@ func core() map[string]Kind {
 		"Pod": pods(), "Node": nodes(), "Service": services(), "Endpoints": endpoints(), "Event": events(),
 		"PersistentVolume": volumes(), "PersistentVolumeClaim": claims(),
 		"PodTemplate": podTemplates(), "ReplicationController": replicationControllers(),
-		"Namespace": kind(func(o *corev1.Namespace, now moment) []any {
+		"Namespace": kind(func(o *corev1.Namespace, now clock) []any {
 			return []any{o.Name, string(o.Status.Phase), now.age(o.ObjectMeta)}
 		}, name(), text("Status", "The status of the namespace"), age()),
-		"Secret": kind(func(o *corev1.Secret, now moment) []any {
+		"Secret": kind(func(o *corev1.Secret, now clock) []any {
 			return []any{o.Name, string(o.Type), int64(len(o.Data)), now.age(o.ObjectMeta)}
 		}, name(), text("Type", doc(corev1.Secret{}, "type")), text("Data", doc(corev1.Secret{}, "data")), age()),
-		"ConfigMap": kind(func(o *corev1.ConfigMap, now moment) []any {
+		"ConfigMap": kind(func(o *corev1.ConfigMap, now clock) []any {
 			return []any{o.Name, int64(len(o.Data) + len(o.BinaryData)), now.age(o.ObjectMeta)}
 		}, name(), text("Data", doc(corev1.ConfigMap{}, "data")), age()),
-		"ServiceAccount": kind(func(o *corev1.ServiceAccount, now moment) []any {
+		"ServiceAccount": kind(func(o *corev1.ServiceAccount, now clock) []any {
 			return []any{o.Name, now.age(o.ObjectMeta)}
 		}, name(), age()),
 		"ResourceQuota": kind(quotaCells, name(),
@@ -36,7 +36,7 @@ func core() map[string]Kind {
 	}
 }
 
-func quotaCells(o *corev1.ResourceQuota, now moment) []any {
+func quotaCells(o *corev1.ResourceQuota, now clock) []any {
 	var requests, limits []string
 	for _, r := range slices.Sorted(maps.Keys(o.Status.Hard)) {
 		used, hard := o.Status.Used[r], o.Status.Hard[r]
@@ -50,7 +50,7 @@ func quotaCells(o *corev1.ResourceQuota, now moment) []any {
 	return []any{o.Name, strings.Join(requests, ", "), strings.Join(limits, ", "), now.age(o.ObjectMeta)}
 }
 
-func componentCells(o *corev1.ComponentStatus, _ moment) []any {
+func componentCells(o *corev1.ComponentStatus, _ clock) []any {
 	for _, c := range o.Conditions {
 		if c.Type != corev1.ComponentHealthy {
 			continue
@@ -65,7 +65,7 @@ func componentCells(o *corev1.ComponentStatus, _ moment) []any {
 }
 
 func podTemplates() Kind {
-	return kind(func(o *corev1.PodTemplate, _ moment) []any {
+	return kind(func(o *corev1.PodTemplate, _ clock) []any {
 		names, images := containers(o.Template)
 		return []any{o.Name, names, images, labels.FormatLabels(o.Template.Labels)}
 	}, name(), containerNames(), containerImages(), text("Pod Labels", "The labels for the pod template."))
@@ -73,10 +73,10 @@ func podTemplates() Kind {
 
 func replicationControllers() Kind {
 	spec, status := corev1.ReplicationControllerSpec{}, corev1.ReplicationControllerStatus{}
-	return kind(func(o *corev1.ReplicationController, now moment) []any {
-		names, images := containers(given(o.Spec.Template, corev1.PodTemplateSpec{}))
+	return kind(func(o *corev1.ReplicationController, now clock) []any {
+		names, images := containers(deref(o.Spec.Template, corev1.PodTemplateSpec{}))
 		return []any{
-			o.Name, int64(given(o.Spec.Replicas, 1)), int64(o.Status.Replicas), int64(o.Status.ReadyReplicas), now.age(o.ObjectMeta),
+			o.Name, int64(deref(o.Spec.Replicas, 1)), int64(o.Status.Replicas), int64(o.Status.ReadyReplicas), now.age(o.ObjectMeta),
 			names, images, labels.FormatLabels(o.Spec.Selector),
 		}
 	}, name(), number("Desired", doc(spec, "replicas")), number("Current", doc(status, "replicas")), number("Ready", doc(status, "readyReplicas")),
@@ -91,7 +91,7 @@ func containerImages() column {
 	return text("Images", "Images referenced by each container in the template.")
 }
 
-// containers gives names and images of a template's containers.
+// containers returns the names and the images of a template's containers.
 func containers(t corev1.PodTemplateSpec) (names, images string) {
 	var n, i []string
 	for _, c := range t.Spec.Containers {
@@ -100,7 +100,7 @@ func containers(t corev1.PodTemplateSpec) (names, images string) {
 	return strings.Join(n, ","), strings.Join(i, ",")
 }
 
-// template is what the rows of workloads end with: containers, images and selector.
+// template returns the last cells of a workload's row: containers, images and selector.
 func template(t corev1.PodTemplateSpec, selector *metav1.LabelSelector) []any {
 	names, images := containers(t)
 	return []any{names, images, metav1.FormatLabelSelector(selector)}

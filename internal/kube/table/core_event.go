@@ -11,9 +11,9 @@ import (
 
 func events() Kind { return eventsOf(read[corev1.Event]) }
 
-// newerEvents shows events as events.k8s.io serves them. They are the stored ones of the
-// core group, so either form is taken.
-func newerEvents() Kind {
+// eventsV1 returns the table for events.k8s.io. Those Events are stored in the core group, so it
+// accepts either form.
+func eventsV1() Kind {
 	return eventsOf(func(obj runtime.Object) (*corev1.Event, error) {
 		if o, ok := obj.(*corev1.Event); ok {
 			return o, nil
@@ -22,7 +22,7 @@ func newerEvents() Kind {
 		if err != nil {
 			return nil, err
 		}
-		return inCore(e), nil
+		return toCoreEvent(e), nil
 	})
 }
 
@@ -35,8 +35,8 @@ func eventsOf(read func(runtime.Object) (*corev1.Event, error)) Kind {
 		wide(text("Count", doc(e, "count"))), wide(name()))
 }
 
-// inCore gives an event's form in the core group.
-func inCore(e *eventsv1.Event) *corev1.Event {
+// toCoreEvent converts an Event to the core group.
+func toCoreEvent(e *eventsv1.Event) *corev1.Event {
 	o := &corev1.Event{
 		ObjectMeta: e.ObjectMeta, InvolvedObject: e.Regarding, Reason: e.Reason, Message: e.Note, Type: e.Type,
 		Source: e.DeprecatedSource, FirstTimestamp: e.DeprecatedFirstTimestamp, LastTimestamp: e.DeprecatedLastTimestamp, Count: e.DeprecatedCount,
@@ -48,9 +48,9 @@ func inCore(e *eventsv1.Event) *corev1.Event {
 	return o
 }
 
-func eventCells(o *corev1.Event, now moment) []any {
+func eventCells(o *corev1.Event, now clock) []any {
 	start, last, count := o.FirstTimestamp.Time, o.LastTimestamp.Time, cmp.Or(o.Count, 1)
-	if start.IsZero() { // events of the newer form have one time and perhaps a series
+	if start.IsZero() { // newer Events have an eventTime and optionally a series
 		start = o.EventTime.Time
 	}
 	if last.IsZero() {

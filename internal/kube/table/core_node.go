@@ -17,7 +17,7 @@ func nodes() Kind {
 		wide(text("Container-Runtime", doc(info, "containerRuntimeVersion"))))
 }
 
-func nodeCells(o *corev1.Node, now moment) []any {
+func nodeCells(o *corev1.Node, now clock) []any {
 	status := "Unknown"
 	for _, c := range o.Status.Conditions {
 		if c.Type != corev1.NodeReady {

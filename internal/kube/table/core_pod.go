@@ -22,7 +22,7 @@ func pods() Kind {
 		wide(text("Node", doc(corev1.PodSpec{}, "nodeName"))),
 		wide(text("Nominated Node", doc(corev1.PodStatus{}, "nominatedNodeName"))),
 		wide(text("Readiness Gates", doc(corev1.PodSpec{}, "readinessGates"))),
-	}, row: func(obj runtime.Object, now moment) (metav1.TableRow, error) {
+	}, row: func(obj runtime.Object, now clock) (metav1.TableRow, error) {
 		p, err := read[corev1.Pod](obj)
 		if err != nil {
 			return metav1.TableRow{}, err
@@ -31,7 +31,7 @@ func pods() Kind {
 	}}
 }
 
-// podEnded marks the row of a pod that will not run again.
+// podEnded returns the row conditions for a Pod that has terminated.
 func podEnded(phase corev1.PodPhase) []metav1.TableRowCondition {
 	message := ""
 	switch phase {
@@ -45,7 +45,7 @@ func podEnded(phase corev1.PodPhase) []metav1.TableRowCondition {
 	return []metav1.TableRowCondition{{Type: metav1.RowCompleted, Status: metav1.ConditionTrue, Reason: string(phase), Message: message}}
 }
 
-func podCells(p *corev1.Pod, now moment) []any {
+func podCells(p *corev1.Pod, now clock) []any {
 	s := summary(p)
 	ip := p.Status.PodIP
 	if ip == "" && len(p.Status.PodIPs) > 0 {
@@ -71,7 +71,7 @@ func gates(p *corev1.Pod) string {
 	return fmt.Sprintf("%d/%d", open, len(p.Spec.ReadinessGates))
 }
 
-// podHas tells whether a condition is there and true.
+// podHas reports whether the Pod has the condition with status True.
 func podHas(p *corev1.Pod, t corev1.PodConditionType) bool {
 	for _, c := range p.Status.Conditions {
 		if c.Type == t {
@@ -81,7 +81,7 @@ func podHas(p *corev1.Pod, t corev1.PodConditionType) bool {
 	return false
 }
 
-// restarts counts how often containers were started again, and when last.
+// restarts is a container restart count with the time of the last restart.
 type restarts struct {
 	count int
 	last  time.Time
@@ -94,19 +94,19 @@ func (r *restarts) add(c corev1.ContainerStatus) {
 	}
 }
 
-func (r restarts) text(now moment) string {
+func (r restarts) text(now clock) string {
 	if r.count == 0 || r.last.IsZero() {
 		return strconv.Itoa(r.count)
 	}
 	return fmt.Sprintf("%d (%s ago)", r.count, now.since(r.last))
 }
 
-// podSummary is what all containers of a pod together say of it.
+// podSummary is the status of a Pod, aggregated over its containers.
 type podSummary struct {
 	ready, wanted int
 	status        string
-	// restarts are those of sidecars and others; those of init containers count until
-	// the pod is initialized.
+	// restarts covers sidecars and regular containers. Init containers count only until the Pod is
+	// initialized.
 	restarts, ofSidecars restarts
 }
 
@@ -122,7 +122,7 @@ func summary(p *corev1.Pod) podSummary {
 	}
 	if p.DeletionTimestamp != nil {
 		switch {
-		case p.Status.Reason == "NodeLost": // its kubelet is silent: nobody knows whether it runs
+		case p.Status.Reason == "NodeLost": // the kubelet is not reporting, so the Pod's state is unknown
 			s.status = "Unknown"
 		case podEnded(p.Status.Phase) == nil:
 			s.status = "Terminating"
@@ -131,12 +131,12 @@ func summary(p *corev1.Pod) podSummary {
 	return s
 }
 
-// initContainers takes in the init containers up to the first that is still due, and
-// tells whether there is none.
+// initContainers adds the init containers to the summary, up to the first unfinished one. It
+// reports whether all have finished.
 func (s *podSummary) initContainers(p *corev1.Pod) bool {
 	sidecars := map[string]bool{}
 	for _, c := range p.Spec.InitContainers {
-		if given(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways {
+		if deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways {
 			sidecars[c.Name] = true
 			s.wanted++
 		}
@@ -149,23 +149,22 @@ func (s *podSummary) initContainers(p *corev1.Pod) bool {
 		if t := c.State.Terminated; t != nil && t.ExitCode == 0 {
 			continue
 		}
-		if sidecars[c.Name] && given(c.Started, false) {
+		if sidecars[c.Name] && deref(c.Started, false) {
 			if c.Ready {
 				s.ready++
 			}
 			continue
 		}
-		s.status = "Init:" + due(c, fmt.Sprintf("%d/%d", i, len(p.Spec.InitContainers)))
+		s.status = "Init:" + initStatus(c, fmt.Sprintf("%d/%d", i, len(p.Spec.InitContainers)))
 		return false
 	}
 	return true
 }
 
-// due says what keeps an init container from its end; how many have come to theirs when
-// it simply runs.
-func due(c corev1.ContainerStatus, progress string) string {
+// initStatus returns why an init container has not finished, or progress if it is simply running.
+func initStatus(c corev1.ContainerStatus, progress string) string {
 	if c.State.Terminated != nil {
-		return ended(c.State.Terminated)
+		return terminationReason(c.State.Terminated)
 	}
 	if w := c.State.Waiting; w != nil && w.Reason != "" && w.Reason != "PodInitializing" {
 		return w.Reason
@@ -173,7 +172,7 @@ func due(c corev1.ContainerStatus, progress string) string {
 	return progress
 }
 
-func ended(t *corev1.ContainerStateTerminated) string {
+func terminationReason(t *corev1.ContainerStateTerminated) string {
 	switch {
 	case t.Reason != "":
 		return t.Reason
@@ -183,8 +182,8 @@ func ended(t *corev1.ContainerStateTerminated) string {
 	return fmt.Sprintf("ExitCode:%d", t.ExitCode)
 }
 
-// containers takes in the containers proper. The first that waits or has ended gives
-// the status, unless others run on.
+// containers adds the regular containers to the summary. The first one that is waiting or
+// terminated determines the status, unless others are still running.
 func (s *podSummary) containers(p *corev1.Pod) {
 	s.restarts = s.ofSidecars
 	running, failed := false, ""
@@ -195,7 +194,7 @@ func (s *podSummary) containers(p *corev1.Pod) {
 		case c.State.Waiting != nil && c.State.Waiting.Reason != "":
 			s.status = c.State.Waiting.Reason
 		case c.State.Terminated != nil:
-			if s.status = ended(c.State.Terminated); c.State.Terminated.ExitCode != 0 {
+			if s.status = terminationReason(c.State.Terminated); c.State.Terminated.ExitCode != 0 {
 				failed = s.status
 			}
 		case c.Ready && c.State.Running != nil:

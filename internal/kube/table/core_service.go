@@ -13,8 +13,8 @@ import (
 
 func services() Kind {
 	spec := corev1.ServiceSpec{}
-	return kind(func(o *corev1.Service, now moment) []any {
-		ip := o.Spec.ClusterIP // all that objects from before 1.20 have
+	return kind(func(o *corev1.Service, now clock) []any {
+		ip := o.Spec.ClusterIP // objects from before Kubernetes 1.20 have only this field
 		if len(o.Spec.ClusterIPs) > 0 {
 			ip = o.Spec.ClusterIPs[0]
 		}
@@ -42,7 +42,7 @@ func externalIPs(o *corev1.Service) string {
 	return "<unknown>"
 }
 
-// distinct sorts texts and leaves out empty ones and repetitions.
+// distinct sorts s and removes empty strings and duplicates.
 func distinct(s []string) []string {
 	slices.Sort(s)
 	return slices.DeleteFunc(slices.Compact(s), func(t string) bool { return t == "" })
@@ -60,11 +60,11 @@ func servicePorts(ports []corev1.ServicePort) string {
 	return cmp.Or(strings.Join(out, ","), "<none>")
 }
 
-// endpointsObject is deprecated for who writes them; every cluster has some.
+// endpointsObject is deprecated for writers, but every cluster still has such objects.
 type endpointsObject = corev1.Endpoints //nolint:staticcheck // they are shown as long as there are any
 
 func endpoints() Kind {
-	return kind(func(o *endpointsObject, now moment) []any {
+	return kind(func(o *endpointsObject, now clock) []any {
 		return []any{o.Name, endpointAddresses(o), now.age(o.ObjectMeta)}
 	}, name(), text("Endpoints", doc(endpointsObject{}, "subsets")), age())
 }
@@ -86,10 +86,10 @@ func endpointAddresses(o *endpointsObject) string {
 			}
 		}
 	}
-	return first(3, all, ",")
+	return joinFirst(3, all, ",")
 }
 
-// host is an address as it stands before a port.
+// host formats an IP address for use before a port.
 func host(ip string) string {
 	if strings.Contains(ip, ":") {
 		return "[" + ip + "]"

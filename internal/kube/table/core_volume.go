@@ -9,7 +9,7 @@ import (
 
 func volumes() Kind {
 	spec, status := corev1.PersistentVolumeSpec{}, corev1.PersistentVolumeStatus{}
-	return kind(func(o *corev1.PersistentVolume, now moment) []any {
+	return kind(func(o *corev1.PersistentVolume, now clock) []any {
 		claim := ""
 		if c := o.Spec.ClaimRef; c != nil {
 			claim = c.Namespace + "/" + c.Name
@@ -17,7 +17,7 @@ func volumes() Kind {
 		return []any{
 			o.Name, storageSize(o.Spec.Capacity), accessModes(o.Spec.AccessModes), string(o.Spec.PersistentVolumeReclaimPolicy),
 			volumePhase(o.ObjectMeta, string(o.Status.Phase)), claim, storageClass(o.ObjectMeta, o.Spec.StorageClassName),
-			given(o.Spec.VolumeAttributesClassName, "<unset>"), o.Status.Reason, now.age(o.ObjectMeta), volumeMode(o.Spec.VolumeMode),
+			deref(o.Spec.VolumeAttributesClassName, "<unset>"), o.Status.Reason, now.age(o.ObjectMeta), volumeMode(o.Spec.VolumeMode),
 		}
 	}, name(), text("Capacity", doc(spec, "capacity")), text("Access Modes", doc(spec, "accessModes")),
 		text("Reclaim Policy", doc(spec, "persistentVolumeReclaimPolicy")), text("Status", doc(status, "phase")), text("Claim", doc(spec, "claimRef")),
@@ -27,14 +27,14 @@ func volumes() Kind {
 
 func claims() Kind {
 	spec, status := corev1.PersistentVolumeClaimSpec{}, corev1.PersistentVolumeClaimStatus{}
-	return kind(func(o *corev1.PersistentVolumeClaim, now moment) []any {
+	return kind(func(o *corev1.PersistentVolumeClaim, now clock) []any {
 		size, modes := "", ""
 		if o.Spec.VolumeName != "" {
 			size, modes = storageSize(o.Status.Capacity), accessModes(o.Status.AccessModes)
 		}
 		return []any{
 			o.Name, volumePhase(o.ObjectMeta, string(o.Status.Phase)), o.Spec.VolumeName, size, modes,
-			storageClass(o.ObjectMeta, given(o.Spec.StorageClassName, "")), given(o.Spec.VolumeAttributesClassName, "<unset>"),
+			storageClass(o.ObjectMeta, deref(o.Spec.StorageClassName, "")), deref(o.Spec.VolumeAttributesClassName, "<unset>"),
 			now.age(o.ObjectMeta), volumeMode(o.Spec.VolumeMode),
 		}
 	}, name(), text("Status", doc(status, "phase")), text("Volume", doc(spec, "volumeName")), text("Capacity", doc(status, "capacity")),
@@ -47,7 +47,7 @@ func storageSize(l corev1.ResourceList) string {
 	return q.String()
 }
 
-// volumePhase is the phase of a volume or claim that is not being deleted.
+// volumePhase returns the phase of a PV or PVC, unless it is being deleted.
 func volumePhase(m metav1.ObjectMeta, phase string) string {
 	if m.DeletionTimestamp != nil {
 		return "Terminating"
@@ -55,7 +55,7 @@ func volumePhase(m metav1.ObjectMeta, phase string) string {
 	return phase
 }
 
-// storageClass prefers the annotation that there was before the field.
+// storageClass prefers the legacy annotation to the field.
 func storageClass(m metav1.ObjectMeta, field string) string {
 	if class, ok := m.Annotations[corev1.BetaStorageClassAnnotation]; ok {
 		return class
@@ -63,9 +63,9 @@ func storageClass(m metav1.ObjectMeta, field string) string {
 	return field
 }
 
-// volumeMode gives the default too: objects from before the field are read with it.
+// volumeMode applies the default, because objects that predate the field are read with it.
 func volumeMode(m *corev1.PersistentVolumeMode) string {
-	return string(given(m, corev1.PersistentVolumeFilesystem))
+	return string(deref(m, corev1.PersistentVolumeFilesystem))
 }
 
 // accessModes abbreviates the modes, each once and in a fixed order.

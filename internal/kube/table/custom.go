@@ -13,28 +13,27 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// printerColumn is one of a definition's additionalPrinterColumns. v1beta1 spells the
-// last field JSONPath, which JSON's decoder takes too.
+// printerColumn is one of a CRD's additionalPrinterColumns. v1beta1 spells the last field JSONPath,
+// which the case-insensitive JSON decoder also accepts.
 type printerColumn struct {
 	Name, Type, Format, Description string
 	Priority                        int32
 	JSONPath                        string
 }
 
-// customColumn is a column of custom resources with what finds its cell.
+// customColumn is a custom resource column with its compiled JSONPath.
 type customColumn struct {
 	column
 	path *jsonpath.JSONPath
 }
 
-// Custom gives the way in which custom resources are shown in a version of their
-// CustomResourceDefinition. The definition is JSON, as it is stored or as an API server
-// serves it. The objects of such a Kind are best unstructured.Unstructured.
+// Custom returns the table format for one version of a CRD. definition is the CRD in JSON, either
+// as stored or as served. The objects for the resulting Kind should be unstructured.Unstructured.
 func Custom(definition []byte, version string) (Kind, error) {
 	var d struct {
 		Metadata struct{ Name string }
 		Spec     struct {
-			AdditionalPrinterColumns []printerColumn // for all versions: v1beta1, in which definitions are stored
+			AdditionalPrinterColumns []printerColumn // applies to all versions in v1beta1, in which CRDs are stored
 			Versions                 []struct {
 				Name                     string
 				AdditionalPrinterColumns []printerColumn
@@ -42,7 +41,7 @@ func Custom(definition []byte, version string) (Kind, error) {
 		}
 	}
 	if err := json.Unmarshal(definition, &d); err != nil {
-		return Kind{}, i18n.Errorf("read custom resource definition: %w", err)
+		return Kind{}, i18n.Errorf("read CRD: %w", err)
 	}
 	for _, v := range d.Spec.Versions {
 		if v.Name != version {
@@ -53,11 +52,11 @@ func Custom(definition []byte, version string) (Kind, error) {
 		}
 		return custom(d.Spec.AdditionalPrinterColumns), nil
 	}
-	return Kind{}, i18n.Errorf("custom resource definition %q has no version %q", d.Metadata.Name, version)
+	return Kind{}, i18n.Errorf("CRD %q has no version %q", d.Metadata.Name, version)
 }
 
-// custom shows the columns up to the first whose path cannot be read, as API servers do
-// it (k8s.io/apiextensions-apiserver pkg/registry/customresource/tableconvertor).
+// custom uses the columns up to the first one with an invalid JSONPath, as API servers do
+// (k8s.io/apiextensions-apiserver pkg/registry/customresource/tableconvertor).
 func custom(printed []printerColumn) Kind {
 	if len(printed) == 0 {
 		a := age()
@@ -75,7 +74,7 @@ func custom(printed []printerColumn) Kind {
 		c := column{Name: p.Name, Type: p.Type, Format: p.Format, Description: p.Description, Priority: p.Priority}
 		all, headers = append(all, customColumn{c, path}), append(headers, c)
 	}
-	return Kind{columns: headers, row: func(obj runtime.Object, now moment) (metav1.TableRow, error) {
+	return Kind{columns: headers, row: func(obj runtime.Object, now clock) (metav1.TableRow, error) {
 		content, err := contentOf(obj)
 		if err != nil {
 			return metav1.TableRow{}, err
@@ -99,9 +98,9 @@ func contentOf(obj runtime.Object) (map[string]any, error) {
 	return runtime.DefaultUnstructuredConverter.ToUnstructured(obj)
 }
 
-// cell is the first thing that the column's path finds, nil when there is none or when
-// it is of another type than the column.
-func (c customColumn) cell(content map[string]any, now moment) any {
+// cell returns the first match of the column's JSONPath, or nil if there is none or it has the
+// wrong type.
+func (c customColumn) cell(content map[string]any, now clock) any {
 	found, err := c.path.FindResults(content)
 	if err != nil || len(found) == 0 || len(found[0]) == 0 {
 		return nil

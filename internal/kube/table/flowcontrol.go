@@ -12,10 +12,10 @@ func flowcontrol() map[string]Kind {
 	queuing := flowcontrolv1.QueuingConfiguration{}
 	return map[string]Kind{
 		"FlowSchema": flowSchemas(),
-		"PriorityLevelConfiguration": kind(func(o *flowcontrolv1.PriorityLevelConfiguration, now moment) []any {
+		"PriorityLevelConfiguration": kind(func(o *flowcontrolv1.PriorityLevelConfiguration, now clock) []any {
 			shares, queues, hand, length := any("<none>"), any("<none>"), any("<none>"), any("<none>")
 			if l := o.Spec.Limited; l != nil {
-				shares = int64(given(l.NominalConcurrencyShares, 30)) // the API's default
+				shares = int64(deref(l.NominalConcurrencyShares, 30)) // the API's default
 				if q := l.LimitResponse.Queuing; q != nil {
 					queues, hand, length = int64(q.Queues), int64(q.HandSize), int64(q.QueueLengthLimit)
 				}
@@ -27,10 +27,10 @@ func flowcontrol() map[string]Kind {
 	}
 }
 
-// flowSchemas come in the order in which they are matched.
+// flowSchemas sorts the rows in matching order.
 func flowSchemas() Kind {
 	spec := flowcontrolv1.FlowSchemaSpec{}
-	k := kind(func(o *flowcontrolv1.FlowSchema, now moment) []any {
+	k := kind(func(o *flowcontrolv1.FlowSchema, now clock) []any {
 		method, dangling := "<none>", "?"
 		if m := o.Spec.DistinguisherMethod; m != nil {
 			method = string(m.Type)

@@ -12,7 +12,7 @@ import (
 
 func networking() map[string]Kind {
 	return map[string]Kind{
-		"Ingress": kind(func(o *networkingv1.Ingress, now moment) []any {
+		"Ingress": kind(func(o *networkingv1.Ingress, now clock) []any {
 			ports := "80"
 			if len(o.Spec.TLS) > 0 {
 				ports = "80, 443"
@@ -22,7 +22,7 @@ func networking() map[string]Kind {
 				addresses = append(addresses, cmp.Or(i.IP, i.Hostname))
 			}
 			return []any{
-				o.Name, given(o.Spec.IngressClassName, "<none>"), ingressHosts(o.Spec.Rules), strings.Join(distinct(addresses), ","),
+				o.Name, deref(o.Spec.IngressClassName, "<none>"), ingressHosts(o.Spec.Rules), strings.Join(distinct(addresses), ","),
 				ports, now.age(o.ObjectMeta),
 			}
 		}, name(), text("Class", "The name of the IngressClass resource that should be used for additional configuration"),
@@ -31,19 +31,19 @@ func networking() map[string]Kind {
 			text("Ports", "Ports of TLS configurations that open"), age()),
 		"IngressClass": kind(ingressClassCells, name(), text("Controller", "Controller that is responsible for handling this class"),
 			text("Parameters", "A reference to a resource with additional parameters"), age()),
-		"NetworkPolicy": kind(func(o *networkingv1.NetworkPolicy, now moment) []any {
+		"NetworkPolicy": kind(func(o *networkingv1.NetworkPolicy, now clock) []any {
 			return []any{o.Name, metav1.FormatLabelSelector(&o.Spec.PodSelector), now.age(o.ObjectMeta)}
 		}, name(), text("Pod-Selector", doc(networkingv1.NetworkPolicySpec{}, "podSelector")), age()),
-		"ServiceCIDR": kind(func(o *networkingv1.ServiceCIDR, now moment) []any {
+		"ServiceCIDR": kind(func(o *networkingv1.ServiceCIDR, now clock) []any {
 			return []any{o.Name, strings.Join(o.Spec.CIDRs, ","), now.age(o.ObjectMeta)}
 		}, name(), text("CIDRs", `CIDRs defines the IP blocks in CIDR notation (e.g. "192.168.0.0/24" or "2001:db8::/64") from which to assign service cluster IPs. Max of two CIDRs is allowed, one of each IP family. This field is immutable.`), age()),
-		"IPAddress": kind(func(o *networkingv1.IPAddress, now moment) []any {
+		"IPAddress": kind(func(o *networkingv1.IPAddress, now clock) []any {
 			return []any{o.Name, parent(o.Spec.ParentRef), now.age(o.ObjectMeta)} // the age has no column in 1.36
 		}, name(), text("ParentRef", "ParentRef references the resource that an IPAddress is attached to. An IPAddress must reference a parent object.")),
 	}
 }
 
-// ingressHosts names three hosts and counts the rules beyond three.
+// ingressHosts lists up to three hosts, followed by the number of further rules.
 func ingressHosts(rules []networkingv1.IngressRule) string {
 	var hosts []string
 	for i, r := range rules {
@@ -57,7 +57,7 @@ func ingressHosts(rules []networkingv1.IngressRule) string {
 	return cmp.Or(strings.Join(hosts, ","), "*")
 }
 
-func ingressClassCells(o *networkingv1.IngressClass, now moment) []any {
+func ingressClassCells(o *networkingv1.IngressClass, now clock) []any {
 	parameters := "<none>"
 	if p := o.Spec.Parameters; p != nil {
 		parameters = p.Kind + "/" + p.Name
@@ -66,12 +66,12 @@ func ingressClassCells(o *networkingv1.IngressClass, now moment) []any {
 		}
 	}
 	return []any{
-		marked(o.Name, o.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"), o.Spec.Controller, parameters, now.age(o.ObjectMeta),
+		className(o.Name, o.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"), o.Spec.Controller, parameters, now.age(o.ObjectMeta),
 	}
 }
 
-// marked is the name of a class, which may be the default one.
-func marked(name string, isDefault bool) string {
+// className returns the name of a class, marked if it is the default.
+func className(name string, isDefault bool) string {
 	if isDefault {
 		return name + " (default)"
 	}

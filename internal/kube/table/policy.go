@@ -7,7 +7,7 @@ import (
 
 func policy() map[string]Kind {
 	return map[string]Kind{
-		"PodDisruptionBudget": kind(func(o *policyv1.PodDisruptionBudget, now moment) []any {
+		"PodDisruptionBudget": kind(func(o *policyv1.PodDisruptionBudget, now clock) []any {
 			return []any{o.Name, limit(o.Spec.MinAvailable), limit(o.Spec.MaxUnavailable), int64(o.Status.DisruptionsAllowed), now.age(o.ObjectMeta)}
 		}, name(), text("Min Available", "The minimum number of pods that must be available."),
 			text("Max Unavailable", "The maximum number of pods that may be unavailable."),

@@ -6,14 +6,14 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-// rbac has no columns for roles: they are shown by name and creation time.
+// rbac has no entries for roles, which show only their name and creation time.
 func rbac() map[string]Kind {
 	const unresolved = " If the RoleRef cannot be resolved, the Authorizer must return an error."
 	return map[string]Kind{
-		"RoleBinding": kind(func(o *rbacv1.RoleBinding, now moment) []any {
+		"RoleBinding": kind(func(o *rbacv1.RoleBinding, now clock) []any {
 			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjects(o.Subjects)...)
 		}, bindingColumns("roleBinding", "RoleRef can reference a Role in the current namespace or a ClusterRole in the global namespace."+unresolved)...),
-		"ClusterRoleBinding": kind(func(o *rbacv1.ClusterRoleBinding, now moment) []any {
+		"ClusterRoleBinding": kind(func(o *rbacv1.ClusterRoleBinding, now clock) []any {
 			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjects(o.Subjects)...)
 		}, bindingColumns("clusterRoleBinding", "RoleRef can only reference a ClusterRole in the global namespace."+unresolved)...),
 	}
@@ -26,7 +26,7 @@ func bindingColumns(binding, role string) []column {
 	}
 }
 
-// subjects gives the cells of users, groups and service accounts.
+// subjects returns the cells for users, groups and service accounts.
 func subjects(all []rbacv1.Subject) []any {
 	var users, groups, accounts []string
 	for _, s := range all {

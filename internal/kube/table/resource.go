@@ -12,20 +12,20 @@ import (
 func resource() map[string]Kind {
 	taint, spec := resourcev1.DeviceTaint{}, resourcev1.ResourceSliceSpec{}
 	return map[string]Kind{
-		"DeviceClass": kind(func(o *resourcev1.DeviceClass, now moment) []any {
+		"DeviceClass": kind(func(o *resourcev1.DeviceClass, now clock) []any {
 			return []any{o.Name, now.age(o.ObjectMeta)}
 		}, name(), age()),
-		"ResourceClaimTemplate": kind(func(o *resourcev1.ResourceClaimTemplate, now moment) []any {
+		"ResourceClaimTemplate": kind(func(o *resourcev1.ResourceClaimTemplate, now clock) []any {
 			return []any{o.Name, now.age(o.ObjectMeta)}
 		}, name(), age()),
-		"ResourceClaim": kind(func(o *resourcev1.ResourceClaim, now moment) []any {
+		"ResourceClaim": kind(func(o *resourcev1.ResourceClaim, now clock) []any {
 			return []any{o.Name, claimState(o), now.age(o.ObjectMeta)}
 		}, name(), text("State", "A summary of the current state (allocated, pending, reserved, etc.)."), age()),
-		"ResourceSlice": kind(func(o *resourcev1.ResourceSlice, now moment) []any {
-			return []any{o.Name, given(o.Spec.NodeName, ""), o.Spec.Driver, o.Spec.Pool.Name, now.age(o.ObjectMeta)}
+		"ResourceSlice": kind(func(o *resourcev1.ResourceSlice, now clock) []any {
+			return []any{o.Name, deref(o.Spec.NodeName, ""), o.Spec.Driver, o.Spec.Pool.Name, now.age(o.ObjectMeta)}
 		}, name(), text("Node", doc(spec, "nodeName")), text("Driver", doc(spec, "driver")),
 			text("Pool", "Name is used to identify the pool. For node-local devices, this is often the node name, but this is not required.\n\nIt must not be longer than 253 characters and must consist of one or more DNS sub-domains separated by slashes. This field is immutable."), age()),
-		"DeviceTaintRule": kind(func(o *resourcev1alpha3.DeviceTaintRule, now moment) []any {
+		"DeviceTaintRule": kind(func(o *resourcev1alpha3.DeviceTaintRule, now clock) []any {
 			added, t := "", o.Spec.Taint
 			if t.TimeAdded != nil {
 				added = now.since(t.TimeAdded.Time)
@@ -58,9 +58,9 @@ func claimState(o *resourcev1.ResourceClaim) string {
 	return strings.Join(states, ",")
 }
 
-func poolRequestCells(o *resourcev1alpha3.ResourcePoolStatusRequest, now moment) []any {
+func poolRequestCells(o *resourcev1alpha3.ResourcePoolStatusRequest, now clock) []any {
 	status, completed := "Pending", "<none>"
-	answer := given(o.Status, resourcev1alpha3.ResourcePoolStatusRequestStatus{})
+	answer := deref(o.Status, resourcev1alpha3.ResourcePoolStatusRequestStatus{})
 	for _, c := range answer.Conditions {
 		if c.Status != metav1.ConditionTrue || c.Type != resourcev1alpha3.ResourcePoolStatusRequestConditionComplete && c.Type != resourcev1alpha3.ResourcePoolStatusRequestConditionFailed {
 			continue
@@ -74,7 +74,7 @@ func poolRequestCells(o *resourcev1alpha3.ResourcePoolStatusRequest, now moment)
 	if o.Status != nil && status != resourcev1alpha3.ResourcePoolStatusRequestConditionFailed {
 		devices = poolSums(answer.Pools)
 	}
-	pools := given(answer.PoolCount, 0)
+	pools := deref(answer.PoolCount, 0)
 	if status == resourcev1alpha3.ResourcePoolStatusRequestConditionComplete && int(pools) > len(answer.Pools) {
 		status = fmt.Sprintf("Complete (%d/%d pools)", len(answer.Pools), pools)
 	}
@@ -86,7 +86,7 @@ func poolSums(pools []resourcev1alpha3.PoolStatus) []any {
 	var sums [5]int32
 	for _, p := range pools {
 		for i, n := range []*int32{p.TotalDevices, p.AvailableDevices, p.AllocatedDevices, p.UnavailableDevices} {
-			sums[i] += given(n, 0)
+			sums[i] += deref(n, 0)
 		}
 		if p.ValidationError != nil {
 			sums[4]++

@@ -8,11 +8,11 @@ import (
 func scheduling() map[string]Kind {
 	class := schedulingv1.PriorityClass{}
 	return map[string]Kind{
-		"PriorityClass": kind(func(o *schedulingv1.PriorityClass, now moment) []any {
-			return []any{o.Name, int64(o.Value), o.GlobalDefault, now.age(o.ObjectMeta), string(given(o.PreemptionPolicy, "PreemptLowerPriority"))}
+		"PriorityClass": kind(func(o *schedulingv1.PriorityClass, now clock) []any {
+			return []any{o.Name, int64(o.Value), o.GlobalDefault, now.age(o.ObjectMeta), string(deref(o.PreemptionPolicy, "PreemptLowerPriority"))}
 		}, name(), number("Value", doc(class, "value")), flag("Global-Default", doc(class, "globalDefault")), age(),
 			text("PreemptionPolicy", doc(class, "preemptionPolicy"))),
-		"Workload": kind(func(o *metav1.PartialObjectMetadata, now moment) []any {
+		"Workload": kind(func(o *metav1.PartialObjectMetadata, now clock) []any {
 			return []any{o.Name, now.age(o.ObjectMeta)}
 		}, name(), age()),
 		"PodGroup": kind(podGroupCells, name(),
@@ -21,8 +21,8 @@ func scheduling() map[string]Kind {
 	}
 }
 
-// podGroup is what is shown of a PodGroup of scheduling.k8s.io/v1alpha2. That version is
-// gone from the API's types since 1.37.
+// podGroup holds the displayed fields of a scheduling.k8s.io/v1alpha2 PodGroup. That version was
+// removed from k8s.io/api in Kubernetes 1.37.
 type podGroup struct {
 	metav1.ObjectMeta `json:"metadata"`
 	Spec              struct {
@@ -40,7 +40,7 @@ type podGroup struct {
 	} `json:"status"`
 }
 
-func podGroupCells(o *podGroup, now moment) []any {
+func podGroupCells(o *podGroup, now clock) []any {
 	policy, workload, status := "Basic", "<none>", "Pending"
 	if o.Spec.Policy.Gang != nil {
 		policy = "Gang"

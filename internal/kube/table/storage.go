@@ -8,30 +8,29 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 )
 
-// storage leaves out CSIStorageCapacity: an API server has columns for it and does not
-// use them.
+// storage omits CSIStorageCapacity, for which the API server defines columns but does not use them.
 func storage() map[string]Kind {
 	class := storagev1.StorageClass{}
 	attacher := text("Attacher", doc(storagev1.VolumeAttachmentSpec{}, "attacher"))
 	attacher.Format = "name"
 	return map[string]Kind{
-		"StorageClass": kind(func(o *storagev1.StorageClass, now moment) []any {
+		"StorageClass": kind(func(o *storagev1.StorageClass, now clock) []any {
 			isDefault := o.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
 				o.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
 			return []any{
-				marked(o.Name, isDefault), o.Provisioner, string(given(o.ReclaimPolicy, corev1.PersistentVolumeReclaimDelete)),
-				string(given(o.VolumeBindingMode, storagev1.VolumeBindingImmediate)), given(o.AllowVolumeExpansion, false), now.age(o.ObjectMeta),
+				className(o.Name, isDefault), o.Provisioner, string(deref(o.ReclaimPolicy, corev1.PersistentVolumeReclaimDelete)),
+				string(deref(o.VolumeBindingMode, storagev1.VolumeBindingImmediate)), deref(o.AllowVolumeExpansion, false), now.age(o.ObjectMeta),
 			}
 		}, name(), text("Provisioner", doc(class, "provisioner")), text("ReclaimPolicy", doc(class, "reclaimPolicy")),
 			text("VolumeBindingMode", doc(class, "volumeBindingMode")), text("AllowVolumeExpansion", doc(class, "allowVolumeExpansion")), age()),
-		"VolumeAttributesClass": kind(func(o *storagev1.VolumeAttributesClass, now moment) []any {
+		"VolumeAttributesClass": kind(func(o *storagev1.VolumeAttributesClass, now clock) []any {
 			return []any{o.Name, o.DriverName, now.age(o.ObjectMeta)}
 		}, name(), text("DriverName", "Name of the CSI driver This field is immutable."), age()),
-		"VolumeAttachment": kind(func(o *storagev1.VolumeAttachment, now moment) []any {
-			return []any{o.Name, o.Spec.Attacher, given(o.Spec.Source.PersistentVolumeName, ""), o.Spec.NodeName, o.Status.Attached, now.age(o.ObjectMeta)}
+		"VolumeAttachment": kind(func(o *storagev1.VolumeAttachment, now clock) []any {
+			return []any{o.Name, o.Spec.Attacher, deref(o.Spec.Source.PersistentVolumeName, ""), o.Spec.NodeName, o.Status.Attached, now.age(o.ObjectMeta)}
 		}, name(), attacher, text("PV", doc(storagev1.VolumeAttachmentSource{}, "persistentVolumeName")),
 			text("Node", doc(storagev1.VolumeAttachmentSpec{}, "nodeName")), flag("Attached", doc(storagev1.VolumeAttachmentStatus{}, "attached")), age()),
-		"CSINode": kind(func(o *storagev1.CSINode, now moment) []any {
+		"CSINode": kind(func(o *storagev1.CSINode, now clock) []any {
 			return []any{o.Name, int64(len(o.Spec.Drivers)), now.age(o.ObjectMeta)}
 		}, name(), number("Drivers", "Drivers indicates the number of CSI drivers registered on the node"), age()),
 		"CSIDriver": csiDrivers(),
@@ -40,7 +39,7 @@ func storage() map[string]Kind {
 
 func csiDrivers() Kind {
 	spec := storagev1.CSIDriverSpec{}
-	return kind(func(o *storagev1.CSIDriver, now moment) []any {
+	return kind(func(o *storagev1.CSIDriver, now clock) []any {
 		var modes, audiences []string
 		for _, m := range o.Spec.VolumeLifecycleModes {
 			modes = append(modes, string(m))
@@ -53,8 +52,8 @@ func csiDrivers() Kind {
 			tokens = "<unset>"
 		}
 		return []any{
-			o.Name, given(o.Spec.AttachRequired, true), given(o.Spec.PodInfoOnMount, false), given(o.Spec.StorageCapacity, false),
-			tokens, given(o.Spec.RequiresRepublish, false), cmp.Or(strings.Join(modes, ","), "<none>"), now.age(o.ObjectMeta),
+			o.Name, deref(o.Spec.AttachRequired, true), deref(o.Spec.PodInfoOnMount, false), deref(o.Spec.StorageCapacity, false),
+			tokens, deref(o.Spec.RequiresRepublish, false), cmp.Or(strings.Join(modes, ","), "<none>"), now.age(o.ObjectMeta),
 		}
 	}, name(), flag("AttachRequired", doc(spec, "attachRequired")), flag("PodInfoOnMount", doc(spec, "podInfoOnMount")),
 		flag("StorageCapacity", doc(spec, "storageCapacity")), text("TokenRequests", doc(spec, "tokenRequests")),

@@ -9,7 +9,7 @@ func storagemigration() map[string]Kind {
 	named := name()
 	named.Format = ""
 	return map[string]Kind{
-		"StorageVersionMigration": kind(func(o *migrationv1beta1.StorageVersionMigration, _ moment) []any {
+		"StorageVersionMigration": kind(func(o *migrationv1beta1.StorageVersionMigration, _ clock) []any {
 			status := "Unknown"
 			for _, c := range o.Status.Conditions {
 				if c.Status != metav1.ConditionTrue {

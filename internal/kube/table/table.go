@@ -1,11 +1,11 @@
-// Package table shows objects as a Kubernetes API server shows them to "kubectl
-// get": the same columns with the same cells, for every built-in kind and for
+// Package table formats objects as a Kubernetes API server does for "kubectl get",
+// with the same columns and cells, for every built-in kind and for
 // custom resources. The reference is Kubernetes 1.36
 // (pkg/printers/internalversion, and the table convertors of apiextensions-apiserver
 // and kube-aggregator).
 //
-// An API server always fills in all columns; it is kubectl that leaves out those
-// with a priority when it is not asked for "-o wide".
+// An API server always fills in all columns. kubectl hides those with a priority unless it is run
+// with "-o wide".
 //
 //	t := table.For(schema.GroupKind{Kind: "Pod"}).Of(pods, table.Options{Now: time.Now()})
 //	t.ResourceVersion, t.Continue = revision, next
@@ -26,36 +26,36 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Options are what a table depends on besides its objects.
+// Options configures how a table is built.
 type Options struct {
-	// Now is the moment from which ages count.
+	// Now is the time against which ages are computed.
 	Now time.Time
-	// Include is what of an object its row carries, as in the query parameter
-	// includeObject: its metadata when it is empty.
+	// Include selects what each row embeds of its object, like the includeObject query parameter. The
+	// default is the metadata.
 	Include metav1.IncludeObjectPolicy
 }
 
-// Kind is how the objects of one kind are shown.
+// Kind is the table format for one kind of object.
 type Kind struct {
 	columns []column
-	row     func(runtime.Object, moment) (metav1.TableRow, error)
-	// order sorts the rows; nil leaves them as the objects come.
+	row     func(runtime.Object, clock) (metav1.TableRow, error)
+	// order sorts the rows. If it is nil, they keep the order of the objects.
 	order func(a, b metav1.TableRow) int
-	// hidden is how the names of annotations begin that API servers use between versions
-	// of the kind, and leave out of rows; empty for most.
-	hidden string
+	// hiddenPrefix is the prefix of the annotations that API servers use to convert between versions
+	// of the kind, and omit from rows. It is empty for most kinds.
+	hiddenPrefix string
 }
 
-// For gives the way in which a built-in kind is shown. A kind that has no columns of
-// its own, or that is unknown, gets name and creation time, as API servers do it.
+// For returns the table format for a built-in kind. As in an API server, a kind that is unknown or
+// has no columns of its own shows only name and creation time.
 func For(k schema.GroupKind) Kind {
 	if found, ok := group(k.Group)[k.Kind]; ok {
 		return found
 	}
-	return plain()
+	return defaultKind()
 }
 
-// group gives the kinds of an API group that have columns of their own.
+// group returns the kinds in an API group that have their own columns.
 func group(name string) map[string]Kind {
 	switch name {
 	case "":
@@ -77,7 +77,7 @@ func group(name string) map[string]Kind {
 	case "discovery.k8s.io":
 		return discovery()
 	case "events.k8s.io":
-		return map[string]Kind{"Event": newerEvents()}
+		return map[string]Kind{"Event": eventsV1()}
 	case "flowcontrol.apiserver.k8s.io":
 		return flowcontrol()
 	case "internal.apiserver.k8s.io":
@@ -102,11 +102,11 @@ func group(name string) map[string]Kind {
 	return nil
 }
 
-// Of gives the table of objects of the kind; without any it holds the columns. The
-// objects may be typed, in any version whose JSON has the fields of the newest one, or
-// unstructured. One that cannot be read as the kind, or of which only a
-// metav1.PartialObjectMetadata is there, is shown with its name and age and
-// "<unknown>" in all other columns. The list's own metadata is left to the caller.
+// Of returns the table for objects. With no objects, it has only the column definitions. The
+// objects may be unstructured, or typed in any version whose JSON has the same fields as the
+// latest. An object that cannot be converted to the kind, or is only a
+// metav1.PartialObjectMetadata, shows its name and age, and "<unknown>" in all other columns. The
+// caller must set the list metadata.
 func (k Kind) Of(objects []runtime.Object, o Options) *metav1.Table {
 	t := &metav1.Table{
 		TypeMeta:          metav1.TypeMeta{Kind: "Table", APIVersion: metav1.SchemeGroupVersion.String()},
@@ -114,11 +114,11 @@ func (k Kind) Of(objects []runtime.Object, o Options) *metav1.Table {
 		Rows:              make([]metav1.TableRow, 0, len(objects)),
 	}
 	for _, obj := range objects {
-		row, err := k.row(obj, moment{o.Now})
+		row, err := k.row(obj, clock{o.Now})
 		if _, partial := obj.(*metav1.PartialObjectMetadata); partial || err != nil {
-			row = k.bare(obj, moment{o.Now})
+			row = k.metadataRow(obj, clock{o.Now})
 		}
-		row.Object.Object = k.carried(obj, o.Include)
+		row.Object.Object = k.rowObject(obj, o.Include)
 		t.Rows = append(t.Rows, row)
 	}
 	if k.order != nil {
@@ -127,8 +127,8 @@ func (k Kind) Of(objects []runtime.Object, o Options) *metav1.Table {
 	return t
 }
 
-// bare is the row of an object of which nothing but the metadata can be read.
-func (k Kind) bare(obj runtime.Object, now moment) metav1.TableRow {
+// metadataRow returns the row for an object of which only the metadata can be read.
+func (k Kind) metadataRow(obj runtime.Object, now clock) metav1.TableRow {
 	m, err := meta.Accessor(obj)
 	if err != nil {
 		m = &metav1.ObjectMeta{}
@@ -149,9 +149,9 @@ func (k Kind) bare(obj runtime.Object, now moment) metav1.TableRow {
 	return metav1.TableRow{Cells: cells}
 }
 
-// carried is what a row holds of its object (k8s.io/apiserver
+// rowObject returns the part of obj that its row embeds (k8s.io/apiserver
 // pkg/endpoints/handlers/response.go).
-func (k Kind) carried(obj runtime.Object, include metav1.IncludeObjectPolicy) runtime.Object {
+func (k Kind) rowObject(obj runtime.Object, include metav1.IncludeObjectPolicy) runtime.Object {
 	if include == metav1.IncludeObject {
 		return obj
 	}
@@ -161,22 +161,21 @@ func (k Kind) carried(obj runtime.Object, include metav1.IncludeObjectPolicy) ru
 	}
 	partial := meta.AsPartialObjectMetadata(m)
 	partial.SetGroupVersionKind(metav1.SchemeGroupVersion.WithKind("PartialObjectMetadata"))
-	if k.hidden != "" {
+	if k.hiddenPrefix != "" {
 		partial.Annotations = maps.Clone(partial.Annotations)
-		maps.DeleteFunc(partial.Annotations, func(name, _ string) bool { return strings.HasPrefix(name, k.hidden) })
+		maps.DeleteFunc(partial.Annotations, func(name, _ string) bool { return strings.HasPrefix(name, k.hiddenPrefix) })
 	}
 	return partial
 }
 
-// kind makes a Kind of objects that are read as a T: cells gives what stands in the
-// columns.
-func kind[T any](cells func(*T, moment) []any, columns ...column) Kind {
+// kind returns a Kind whose objects are converted to T, and whose cells come from the cells function.
+func kind[T any](cells func(*T, clock) []any, columns ...column) Kind {
 	return kindOf(read[T], cells, columns...)
 }
 
-// kindOf is kind for objects that take more than one step to be read.
-func kindOf[T any](read func(runtime.Object) (*T, error), cells func(*T, moment) []any, columns ...column) Kind {
-	return Kind{columns: columns, row: func(obj runtime.Object, now moment) (metav1.TableRow, error) {
+// kindOf is like kind, but with a custom conversion.
+func kindOf[T any](read func(runtime.Object) (*T, error), cells func(*T, clock) []any, columns ...column) Kind {
+	return Kind{columns: columns, row: func(obj runtime.Object, now clock) (metav1.TableRow, error) {
 		o, err := read(obj)
 		if err != nil {
 			return metav1.TableRow{}, err
@@ -185,7 +184,7 @@ func kindOf[T any](read func(runtime.Object) (*T, error), cells func(*T, moment)
 	}}
 }
 
-// read gives an object as a T. One of another type goes through JSON, in which the
+// read converts obj to T. An object of another type is converted through JSON, in which the
 // versions of a kind differ little.
 func read[T any](obj runtime.Object) (*T, error) {
 	if o, ok := any(obj).(*T); ok {
@@ -193,19 +192,19 @@ func read[T any](obj runtime.Object) (*T, error) {
 	}
 	b, err := json.Marshal(obj)
 	if err != nil {
-		return nil, i18n.Errorf("write %T as JSON: %w", obj, err)
+		return nil, i18n.Errorf("encode %T as JSON: %w", obj, err)
 	}
 	o := new(T)
 	if err := json.Unmarshal(b, o); err != nil {
-		return nil, i18n.Errorf("read %T as %T: %w", obj, o, err)
+		return nil, i18n.Errorf("convert %T to %T: %w", obj, o, err)
 	}
 	return o, nil
 }
 
-// plain is how kinds are shown that have no columns of their own (k8s.io/apiserver
+// defaultKind returns the format for kinds without their own columns (k8s.io/apiserver
 // pkg/registry/rest/table.go).
-func plain() Kind {
-	row := func(obj runtime.Object, _ moment) (metav1.TableRow, error) {
+func defaultKind() Kind {
+	row := func(obj runtime.Object, _ clock) (metav1.TableRow, error) {
 		m, err := meta.Accessor(obj)
 		if err != nil {
 			return metav1.TableRow{}, err

@@ -1,6 +1,6 @@
-// Package content computes the fingerprint of an etcd keyspace. The same code
-// serves a file at rest and the paged answers of a running member, so that the
-// two can be compared. It depends on etcd's message types only.
+// Package content computes the fingerprint of an etcd keyspace. The same code hashes a db file and
+// the paginated responses of a running member, so the two can be compared. Of etcd, it depends only
+// on the message types.
 package content
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Hasher folds live keys, in ascending byte order, into a cluster.Content.
+// Hasher computes a cluster.Content from live keys in ascending byte order.
 // The zero value is not usable; call NewHasher.
 type Hasher struct {
 	sum  hash.Hash
@@ -25,12 +25,12 @@ type Hasher struct {
 	keys int64
 }
 
-// NewHasher makes a Hasher that has seen no key.
+// NewHasher returns an empty Hasher.
 func NewHasher() *Hasher { return &Hasher{sum: sha256.New()} }
 
-// Add folds one live key in. Keys must come in strictly ascending byte order,
-// as a Range over everything returns them. The empty key is skipped: etcd
-// refuses it, and only etcdutl's revision bump leaves one in a db.
+// Add hashes one live key. Keys must be added in strictly ascending byte order, as a Range request
+// returns them. The empty key is skipped: etcd rejects it, and only etcdutl's revision bump leaves
+// one in a db.
 //
 // Each field (key, value, create revision, modification revision, version) is
 // written as its length (8 bytes, big endian) and its bytes; a number is 8
@@ -60,7 +60,7 @@ func (h *Hasher) bytes(b []byte) {
 	h.buf = append(h.buf, b...)
 }
 
-// Sum gives the fingerprint of the keys added so far, labelled with revision.
+// Sum returns the fingerprint of the keys added so far, labeled with revision.
 func (h *Hasher) Sum(revision int64) cluster.Content {
 	return cluster.Content{Revision: revision, Keys: h.keys, SHA256: hex.EncodeToString(h.sum.Sum(nil))}
 }

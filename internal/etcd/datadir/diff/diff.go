@@ -1,5 +1,4 @@
-// Package diff compares the live keys of two etcd dbs at rest, object by
-// object, as Kubernetes' API server lays them out.
+// Package diff compares the Kubernetes objects in two etcd db files.
 package diff
 
 import (
@@ -11,10 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
-// Compare calls visit for every key that is not the same in a and b, in
-// ascending byte order of the keys, and sums up. The path of a side is that of a
-// snapshot file or of a stopped member's db; revision 0 is the newest. An error of visit
-// ends the comparison and is returned as it is; damage ends it with an error.
+// Compare calls visit for every key that differs between a and b, in ascending byte order, and
+// returns a summary. Each side's path is a snapshot file or a stopped member's db, and revision 0
+// means the latest. An error from visit stops the comparison and is returned unchanged. Damage is
+// also an error.
 func Compare(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	for _, side := range []*objectdiff.Side{&a, &b} {
 		db, err := datadir.Head(ctx, side.Path)
