@@ -21,22 +21,22 @@ import (
 // electionTimeout is etcd's default. With a shorter one, leaders change on a busy machine.
 const electionTimeout = time.Second
 
-// node is a real etcd member in this process.
-type node struct {
+// testMember is a real etcd member that runs in this process.
+type testMember struct {
 	cluster.Member
 	server *embed.Etcd
 	closed bool
 }
 
-// stop ends the member; again is harmless.
-func (n *node) stop() {
+// stop stops the member. It is safe to call more than once.
+func (n *testMember) stop() {
 	if !n.closed {
 		n.closed = true
 		n.server.Close()
 	}
 }
 
-// freeURLs finds ports that are free now.
+// freeURLs returns n loopback URLs with free ports.
 func freeURLs(t *testing.T, n int) []url.URL {
 	t.Helper()
 	var out []url.URL
@@ -46,15 +46,15 @@ func freeURLs(t *testing.T, n int) []url.URL {
 	return out
 }
 
-// nodes lays out n members with fast elections; nothing runs yet.
-func nodes(t *testing.T, n int) ([]*node, func(i int, initial, state string) error) {
+// prepareMembers configures n members, and returns them with a function that starts one.
+func prepareMembers(t *testing.T, n int) ([]*testMember, func(i int, initial, state string) error) {
 	t.Helper()
 	urls := freeURLs(t, 2*n)
 	dir := t.TempDir()
-	var out []*node
+	var out []*testMember
 	for i := range n {
 		name := fmt.Sprintf("m%d", i+1)
-		out = append(out, &node{Member: cluster.Member{Name: name, DataDir: filepath.Join(dir, name),
+		out = append(out, &testMember{Member: cluster.Member{Name: name, DataDir: filepath.Join(dir, name),
 			ClientURLs: []string{urls[2*i].String()}, PeerURLs: []string{urls[2*i+1].String()}}})
 	}
 	start := func(i int, initial, state string) error {
@@ -77,10 +77,10 @@ func nodes(t *testing.T, n int) ([]*node, func(i int, initial, state string) err
 	return out, start
 }
 
-// run starts all members as one new cluster and waits until it serves.
-func run(t *testing.T, n int) []*node {
+// startCluster starts n members as a new cluster and waits until it is ready.
+func startCluster(t *testing.T, n int) []*testMember {
 	t.Helper()
-	all, start := nodes(t, n)
+	all, start := prepareMembers(t, n)
 	var ms []cluster.Member
 	for _, m := range all {
 		ms = append(ms, m.Member)
@@ -110,8 +110,8 @@ func dial(t *testing.T, m cluster.Member) *etcd.Client {
 	return c
 }
 
-// plainClient is etcd's own, for what the package under test does not do.
-func plainClient(t *testing.T, m cluster.Member) *clientv3.Client {
+// rawClient returns etcd's own client, for operations that the package under test lacks.
+func rawClient(t *testing.T, m cluster.Member) *clientv3.Client {
 	t.Helper()
 	c, err := clientv3.New(clientv3.Config{Endpoints: m.ClientURLs})
 	if err != nil {

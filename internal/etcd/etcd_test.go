@@ -15,11 +15,11 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestLive asks three members, then the one that is left of them.
+// TestLive queries a healthy member, a member without quorum and a stopped member.
 func TestLive(t *testing.T) {
 	t.Parallel()
-	all := run(t, 3)
-	kv := plainClient(t, all[0].Member)
+	all := startCluster(t, 3)
+	kv := rawClient(t, all[0].Member)
 	for i := range 5 {
 		if _, err := kv.Put(t.Context(), fmt.Sprintf("/registry/%d", i), "v"); err != nil {
 			t.Fatal(err)
@@ -28,7 +28,7 @@ func TestLive(t *testing.T) {
 	live := etcd.Live(wait.Context(t), all[1].Member, cluster.TLS{})
 	v := live.Value
 	if !live.OK || !v.Linearizable.Value || len(v.Members.Value) != 3 || !v.Alarms.OK || v.Revision != 6 {
-		t.Fatalf("a healthy member: %+v", live)
+		t.Fatalf("got %+v, want a healthy member at revision 6", live)
 	}
 	if id := uint64(all[1].server.Server.MemberID()); uint64(v.MemberID) != id {
 		t.Fatalf("member ID %s, want %x", v.MemberID, id)
@@ -37,13 +37,13 @@ func TestLive(t *testing.T) {
 	all[2].stop()
 	live = etcd.Live(wait.Context(t), all[1].Member, cluster.TLS{})
 	if !live.OK || !live.Value.Linearizable.OK || live.Value.Linearizable.Value || len(live.Value.Members.Value) != 3 {
-		t.Fatalf("a member without quorum: %+v", live)
+		t.Fatalf("got %+v, want a member that responds but has no quorum", live)
 	}
 	live = etcd.Live(wait.Context(t), all[0].Member, cluster.TLS{})
 	if live.OK || !strings.Contains(live.Why, "connection refused") {
-		t.Fatalf("a dead member: %+v", live)
+		t.Fatalf("stopped member: got %+v, want connection refused", live)
 	}
-	// A snapshot can be had all the same.
+	// A snapshot does not need a quorum.
 	out := filepath.Join(t.TempDir(), "s.db")
 	s, err := dial(t, all[1].Member).SaveSnapshot(wait.Context(t), out, nil)
 	if err != nil || s.Bytes == 0 {
@@ -51,10 +51,10 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestContent holds a running member against the file that it gives away.
+// TestContent compares a running member's content with that of its snapshot.
 func TestContent(t *testing.T) {
-	m := run(t, 1)[0]
-	kv := plainClient(t, m.Member)
+	m := startCluster(t, 1)[0]
+	kv := rawClient(t, m.Member)
 	for i := range 1200 {
 		if _, err := kv.Put(t.Context(), fmt.Sprintf("/registry/%d", i%1100), fmt.Sprint("value ", i)); err != nil {
 			t.Fatal(err)
@@ -79,11 +79,11 @@ func TestContent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if live != rest || live.Keys != 1099 {
-		t.Errorf("live %+v, at rest %+v", live, rest)
+		t.Errorf("got %+v from the member and %+v from the file, want the same 1099 keys", live, rest)
 	}
 	newest, err := c.Content(t.Context(), 0)
 	if err != nil || newest.Revision != 1201 || newest.Keys != 1100 || newest.SHA256 == live.SHA256 {
-		t.Errorf("newest content %+v, %v", newest, err)
+		t.Errorf("got %+v, %v; want 1100 keys at revision 1201", newest, err)
 	}
 	if _, err := c.SaveSnapshot(t.Context(), out, nil); err == nil {
 		t.Error("an existing file was overwritten")
@@ -98,15 +98,15 @@ func TestContent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := etcd.CheckTrailer(t.Context(), bad); !errors.Is(err, etcd.ErrNoTrailer) {
-		t.Errorf("a flipped byte: %v", err)
+		t.Errorf("a flipped byte: got %v, want ErrNoTrailer", err)
 	}
 }
 
 // TestWatchAndCompact opens watches from before and after a compaction.
 func TestWatchAndCompact(t *testing.T) {
 	t.Parallel()
-	m := run(t, 1)[0]
-	kv := plainClient(t, m.Member)
+	m := startCluster(t, 1)[0]
+	kv := rawClient(t, m.Member)
 	for i := range 10 {
 		if _, err := kv.Put(t.Context(), "/a", fmt.Sprint(i)); err != nil {
 			t.Fatal(err)
@@ -115,7 +115,7 @@ func TestWatchAndCompact(t *testing.T) {
 	c := dial(t, m.Member)
 	ctx := wait.Context(t)
 	if s, _, err := c.WatchFrom(ctx, 5); err != nil || s != etcd.WatchOpen {
-		t.Fatalf("before: %s, %v", s, err)
+		t.Fatalf("before the compaction: got %s, %v; want an open watch", s, err)
 	}
 	if err := c.Readable(ctx, 5); err != nil {
 		t.Fatal(err)
@@ -124,59 +124,59 @@ func TestWatchAndCompact(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.Compact(ctx, 8); !errors.Is(err, etcd.ErrCompacted) {
-		t.Errorf("again: %v", err)
+		t.Errorf("second compaction: got %v, want ErrCompacted", err)
 	}
 	if s, at, err := c.WatchFrom(ctx, 5); err != nil || s != etcd.WatchCompacted || at != 8 {
-		t.Errorf("below: %s at %d, %v", s, at, err)
+		t.Errorf("watch from 5: got %s at %d, %v; want compacted at 8", s, at, err)
 	}
 	for _, rev := range []int64{9, 11, 1000} {
 		if s, _, err := c.WatchFrom(ctx, rev); err != nil || s != etcd.WatchOpen {
-			t.Errorf("from %d: %s, %v", rev, s, err)
+			t.Errorf("from %d: got %s, %v; want an open watch", rev, s, err)
 		}
 	}
 	if err := c.Readable(ctx, 5); !errors.Is(err, etcd.ErrCompacted) {
-		t.Errorf("read below: %v", err)
+		t.Errorf("read at 5: got %v, want ErrCompacted", err)
 	}
 	if _, err := c.Content(ctx, 5); !errors.Is(err, etcd.ErrCompacted) {
-		t.Errorf("content below: %v", err)
+		t.Errorf("content at 5: got %v, want ErrCompacted", err)
 	}
 	rev, err := c.PutSeen(ctx, "/salvor/canary/x", "tweet", time.Minute)
 	if err != nil || rev != 12 {
-		t.Errorf("canary at %d, %v", rev, err)
+		t.Errorf("got revision %d, %v; want 12", rev, err)
 	}
 	if v, ok, err := c.Read(ctx, "/salvor/canary/x"); v != "tweet" || !ok || err != nil {
-		t.Errorf("read %q, %v, %v", v, ok, err)
+		t.Errorf("read %q, %v, %v; want tweet", v, ok, err)
 	}
 }
 
 // TestAlarm fills a member beyond its quota.
 func TestAlarm(t *testing.T) {
-	m := run(t, 1)[0]
-	kv := plainClient(t, m.Member)
+	m := startCluster(t, 1)[0]
+	kv := rawClient(t, m.Member)
 	big := strings.Repeat("x", 1<<20)
 	for i := 0; ; i++ {
 		if _, err := kv.Put(t.Context(), "/fill", big); err != nil {
 			break
 		}
 		if i > 40 {
-			t.Fatal("the quota does not hold")
+			t.Fatal("writes still succeed beyond the quota")
 		}
 	}
 	c := dial(t, m.Member)
 	s, err := c.Status(t.Context())
 	if err != nil || len(s.Alarms.Value) != 1 || s.Alarms.Value[0] != (cluster.Alarm{MemberID: s.MemberID, Type: "NOSPACE"}) {
-		t.Fatalf("alarms %+v, %v", s.Alarms, err)
+		t.Fatalf("got alarms %+v, %v; want NOSPACE", s.Alarms, err)
 	}
 	if s.DBQuota != 16<<20 {
-		t.Errorf("quota %d", s.DBQuota)
+		t.Errorf("got quota %d, want 16 MiB", s.DBQuota)
 	}
 	if err := c.Disarm(t.Context(), s.Alarms.Value[0]); err != nil {
 		t.Fatal(err)
 	}
 	if s, err = c.Status(t.Context()); err != nil || len(s.Alarms.Value) != 0 {
-		t.Errorf("after: %+v, %v", s.Alarms, err)
+		t.Errorf("after Disarm: got alarms %+v, %v; want none", s.Alarms, err)
 	}
 	if err := c.Disarm(t.Context(), cluster.Alarm{Type: "TIRED"}); err == nil {
-		t.Error("an alarm that etcd does not have was disarmed")
+		t.Error("Disarm of an unknown alarm type succeeded, want an error")
 	}
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestHistory reads what was deleted, and what was written, back to a compaction.
+// TestHistory reads puts and deletes back to the last compaction.
 func TestHistory(t *testing.T) {
 	t.Parallel()
-	m := run(t, 1)[0]
-	kv := plainClient(t, m.Member)
+	m := startCluster(t, 1)[0]
+	kv := rawClient(t, m.Member)
 	put := func(key, value string) {
 		t.Helper()
 		if _, err := kv.Put(t.Context(), key, value); err != nil {
@@ -72,17 +72,17 @@ func TestHistory(t *testing.T) {
 	expect(0, "/r/a@5=2 (4-5)", "/r/b@6=1 (6-6)", "/elsewhere@7= (7-7)", "/r/a@8 deleted", "/elsewhere@9 deleted",
 		"/r/a@10=3 (10-10)", "/r/b@11 deleted", "{5 11}")
 	if x, ok, err := c.At(ctx, "/r/a", 7); err != nil || !ok || string(x.Value) != "2" || x.Modified != 5 {
-		t.Errorf("at revision 7: %+v, %v, %v", x, ok, err)
+		t.Errorf("at revision 7: got %+v, %v, %v; want value 2 from revision 5", x, ok, err)
 	}
 	if _, ok, err := c.At(ctx, "/r/a", 9); err != nil || ok {
-		t.Errorf("at revision 9 it was deleted: %v, %v", ok, err)
+		t.Errorf("at revision 9: got found = %v, %v; want it deleted", ok, err)
 	}
 	if _, _, err := c.At(ctx, "/r/a", 4); !errors.Is(err, etcd.ErrCompacted) {
-		t.Errorf("at a compacted revision: %v", err)
+		t.Errorf("at a compacted revision: got %v, want ErrCompacted", err)
 	}
 	stop := errors.New("enough")
 	if _, err := c.History(ctx, 0, func(etcd.Change) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("an error of the caller's: %v", err)
+		t.Errorf("got %v, want the callback's error", err)
 	}
 	if err := c.Compact(ctx, 11); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestHistory(t *testing.T) {
 // --bump-revision` does, with an empty record, but marks nothing as compacted.
 func TestHistoryEndsAtARaisedRevision(t *testing.T) {
 	t.Parallel()
-	all, start := nodes(t, 1)
+	all, start := prepareMembers(t, 1)
 	m, ctx := all[0], wait.Context(t)
 	must := func(err error) {
 		t.Helper()
@@ -113,7 +113,7 @@ func TestHistoryEndsAtARaisedRevision(t *testing.T) {
 		}
 	}
 	up()
-	_, err := plainClient(t, m.Member).Put(ctx, "/r/a", "1")
+	_, err := rawClient(t, m.Member).Put(ctx, "/r/a", "1")
 	must(err)
 	m.stop()
 	db, err := bolt.Open(filepath.Join(m.DataDir, "member", "snap", "db"), 0o600, nil)

@@ -13,7 +13,7 @@ import (
 
 func TestTurn(t *testing.T) {
 	t.Parallel()
-	n := run(t, 1)[0]
+	n := startCluster(t, 1)[0]
 	dial := func() *etcd.Client {
 		c, err := etcd.Dial(t.Context(), n.ClientURLs, cluster.TLS{})
 		if err != nil {
@@ -22,7 +22,7 @@ func TestTurn(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 		return c
 	}
-	// Only the second turn has to expire. The others must outlast any pause of this process.
+	// Only the second lease must expire. The others must outlast any pause of this process.
 	const key, ttl, long = "/salvor/turn", 4 * time.Second, wait.StallLimit
 	a, b := dial(), dial()
 	first, err := a.Take(t.Context(), key, "first", long)
@@ -30,10 +30,10 @@ func TestTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := b.Take(t.Context(), key, "second", ttl); !errors.Is(err, etcd.ErrTaken) || !strings.Contains(err.Error(), "first") {
-		t.Fatalf("got %v, want to hear that first has it", err)
+		t.Fatalf("got %v, want ErrTaken with the holder's name", err)
 	}
 	if until, err := first.Fence(t.Context()); err != nil || time.Until(until) > long || time.Until(until) <= 0 {
-		t.Fatalf("fence until %v, %v", until, err)
+		t.Fatalf("Fence = %v, %v; want a future time within the TTL", until, err)
 	}
 	if err := first.End(t.Context()); err != nil {
 		t.Fatal(err)
@@ -43,13 +43,13 @@ func TestTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := first.Fence(t.Context()); !errors.Is(err, etcd.ErrLost) {
-		t.Errorf("got %v, want a lost turn", err)
+		t.Errorf("got %v, want ErrLost", err)
 	}
-	// It lives as long as its holder renews it, and no longer: a holder that
-	// cannot reach etcd stands for one that stands still.
+	// The lease lasts only as long as its holder renews it. Closing the client simulates a stalled
+	// holder.
 	time.Sleep(2 * ttl)
 	if _, err := second.Fence(t.Context()); err != nil {
-		t.Errorf("a turn that was renewed is lost: %v", err)
+		t.Errorf("renewed lease: got %v, want it still held", err)
 	}
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestTurn(t *testing.T) {
 		}
 	}
 	if _, err := second.Fence(t.Context()); !errors.Is(err, etcd.ErrLost) {
-		t.Errorf("got %v, want a lost turn", err)
+		t.Errorf("got %v, want ErrLost", err)
 	}
 	if err := third.End(t.Context()); err != nil {
 		t.Fatal(err)

@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestReplace takes a member out of a living cluster that has just started,
-// and brings another in as a learner: etcd refuses the change at first.
+// TestReplaceMember removes a member from a cluster that has just started, so etcd rejects the
+// change at first, and adds a learner in its place.
 func TestReplace(t *testing.T) {
 	t.Parallel()
-	all, start := nodes(t, 4)
+	all, start := prepareMembers(t, 4)
 	var ms []cluster.Member
 	for _, m := range all[:3] {
 		ms = append(ms, m.Member)
@@ -36,13 +36,13 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.RemoveMember(ctx, gone); !errors.Is(err, etcd.ErrNotFound) {
-		t.Errorf("removed twice: %v", err)
+		t.Errorf("removed twice: got %v, want ErrNotFound", err)
 	}
 	// jq rounds IDs to floating-point numbers. The IDs are random, and a few stay the same.
 	present := cluster.ID(all[1].server.Server.MemberID())
 	if rounded := cluster.ID(float64(present)); rounded != present {
 		if err := c.RemoveMember(ctx, rounded); !errors.Is(err, etcd.ErrRounded) || errors.Is(err, etcd.ErrNotFound) {
-			t.Errorf("an ID that was rounded: %v", err)
+			t.Errorf("rounded ID: got %v, want only ErrRounded", err)
 		}
 	}
 	e, err := c.AddLearner(ctx, all[3].PeerURLs)
@@ -54,7 +54,7 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m, ok := etcd.ByPeerURLs(list, all[3].PeerURLs); !ok || !m.Learner || m.ID != e.ID || len(list) != 3 {
-		t.Fatalf("members %+v", list)
+		t.Fatalf("got members %+v, want three including the learner", list)
 	}
 	initial := cluster.InitialCluster([]cluster.Member{all[0].Member, all[1].Member, all[3].Member})
 	promoted := make(chan error, 1)
@@ -71,10 +71,10 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if asked.Load() == 0 {
-		t.Error("the learner was promoted before it was there")
+		t.Error("the learner was promoted before it had started")
 	}
 	if err := c.Promote(ctx, e.ID, nil); err != nil {
-		t.Errorf("promoted twice: %v", err)
+		t.Errorf("promoted twice: got %v, want no error", err)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestReplace(t *testing.T) {
 // the first transfer.
 func TestMoveLeaderRepeatsAnAbandonedTransfer(t *testing.T) {
 	t.Parallel()
-	all, start := nodes(t, 3)
+	all, start := prepareMembers(t, 3)
 	initial := cluster.InitialCluster([]cluster.Member{all[0].Member, all[1].Member, all[2].Member})
 	for i := range all {
 		if err := start(i, initial, "new"); err != nil {
@@ -94,7 +94,7 @@ func TestMoveLeaderRepeatsAnAbandonedTransfer(t *testing.T) {
 	all[2].stop()
 	leader := -1
 	wait.For(t, "a leader among the other two", func() bool {
-		leader = slices.IndexFunc(all[:2], func(m *node) bool { return m.server.Server.Leader() == m.server.Server.MemberID() })
+		leader = slices.IndexFunc(all[:2], func(m *testMember) bool { return m.server.Server.Leader() == m.server.Server.MemberID() })
 		return leader >= 0
 	})
 

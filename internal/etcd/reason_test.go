@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestReasons: why a member could not be asked is known by its kind, whatever the
-// libraries call it: by this Salvor decides whether a member hangs.
+// TestFailureReasons checks that connection failures are classified regardless of the libraries'
+// wording. Salvor uses the reason to decide whether a member is hung.
 func TestReasons(t *testing.T) {
 	dir := t.TempDir()
 	ca := authority(t, dir, "ca")
@@ -63,7 +63,7 @@ func listen(t *testing.T) net.Listener {
 	return l
 }
 
-// serve does something with every connection and gives the address.
+// serve calls do for every connection to l, and returns l's address.
 func serve(t *testing.T, l net.Listener, do func(net.Conn)) string {
 	t.Helper()
 	go func() {
@@ -87,7 +87,7 @@ func reset(c net.Conn) {
 	_ = c.Close()
 }
 
-// issuer is an authority and the file that names it.
+// issuer is a CA and the path of its certificate file.
 type issuer struct {
 	*pki.Authority
 	path string
@@ -106,7 +106,7 @@ func authority(t *testing.T, dir, name string) issuer {
 	return issuer{a, path}
 }
 
-// tlsListener shows a certificate for 127.0.0.1, and may want one.
+// tlsListener serves a certificate for 127.0.0.1, and optionally requires a client certificate.
 func tlsListener(t *testing.T, ca issuer, wants bool) net.Listener {
 	t.Helper()
 	pair, err := ca.Issue(pki.Request{CommonName: "etcd", Use: pki.Server, Hosts: []string{"127.0.0.1"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)})

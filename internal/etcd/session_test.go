@@ -11,11 +11,11 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestPasswords asks an etcd that has users: with one, with the wrong one, with none,
-// and without a quorum, which is what a login takes.
+// TestPasswords queries an etcd with auth enabled, using the right password, a wrong one and none,
+// and then without the quorum that a login needs.
 func TestPasswords(t *testing.T) {
 	t.Parallel()
-	all := run(t, 3)
+	all := startCluster(t, 3)
 	as := func(password string) cluster.TLS {
 		path := filepath.Join(t.TempDir(), "password")
 		if err := os.WriteFile(path, []byte(password+"\n"), 0o600); err != nil {
@@ -27,9 +27,9 @@ func TestPasswords(t *testing.T) {
 		return etcd.Live(wait.Context(t), all[1].Member, files)
 	}
 	if l := live(as("secret")); !l.Value.Linearizable.Value {
-		t.Fatalf("a user where none is wanted: %+v", l)
+		t.Fatalf("auth disabled: got %+v, want a healthy member", l)
 	}
-	raw := plainClient(t, all[0].Member)
+	raw := rawClient(t, all[0].Member)
 	for _, do := range []func() error{
 		func() error { _, err := raw.RoleAdd(t.Context(), "root"); return err },
 		func() error { _, err := raw.UserAdd(t.Context(), "root", "secret"); return err },
@@ -41,17 +41,17 @@ func TestPasswords(t *testing.T) {
 		}
 	}
 	l := live(as("secret"))
-	for range 5 { // the tests' machine may have no CPU to spare
+	for range 5 { // the test host may be overloaded
 		if l.Reason == cluster.ReasonSilent {
 			l = live(as("secret"))
 		}
 	}
 	if !l.Value.Linearizable.Value || len(l.Value.Members.Value) != 3 {
-		t.Errorf("with its password: %+v", l)
+		t.Errorf("correct password: got %+v, want a healthy member", l)
 	}
 	for name, files := range map[string]cluster.TLS{"nobody": {}, "a wrong password": as("Secret")} {
 		if l := live(files); l.Reason != cluster.ReasonLogin && l.Value.Linearizable.Reason != cluster.ReasonLogin {
-			t.Errorf("%s: %+v", name, l)
+			t.Errorf("%s: got %+v, want a login failure", name, l)
 		}
 	}
 	c, err := etcd.Dial(t.Context(), all[1].ClientURLs, as("secret"))
@@ -64,26 +64,27 @@ func TestPasswords(t *testing.T) {
 	}
 	for name, files := range map[string]cluster.TLS{"no file": {User: "root", PasswordFile: "/nowhere"}, "an empty one": as("")} {
 		if _, err := etcd.Dial(t.Context(), all[1].ClientURLs, files); err == nil {
-			t.Errorf("%s is taken for a password", name)
+			t.Errorf("%s: Dial succeeded, want an error about the password file", name)
 		}
 	}
 	all[0].stop()
 	all[2].stop()
 	if l := live(as("secret")); l.Reason != cluster.ReasonSilent && (!l.Value.Linearizable.OK || l.Value.Linearizable.Value) {
-		t.Errorf("without a quorum: %+v", l)
+		t.Errorf("without a quorum: got %+v, want a timeout or no quorum", l)
 	}
 }
 
-// TestALearnerWithPasswords takes no login, and says how it is to who has logged in elsewhere.
+// TestLearnerWithPasswords checks that a learner, which rejects logins, reports its status with a
+// token from another member.
 func TestALearnerWithPasswords(t *testing.T) {
 	t.Parallel()
-	all, start := nodes(t, 2)
+	all, start := prepareMembers(t, 2)
 	members := []cluster.Member{all[0].Member, all[1].Member}
 	if err := start(0, cluster.InitialCluster(members[:1]), "new"); err != nil {
 		t.Fatal(err)
 	}
 	<-all[0].server.Server.ReadyNotify()
-	ctx, raw := wait.Context(t), plainClient(t, members[0])
+	ctx, raw := wait.Context(t), rawClient(t, members[0])
 	files := cluster.TLS{User: "root", PasswordFile: filepath.Join(t.TempDir(), "password")}
 	for _, do := range []func() error{
 		func() error { _, err := dial(t, members[0]).AddLearner(ctx, members[1].PeerURLs); return err },
@@ -102,7 +103,7 @@ func TestALearnerWithPasswords(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	l := etcd.Live(ctx, members[1], files, members...)
-	for try := 0; try < 5 && !l.OK; try++ { // the tests' machine may have no CPU to spare
+	for try := 0; try < 5 && !l.OK; try++ { // the test host may be overloaded
 		l = etcd.Live(ctx, members[1], files, members...)
 	}
 	if !l.Value.Learner {
@@ -110,7 +111,7 @@ func TestALearnerWithPasswords(t *testing.T) {
 	}
 }
 
-// TestPasswordFiles as editors save them. Blanks belong to a password.
+// TestPasswordFiles reads files as various editors save them. Spaces are part of the password.
 func TestPasswordFiles(t *testing.T) {
 	for _, saved := range []string{"pä ", "pä \n", "pä \r\n", "\ufeffpä \r\n", "\xff\xfep\x00\xe4\x00 \x00\r\x00\n\x00"} {
 		files := cluster.TLS{User: "root", PasswordFile: filepath.Join(t.TempDir(), "password")}
@@ -118,7 +119,7 @@ func TestPasswordFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := etcd.Password(files); got != "pä " || err != nil {
-			t.Errorf("%q is read as %q: %v", saved, got, err)
+			t.Errorf("file %q: got %q, %v; want \"pä \"", saved, got, err)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func TestStreamSnapshotAndEach(t *testing.T) {
-	n := run(t, 1)[0]
+	n := startCluster(t, 1)[0]
 	raw, err := clientv3.New(clientv3.Config{Endpoints: n.ClientURLs})
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestStreamSnapshotAndEach(t *testing.T) {
 	var got bytes.Buffer
 	size, _, err := c.StreamSnapshot(t.Context(), &got, nil)
 	if err != nil || size != int64(got.Len()) {
-		t.Fatalf("%d bytes, %v; %d came", size, err, got.Len())
+		t.Fatalf("got size %d, %v; want %d", size, err, got.Len())
 	}
 	path := filepath.Join(t.TempDir(), "snap.db")
 	if err := os.WriteFile(path, got.Bytes(), 0o600); err != nil {
@@ -58,13 +58,13 @@ func TestStreamSnapshotAndEach(t *testing.T) {
 		return nil
 	})
 	if err != nil || keys != 1203 {
-		t.Errorf("%d keys, %v", keys, err)
+		t.Errorf("got %d keys, %v; want 1203", keys, err)
 	}
 	if v, ok, err := c.Get(t.Context(), "/registry/b"); err != nil || !ok || string(v) != "not below a" {
-		t.Errorf("%q %v %v", v, ok, err)
+		t.Errorf("Get = %q, %v, %v; want the stored value", v, ok, err)
 	}
 	if _, ok, err := c.Get(t.Context(), "/registry/none"); err != nil || ok {
-		t.Errorf("%v %v", ok, err)
+		t.Errorf("missing key: got found = %v, %v; want false", ok, err)
 	}
 }
 

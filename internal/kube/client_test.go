@@ -19,8 +19,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// apiServer is an HTTPS server that demands a client certificate of its own
-// authority, and the kubeconfig with which it may be asked.
+// apiServer starts an HTTPS server that verifies client certificates against its own CA, and
+// returns a kubeconfig for it and its URL.
 func apiServer(t *testing.T, answer http.Handler) (kubeconfig, url string) {
 	t.Helper()
 	a, err := pki.NewAuthority("kubernetes", time.Now())
@@ -96,33 +96,33 @@ func TestClientShowsItsCertificateAndReadsAnswers(t *testing.T) {
 	defer c.Close()
 	ctx := t.Context()
 	if err := c.Ready(ctx); err == nil || !strings.Contains(err.Error(), "failing: etcd, informer-sync") {
-		t.Errorf("ready: %v", err)
+		t.Errorf("Ready = %v, want the failing checks", err)
 	}
 	if uid, err := c.SystemUID(ctx); uid != "uid-1" || err != nil {
-		t.Errorf("%q, %v", uid, err)
+		t.Errorf("SystemUID = %q, %v; want uid-1", uid, err)
 	}
 	if n, ok, err := c.Count(ctx, "/api/v1/secrets"); n != 42 || !ok || err != nil {
-		t.Errorf("count %d, %v, %v", n, ok, err)
+		t.Errorf("Count = %d, %v, %v; want 42", n, ok, err)
 	}
 	if who, err := c.Whoami(ctx); who != "admin" || err != nil {
-		t.Errorf("%q, %v", who, err)
+		t.Errorf("Whoami = %q, %v; want admin", who, err)
 	}
 	if who, err := c.WithToken("t").Whoami(ctx); who != "nobody Bearer t" || err != nil {
-		t.Errorf("with a token: %q, %v", who, err)
+		t.Errorf("with a token: got %q, %v; want only the token to be sent", who, err)
 	}
 	if old, err := c.WatchTooOld(ctx, 5); !old || err != nil {
-		t.Errorf("watch: %v, %v", old, err)
+		t.Errorf("WatchTooOld = %v, %v; want true", old, err)
 	}
 	var status *StatusError
 	if _, err := c.Endpoints(ctx); !errors.As(err, &status) || status.Code != http.StatusForbidden || status.Message != "not for you" {
-		t.Errorf("refusal: %v", err)
+		t.Errorf("got %v, want status 403 with the server's message", err)
 	}
 }
 
-// TestClientTrustsOnlyItsAuthority: another server on the address is not asked.
+// TestClientTrustsOnlyItsCA checks that no request is sent to a server with another CA.
 func TestClientTrustsOnlyItsAuthority(t *testing.T) {
 	path, _ := apiServer(t, http.NotFoundHandler())
-	_, other := apiServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a stranger was asked") }))
+	_, other := apiServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("an untrusted server received a request") }))
 	c, err := Open(path, other)
 	if err != nil {
 		t.Fatal(err)
@@ -138,8 +138,8 @@ func TestClientTrustsOnlyItsAuthority(t *testing.T) {
 
 func TestKubeconfigsThatCannotBeUsed(t *testing.T) {
 	for text, want := range map[string]string{
-		"{}": "no context is current",
-		"current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\nusers: [{name: u, user: {exec: {command: aws}}}]": "another program",
+		"{}": "no valid current-context",
+		"current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\nusers: [{name: u, user: {exec: {command: aws}}}]": "exec credential plugins",
 		"current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\nusers: [{name: u, user: {client-key: nowhere}}]":  "client certificate",
 		":": "kubeconfig",
 	} {
@@ -153,8 +153,7 @@ func TestKubeconfigsThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// TestNamesAreAskedForAlone: whole objects are not fetched for their names, and a
-// list that goes on is no list.
+// TestNamesFetchOnlyMetadata also checks that a truncated list is an error.
 func TestNamesAreAskedForAlone(t *testing.T) {
 	more := ""
 	path, url := apiServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -170,13 +169,13 @@ func TestNamesAreAskedForAlone(t *testing.T) {
 	defer c.Close()
 	names, system, err := c.Namespaces(t.Context())
 	if fmt.Sprint(names) != "[default kube-system]" || system != "u" || err != nil {
-		t.Errorf("%v %q %v", names, system, err)
+		t.Errorf("Namespaces = %v, %q, %v; want [default kube-system] and UID u", names, system, err)
 	}
 	more = "token"
 	if _, _, err := c.Namespaces(t.Context()); !errors.Is(err, ErrMany) {
-		t.Errorf("a list that goes on: %v", err)
+		t.Errorf("truncated list: got %v, want ErrTooMany", err)
 	}
 	if _, err := c.Definitions(t.Context()); !errors.Is(err, ErrMany) {
-		t.Errorf("a list that goes on: %v", err)
+		t.Errorf("truncated list: got %v, want ErrTooMany", err)
 	}
 }

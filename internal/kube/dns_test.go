@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMissingOfKubeadm: a DNS service of either name will do.
+// TestMissingKubeadmObjects checks that either name of the DNS Service is accepted.
 func TestMissingOfKubeadm(t *testing.T) {
 	for has, want := range map[string]string{"kube-dns": "", "coredns": "", "other": "kube-dns"} {
 		conf, url := apiServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -22,7 +22,7 @@ func TestMissingOfKubeadm(t *testing.T) {
 		got, err := c.MissingOfKubeadm(t.Context())
 		c.Close()
 		if err != nil || len(got) > 1 || (want == "") != (len(got) == 0) || !strings.HasSuffix(strings.Join(got, ""), want) {
-			t.Errorf("with a service %s: missing %v, %v", has, got, err)
+			t.Errorf("with Service %s: got missing %v, %v; want %q", has, got, err, want)
 		}
 	}
 }

@@ -17,10 +17,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-var born = time.Date(2025, 3, 4, 5, 6, 7, 0, time.UTC)
+var createdAt = time.Date(2025, 3, 4, 5, 6, 7, 0, time.UTC)
 
-func about(namespace, name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID("uid-" + name), CreationTimestamp: metav1.NewTime(born)}
+func testMeta(namespace, name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID("uid-" + name), CreationTimestamp: metav1.NewTime(createdAt)}
 }
 
 func codec(t *testing.T) *Codec {
@@ -41,18 +41,18 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 		key  string
 		want Object
 	}{
-		{&corev1.Pod{ObjectMeta: about("default", "x")}, "/registry/pods/default/x", Object{Version: "v1", Kind: "Pod", Namespace: "default"}},
-		{&corev1.Service{ObjectMeta: about("default", "x")}, "/registry/services/specs/default/x", Object{Version: "v1", Kind: "Service", Namespace: "default"}},
-		{&corev1.Endpoints{ObjectMeta: about("default", "x")}, "/registry/services/endpoints/default/x", Object{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
-		{&corev1.Node{ObjectMeta: about("", "x")}, "/registry/minions/x", Object{Version: "v1", Kind: "Node"}},
-		{&corev1.Namespace{ObjectMeta: about("", "x")}, "/registry/namespaces/x", Object{Version: "v1", Kind: "Namespace"}},
-		{&corev1.Event{ObjectMeta: about("default", "x")}, "/registry/events/default/x", Object{Version: "v1", Kind: "Event", Namespace: "default"}},
-		{&corev1.ServiceAccount{ObjectMeta: about("default", "x")}, "/registry/serviceaccounts/default/x", Object{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
-		{&appsv1.Deployment{ObjectMeta: about("default", "x")}, "/registry/deployments/default/x", Object{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
-		{&coordinationv1.Lease{ObjectMeta: about("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", Object{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
-		{&discoveryv1.EndpointSlice{ObjectMeta: about("default", "x")}, "/registry/endpointslices/default/x", Object{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
-		{&rbacv1.ClusterRole{ObjectMeta: about("", "x")}, "/registry/clusterroles/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
-		{&rbacv1.RoleBinding{ObjectMeta: about("default", "x")}, "/registry/rolebindings/default/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
+		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", Object{Version: "v1", Kind: "Pod", Namespace: "default"}},
+		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", Object{Version: "v1", Kind: "Service", Namespace: "default"}},
+		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", Object{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
+		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", Object{Version: "v1", Kind: "Node"}},
+		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", Object{Version: "v1", Kind: "Namespace"}},
+		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", Object{Version: "v1", Kind: "Event", Namespace: "default"}},
+		{&corev1.ServiceAccount{ObjectMeta: testMeta("default", "x")}, "/registry/serviceaccounts/default/x", Object{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
+		{&appsv1.Deployment{ObjectMeta: testMeta("default", "x")}, "/registry/deployments/default/x", Object{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
+		{&coordinationv1.Lease{ObjectMeta: testMeta("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", Object{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
+		{&discoveryv1.EndpointSlice{ObjectMeta: testMeta("default", "x")}, "/registry/endpointslices/default/x", Object{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
+		{&rbacv1.ClusterRole{ObjectMeta: testMeta("", "x")}, "/registry/clusterroles/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
+		{&rbacv1.RoleBinding{ObjectMeta: testMeta("default", "x")}, "/registry/rolebindings/default/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
 	} {
 		key, err := c.Key(k.obj)
 		if err != nil || key != k.key {
@@ -66,7 +66,7 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		k.want.Encoding, k.want.Name, k.want.UID, k.want.Created = Protobuf, "x", "uid-x", born
+		k.want.Encoding, k.want.Name, k.want.UID, k.want.Created = Protobuf, "x", "uid-x", createdAt
 		if d := cmp.Diff(k.want, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", key, d)
 		}
@@ -77,7 +77,7 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 	}
 }
 
-// The bytes were worked out by hand from generated.proto of
+// The expected bytes were worked out by hand from generated.proto of
 // k8s.io/apimachinery/pkg/runtime (Unknown: 1 typeMeta, 2 raw, 3 and 4 empty
 // strings) and of k8s.io/api/core/v1, so that the codec is not its own oracle.
 func TestEncodeWritesKubernetesOwnBytes(t *testing.T) {
@@ -99,7 +99,7 @@ func TestEncodeWritesKubernetesOwnBytes(t *testing.T) {
 
 func TestDecodeIntoIsStrict(t *testing.T) {
 	c := codec(t)
-	pod := &corev1.Pod{ObjectMeta: about("default", "x"), Spec: corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "c", Image: "registry.k8s.io/pause:3.10"}}}}
+	pod := &corev1.Pod{ObjectMeta: testMeta("default", "x"), Spec: corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "c", Image: "registry.k8s.io/pause:3.10"}}}}
 	value, err := c.Encode(pod)
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 		t.Errorf("key %s", key)
 	}
 	got, err := Decode(key, value)
-	want := Object{Encoding: JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: born}
+	want := Object{Encoding: JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: createdAt}
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v (-want +got):\n%s", err, d)
 	}
@@ -154,10 +154,10 @@ func TestDecodeOfWhatIsNoPlainObject(t *testing.T) {
 		{"compact_rev_key", "1234", Object{Encoding: Plain}, ""},
 		{"/registry/pods/a/b", "1234", Object{}, "neither"},
 		{"/registry/pods/a/b", "", Object{}, "neither"},
-		{"/registry/pods/a/b", "k8s\x00", Object{}, "names no kind"},
+		{"/registry/pods/a/b", "k8s\x00", Object{}, "has no kind"},
 		{"/registry/pods/a/b", "k8s\x00\xff\xff\xff", Object{}, "envelope"},
 		{"/registry/x.io/y/b", "{\"kind\":", Object{}, "JSON"},
-		{"/registry/x.io/y/b", "{}", Object{}, "names no kind"},
+		{"/registry/x.io/y/b", "{}", Object{}, "lacks kind"},
 		{"/coreos.com/network/config", `{"Network":"10.0.0.0/8"}`, Object{Encoding: Plain}, ""},
 		{"/salvor/told", `{"failing":`, Object{Encoding: Plain}, ""},
 	} {
@@ -184,7 +184,7 @@ func TestSplitAndKeysThatDoNotFit(t *testing.T) {
 	} {
 		got, ok := Split(key)
 		if ok != (want.Name != "") {
-			t.Errorf("split %s: %v", key, ok)
+			t.Errorf("Split(%s): got ok = %v, want %v", key, ok, !ok)
 		}
 		if ok && got != want {
 			t.Errorf("split %s: %+v, want %+v", key, got, want)
@@ -192,14 +192,14 @@ func TestSplitAndKeysThatDoNotFit(t *testing.T) {
 	}
 	c := codec(t)
 	for _, obj := range []runtime.Object{
-		&corev1.Pod{ObjectMeta: about("", "x")}, &corev1.Node{ObjectMeta: about("a", "x")}, &corev1.Pod{ObjectMeta: about("a", "")},
+		&corev1.Pod{ObjectMeta: testMeta("", "x")}, &corev1.Node{ObjectMeta: testMeta("a", "x")}, &corev1.Pod{ObjectMeta: testMeta("a", "")},
 	} {
 		if key, err := c.Key(obj); err == nil {
 			t.Errorf("%T: key %s, want an error", obj, key)
 		}
 	}
 	if MasterLeaseKey("10.0.0.1") != "/registry/masterleases/10.0.0.1" {
-		t.Error("master lease key")
+		t.Error("MasterLeaseKey returned the wrong key")
 	}
 }
 
@@ -214,8 +214,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestRemoved: what is no longer served is read from storage all the same; only
-// what has left the codec is gone.
+// TestRemovedInMinor checks that a version counts as removed only when it has left the storage
+// codec, not when it is no longer served.
 func TestRemoved(t *testing.T) {
 	for version, want := range map[string]int{
 		"autoscaling/v2beta1": 36, "autoscaling/v2beta2": 36, "scheduling.k8s.io/v1alpha1": 36,

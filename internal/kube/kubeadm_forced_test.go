@@ -16,6 +16,6 @@ func TestForceNewClusterIsFoundInEveryFormOfKubeadms(t *testing.T) {
 		}
 	}
 	if _, err := forcesNewCluster("etcd: {local: "); err == nil {
-		t.Error("a text that cannot be read counts as harmless")
+		t.Error("invalid YAML: got no error, want one")
 	}
 }

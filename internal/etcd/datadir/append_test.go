@@ -16,25 +16,25 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// mix is a kind of history that TestAppenderIsTheApplier gives to both.
-type mix struct {
+// requestMix is a generator of random requests for TestAppenderMatchesApplier.
+type requestMix struct {
 	name string
 	next func(random *rand.Rand, n int) *pb.InternalRaftRequest
-	// quick is the least part of the requests that the appender must take.
-	quick float64
+	// minShare is the minimum fraction of the requests that the appender must handle.
+	minShare float64
 }
 
-func mixes() []mix {
-	return []mix{
-		{"of every kind", anyRequest, 0},
-		{"as kube-apiserver writes", usualRequest, 0.9},
+func requestMixes() []requestMix {
+	return []requestMix{
+		{"all request kinds", anyRequest, 0},
+		{"like kube-apiserver", commonRequest, 0.9},
 	}
 }
 
-// usualRequest makes what fills a log: puts, deletions and guarded
-// transactions of single keys, leases, compactions; now and then, late, one of
-// the others.
-func usualRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
+// commonRequest returns a request of the kinds that make up most of a WAL: single-key puts, deletes
+// and conditional transactions, leases and compactions. Near the end it occasionally returns
+// another kind.
+func commonRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
 	req := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: uint64(n + 1), Username: "u"}}
 	key := func() []byte { return fmt.Appendf(nil, "/registry/k%03d", random.IntN(200)) }
 	put := func() *pb.PutRequest {
@@ -53,7 +53,7 @@ func usualRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
 	case c < 330:
 		req.DeleteRange = remove()
 	case c < 900:
-		req.Txn = usualTxn(random, key, put, remove)
+		req.Txn = commonTxn(random, key, put, remove)
 	case c < 940:
 		req.LeaseGrant = &pb.LeaseGrantRequest{ID: int64(random.IntN(8)), TTL: int64(random.IntN(5)) * 50}
 	case c < 955:
@@ -65,19 +65,19 @@ func usualRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
 	case c < 980:
 		req.ClusterMemberAttrSet = &membershippb.ClusterMemberAttrSetRequest{Member_ID: 7}
 	default:
-		return &pb.InternalRaftRequest{} // nothing
+		return &pb.InternalRaftRequest{} // an empty request
 	}
 	return req
 }
 
-func usualTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, remove func() *pb.DeleteRangeRequest) *pb.TxnRequest {
+func commonTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, remove func() *pb.DeleteRangeRequest) *pb.TxnRequest {
 	txn := &pb.TxnRequest{}
 	for range random.IntN(3) {
 		c := &pb.Compare{Key: key(), Result: pb.Compare_CompareResult(random.IntN(4)), Target: []pb.Compare_CompareTarget{
 			pb.Compare_CREATE, pb.Compare_MOD, pb.Compare_VERSION, pb.Compare_LEASE}[random.IntN(4)]}
 		rev := int64(random.IntN(4)) * int64(random.IntN(1500))
 		switch {
-		case random.IntN(5) == 0: // nothing to compare with: 0
+		case random.IntN(5) == 0: // no value, so it compares with 0
 		case c.Target == pb.Compare_CREATE:
 			c.TargetUnion = &pb.Compare_CreateRevision{CreateRevision: rev}
 		case c.Target == pb.Compare_MOD:
@@ -99,7 +99,7 @@ func usualTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, r
 				list = append(list, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: remove()}})
 			default:
 				p := put()
-				p.Key = fmt.Appendf(p.Key, "-%d", i) // a transaction puts a key once
+				p.Key = fmt.Appendf(p.Key, "-%d", i) // a transaction may put each key only once
 				list = append(list, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: p}})
 			}
 		}
@@ -109,11 +109,11 @@ func usualTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, r
 	return txn
 }
 
-// TestAppenderIsTheApplier applies the same random requests with an appender
-// (and etcd's own applier where it stops) and with etcd's own applier alone,
-// from an empty db and on from what that left, and compares every bucket.
+// TestAppenderMatchesApplier applies the same random requests twice: with an appender followed by
+// etcd's applier where that stops, and with etcd's applier alone. It starts from an empty db,
+// continues from each round's result, and compares every bucket.
 func TestAppenderIsTheApplier(t *testing.T) {
-	for _, h := range mixes() {
+	for _, h := range requestMixes() {
 		for seed := range uint64(3) {
 			t.Run(fmt.Sprintf("%s, %d", h.name, seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 11))
@@ -136,16 +136,16 @@ func TestAppenderIsTheApplier(t *testing.T) {
 						entries = append(entries, data)
 					}
 					theirs, ours := path+".theirs", path+".ours"
-					taken := appended(t, path, ours, index, entries, []int{0, 1, 5000}[round])
+					taken := applyLikeSalvage(t, path, ours, index, entries, []int{0, 1, 5000}[round])
 					copyTo(t, path, theirs)
-					slowly(t, theirs, index, entries)
+					applyWithEtcd(t, theirs, index, entries)
 					if diff := cmp.Diff(contentOfDB(t, theirs), contentOfDB(t, ours)); diff != "" {
-						t.Fatalf("round %d: after %d of %d requests from the appender: %s", round, taken, len(entries), diff)
+						t.Fatalf("round %d: the appender handled %d of %d requests, and the dbs differ (-applier +appender):\n%s", round, taken, len(entries), diff)
 					}
-					if float64(taken) < h.quick*float64(len(entries)) {
-						t.Errorf("round %d: the appender took %d of %d requests", round, taken, len(entries))
+					if float64(taken) < h.minShare*float64(len(entries)) {
+						t.Errorf("round %d: the appender handled %d of %d requests, want a share of at least %v", round, taken, len(entries), h.minShare)
 					}
-					sane(t, ours)
+					requirePassesL3(t, ours)
 					index += uint64(len(entries))
 					copyTo(t, ours, path)
 				}
@@ -154,21 +154,20 @@ func TestAppenderIsTheApplier(t *testing.T) {
 	}
 }
 
-// appended applies entries to a copy of a db as a salvage does, with so much of
-// the index in memory (0: all).
-func appended(t *testing.T, from, to string, index uint64, entries [][]byte, slots int) (taken int) {
+// applyLikeSalvage applies entries to a copy of a db as a salvage does. slots limits the in-memory
+// key index; 0 means the default.
+func applyLikeSalvage(t *testing.T, from, to string, index uint64, entries [][]byte, slots int) (taken int) {
 	t.Helper()
 	taken, err := appendTo(t.Context(), from, to, index, entries, slots)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sane(t, to)
-	slowly(t, to, index+uint64(taken), entries[taken:])
+	requirePassesL3(t, to)
+	applyWithEtcd(t, to, index+uint64(taken), entries[taken:])
 	return taken
 }
 
-// appendTo applies entries to a copy of a db with an appender alone, as far as
-// it can.
+// appendTo applies as many entries as an appender can handle to a copy of a db.
 func appendTo(ctx context.Context, from, to string, index uint64, entries [][]byte, slots int) (taken int, err error) {
 	b, err := os.ReadFile(from)
 	if err != nil {
@@ -199,7 +198,7 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	defer f.Close()
 	defer db.checked.checker.close()
 	if spilled := db.checked.checker.keys.disk != nil; spilled != (slots == 1) && slots != 5000 {
-		return 0, fmt.Errorf("the index lies in a file: %v, with %d slots in memory", spilled, slots)
+		return 0, fmt.Errorf("unexpected spilled = %v with a limit of %d slots", spilled, slots)
 	}
 	a, err := newAppender(ctx, f, p, db)
 	if a == nil || err != nil {
@@ -224,8 +223,8 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	return taken, nil
 }
 
-// slowly applies entries with etcd's own applier.
-func slowly(t testing.TB, path string, index uint64, entries [][]byte) {
+// applyWithEtcd applies entries with etcd's own applier.
+func applyWithEtcd(t testing.TB, path string, index uint64, entries [][]byte) {
 	t.Helper()
 	if len(entries) == 0 {
 		return
@@ -246,13 +245,12 @@ func slowly(t testing.TB, path string, index uint64, entries [][]byte) {
 	}
 }
 
-// sane: the file passes every rung, read by this package; bbolt's own reader
-// opened it in contentOfDB.
-func sane(t *testing.T, path string) {
+// requirePassesL3 fails the test unless the db passes this package's check at level L3.
+func requirePassesL3(t *testing.T, path string) {
 	t.Helper()
 	c, err := Check(context.Background(), path, CheckOptions{Level: L3, SkipHashCheck: true})
 	if err != nil || !c.Passed {
-		t.Fatalf("%+v, %v", c, err)
+		t.Fatalf("Check = %+v, %v; want it to pass", c, err)
 	}
 }
 

@@ -21,8 +21,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// build writes one member and repeats it in every state that an interruption
-// can leave.
+// build builds one member, and repeats the build in every state that an interruption can leave.
 func (c crashed) build(t *testing.T) {
 	root := t.TempDir()
 	b := datadir.Build{
@@ -35,12 +34,12 @@ func (c crashed) build(t *testing.T) {
 	}
 	built := must(datadir.BuildMember(t.Context(), b, nil))(t)
 	if built.Revision != c.live.Revision+1000 {
-		t.Errorf("revision %d", built.Revision)
+		t.Errorf("got revision %d, want %d", built.Revision, c.live.Revision+1000)
 	}
 	before := treeState(t, root)
 	again := must(datadir.BuildMember(t.Context(), b, nil))(t)
 	if diff := cmp.Diff(built, again) + cmp.Diff(before, treeState(t, root)); diff != "" {
-		t.Errorf("repeated: %s", diff)
+		t.Errorf("repeating the build changed the result: %s", diff)
 	}
 	// A crash between the two renames.
 	if err := os.Rename(b.Dir, b.Dir+".salvor.part"); err != nil {
@@ -53,7 +52,7 @@ func (c crashed) build(t *testing.T) {
 	other := b
 	other.Token = "t2"
 	if _, err := datadir.BuildMember(t.Context(), other, nil); err == nil || !strings.Contains(err.Error(), "aside first") {
-		t.Errorf("over another data dir: %v", err)
+		t.Errorf("over another data dir: got %v, want a request to move it aside", err)
 	}
 	if diff := cmp.Diff(before, treeState(t, root)); diff != "" {
 		t.Errorf("a refused build changed files: %s", diff)
@@ -63,22 +62,21 @@ func (c crashed) build(t *testing.T) {
 	copyFile(t, c.saved, other.Image)
 	edit(t, other.Image, func(b []byte) []byte { b[len(b)/2] ^= 1; return b })
 	if _, err := datadir.BuildMember(t.Context(), other, nil); err == nil || !strings.Contains(err.Error(), "trailer") {
-		t.Errorf("from a flipped image: %v", err)
+		t.Errorf("corrupt image: got %v, want a trailer error", err)
 	}
-	// A folder that exists and is empty, as a mount point is.
+	// A directory that exists and is empty, like a mount point.
 	other.Image = c.saved
 	if err := os.MkdirAll(filepath.Join(other.Dir, "lost+found"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	must(datadir.BuildMember(t.Context(), other, nil))(t)
 	if d := must(datadir.Inspect(t.Context(), other.Dir, ""))(t); len(d.Damage) > 0 || d.State != cluster.DirData {
-		t.Errorf("in an empty folder: %+v", d)
+		t.Errorf("in an empty directory: got %+v, want an undamaged data dir", d)
 	}
 	must(datadir.BuildMember(t.Context(), other, nil))(t)
 }
 
-// TestThreeMembers loses two members of three and more, and brings a cluster of
-// three back from the db of one and the log of another.
+// TestThreeMembers rebuilds a three-member cluster from one member's db and another's WAL.
 func TestThreeMembers(t *testing.T) {
 	root := t.TempDir()
 	old := newMembers(t, root, 3)
@@ -88,7 +86,7 @@ func TestThreeMembers(t *testing.T) {
 	rev := must(old[1].client.Get(ctx, "leased"))(t).Header.Revision
 	must(old[1].client.Compact(ctx, rev-20, clientv3.WithCompactPhysical()))(t)
 	for _, m := range old {
-		settle(t, m)
+		waitForLastFlush(t, m)
 	}
 	lease := workload(t, old[0].client, 100)
 	// Alarms belong to the old members and must not come back.
@@ -97,7 +95,7 @@ func TestThreeMembers(t *testing.T) {
 		MemberID: uint64(old[0].etcd.Server.MemberID()),
 	}))(t)
 	if _, err := old[0].client.Put(ctx, "x", "y"); !errors.Is(err, rpctypes.ErrNoSpace) {
-		t.Errorf("under the alarm: %v", err)
+		t.Errorf("Put during the alarm: got %v, want ErrNoSpace", err)
 	}
 	live := liveContent(t, old[0].client)
 	clusterID := must(old[0].client.MemberList(ctx))(t).Header.ClusterId
@@ -116,7 +114,7 @@ func TestThreeMembers(t *testing.T) {
 	}
 
 	if s := must(datadir.InspectSnapshot(ctx, image))(t); len(s.DB.Value.Alarms) != 1 || s.DB.Value.Alarms[0].Type != "NOSPACE" {
-		t.Errorf("the image is to know the alarm: %+v", s.DB.Value.Alarms)
+		t.Errorf("got alarms %+v in the image, want NOSPACE", s.DB.Value.Alarms)
 	}
 
 	fresh := newMembers(t, filepath.Join(root, "new"), 3)
@@ -124,7 +122,7 @@ func TestThreeMembers(t *testing.T) {
 	for _, m := range fresh {
 		m.cfg = m.config(t, initial)
 		m.cfg.InitialClusterToken, m.cfg.ClusterState = "fresh", "existing"
-		// Each member asks the others for their hash before it serves.
+		// Each member compares its hash with the others' before it serves.
 		if err := m.cfg.ServerFeatureGate.(featuregate.MutableFeatureGate).Set("InitialCorruptCheck=true"); err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +132,7 @@ func TestThreeMembers(t *testing.T) {
 		}, nil))(t)
 		id, memberID, err := datadir.Identity(m.name, initial, "fresh")
 		if err != nil || id != built.ClusterID || memberID != built.MemberID || uint64(id) == clusterID {
-			t.Errorf("identity %s %s %v, built %+v", id, memberID, err, built)
+			t.Errorf("got IDs %s and %s, %v; want new IDs that match %+v", id, memberID, err, built)
 		}
 	}
 	start(t, fresh...)
@@ -142,7 +140,7 @@ func TestThreeMembers(t *testing.T) {
 	inspectUnderLoad(ctx, t, fresh[0])
 }
 
-// inspectUnderLoad reads a member's files again and again while it commits.
+// inspectUnderLoad repeatedly inspects a member's files while it commits.
 func inspectUnderLoad(ctx context.Context, t *testing.T, m *member) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -161,7 +159,7 @@ func inspectUnderLoad(ctx context.Context, t *testing.T, m *member) {
 	for start := time.Now(); time.Since(start) < time.Second || len(seen) < 3 && time.Since(start) < wait.StallLimit; time.Sleep(10 * time.Millisecond) {
 		d := must(datadir.Inspect(t.Context(), m.dir, ""))(t)
 		if !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 || len(d.DB.Value.Members) != 3 {
-			t.Errorf("under load: %+v", d)
+			t.Errorf("under load: got %+v, want an undamaged data dir with 3 members", d)
 		}
 		seen[d.DB.Value.Revision] = true
 	}
@@ -186,7 +184,7 @@ func checkRebuilt(ctx context.Context, t *testing.T, fresh []*member, live clust
 		h := must(m.client.HashKV(ctx, m.cfg.ListenClientUrls[0].String(), bumped+2))(t)
 		hashes[fmt.Sprint(h.Hash, h.HashRevision)] = true
 		if list := must(m.client.MemberList(ctx))(t).Members; len(list) != 3 {
-			t.Errorf("%s lists %d members", m.name, len(list))
+			t.Errorf("%s lists %d members, want 3", m.name, len(list))
 		}
 	}
 	if len(hashes) != 1 {
@@ -194,11 +192,11 @@ func checkRebuilt(ctx context.Context, t *testing.T, fresh []*member, live clust
 	}
 	ttl := must(fresh[1].client.TimeToLive(ctx, lease, clientv3.WithAttachedKeys()))(t)
 	if ttl.TTL <= 0 || len(ttl.Keys) != 1 {
-		t.Errorf("the lease came back as %+v", ttl)
+		t.Errorf("got lease %+v, want a positive TTL and one key", ttl)
 	}
 	w := <-fresh[2].client.Watch(ctx, "leased", clientv3.WithRev(live.Revision))
 	if !errors.Is(w.Err(), rpctypes.ErrCompacted) {
-		t.Errorf("a watch from before: %v", w.Err())
+		t.Errorf("watch from before the restore: got %v, want ErrCompacted", w.Err())
 	}
 }
 
@@ -210,5 +208,5 @@ func waitFor(t *testing.T, c *clientv3.Client, revision int64) {
 			return
 		}
 	}
-	t.Fatalf("revision %d is not reached", revision)
+	t.Fatalf("timed out waiting for revision %d", revision)
 }

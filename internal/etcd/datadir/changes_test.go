@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// TestChangedObjects: what a restore would undo is named, and what came and
-// went is not counted. Each and Head read the same file.
+// TestChangedObjects checks that ChangesSince lists what a restore would undo, and ignores keys
+// that were created and deleted again.
 func TestChangedObjects(t *testing.T) {
 	root := t.TempDir()
 	m := newMembers(t, root, 1)[0]
@@ -50,11 +50,11 @@ func TestChangedObjects(t *testing.T) {
 		t.Error(d)
 	}
 	if db := must(datadir.Head(ctx, path))(t); db.Revision != live.Revision || len(db.Members) != 1 {
-		t.Errorf("%+v", db)
+		t.Errorf("got metadata %+v, want revision %d and one member", db, live.Revision)
 	}
 }
 
-// TestRoutineIsNamedLast: events do not hide what somebody has to bring back.
+// TestRoutineChangesAreListedLast checks that events do not crowd out the objects that need restoring.
 func TestRoutineIsNamedLast(t *testing.T) {
 	m := newMembers(t, t.TempDir(), 1)[0]
 	start(t, m)
@@ -67,12 +67,12 @@ func TestRoutineIsNamedLast(t *testing.T) {
 	n := datadir.Naming{Routine: func(key string) bool { return strings.HasPrefix(key, "event") }}
 	got := must(datadir.ChangesSince(t.Context(), dbOf(m.cfg.Dir), since, n))(t)
 	if len(got.Objects) != cluster.MaxChangedObjects || got.Changed != cluster.MaxChangedObjects+1 || got.Objects[len(got.Objects)-1].Key != "secret" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a full list that includes the secret", got)
 	}
 }
 
-// TestChangesAreCountedAlike holds the reading of the last pages alone against a
-// reading of everything, from every revision on.
+// TestChangesSinceMatchesFullRead compares ChangesSince, which reads only the last pages, with a
+// full read, for a range of starting revisions.
 func TestChangesAreCountedAlike(t *testing.T) {
 	root := t.TempDir()
 	m := newMembers(t, root, 1)[0]
@@ -84,7 +84,7 @@ func TestChangesAreCountedAlike(t *testing.T) {
 	list := func(at int64) map[string]int64 {
 		out := map[string]int64{}
 		if at == 0 {
-			return out // nothing was there
+			return out // the store was empty
 		}
 		err := datadir.Each(t.Context(), db, at, func(kv *mvccpb.KeyValue) error {
 			out[string(kv.Key)] = kv.ModRevision
@@ -123,9 +123,9 @@ func TestChangesAreCountedAlike(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := must(datadir.ChangesSince(t.Context(), db, revision-3, datadir.Naming{}))(t); !cmp.Equal(last, got) {
-		t.Errorf("beside damage that does not matter: %+v, want %+v", got, last)
+		t.Errorf("with damage in older pages: got %+v, want %+v", got, last)
 	}
 	if _, err := datadir.ChangesSince(t.Context(), db, 0, datadir.Naming{}); err == nil {
-		t.Error("changes are counted across damage")
+		t.Error("ChangesSince across damaged pages succeeded, want an error")
 	}
 }

@@ -16,21 +16,20 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// damagesEnv says how many random damages are tried; the default keeps the
-// package's tests quick, and 10000 is what a release is tried with.
+// damagesEnv sets the number of random corruptions to try. The default keeps the tests fast;
+// releases are tested with 10000.
 const damagesEnv = "SALVOR_DAMAGES"
 
-// TestRandomDamage harms a real data dir in one place at a time and salvages
-// it. Nothing may panic, no result may hold anything that was not
-// acknowledged, what is missing must be told as damage, and every entry before
-// the damage must be in the result.
+// TestRandomDamage corrupts a real data dir in one place at a time and salvages it. Nothing may
+// panic, no result may contain unacknowledged data, any loss must be reported as damage, and every
+// entry before the damage must be in the result.
 func TestRandomDamage(t *testing.T) {
 	n := 250
 	if s := os.Getenv(damagesEnv); s != "" {
 		n = must(strconv.Atoi(s))(t)
 	}
 	v := newVictim(t)
-	var c keyTracker
+	var c outcomes
 	for i := range n {
 		v.try(t, uint64(i), &c)
 		if t.Failed() && i > 20 {
@@ -38,29 +37,29 @@ func TestRandomDamage(t *testing.T) {
 		}
 	}
 	t.Logf("%+v", c)
-	if c.found < n/3 || c.one < n/3 || n-c.one < n/20 || c.salvaged < n/3 || c.refused == 0 {
+	if c.found < n/3 || c.readable < n/3 || n-c.readable < n/20 || c.salvaged < n/3 || c.refused == 0 {
 		t.Errorf("%+v of %d: the test proves nothing", c, n)
 	}
 }
 
-// keyTracker counts how the damages ended.
-type keyTracker struct {
+// outcomes counts the results of the corruptions.
+type outcomes struct {
 	found, salvaged, complete, refused int
-	// unseen counts damages inside one record of the db that changed the
-	// result without a trace; see oneRecord.
+	// unseen counts corruptions within one db record that changed the result undetectably. See
+	// differsInOneRecord.
 	unseen int
-	// one counts those whose objects could be read.
-	one int
+	// readable counts the cases in which the objects could be read.
+	readable int
 }
 
-// victim is a healthy data dir with its history.
+// victim is a healthy data dir to corrupt, with its known history.
 type victim struct {
 	dir, work string
-	files     []string // below dir
+	files     []string // relative to dir
 	entries   []datadir.EntryPlace
 	applied   uint64
 	last      uint64
-	// truth is an image of everything, contents what it holds at a revision.
+	// truth is an image of the complete data. contents caches its fingerprint by revision.
 	truth    string
 	contents map[int64]cluster.Content
 }
@@ -75,7 +74,7 @@ func newVictim(t *testing.T) *victim {
 	rev := must(m.client.Get(ctx, "leased"))(t).Header.Revision
 	must(m.client.Compact(ctx, rev-10, clientv3.WithCompactPhysical()))(t)
 	workload(t, m.client, 150)
-	settle(t, m)
+	waitForLastFlush(t, m)
 	workload(t, m.client, 120)
 	v := &victim{dir: filepath.Join(root, "victim"), work: filepath.Join(root, "work"), contents: map[int64]cluster.Content{}}
 	copyTree(t, m.dir, v.dir)
@@ -99,8 +98,8 @@ func newVictim(t *testing.T) *victim {
 	return v
 }
 
-// scratch is a folder in memory where there is one: thousands of salvages
-// need not wait for a disk.
+// scratch returns a directory in memory if possible, so that thousands of salvages do not wait for
+// a disk.
 func scratch(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "salvor-damage-")
@@ -111,17 +110,19 @@ func scratch(t *testing.T) string {
 	return dir
 }
 
-// harm is one damage: the bytes [from, to) of a file are not what they were.
-type harm struct {
+// corruption describes a change to the bytes [from, to) of a file.
+type corruption struct {
 	file     string
 	what     string
 	from, to int64
 	cut      bool
 }
 
-func (h harm) String() string { return fmt.Sprintf("%s %s [%d,%d)", h.what, h.file, h.from, h.to) }
+func (h corruption) String() string {
+	return fmt.Sprintf("%s %s [%d,%d)", h.what, h.file, h.from, h.to)
+}
 
-func (v *victim) try(t *testing.T, seed uint64, c *keyTracker) {
+func (v *victim) try(t *testing.T, seed uint64, c *outcomes) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 7))
 	if err := os.RemoveAll(v.work); err != nil {
@@ -130,55 +131,56 @@ func (v *victim) try(t *testing.T, seed uint64, c *keyTracker) {
 	dir := filepath.Join(v.work, "d")
 	copyTree(t, v.dir, dir)
 	file := v.files[random.IntN(len(v.files))]
-	h, ok := damage(t, random, filepath.Join(dir, file))
+	h, ok := corrupt(t, random, filepath.Join(dir, file))
 	if !ok {
 		return
 	}
 	h.file = file
 	d, err := datadir.Inspect(t.Context(), dir, "")
-	if err != nil || strings.Contains(d.DB.Why, "gave up") {
+	if err != nil || strings.Contains(d.DB.Why, "panicked") {
 		t.Errorf("seed %d, %s: inspect: %v %s", seed, h, err, d.DB.Why)
 		return
 	}
 	if len(d.Damage) > 0 {
 		c.found++
 	}
-	c.one += sameInOnePass(t, fmt.Sprintf("seed %d, %s", seed, h), dir, d)
+	c.readable += sameInOnePass(t, fmt.Sprintf("seed %d, %s", seed, h), dir, d)
 	r, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(v.work, "image.db"), nil)
 	if err != nil {
 		c.refused++
-		if strings.Contains(err.Error(), "gave up") || len(d.Damage) == 0 && d.DB.OK && d.Log.OK {
+		if strings.Contains(err.Error(), "panicked") || len(d.Damage) == 0 && d.DB.OK && d.Log.OK {
 			t.Errorf("seed %d, %s: salvage: %v; inspect found %+v", seed, h, err, d.Damage)
 		}
 		return
 	}
 	c.salvaged++
-	v.judge(t, seed, h, d, r, c)
+	v.verify(t, seed, h, d, r, c)
 }
 
-// judge holds a salvage against the truth.
-func (v *victim) judge(t *testing.T, seed uint64, h harm, d cluster.DataDir, r datadir.Report, c *keyTracker) {
+// verify compares a salvage with the true history.
+func (v *victim) verify(t *testing.T, seed uint64, h corruption, d cluster.DataDir, r datadir.Report, c *outcomes) {
 	t.Helper()
 	if r.LastIndex == v.last {
 		c.complete++
-	} else if want := v.reach(h); r.LastIndex < want {
-		t.Errorf("seed %d, %s: the salvage ends at entry %d, the entries to %d survive; damage %+v", seed, h, r.LastIndex, want, d.Damage)
+	} else if want := v.lastIntactEntry(h); r.LastIndex < want {
+		t.Errorf("seed %d, %s: the salvage ends at entry %d, want at least entry %d; damage %+v", seed, h, r.LastIndex, want, d.Damage)
 	} else if len(r.Damage) == 0 && !h.cut && !v.silentTail(h) {
-		t.Errorf("seed %d, %s: entries %d to %d are missing and no damage is told", seed, h, r.LastIndex+1, v.last)
+		t.Errorf("seed %d, %s: entries %d to %d are missing and no damage is reported", seed, h, r.LastIndex+1, v.last)
 	}
 	want := v.contentAt(t, r.Revision)
 	switch {
 	case r.Content == want:
-	case strings.HasSuffix(h.file, "db") && v.oneRecord(t, r):
+	case strings.HasSuffix(h.file, "db") && v.differsInOneRecord(t, r):
 		c.unseen++
 	default:
 		t.Errorf("seed %d, %s: the result is not what was acknowledged: %+v, want %+v", seed, h, r.Content, want)
 	}
 }
 
-// reach is the entry up to which nothing was harmed. Behind damage that the db
-// had applied, the log goes on: all but the record that lends its checksum.
-func (v *victim) reach(h harm) uint64 {
+// lastIntactEntry returns the entry that a salvage must reach. If the db had already applied the
+// damaged entries, the WAL resumes after them, except for the one record that only supplies a
+// checksum.
+func (v *victim) lastIntactEntry(h corruption) uint64 {
 	if strings.HasSuffix(h.file, "db") {
 		return v.last
 	}
@@ -194,16 +196,16 @@ func (v *victim) reach(h harm) uint64 {
 	}
 	switch {
 	case first == 0:
-		return v.applied // between entries: what follows hangs on a chain that may be broken
+		return v.applied // the damage is between entries, and may have broken the checksum chain
 	case last+3 <= v.applied && !h.cut:
 		return v.last
 	}
 	return max(v.applied, first-1)
 }
 
-// silentTail tells whether damage from its place to the end of the log left
-// nothing but zeros, which is how a log ends.
-func (v *victim) silentTail(h harm) bool {
+// silentTail reports whether the corruption extends into the last entry, where zeros look like the
+// normal end of a WAL.
+func (v *victim) silentTail(h corruption) bool {
 	end := v.entries[len(v.entries)-1]
 	return filepath.Base(h.file) == end.File && h.to >= end.From
 }
@@ -221,12 +223,11 @@ func (v *victim) contentAt(t *testing.T, revision int64) cluster.Content {
 	return c
 }
 
-// oneRecord tells whether a result differs from the truth in nothing but the
-// bytes of one value, or of one key among records that a compaction has
-// isolated: the same number of keys with the same revisions, or one more when
-// the log writes the key that the record was of before. bbolt has no checksums,
-// so that no reader of the file can see it.
-func (v *victim) oneRecord(t *testing.T, r datadir.Report) bool {
+// differsInOneRecord reports whether a result differs from the truth only in the bytes of one
+// value, or of one key whose other records were compacted. The keys and revisions are then
+// otherwise the same, with one extra key if the WAL writes the original key again. bbolt has no
+// checksums, so no reader can detect this.
+func (v *victim) differsInOneRecord(t *testing.T, r datadir.Report) bool {
 	t.Helper()
 	list := func(path string) map[string]string {
 		m := map[string]string{}
@@ -249,8 +250,8 @@ func (v *victim) oneRecord(t *testing.T, r datadir.Report) bool {
 	return (len(got) == len(want) || len(got) == len(want)+1) && wrong <= 1
 }
 
-// damage harms a file in one way; ok is false when that changed nothing.
-func damage(t *testing.T, random *rand.Rand, path string) (h harm, ok bool) {
+// corrupt damages a file in one random way. ok is false if the file did not change.
+func corrupt(t *testing.T, random *rand.Rand, path string) (h corruption, ok bool) {
 	t.Helper()
 	b := must(os.ReadFile(path))(t)
 	was := bytes.Clone(b)
@@ -258,17 +259,17 @@ func damage(t *testing.T, random *rand.Rand, path string) (h harm, ok bool) {
 	at := random.Int64N(used)
 	switch random.IntN(5) {
 	case 0:
-		h = harm{what: "flip", from: at, to: at + 1}
+		h = corruption{what: "flip", from: at, to: at + 1}
 		b[at] ^= byte(1 << random.IntN(8))
 	case 1:
 		at = at / 512 * 512
-		h = harm{what: "zeroed sectors", from: at, to: min(at+512*int64(1+random.IntN(8)), int64(len(b)))}
+		h = corruption{what: "zeroed sectors", from: at, to: min(at+512*int64(1+random.IntN(8)), int64(len(b)))}
 		clear(b[h.from:h.to])
 	case 2:
-		h = harm{what: "cut", from: at, to: int64(len(b)), cut: true}
+		h = corruption{what: "cut", from: at, to: int64(len(b)), cut: true}
 		b = b[:at]
 	case 3:
-		h = harm{what: "noise", from: at, to: min(at+int64(1+random.IntN(64)), int64(len(b)))}
+		h = corruption{what: "noise", from: at, to: min(at+int64(1+random.IntN(64)), int64(len(b)))}
 		for i := h.from; i < h.to; i++ {
 			b[i] = byte(random.Uint32())
 		}
@@ -277,7 +278,7 @@ func damage(t *testing.T, random *rand.Rand, path string) (h harm, ok bool) {
 		if max(from, to)+4096 > int64(len(b)) {
 			return h, false
 		}
-		h = harm{what: "swapped pages", from: min(from, to), to: max(from, to) + 4096}
+		h = corruption{what: "swapped pages", from: min(from, to), to: max(from, to) + 4096}
 		copy(b[from:from+4096], was[to:to+4096])
 		copy(b[to:to+4096], was[from:from+4096])
 	}

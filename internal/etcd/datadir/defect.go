@@ -53,3 +53,5 @@ func describeDamage(list []cluster.Damage) i18n.Text {
 	}
 	return i18n.Join(texts, "; ")
 }
+
+func defectCount(n int) i18n.Text { return i18n.Plural(n, "%d defect", "%d defects") }

@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// FuzzDB reads bytes as a snapshot file in every way there is: no reader gives
-// up, and where nothing is found damaged they all agree.
+// FuzzDB reads the input as a snapshot file with every reader. None may panic, and they must agree
+// if no damage is found.
 func FuzzDB(f *testing.F) {
 	for _, b := range seeds(f, ".db") {
 		f.Add(b)
@@ -25,7 +25,7 @@ func FuzzDB(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if gaveUp(s.DB.Why) {
+		if recoveredFromPanic(s.DB.Why) {
 			t.Fatal(s.DB.Why)
 		}
 		keys := int64(0)
@@ -37,7 +37,7 @@ func FuzzDB(f *testing.F) {
 			return
 		}
 		if eachErr != nil || contentErr != nil || statusErr != nil || changesErr != nil {
-			t.Fatalf("nothing is damaged, yet: %v, %v, %v, %v", eachErr, contentErr, statusErr, changesErr)
+			t.Fatalf("no damage was found, but reading failed: %v, %v, %v, %v", eachErr, contentErr, statusErr, changesErr)
 		}
 		if keys != s.Keys || c.Keys != s.Keys || st.Revision > s.DB.Value.Revision {
 			t.Fatalf("keys %d, %d, %d; status %+v of revision %d", keys, c.Keys, s.Keys, st, s.DB.Value.Revision)
@@ -45,8 +45,8 @@ func FuzzDB(f *testing.F) {
 	})
 }
 
-// FuzzDataDir reads a db and a log as a member's data dir and salvages them, or
-// collects what pages are left: what comes out is whole.
+// FuzzDataDir salvages the input as a member's db and WAL, falling back to page recovery. Any
+// result must be an intact snapshot.
 func FuzzDataDir(f *testing.F) {
 	logs := seeds(f, ".wal")
 	for i, b := range seeds(f, ".db") {
@@ -66,7 +66,7 @@ func FuzzDataDir(f *testing.F) {
 			}
 		}
 		d, err := Inspect(ctx, dir, "")
-		if err != nil || gaveUp(d.DB.Why) {
+		if err != nil || recoveredFromPanic(d.DB.Why) {
 			t.Fatalf("%v %s", err, d.DB.Why)
 		}
 		out := filepath.Join(t.TempDir(), "image")
@@ -78,7 +78,7 @@ func FuzzDataDir(f *testing.F) {
 		}
 		s, err := InspectSnapshot(ctx, out)
 		if err != nil || !s.DB.OK || s.Trailer != "good" || len(s.Damage) > 0 || r.LastIndex < r.DBIndex {
-			t.Fatalf("%v %+v %+v", err, s, r)
+			t.Fatalf("want an intact snapshot, got error %v, facts %+v, report %+v", err, s, r)
 		}
 	})
 }

@@ -29,7 +29,7 @@ func (c crashed) snapshots(t *testing.T) {
 	}
 	s := inspect(func(b []byte) []byte { return b })
 	if s.Trailer != cluster.TrailerGood || !s.DB.OK || s.DB.Value.Revision != c.live.Revision || s.Keys != c.live.Keys || len(s.Damage) > 0 {
-		t.Errorf("good: %+v", s)
+		t.Errorf("got %+v, want an intact snapshot", s)
 	}
 	if got := must(datadir.ContentOf(t.Context(), c.saved, 0))(t); got != c.live {
 		t.Errorf("content %+v, want %+v", got, c.live)
@@ -38,24 +38,24 @@ func (c crashed) snapshots(t *testing.T) {
 	if s.Path = c.saved; err != nil || content.Value != c.live {
 		t.Errorf("content %+v, want %+v: %v", content, c.live, err)
 	}
-	together.Modified = s.Modified // of a copy
+	together.Modified = s.Modified // s describes a copy
 	if diff := cmp.Diff(s, together); diff != "" {
-		t.Errorf("inspected with its content it is another: %s", diff)
+		t.Errorf("InspectContent and InspectSnapshot differ: %s", diff)
 	}
 	if s := inspect(func(b []byte) []byte { return b[:len(b)-32] }); s.Trailer != cluster.TrailerMissing || !s.DB.OK || len(s.Damage) > 0 {
-		t.Errorf("without trailer: %+v", s)
+		t.Errorf("without trailer: got %+v, want an intact db and a missing trailer", s)
 	}
 	value := bytes.LastIndex(must(os.ReadFile(c.saved))(t), []byte("xxxxxxxxxxxxxxxx"))
 	if s := inspect(func(b []byte) []byte { b[value] ^= 1; return b }); s.Trailer != cluster.TrailerWrong || !s.DB.OK {
-		t.Errorf("flipped in a value: %+v", s)
+		t.Errorf("flipped in a value: got %+v, want a readable db and a wrong trailer", s)
 	}
 	for _, cut := range []int{1000, 4096, 8192 + 512} {
 		s := inspect(func(b []byte) []byte { return b[:len(b)-cut] })
 		if _, content, err := datadir.InspectContent(t.Context(), s.Path); err != nil || content.OK {
-			t.Errorf("cut by %d: content %+v, %v", cut, content, err)
+			t.Errorf("cut by %d: got content %+v, %v; want it unknown", cut, content, err)
 		}
 		if s.Trailer == cluster.TrailerGood || s.DB.OK || len(s.Damage) != 1 || s.Damage[0].Kind != cluster.DamageDBTruncated {
-			t.Errorf("cut by %d: %+v", cut, s)
+			t.Errorf("cut by %d: got %+v, want a truncated db", cut, s)
 		}
 	}
 }
@@ -83,11 +83,11 @@ func notSnapshots(t *testing.T) {
 		}
 		s := must(datadir.InspectSnapshot(t.Context(), path))(t)
 		if s.DB.OK || !strings.Contains(s.DB.Why, f.why) {
-			t.Errorf("%s: %+v", name, s)
+			t.Errorf("%s: got %+v, want an unknown db with %q in the reason", name, s, f.why)
 		}
 	}
-	if s := must(datadir.InspectSnapshot(t.Context(), t.TempDir()))(t); s.DB.OK || !strings.Contains(s.DB.Why, "folder") {
-		t.Errorf("folder: %+v", s)
+	if s := must(datadir.InspectSnapshot(t.Context(), t.TempDir()))(t); s.DB.OK || !strings.Contains(s.DB.Why, "directory") {
+		t.Errorf("got %+v, want an unknown db because it is a directory", s)
 	}
 	if _, err := datadir.InspectSnapshot(t.Context(), filepath.Join(t.TempDir(), "absent")); err == nil {
 		t.Error("absent: no error")
@@ -117,15 +117,15 @@ func TestDirStates(t *testing.T) {
 	} {
 		d := must(datadir.Inspect(t.Context(), filepath.Join(root, name), ""))(t)
 		if d.State != want || d.DB.OK || d.Log.OK || d.MountPoint {
-			t.Errorf("%s: %+v", name, d)
+			t.Errorf("%s: got %+v, want state %s", name, d, want)
 		}
 	}
 	if d := must(datadir.Inspect(t.Context(), "/proc", ""))(t); !d.MountPoint {
-		t.Error("/proc is a mount point")
+		t.Error("/proc: got MountPoint = false, want true")
 	}
 }
 
-// dbPages destroys one thing of a db at a time.
+// dbPages damages one part of a db at a time.
 func (c crashed) dbPages(t *testing.T) {
 	healthy := must(os.ReadFile(dbOf(c.stopped)))(t)
 	size := int(binary.NativeEndian.Uint32(healthy[24:]))
@@ -150,29 +150,29 @@ func (c crashed) dbPages(t *testing.T) {
 			edit(t, dbOf(dir), f.change)
 			d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 			if len(d.Damage) == 0 || d.Damage[0].Kind != f.kind || d.Damage[0].Offset != f.at || d.DB.OK != f.known {
-				t.Fatalf("db %+v, damage %+v", d.DB, d.Damage)
+				t.Fatalf("got db %+v, damage %+v; want %s at byte %d", d.DB, d.Damage, f.kind, f.at)
 			}
 			_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
 			survives := strings.HasSuffix(name, " meta")
 			if survives != (err == nil) {
-				t.Errorf("salvage: %v", err)
+				t.Errorf("Salvage: got error %v, want success = %t", err, survives)
 			}
 			r, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil)
 			if err != nil || r.Content != c.live || survives != (r.LogAlone == "") {
-				t.Errorf("with its log, which goes back to the first entry: %+v %v", r, err)
+				t.Errorf("with a WAL from the first entry: got %+v, %v; want all data", r, err)
 			}
 			if name == "zeroed page" {
 				r := must(datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil))(t)
 				if r.Content != c.live {
-					t.Errorf("with another db: %+v", r.Content)
+					t.Errorf("with another db: got %+v, want all data", r.Content)
 				}
 			}
 		})
 	}
 }
 
-// keyLeaf finds the first leaf page of the key bucket, by asking bbolt where
-// the first value lies in its map.
+// keyLeaf returns the offset of the key bucket's first leaf page, from the address of the first
+// value in bbolt's memory map.
 func keyLeaf(t *testing.T, b []byte, size int) int {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "db")
@@ -193,8 +193,8 @@ func keyLeaf(t *testing.T, b []byte, size int) int {
 	return at / size * size
 }
 
-// firstElement: the very first record of a db lies outside of its page. That is
-// damage with a place, and no reason to know nothing of the db.
+// firstElement makes the first record of a db point outside its page. That must be reported as
+// damage at that page, and the db's metadata must stay known.
 func (c crashed) firstElement(t *testing.T) {
 	dir := c.copy(t, c.stopped)
 	b := must(os.ReadFile(dbOf(dir)))(t)
@@ -209,12 +209,12 @@ func (c crashed) firstElement(t *testing.T) {
 		t.Errorf("db %+v, damage %+v, %v", d.DB, d.Damage, err)
 	}
 	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); err == nil {
-		t.Error("objects are read from a damaged db")
+		t.Error("Each succeeded on a damaged db, want an error")
 	}
 }
 
-// dbFlips flips single bytes all over the db: nothing may panic, and a flip in
-// the structure of a used page must be found.
+// dbFlips flips single bits throughout the db. Nothing may panic, and any flip in the structure of
+// a used page must be detected.
 func (c crashed) dbFlips(t *testing.T) {
 	dir := c.copy(t, c.stopped)
 	healthy := must(os.ReadFile(dbOf(dir)))(t)
@@ -224,7 +224,7 @@ func (c crashed) dbFlips(t *testing.T) {
 	for range 120 {
 		b := bytes.Clone(healthy)
 		at := random.IntN(len(b))
-		if random.IntN(2) == 0 { // half of them where the structure is
+		if random.IntN(2) == 0 { // aim half of them at page headers and elements
 			at = at/4096*4096 + random.IntN(64)
 		}
 		b[at] ^= byte(1 << random.IntN(8))
@@ -249,24 +249,24 @@ func (c crashed) dbFlips(t *testing.T) {
 	}
 }
 
-// scavenged: where the metas are lost, the last root still leads to the whole
-// tree, and the log goes on from there; where a page is lost too, that is told.
-func (c crashed) scavenged(t *testing.T) {
+// recoverPages checks that, with both meta pages lost, the last root still leads to the whole tree
+// and the WAL is applied on top.
+func (c crashed) recoverPages(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	edit(t, dbOf(dir), func(b []byte) []byte { clear(b[:8192]); return b })
 	before := treeState(t, dir)
 	if _, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil); err == nil {
-		t.Error("a salvage without metas")
+		t.Error("Salvage without meta pages succeeded, want an error")
 	}
 	s := must(datadir.RecoverPages(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)
 	if s.Tree != "stale" || s.Content != c.live || s.Applied == 0 || s.LastIndex != c.status.RaftIndex || s.Probable > 0 || s.LogProblem != "" {
 		t.Errorf("%+v, want %+v", s, c.live)
 	}
 	if diff := cmp.Diff(before, treeState(t, dir)); diff != "" {
-		t.Errorf("it changed its source: %s", diff)
+		t.Errorf("RecoverPages changed its source: %s", diff)
 	}
 	if r := must(datadir.InspectSnapshot(t.Context(), s.Image))(t); r.SHA256 != s.SHA256 || r.Trailer != cluster.TrailerGood {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want the reported checksum and a good trailer", r)
 	}
 	other := must(snapshot.NewV3(zap.NewNop()).Status(s.Image))(t)
 	if other.Revision != c.live.Revision && int64(other.TotalKey) != c.live.Keys {

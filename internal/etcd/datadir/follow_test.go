@@ -15,24 +15,24 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// growingLog is a log of cluster 7 that etcd's own code writes.
-type growingLog struct {
+// growingWAL is a WAL of cluster 7 that is written with etcd's own code.
+type growingWAL struct {
 	*testing.T
 	dir string
 	w   *wal.WAL
 }
 
-func newGrowingLog(t *testing.T, dir string) growingLog {
+func newGrowingWAL(t *testing.T, dir string) growingWAL {
 	metadata, _ := proto.Marshal(&etcdserverpb.Metadata{ClusterID: new(uint64(7))})
 	w, err := wal.Create(panicLogger(), dir, metadata)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { w.Close() })
-	return growingLog{t, dir, w}
+	return growingWAL{t, dir, w}
 }
 
-func (g growingLog) save(term, from, to, commit uint64, size int) {
+func (g growingWAL) save(term, from, to, commit uint64, size int) {
 	var all []*raftpb.Entry
 	for i := from; i <= to; i++ {
 		all = append(all, &raftpb.Entry{Term: &term, Index: new(i), Data: []byte(strings.Repeat("x", size))})
@@ -42,8 +42,8 @@ func (g growingLog) save(term, from, to, commit uint64, size int) {
 	}
 }
 
-// gives reads once, and wants entries written as TERM/INDEX.
-func (g growingLog) gives(f *Follower, applied Applied, want string) {
+// expectRead reads once and compares the entries, formatted as TERM/INDEX, with want.
+func (g growingWAL) expectRead(f *Follower, applied Applied, want string) {
 	g.Helper()
 	entries, err := f.Read(applied, 1<<20)
 	var got []string
@@ -56,57 +56,57 @@ func (g growingLog) gives(f *Follower, applied Applied, want string) {
 }
 
 func TestFollowerGivesOnlyWhatIsCommitted(t *testing.T) {
-	g := newGrowingLog(t, filepath.Join(t.TempDir(), "wal"))
+	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	f := Follow(7, 2, g.dir)
 	defer f.Close()
 	g.save(1, 1, 6, 2, 10)
-	g.gives(f, Applied{}, "1/2")
-	g.gives(f, Applied{3, 1}, "1/3")
-	g.gives(f, Applied{5, 2}, "") // another leader's, which are not in the file yet
+	g.expectRead(f, Applied{}, "1/2")
+	g.expectRead(f, Applied{3, 1}, "1/3")
+	g.expectRead(f, Applied{5, 2}, "") // a new leader's entries, which are not in the file yet
 	g.save(2, 5, 7, 6, 3*followChunk/2)
-	g.gives(f, Applied{5, 2}, "1/4 2/5")
-	g.gives(f, Applied{}, "2/6")
+	g.expectRead(f, Applied{5, 2}, "1/4 2/5")
+	g.expectRead(f, Applied{}, "2/6")
 
-	// A leader's snapshot stands in the place of 2/7, which was never committed.
+	// A leader's snapshot replaces 2/7, which was never committed.
 	if err := g.w.SaveSnapshot(&walpb.Snapshot{Index: new(uint64(20)), Term: new(uint64(3)), ConfState: &raftpb.ConfState{Voters: []uint64{1}}}); err != nil {
 		t.Fatal(err)
 	}
 	g.save(3, 1, 0, 20, 0)
 	g.save(3, 21, 22, 22, 10)
-	g.gives(f, Applied{}, "3/21 3/22")
+	g.expectRead(f, Applied{}, "3/21 3/22")
 	late := Follow(7, 5, g.dir)
 	defer late.Close()
-	g.gives(late, Applied{}, "2/5 2/6")
-	g.gives(late, Applied{}, "3/21 3/22")
+	g.expectRead(late, Applied{}, "2/5 2/6")
+	g.expectRead(late, Applied{}, "3/21 3/22")
 
 	g.save(4, 22, 22, 22, 10)
 	if _, err := f.Read(Applied{}, 1); !errors.Is(err, ErrReplaced) {
-		t.Errorf("a committed entry was written again: %v", err)
+		t.Errorf("after a committed entry was rewritten: got %v, want ErrReplaced", err)
 	}
 }
 
 func TestFollowerKnowsAnotherLog(t *testing.T) {
-	g := newGrowingLog(t, filepath.Join(t.TempDir(), "wal"))
+	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	g.save(1, 1, 1, 1, 10)
 	f, other := Follow(7, 1, g.dir), Follow(8, 1, g.dir)
 	defer f.Close()
 	defer other.Close()
 	if got, err := other.Read(Applied{}, 1); err == nil {
-		t.Errorf("another cluster's log gave %v", got)
+		t.Errorf("another cluster's WAL: got %v, want an error", got)
 	}
-	g.gives(f, Applied{}, "1/1")
+	g.expectRead(f, Applied{}, "1/1")
 	if err := os.Rename(g.dir, g.dir+".old"); err != nil {
 		t.Fatal(err)
 	}
-	newGrowingLog(t, g.dir)
+	newGrowingWAL(t, g.dir)
 	if _, err := f.Read(Applied{}, 1); !errors.Is(err, ErrReplaced) {
-		t.Errorf("the folder was replaced: %v", err)
+		t.Errorf("after the directory was replaced: got %v, want ErrReplaced", err)
 	}
 }
 
-// TestFollowerWaitsForAWholeRecord lets a file grow byte by byte.
+// TestFollowerWaitsForACompleteRecord grows a file one byte at a time.
 func TestFollowerWaitsForAWholeRecord(t *testing.T) {
-	g := newGrowingLog(t, filepath.Join(t.TempDir(), "wal"))
+	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	g.save(1, 1, 3, 3, 50)
 	const name = "0000000000000000-0000000000000000.wal"
 	whole, err := os.ReadFile(filepath.Join(g.dir, name))
@@ -132,6 +132,6 @@ func TestFollowerWaitsForAWholeRecord(t *testing.T) {
 		}
 	}
 	if got != strings.Repeat("x", 150) {
-		t.Errorf("read %q", got)
+		t.Errorf("read %q, want 150 times x", got)
 	}
 }

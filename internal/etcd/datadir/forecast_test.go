@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// revisionsToCome: what the log will make of the db is told as etcd makes it,
-// although most of its entries change nothing.
-func (c crashed) revisionsToCome(t *testing.T) {
+// revisionForecast checks that the predicted number of revisions matches what replaying the WAL
+// creates, even if most entries change nothing.
+func (c crashed) revisionForecast(t *testing.T) {
 	request := func(r *etcdserverpb.InternalRaftRequest) []byte {
 		r.Header = &etcdserverpb.RequestHeader{ID: 7}
 		return must(proto.Marshal(r))(t)
@@ -29,7 +29,7 @@ func (c crashed) revisionsToCome(t *testing.T) {
 	}
 	before := must(datadir.Inspect(t.Context(), c.dir, ""))(t)
 	if db, log := before.DB.Value, before.Log.Value; db.Revision+log.RevisionsBeyondDB != c.live.Revision || log.RevisionsBeyondDB == 0 {
-		t.Errorf("%d and %d to come, in truth %d", db.Revision, log.RevisionsBeyondDB, c.live.Revision)
+		t.Errorf("got revision %d plus %d predicted, want a total of %d", db.Revision, log.RevisionsBeyondDB, c.live.Revision)
 	}
 	for name, x := range map[string]struct {
 		data  [][]byte
@@ -39,18 +39,18 @@ func (c crashed) revisionsToCome(t *testing.T) {
 		"guards that do not hold":     {[][]byte{txn(clientv3.Compare(clientv3.ModRevision("leased"), "=", 1<<40), "a"), txn(clientv3.Compare(clientv3.CreateRevision("leased"), "=", 0), "a")}, 0, true},
 		"guards that hold":            {[][]byte{txn(clientv3.Compare(clientv3.ModRevision("never"), "=", 0), "never"), txn(clientv3.Compare(clientv3.ModRevision("never"), "=", 0), "never"), txn(clientv3.Compare(clientv3.CreateRevision("leased"), ">", 0), "b")}, 2, true},
 		"deletions":                   {[][]byte{remove("never", ""), remove("leased", ""), remove("leased", "")}, 1, true},
-		"a lease that binds":          {[][]byte{request(&etcdserverpb.InternalRaftRequest{LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: int64(c.last)}})}, 1, true},
-		"a lease that is none":        {[][]byte{request(&etcdserverpb.InternalRaftRequest{LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: 4711}})}, 0, true},
+		"a lease with keys":           {[][]byte{request(&etcdserverpb.InternalRaftRequest{LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: int64(c.last)}})}, 1, true},
+		"an unknown lease":            {[][]byte{request(&etcdserverpb.InternalRaftRequest{LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: 4711}})}, 0, true},
 		"a range, which may be empty": {[][]byte{remove("never", "never1")}, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := c.copy(t, c.dir)
 			appendEntries(t, dir, x.data...)
 			d := must(datadir.Inspect(t.Context(), dir, ""))(t)
-			told := d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB
+			predicted := d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB
 			r := must(datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)
-			if made := r.Revision - c.live.Revision; made != x.made || x.exact && told != r.Revision || told < r.Revision {
-				t.Errorf("revision %d is told, etcd makes %d, %d more than before", told, r.Revision, made)
+			if made := r.Revision - c.live.Revision; made != x.made || x.exact && predicted != r.Revision || predicted < r.Revision {
+				t.Errorf("predicted revision %d; the replay reached %d, with %d new revisions, want %d", predicted, r.Revision, made, x.made)
 			}
 		})
 	}

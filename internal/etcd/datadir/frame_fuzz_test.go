@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 )
 
-// FuzzFrame reads bytes as a segment of the log: parsing always moves on and
-// stays inside, and what is found behind damage lies behind it.
+// FuzzFrame parses the input as a WAL segment. Parsing must always advance and stay in bounds, and
+// resync must return an offset after the damage.
 func FuzzFrame(f *testing.F) {
 	for _, b := range seeds(f, ".wal") {
 		f.Add(b, uint16(0))
@@ -24,22 +24,21 @@ func FuzzFrame(f *testing.F) {
 			if err != nil {
 				again, c, ok := resync(b, r)
 				if ok && (again <= off || again >= int64(len(b)) || !c.known) {
-					t.Fatalf("behind damage at %d the log goes on at %d of %d", off, again, len(b))
+					t.Fatalf("after damage at %d, resync returned %d for %d bytes", off, again, len(b))
 				}
 				return
 			}
 			if r.end <= off || r.end > int64(len(b)) || len(r.data) > len(b) {
-				t.Fatalf("a frame from %d to %d of %d bytes", off, r.end, len(b))
+				t.Fatalf("invalid frame from %d to %d of %d bytes", off, r.end, len(b))
 			}
 			isTorn(b, r)
 			off = r.end
 		}
-		t.Fatal("the frames do not end")
+		t.Fatal("parsing does not terminate")
 	})
 }
 
-// FuzzWAL reads bytes as the only segment of a log, and every entry that was
-// found again.
+// FuzzWAL reads the input as the only segment of a WAL, and then reads each entry that it found again.
 func FuzzWAL(f *testing.F) {
 	for _, b := range seeds(f, ".wal") {
 		f.Add(b)
@@ -65,15 +64,15 @@ func FuzzWAL(f *testing.F) {
 		if l.intact {
 			for _, d := range l.damage {
 				if d.Kind != "wal-torn-tail" {
-					t.Fatalf("whole, with %+v", d)
+					t.Fatalf("the WAL is marked intact despite %+v", d)
 				}
 			}
 		}
 	})
 }
 
-// FuzzRevision reads bytes as the key of a record: what is accepted is what
-// etcd's own reader sees, and writing it gives the same bytes.
+// FuzzRevision parses the input as a record key. Any accepted key must match etcd's parser and
+// encode back to the same bytes.
 func FuzzRevision(f *testing.F) {
 	for _, r := range []struct{ main, sub int64 }{{1, 0}, {2, 1}, {1 << 40, 3}} {
 		b := mvcc.NewRevBytes()

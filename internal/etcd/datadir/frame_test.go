@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestFlippedRecords flips every bit of every record's type, and the first of
-// its checksum: no entry turns into another, and none vanishes without damage. The
-// checksum does not cover a record's type.
+// TestFlippedRecords flips every bit of every record's type, which the checksum does not cover, and
+// the first bits of its checksum. No entry may change, and none may vanish unless damage is
+// reported.
 func TestFlippedRecords(t *testing.T) {
 	for i, b := range seeds(t, ".wal") {
 		dir := t.TempDir()
@@ -22,12 +22,12 @@ func TestFlippedRecords(t *testing.T) {
 			if err != nil {
 				break
 			}
-			for bit := int64(8 * 8); bit < 14*8; bit++ { // behind the length
+			for bit := int64(8 * 8); bit < 14*8; bit++ { // after the length
 				b[off+bit/8] ^= 1 << (bit % 8)
 				log, got := entriesOf(t, dir, b)
 				for index, e := range got {
 					if truth[index] != e {
-						t.Errorf("seed %d, record at %d, bit %d: entry %d is another; damage %v", i, off, bit, index, log.damage)
+						t.Errorf("seed %d, record at %d, bit %d: entry %d changed; damage %v", i, off, bit, index, log.damage)
 					}
 				}
 				if len(log.damage) == 0 && len(got) != len(truth) {
@@ -40,7 +40,7 @@ func TestFlippedRecords(t *testing.T) {
 	}
 }
 
-// entriesOf reads a log of one file.
+// entriesOf reads b as a single-segment WAL.
 func entriesOf(t *testing.T, dir string, b []byte) (*walLog, map[uint64]string) {
 	t.Helper()
 	path := filepath.Join(dir, "0000000000000000-0000000000000000.wal")

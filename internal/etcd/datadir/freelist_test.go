@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// listed makes a db of a real etcd that stores its list of free pages, and gives
-// the path and the place of the list.
-func listed(t *testing.T) (path string, list int) {
+// dbWithFreelist writes a real etcd db that stores its freelist, and returns its path and the
+// freelist's offset.
+func dbWithFreelist(t *testing.T) (path string, list int) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "db")
 	if err := os.WriteFile(path, seeds(t, ".db")[1], 0o600); err != nil {
@@ -27,7 +27,7 @@ func listed(t *testing.T) (path string, list int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, size := range []int{40000, 1} { // the second gives the pages of the first back
+	for _, size := range []int{40000, 1} { // the second write frees the pages of the first
 		if err := db.Update(func(tx *bbolt.Tx) error { return tx.Bucket([]byte("meta")).Put([]byte("x"), make([]byte, size)) }); err != nil {
 			t.Fatal(err)
 		}
@@ -43,16 +43,15 @@ func listed(t *testing.T) (path string, list int) {
 	return path, int(p.meta.freelist) * p.meta.pageSize
 }
 
-// TestFreeList: what etcdutl refuses for its list of free pages is refused by
-// status, named by check and by every look, and no base for a start; but the data
-// are whole, and what is written from them has no such list.
+// TestFreeList checks that a freelist that etcdutl rejects is also reported by StatusOf, Check and
+// every inspection. The data is still intact, so restoring or salvaging it must produce a clean db.
 func TestFreeList(t *testing.T) {
 	ne := binary.NativeEndian
 	entry := func(b []byte, i int) []byte { return b[pageHeaderSize+8*i:] }
 	for name, c := range map[string]struct {
 		change func(b, list []byte, root uint64)
 		want   string
-		passed bool // by etcdutl, which does not look at what lies outside
+		passed bool // etcdutl may accept it, so its verdict is not checked
 	}{
 		"whole": {func(_, _ []byte, _ uint64) {}, "", false},
 		"unsorted": {func(_, l []byte, _ uint64) {
@@ -61,22 +60,22 @@ func TestFreeList(t *testing.T) {
 			ne.PutUint64(entry(l, 1), a)
 		}, "", false},
 		"twice":        {func(_, l []byte, _ uint64) { copy(entry(l, 0)[:8], entry(l, 1)) }, "twice", false},
-		"in use":       {func(_, l []byte, root uint64) { ne.PutUint64(entry(l, 0), root) }, "in use and in the list", false},
-		"one missing":  {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])-1) }, "neither in use nor in the list", false},
+		"in use":       {func(_, l []byte, root uint64) { ne.PutUint64(entry(l, 0), root) }, "in use and in the freelist", false},
+		"one missing":  {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])-1) }, "neither in use nor in the freelist", false},
 		"one too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])+1) }, "outside the db", true},
-		"far too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], 0xfff0) }, "more than it has room for", true},
+		"far too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], 0xfff0) }, "exceeds its size", true},
 		"beyond":       {func(_, l []byte, _ uint64) { ne.PutUint64(entry(l, 0), 1<<40) }, "outside the db", false},
-		"no list":      {func(_, l []byte, _ uint64) { ne.PutUint16(l[8:], leafPage) }, "ought to be the list of free pages", true},
+		"no list":      {func(_, l []byte, _ uint64) { ne.PutUint16(l[8:], leafPage) }, "should be the freelist", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			path, list := listed(t)
+			path, list := dbWithFreelist(t)
 			b, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
 			meta, _, err := readMeta(strings.NewReader(string(b)))
 			if err != nil || ne.Uint16(b[list+10:]) < 3 {
-				t.Fatalf("no list of free pages, the test proves nothing: %v", err)
+				t.Fatalf("no freelist, the test proves nothing: %v", err)
 			}
 			c.change(b, b[list:], meta.root)
 			b = b[:int(meta.end)*meta.pageSize]
@@ -87,21 +86,22 @@ func TestFreeList(t *testing.T) {
 			if !c.passed {
 				_, err = snapshot.NewV3(zap.NewNop()).Status(path)
 				if (err != nil) != (c.want != "") {
-					t.Errorf("etcdutl: %v, the test expects otherwise", err)
+					t.Errorf("etcdutl: got error %v, want failure = %t", err, c.want != "")
 				}
 			}
-			isRefused(t, path, c.want)
-			isRestoredClean(t, path)
+			expectRejected(t, path, c.want)
+			expectCleanRestore(t, path)
 		})
 	}
 }
 
-// isRefused asks everything that believes a db.
-func isRefused(t *testing.T, path, want string) {
+// expectRejected checks that every function that vouches for a db reports want, or nothing if want
+// is empty.
+func expectRejected(t *testing.T, path, want string) {
 	t.Helper()
 	holds := func(who, got string) {
 		if (want == "") != (got == "") || !strings.Contains(got, want) {
-			t.Errorf("%s says %q, want %q", who, got, want)
+			t.Errorf("%s: got %q, want %q", who, got, want)
 		}
 	}
 	text := func(err error) string {
@@ -126,11 +126,11 @@ func isRefused(t *testing.T, path, want string) {
 	}
 	holds("inspect", what)
 	_, err = Land(t.Context(), path, Arrived{}, func(_, _ []byte) {})
-	holds("a landed backup", text(err))
+	holds("a received backup", text(err))
 }
 
-// isRestoredClean restores and salvages a file and lets bbolt check the results.
-func isRestoredClean(t *testing.T, path string) {
+// expectCleanRestore restores and salvages a file, and has bbolt check the results.
+func expectCleanRestore(t *testing.T, path string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "m")
 	_, err := Restore(t.Context(), RestoreOptions{Source: path, Members: []RestoreMember{{Name: "m", Dir: dir}},

@@ -108,7 +108,7 @@ func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter
 		return i18n.Errorf("the new snapshot failed verification: %w", err)
 	}
 	if len(damage) > 0 {
-		return i18n.Errorf("the new snapshot failed verification with %d defects, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", len(damage), damage[0].Offset, damage[0].WhatText)
+		return i18n.Errorf("the new snapshot failed verification with %s, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
 	s.buckets = db.checked.buckets
 	if r.Content, err = s.content(ctx, facts.Revision); err != nil {

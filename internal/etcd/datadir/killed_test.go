@@ -14,11 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// killsEnv says how often work is killed; a release is tried with 100.
+// killsEnv sets how many times each operation is killed. Releases are tested with 100.
 const killsEnv = "SALVOR_KILLS"
 
-// childEnv makes this test binary do one piece of work and end: its value is
-// what TestKilledChild does.
+// childEnv names the operation that TestKilledChild runs.
 const childEnv = "SALVOR_KILLED_CHILD"
 
 // TestKilledChild is the process that TestKilled kills.
@@ -27,14 +26,14 @@ func TestKilledChild(t *testing.T) {
 	if what == "" {
 		t.Skip("runs as a child of TestKilled only")
 	}
-	if err := killable(t, what, os.Getenv("SALVOR_KILLED_DIR")); err != nil {
+	if err := runOperation(t, what, os.Getenv("SALVOR_KILLED_DIR")); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// killable does one piece of work in dir: it salvages or scavenges dir/source
-// to dir/image or dir/found, or makes members from dir/image.
-func killable(t *testing.T, what, dir string) error {
+// runOperation runs one operation in dir. It salvages dir/source to dir/image, recovers its pages
+// to dir/found, or builds members from dir/image.
+func runOperation(t *testing.T, what, dir string) error {
 	t.Helper()
 	image := filepath.Join(dir, "image")
 	switch what {
@@ -51,7 +50,7 @@ func killable(t *testing.T, what, dir string) error {
 			Members: must(datadir.AllMembers(filepath.Join(dir, what+"d"), group))(t),
 		}
 		if what == "arrival" {
-			_, err := datadir.RestoreArrival(t.Context(), o, arrival(t, image), nil)
+			_, err := datadir.RestoreArrival(t.Context(), o, streamOfFile(t, image), nil)
 			return err
 		}
 		_, err := datadir.Restore(t.Context(), o, nil)
@@ -64,9 +63,9 @@ func killable(t *testing.T, what, dir string) error {
 	return err
 }
 
-// TestKilled kills a salvage and a build at random moments and repeats them:
-// the target is absent or whole at every moment, the repetition gives what an
-// undisturbed run gives, and the source is never touched.
+// TestKilled kills each writing operation at random times and then repeats it. The target must
+// always be absent or complete, the repeated run must have the same result as an undisturbed one,
+// and the source must never change.
 func TestKilled(t *testing.T) {
 	n := 6
 	if s := os.Getenv(killsEnv); s != "" {
@@ -92,11 +91,11 @@ func TestKilled(t *testing.T) {
 			if _, err := os.Stat(result); err == nil {
 				check := must(datadir.ContentOf(t.Context(), result, c.live.Revision+map[string]int64{"build": 1000, "restore": 1000, "arrival": 1000}[what]))(t)
 				if check.SHA256 != c.live.SHA256 {
-					t.Errorf("%s %d: what lies there after the kill is not whole: %+v", what, i, check)
+					t.Errorf("%s %d: the target is incomplete after the kill: %+v", what, i, check)
 				}
 			}
-			// A restore that had ended is not done again over its result.
-			if err := killable(t, what, dir); err != nil && (what != "restore" && what != "arrival" || !strings.Contains(err.Error(), "aside first")) {
+			// A restore that had already finished refuses to overwrite its result.
+			if err := runOperation(t, what, dir); err != nil && (what != "restore" && what != "arrival" || !strings.Contains(err.Error(), "aside first")) {
 				t.Fatalf("%s %d again: %v", what, i, err)
 			}
 			got := must(datadir.ContentOf(t.Context(), result, 0))(t)
@@ -113,7 +112,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// clearResult takes away what the last run made.
+// clearResult removes the output of the last run.
 func clearResult(t *testing.T, dir, what string) {
 	t.Helper()
 	names := map[string][]string{
@@ -130,8 +129,8 @@ func clearResult(t *testing.T, dir, what string) {
 	}
 }
 
-// runChild does a piece of work in a process of its own, which it kills after
-// a while (0: never), and tells whether it was killed.
+// runChild runs an operation in a child process, kills it after the given time unless that is 0,
+// and reports whether it was killed.
 func runChild(t *testing.T, what, dir string, after time.Duration) bool {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run", "^TestKilledChild$")

@@ -13,11 +13,10 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
-// TestLiveLeavesInOrder: what is live comes whole and in the order of revisions,
-// though it is read beside who goes through it; and what ends the reading, at
-// any place, is told.
+// TestLiveLeavesInOrder checks that the live records arrive complete and in revision order despite
+// prefetching, and that stopping at any point returns the cause.
 func TestLiveLeavesInOrder(t *testing.T) {
-	_, s := surveyed(t)
+	_, s := indexedDB(t)
 	want := liveOneByOne(t, s)
 	if len(s.leaves) < 5*liveBatch || len(want) < 10_000 || len(want) != int(s.keys) {
 		t.Fatalf("%d leaves, %d live, %d keys: the test proves nothing", len(s.leaves), len(want), s.keys)
@@ -44,17 +43,17 @@ func TestLiveLeavesInOrder(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, context.Canceled) || n > 3_000+1_000 {
-		t.Errorf("after the cancellation: %d records, %v", n, err)
+		t.Errorf("after the cancellation: got %d records, %v; want a prompt context.Canceled", n, err)
 	}
 }
 
-// TestLiveLeavesOfADamagedFile: what lies before a page that was overwritten is
-// given, and then the place of the damage.
+// TestLiveLeavesOfADamagedFile checks that the records before an overwritten page are delivered,
+// followed by an error with its offset.
 func TestLiveLeavesOfADamagedFile(t *testing.T) {
-	path, s := surveyed(t)
+	path, s := indexedDB(t)
 	bad := s.leaves[3*liveBatch+7].page
 	before := 0
-	for _, at := range places(t, s) {
+	for _, at := range liveLocations(t, s) {
 		if at.page == uint64(bad) {
 			break
 		}
@@ -76,11 +75,11 @@ func TestLiveLeavesOfADamagedFile(t *testing.T) {
 	}
 }
 
-// surveyed makes a db of 150,000 keys and surveys it.
-func surveyed(t *testing.T) (path string, s *liveIndex) {
+// indexedDB writes a db with 150,000 keys and builds its live index.
+func indexedDB(t *testing.T) (path string, s *liveIndex) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "db")
-	chronicle(t, path, 300_000, 150_000, false)
+	writeLargeDB(t, path, 300_000, 150_000, false)
 	p, err := openPages(path)
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +92,7 @@ func surveyed(t *testing.T) (path string, s *liveIndex) {
 	return path, s
 }
 
-func places(t *testing.T, s *liveIndex) []location {
+func liveLocations(t *testing.T, s *liveIndex) []location {
 	t.Helper()
 	var all []location
 	if err := s.eachLive(t.Context(), func(at location, _, _ []byte) error { all = append(all, at); return nil }); err != nil {
@@ -102,7 +101,7 @@ func places(t *testing.T, s *liveIndex) []location {
 	return all
 }
 
-// liveOneByOne reads the live records as a walk through the tree meets them.
+// liveOneByOne reads the live records with a plain tree walk.
 func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	t.Helper()
 	var all [][]byte
@@ -120,8 +119,7 @@ func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	return all
 }
 
-// TestLiveLeavesOfLargeValues: what is held at a time is bounded by bytes, however
-// large the values are.
+// TestLiveLeavesOfLargeValues checks that a batch's memory is bounded however large the values are.
 func TestLiveLeavesOfLargeValues(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	f, err := os.Create(path)
@@ -166,13 +164,13 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 			held += cap(b.bufs[i])
 		}
 		if held > liveBytes+2*size+liveBatch*maxReusedBuffer || len(b.leaves) == 0 {
-			t.Fatalf("%d bytes are held for %d leaves", held, len(b.leaves))
+			t.Fatalf("got %d bytes of buffers for %d leaves, want a bounded, non-empty batch", held, len(b.leaves))
 		}
 		for _, l := range b.leaves {
 			seen += l.records
 		}
 	}
 	if seen != n || len(s.leaves) < n/2 {
-		t.Errorf("%d records of %d, %d leaves", seen, n, len(s.leaves))
+		t.Errorf("got %d records, want %d (in %d leaves)", seen, n, len(s.leaves))
 	}
 }

@@ -21,19 +21,17 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// memoryKeysEnv says how many keys TestIntegrationMemory gives to each task; a release is
-// tried with 20,000,000.
+// memoryKeysEnv sets the number of keys in TestIntegrationMemory. Releases are tested with 20,000,000.
 const memoryKeysEnv = "SALVOR_MEMORY_KEYS"
 
-// memoryChildEnv makes this test binary do one task and end.
+// memoryChildEnv names the task that TestMemoryChild runs.
 const memoryChildEnv = "SALVOR_MEMORY_CHILD"
 
-// memoryBound is what no task may need, in bytes, whatever the number of keys:
-// 60 MiB less than what operators are told, for what the whole program has in
-// memory that this test has not.
+// memoryBound is the most memory, in bytes, that a task may use with any number of keys. It is
+// 60 MiB below the documented limit, to allow for the rest of the Salvor binary.
 const memoryBound = 196 << 20
 
-// memoryTasks are what TestIntegrationMemory measures, each in a process of its own.
+// memoryTasks returns the tasks that TestIntegrationMemory measures, each in its own process.
 func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 	restore := func(ctx context.Context, dir, name string, compact bool) error {
 		_, err := Restore(ctx, RestoreOptions{
@@ -90,8 +88,8 @@ func TestMemoryChild(t *testing.T) {
 	}
 }
 
-// TestIntegrationMemory: checking, restoring and replaying need no more memory for a db of
-// many tiny keys than for any other.
+// TestIntegrationMemory checks that checking, restoring and salvaging use bounded memory on a db
+// with very many small keys.
 func TestIntegrationMemory(t *testing.T) {
 	n, tasks := 2_000_000, []string{"check", "objects", "salvage"}
 	if s := os.Getenv(memoryKeysEnv); s != "" {
@@ -101,7 +99,7 @@ func TestIntegrationMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	dir, err := os.MkdirTemp("/var/tmp", "salvor-memory-") // on a disk: what lies in memory would count elsewhere
+	dir, err := os.MkdirTemp("/var/tmp", "salvor-memory-") // on disk, because tmpfs would hide memory use
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,21 +108,21 @@ func TestIntegrationMemory(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	chronicle(t, filepath.Join(dir, "db"), n+n/8, n, false)
-	logOfPuts(t, filepath.Join(dir, "wal"), n+n/8, n/10, n)
+	writeLargeDB(t, filepath.Join(dir, "db"), n+n/8, n, false)
+	writePutsWAL(t, filepath.Join(dir, "wal"), n+n/8, n/10, n)
 	for _, what := range tasks {
 		began := time.Now()
-		peak := watched(t, what, dir)
+		peak := peakMemory(t, what, dir)
 		t.Logf("%s of %d keys: %d MiB at most, %s", what, n, peak>>20, time.Since(began).Round(time.Millisecond))
 		if peak > memoryBound || peak < 5<<20 {
-			t.Errorf("%s of %d keys takes %d MiB, at most %d are allowed", what, n, peak>>20, memoryBound>>20)
+			t.Errorf("%s of %d keys used %d MiB, want 5 to %d", what, n, peak>>20, memoryBound>>20)
 		}
 	}
 }
 
-// logOfPuts writes a log of guarded puts of tiny values, a lease and its end
-// among them, that goes on from an index.
-func logOfPuts(t *testing.T, dir string, applied, n, keys int) {
+// writePutsWAL writes a WAL that continues after index applied, with small puts and transactions,
+// and a lease grant and revocation.
+func writePutsWAL(t *testing.T, dir string, applied, n, keys int) {
 	t.Helper()
 	w, err := wal.Create(zap.NewNop(), dir, nil)
 	if err != nil {
@@ -167,9 +165,9 @@ func logOfPuts(t *testing.T, dir string, applied, n, keys int) {
 	}
 }
 
-// watched does a task in a process of its own, under the limit that the program
-// gives itself, and gives the most anonymous memory that it had.
-func watched(t *testing.T, what, dir string) int64 {
+// peakMemory runs a task in a child process, with the memory limit that Salvor sets for itself, and
+// returns its peak anonymous memory.
+func peakMemory(t *testing.T, what, dir string) int64 {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run", "^TestMemoryChild$")
 	cmd.Env = append(os.Environ(), memoryChildEnv+"="+what, "SALVOR_MEMORY_DIR="+dir, "GOMEMLIMIT=192MiB")

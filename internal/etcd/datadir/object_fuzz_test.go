@@ -20,7 +20,7 @@ func FuzzObject(f *testing.F) {
 		}
 		o, err := kube.Decode(key, value)
 		if err == nil && o.Encoding == "" {
-			t.Fatalf("%q is nothing and no error", value)
+			t.Fatalf("Decode(%q) returned neither an encoding nor an error", value)
 		}
 	})
 }

@@ -17,31 +17,30 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// wreck is a db with a long history, and what it holds.
-type wreck struct {
-	path  string
-	bytes []byte
-	truth map[string]string
-	db    int64 // its revision
-	p     *pageFile
+// testDB is an intact db with a long history, together with its contents.
+type testDB struct {
+	path     string
+	bytes    []byte
+	truth    map[string]string
+	revision int64 // the latest revision
+	p        *pageFile
 }
 
-// newWreck lets etcd's own applier make a db with free pages, compactions and
-// leases.
-func newWreck(t *testing.T, seed uint64) wreck {
+// newRandomDB has etcd's own applier build a db with free pages, compactions and leases.
+func newRandomDB(t *testing.T, seed uint64) testDB {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 17))
 	requests := make([]*pb.InternalRaftRequest, 2400)
 	for n := range requests {
-		requests[n] = usualRequest(random, n)
+		requests[n] = commonRequest(random, n)
 	}
-	return wreckOf(t, requests)
+	return newDBFromRequests(t, requests)
 }
 
-// wreckOf applies requests to a new db.
-func wreckOf(t *testing.T, requests []*pb.InternalRaftRequest) wreck {
+// newDBFromRequests applies requests to a new db.
+func newDBFromRequests(t *testing.T, requests []*pb.InternalRaftRequest) testDB {
 	t.Helper()
-	w := wreck{path: filepath.Join(t.TempDir(), "db")}
+	w := testDB{path: filepath.Join(t.TempDir(), "db")}
 	index := uint64(5)
 	for batch := range slices.Chunk(requests, 600) { // each commit frees pages
 		var entries [][]byte
@@ -52,7 +51,7 @@ func wreckOf(t *testing.T, requests []*pb.InternalRaftRequest) wreck {
 			}
 			entries = append(entries, data)
 		}
-		slowly(t, w.path, index, entries)
+		applyWithEtcd(t, w.path, index, entries)
 		index += uint64(len(entries))
 	}
 	var err error
@@ -68,7 +67,7 @@ func wreckOf(t *testing.T, requests []*pb.InternalRaftRequest) wreck {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.db = db.Revision
+	w.revision = db.Revision
 	return w
 }
 
@@ -76,7 +75,7 @@ func objects(t *testing.T, path string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	err := Each(context.Background(), path, 0, func(kv *mvccpb.KeyValue) error {
-		kv.Lease = 0 // a lost lease is reported, not made up
+		kv.Lease = 0 // page recovery may detach a key from a lost lease
 		all[string(kv.Key)] = kv.String()
 		return nil
 	})
@@ -86,9 +85,9 @@ func objects(t *testing.T, path string) map[string]string {
 	return all
 }
 
-// scavenged damages a copy of the db, scavenges it and holds what is called
-// proven against the truth.
-func (w wreck) scavenged(t *testing.T, damage func(b []byte) []byte) RecoveredPages {
+// recoverDamaged damages a copy of the db, recovers its pages, and checks that every object
+// reported as proven is correct.
+func (w testDB) recoverDamaged(t *testing.T, damage func(b []byte) []byte) RecoveredPages {
 	t.Helper()
 	broken := filepath.Join(t.TempDir(), "broken")
 	if err := os.WriteFile(broken, damage(slices.Clone(w.bytes)), 0o600); err != nil {
@@ -99,7 +98,7 @@ func (w wreck) scavenged(t *testing.T, damage func(b []byte) []byte) RecoveredPa
 	if err != nil {
 		t.Fatal(err)
 	}
-	sane(t, out)
+	requirePassesL3(t, out)
 	got := objects(t, out)
 	proven := 0
 	for key, value := range got {
@@ -108,7 +107,7 @@ func (w wreck) scavenged(t *testing.T, damage func(b []byte) []byte) RecoveredPa
 		}
 		proven++
 		if w.truth[key] != value {
-			t.Errorf("%q is called proven and is %.90s, not %.90s", key, value, w.truth[key])
+			t.Errorf("%q is reported as proven, but got %.90s, want %.90s", key, value, w.truth[key])
 		}
 	}
 	if len(s.ProbableKeys) < MaxPageList && proven != int(s.Proven) || int64(len(got)) != s.Proven+s.Probable || s.Keys != int64(len(got)) {
@@ -117,8 +116,8 @@ func (w wreck) scavenged(t *testing.T, damage func(b []byte) []byte) RecoveredPa
 	return s
 }
 
-// pagesOf lists the pages of the key bucket's tree of one kind.
-func (w wreck) pagesOf(t *testing.T, kind uint16) []uint64 {
+// pagesOf returns the pages of one type in the key bucket's tree.
+func (w testDB) pagesOf(t *testing.T, kind uint16) []uint64 {
 	t.Helper()
 	all, err := w.p.buckets(t.Context())
 	if err != nil {
@@ -145,10 +144,10 @@ func (w wreck) pagesOf(t *testing.T, kind uint16) []uint64 {
 	return list
 }
 
-// TestPageRecovery: whatever the tree lost, what is called proven is the truth, and
-// where no record is lost, all is found.
+// TestPageRecovery checks that proven objects are correct whichever pages are lost, and that
+// everything is found if no leaf is lost.
 func TestPageRecovery(t *testing.T) {
-	w := newWreck(t, 1)
+	w := newRandomDB(t, 1)
 	size := w.p.meta.pageSize
 	branches, leaves := w.pagesOf(t, branchPage), w.pagesOf(t, leafPage)
 	if len(branches) < 1 || len(leaves) < 20 {
@@ -168,42 +167,42 @@ func TestPageRecovery(t *testing.T) {
 		"all but the leaves": func(b []byte) []byte { return zero(b, append(branches, 0, 1, w.p.meta.root)...) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := w.scavenged(t, damage)
+			s := w.recoverDamaged(t, damage)
 			if name == "the root" || name == "both metas" {
 				if s.Probable > 0 || int(s.Proven) != len(w.truth) || !s.IndexProven {
-					t.Errorf("the tree is whole, yet %d objects are %+v", len(w.truth), s)
+					t.Errorf("the tree is intact: want all %d objects proven, got %+v", len(w.truth), s)
 				}
 			}
-			if int(s.Proven+s.Probable) < len(w.truth) || s.Revision < w.db || s.Missing > 0 {
-				t.Errorf("no record was lost, yet of %d objects at revision %d: %+v", len(w.truth), w.db, s)
+			if int(s.Proven+s.Probable) < len(w.truth) || s.Revision < w.revision || s.Missing > 0 {
+				t.Errorf("no record was lost: want %d objects at revision %d, got %+v", len(w.truth), w.revision, s)
 			}
 			t.Logf("%d proven, %d probable, %d leaves, %d strays", s.Proven, s.Probable, s.Leaves, s.Strays)
 		})
 	}
 	t.Run("a leaf", func(t *testing.T) {
-		s := w.scavenged(t, func(b []byte) []byte { return zero(b, leaves[len(leaves)-5]) })
-		if s.Missing == 0 || !s.IndexProven || s.Tree != "newest" || s.Broken != 1 || len(s.MissingRanges) == 0 || s.Revision != w.db || s.Proven == 0 {
-			t.Errorf("%+v", s)
+		s := w.recoverDamaged(t, func(b []byte) []byte { return zero(b, leaves[len(leaves)-5]) })
+		if s.Missing == 0 || !s.IndexProven || s.Tree != "newest" || s.Broken != 1 || len(s.MissingRanges) == 0 || s.Revision != w.revision || s.Proven == 0 {
+			t.Errorf("got %+v, want one broken page and missing revisions", s)
 		}
 	})
 	t.Run("the first leaf", func(t *testing.T) {
-		s := w.scavenged(t, func(b []byte) []byte { return zero(b, leaves[0]) })
+		s := w.recoverDamaged(t, func(b []byte) []byte { return zero(b, leaves[0]) })
 		if !s.IndexProven || s.Broken != 1 || len(s.LostRanges) != 1 || s.Proven == 0 {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v, want one broken page and one lost range", s)
 		}
 	})
 	t.Run("the end", func(t *testing.T) {
-		w.scavenged(t, func(b []byte) []byte { return b[:len(b)*3/4/size*size+100] })
+		w.recoverDamaged(t, func(b []byte) []byte { return b[:len(b)*3/4/size*size+100] })
 	})
 }
 
-// TestPageRecoveryRandom: damage of every size at every place.
+// TestPageRecoveryRandom zeroes ranges of random sizes at random offsets.
 func TestPageRecoveryRandom(t *testing.T) {
-	w := newWreck(t, 2)
+	w := newRandomDB(t, 2)
 	random := rand.New(rand.NewPCG(5, 6))
 	proven := int64(0)
 	for range 40 {
-		proven += w.scavenged(t, func(b []byte) []byte {
+		proven += w.recoverDamaged(t, func(b []byte) []byte {
 			for range 1 + random.IntN(4) {
 				at := random.IntN(len(b)/512) * 512
 				clear(b[at:min(len(b), at+512*(1+random.IntN(40)))])
@@ -235,8 +234,8 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		"middle of a value":    {[]*pb.InternalRaftRequest{put("a", "v"), put("b", long+strings.Repeat("y", 600)), put("c", "v")}, 2, "b"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := wreckOf(t, c.requests)
-			s := w.scavenged(t, func(b []byte) []byte {
+			w := newDBFromRequests(t, c.requests)
+			s := w.recoverDamaged(t, func(b []byte) []byte {
 				leaf := b[int(w.pagesOf(t, leafPage)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
 				clear(leaf[bytes.LastIndex(leaf, []byte("x#"))/512*512:][:512])
 				return b
@@ -251,7 +250,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		for n := range 2000 { // leaves of every length, so some end one byte into a sector
 			requests = append(requests, put(fmt.Sprintf("%04d", n), strings.Repeat("x", 2100+n%2*n/2)+"\x1a\x00\x22\x00"))
 		}
-		if s := wreckOf(t, requests).scavenged(t, slices.Clone); s.Probable != 0 {
+		if s := newDBFromRequests(t, requests).recoverDamaged(t, slices.Clone); s.Probable != 0 {
 			t.Errorf("want all objects proven, got probable keys %v", s.ProbableKeys)
 		}
 	})
@@ -260,9 +259,9 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		for n := range 3000 {
 			requests = append(requests, put(fmt.Sprintf("/events/%050d", n), "v"))
 		}
-		w := wreckOf(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
+		w := newDBFromRequests(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
 		leaves := w.pagesOf(t, leafPage)
-		s := w.scavenged(t, func(b []byte) []byte {
+		s := w.recoverDamaged(t, func(b []byte) []byte {
 			clear(b[int(leaves[len(leaves)-3])*w.p.meta.pageSize:][:w.p.meta.pageSize])
 			return b
 		})
@@ -272,16 +271,16 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 	})
 }
 
-// TestPageRecoveryNothing: what is no db is said to be none.
+// TestPageRecoveryRejectsNonDB checks that a text file is an error and leaves no files behind.
 func TestPageRecoveryNothing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x")
 	if err := os.WriteFile(path, []byte(strings.Repeat("hello\n", 9999)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if s, err := RecoverPages(t.Context(), Source{DB: path}, path+".out", nil); err == nil {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want an error", s)
 	}
 	if left, _ := filepath.Glob(path + ".*"); len(left) > 0 {
-		t.Errorf("it left %v", left)
+		t.Errorf("files were left behind: %v", left)
 	}
 }

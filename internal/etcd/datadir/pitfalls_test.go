@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestPitfalls keeps docs/PITFALLS.md honest: every number from C1 to C52 has
-// its line, and every test that is named there is in the tree.
+// TestPitfalls checks that docs/PITFALLS.md has a row for each of C1 to C52, and that every test
+// that it names exists.
 func TestPitfalls(t *testing.T) {
 	const last = 52
 	root := filepath.Join("..", "..", "..")
@@ -26,18 +26,18 @@ func TestPitfalls(t *testing.T) {
 		}
 		n++
 		if m[1] != fmt.Sprint(n) {
-			t.Fatalf("after C%d comes C%s", n-1, m[1])
+			t.Fatalf("C%d is followed by C%s, want consecutive numbers", n-1, m[1])
 		}
 		columns := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), " | ")
 		if len(columns) < 3 || len(columns[1]) < 20 || len(columns[2]) < 20 {
-			t.Errorf("C%d says too little: %q", n, line)
+			t.Errorf("C%d has a missing or very short column: %q", n, line)
 		}
 		found := named.FindAllStringSubmatch(line, -1)
 		if len(found) == 0 && !strings.Contains(line, "No test: ") {
 			t.Errorf("C%d has neither a test nor a reason", n)
 		}
 		if strings.Count(line, "Test") != strings.Count(strings.Join(flat(found), " "), "Test") {
-			t.Errorf("C%d names a test in another form than `package.TestX` or `package.TestX/subtest`: %s", n, line)
+			t.Errorf("C%d names a test in a form other than `package.TestX` or `package.TestX/subtest`: %s", n, line)
 		}
 		for _, f := range found {
 			src, ok := tests[f[1]+"."+f[2]]

@@ -10,12 +10,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// FuzzRequest gives bytes as a request to an appender and to etcd's own
-// applier: what the appender takes has the same effect.
+// FuzzRequest checks that any request that an appender accepts has the same effect as with etcd's
+// own applier.
 func FuzzRequest(f *testing.F) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for n := range 60 {
-		data, err := proto.Marshal(usualRequest(random, n))
+		data, err := proto.Marshal(commonRequest(random, n))
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -24,13 +24,13 @@ func FuzzRequest(f *testing.F) {
 	base := filepath.Join(f.TempDir(), "base")
 	var entries [][]byte
 	for n := range 200 {
-		data, err := proto.Marshal(usualRequest(random, n))
+		data, err := proto.Marshal(commonRequest(random, n))
 		if err != nil {
 			f.Fatal(err)
 		}
 		entries = append(entries, data)
 	}
-	slowly(f, base, 5, entries)
+	applyWithEtcd(f, base, 5, entries)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		dir, err := os.MkdirTemp("/dev/shm", "salvor-fuzz-")
 		if err != nil {
@@ -44,7 +44,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		copyTo(t, base, theirs)
-		slowly(t, theirs, 1000, [][]byte{data})
+		applyWithEtcd(t, theirs, 1000, [][]byte{data})
 		if diff := cmp.Diff(contentOfDB(t, theirs), contentOfDB(t, ours)); diff != "" {
 			t.Fatalf("%x: %s", data, diff)
 		}

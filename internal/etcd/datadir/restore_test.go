@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// options are those of a restore of one member.
+// options returns the options for restoring a single member.
 func options(source, dir string) datadir.RestoreOptions {
 	return datadir.RestoreOptions{
 		Source: source, Members: []datadir.RestoreMember{{Name: "n", Dir: dir, PeerURLs: []string{"http://127.0.0.1:1"}}},
@@ -25,7 +25,7 @@ func options(source, dir string) datadir.RestoreOptions {
 	}
 }
 
-// buckets reads a whole db with bbolt, after bbolt's own check of it.
+// buckets runs bbolt's own check on a db and returns all its contents.
 func buckets(t *testing.T, path string) map[string]map[string]string {
 	t.Helper()
 	db := must(bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true}))(t)
@@ -47,8 +47,8 @@ func buckets(t *testing.T, path string) map[string]map[string]string {
 	return all
 }
 
-// restores writes the same snapshot in every way and compares with etcdutl and
-// with the source.
+// restores restores a snapshot in each mode, and compares the results with etcdutl's and with the
+// source.
 func (c crashed) restores(t *testing.T) {
 	root := t.TempDir()
 	before := treeState(t, filepath.Dir(c.saved))
@@ -71,13 +71,13 @@ func (c crashed) restores(t *testing.T) {
 			t.Fatal(err)
 		}
 		ours, want := buckets(t, dbOf(o.Members[0].Dir)), buckets(t, dbOf(theirs))
-		delete(ours["meta"], "confState") // etcdutl leaves that of the old cluster
+		delete(ours["meta"], "confState") // etcdutl keeps the old cluster's
 		delete(want["meta"], "confState")
 		if diff := cmp.Diff(want, ours); diff != "" {
 			t.Errorf("%s differs from etcdutl's: %s", name, diff)
 		}
-		if diff := cmp.Diff(entries(t, theirs), entries(t, o.Members[0].Dir)); diff != "" {
-			t.Errorf("%s: the log differs from etcdutl's: %s", name, diff)
+		if diff := cmp.Diff(raftFiles(t, theirs), raftFiles(t, o.Members[0].Dir)); diff != "" {
+			t.Errorf("%s: the WAL differs from etcdutl's: %s", name, diff)
 		}
 	}
 	c.compacted(t, root)
@@ -86,8 +86,8 @@ func (c crashed) restores(t *testing.T) {
 	}
 }
 
-// entries gives the segments of a log up to their zeros, and the .snap files.
-func entries(t *testing.T, dir string) map[string]string {
+// raftFiles returns a data dir's WAL segments and .snap files, without trailing zeros.
+func raftFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	m := map[string]string{}
 	for _, pattern := range []string{"member/wal/*.wal", "member/snap/*.snap"} {
@@ -98,7 +98,7 @@ func entries(t *testing.T, dir string) map[string]string {
 	return m
 }
 
-// compacted restores with compaction, for one member and for three.
+// compacted checks a compacting restore of three members.
 func (c crashed) compacted(t *testing.T, root string) {
 	t.Helper()
 	o := options(c.saved, "")
@@ -108,7 +108,7 @@ func (c crashed) compacted(t *testing.T, root string) {
 	var last [2]int64
 	r := must(datadir.Restore(t.Context(), o, func(done, total int64) { last = [2]int64{done, total} }))(t)
 	if last[0] != last[1] || last[0] == 0 {
-		t.Errorf("progress ends at %d of %d", last[0], last[1])
+		t.Errorf("progress ended at %d of %d, want it complete", last[0], last[1])
 	}
 	source := must(datadir.ContentOf(t.Context(), c.saved, 0))(t)
 	var first []byte
@@ -123,12 +123,12 @@ func (c crashed) compacted(t *testing.T, root string) {
 		d := must(datadir.Inspect(t.Context(), m.Dir, ""))(t)
 		if len(d.Damage) > 0 || d.DB.Value.Revision != source.Revision+1000 || len(d.DB.Value.Members) != 3 ||
 			d.DB.Value.ClusterVersion != "3.5.0" || d.DB.Value.StorageVersion != "" || d.DB.Value.CompactRevision != source.Revision+1000 {
-			t.Errorf("%s: %+v", m.Name, d)
+			t.Errorf("%s: got %+v, want an intact, compacted 3.5 data dir with 3 members", m.Name, d)
 		}
 	}
 	all := buckets(t, dbOf(o.Members[0].Dir))
 	if len(all["key"]) != int(source.Keys) || int64(len(all["key"])) != r.Records {
-		t.Errorf("%d records for %d live keys", len(all["key"]), source.Keys)
+		t.Errorf("got %d records, want %d, one per live key", len(all["key"]), source.Keys)
 	}
 	if meta := all["meta"]; meta["finishedCompactRev"] == "" || meta["finishedCompactRev"] != meta["scheduledCompactRev"] {
 		t.Errorf("etcd would compact when it starts: scheduled %x, finished %x", meta["scheduledCompactRev"], meta["finishedCompactRev"])
@@ -144,9 +144,9 @@ func (c crashed) compacted(t *testing.T, root string) {
 	}
 }
 
-// refused restores what must not be restored, and over what must not be
-// touched.
-func (c crashed) refused(t *testing.T) {
+// restoreRejected checks that invalid sources, options and occupied targets fail without changing
+// any file.
+func (c crashed) restoreRejected(t *testing.T) {
 	root := t.TempDir()
 	flipped, cut := filepath.Join(root, "flipped"), filepath.Join(root, "cut")
 	copyFile(t, c.saved, flipped)
@@ -168,9 +168,9 @@ func (c crashed) refused(t *testing.T) {
 		{flipped, "new", "trailer", nil},
 		{cut, "new", "trailer", nil},
 		{c.saved, "taken", "aside first", nil},
-		{c.saved, "new", "need each other", func(o *datadir.RestoreOptions) { o.BumpRevision = 1 }},
+		{c.saved, "new", "must be used together", func(o *datadir.RestoreOptions) { o.BumpRevision = 1 }},
 		{c.saved, "new", "not in the initial cluster", func(o *datadir.RestoreOptions) { o.Members[0].Name = "x" }},
-		{c.saved, "new", "no version to write for", func(o *datadir.RestoreOptions) { o.Target = "3.8" }},
+		{c.saved, "new", "unsupported target version", func(o *datadir.RestoreOptions) { o.Target = "3.8" }},
 		{c.saved, "new", "missing from --initial-advertise", func(o *datadir.RestoreOptions) {
 			o.Members[0].PeerURLs = []string{"http://127.0.0.1:9"}
 		}},
@@ -185,7 +185,7 @@ func (c crashed) refused(t *testing.T) {
 			}
 		}
 	}
-	// Stopped at any chunk: nothing is left.
+	// Canceling at any point must leave nothing behind.
 	for stop := range 12 {
 		ctx, cancel := context.WithCancel(t.Context())
 		o, n := options(c.saved, filepath.Join(root, "new")), 0
@@ -197,7 +197,7 @@ func (c crashed) refused(t *testing.T) {
 		})
 		cancel()
 		if stop < 2 && !errors.Is(err, context.Canceled) {
-			t.Errorf("stopped: %v", err)
+			t.Errorf("got %v, want context.Canceled", err)
 		}
 		if err == nil {
 			if err := os.RemoveAll(filepath.Join(root, "new")); err != nil {

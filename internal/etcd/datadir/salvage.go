@@ -253,8 +253,8 @@ func requireIntact(ctx context.Context, p *pageFile, path string, o checkOptions
 	if len(damage) > bad {
 		db.checked.checker.close()
 		d := damage[bad]
-		return db, &brokenDBError{i18n.Errorf("the db is damaged (%d defects, the first at byte %d: %s): use another member's db with this WAL",
-			len(damage)-bad, d.Offset, d.WhatText), db.ConsistentIndex}
+		return db, &brokenDBError{i18n.Errorf("the db is damaged (%s, the first at byte %d: %s): use another member's db with this WAL",
+			defectCount(len(damage)-bad), d.Offset, d.WhatText), db.ConsistentIndex}
 	}
 	return db, nil
 }

@@ -16,10 +16,10 @@ import (
 func TestAGapNamesTheEntriesThatAreMissing(t *testing.T) {
 	l := &walLog{runs: []entryRun{{base: 10}}}
 	if err := gapError(l, 7); err == nil || !strings.Contains(err.Error(), "entries 8 to 10 ") {
-		t.Errorf("behind entry 7: %v", err)
+		t.Errorf("applied index 7: got %v, want entries 8 to 10 reported missing", err)
 	}
 	if err := gapError(l, 10); err != nil {
-		t.Errorf("behind entry 10: %v", err)
+		t.Errorf("applied index 10: got %v, want no error", err)
 	}
 }
 
@@ -29,20 +29,20 @@ func TestAppliedEntriesAreCountedByKind(t *testing.T) {
 		r.count(k, entryRef{index: uint64(i + 1)})
 	}
 	if got := fmt.Sprint(r.Applied, r.AboveCommit, r.Membership, r.V2); got != "3 1 1 2" {
-		t.Errorf("applied, above the commit, of members, of v2: %s", got)
+		t.Errorf("Applied, AboveCommit, Membership, V2 = %s, want 3 1 1 2", got)
 	}
 }
 
 func TestAPathThatIsNotThereYetHasTheDeviceAboveIt(t *testing.T) {
 	dir := t.TempDir()
 	if got, want := deviceOf(filepath.Join(dir, "a", "b")), deviceOf(dir); got != want || want == 0 || want == deviceOf(os.DevNull) {
-		t.Errorf("device %d, that of its folder is %d", got, want)
+		t.Errorf("got device %d, want %d as for its existing ancestor", got, want)
 	}
 }
 
-// TestASalvageKnowsWhatLiesAhead: the entries behind the db, and the bytes to read and write.
+// TestSalvageProgressTotal checks the number of remaining entries and the announced number of bytes.
 func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
-	s := layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
+	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 	p, err := openPages(s.DB)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 	var announced int64
 	r, err := Salvage(t.Context(), s, filepath.Join(t.TempDir(), "image"), func(done, total int64) {
 		if done < 0 || done > total {
-			t.Errorf("%d of %d bytes are done", done, total)
+			t.Errorf("progress %d of %d is out of range", done, total)
 		}
 		if announced == 0 {
 			announced = total
@@ -69,11 +69,11 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if read, written := p.size+entries, int64(p.meta.end)*int64(p.meta.pageSize)+entries; announced != read+written {
-		t.Errorf("%d bytes were announced, %d are read and %d written", announced, read, written)
+		t.Errorf("got a total of %d bytes, want %d read plus %d written", announced, read, written)
 	}
 	for next, want := range map[uint64]int{0: 0, r.LastIndex: 1, r.LastIndex + 5: 0} {
 		if rest.next = next; rest.remaining() != want {
-			t.Errorf("from entry %d of %d on, %d are left", next, r.LastIndex, rest.remaining())
+			t.Errorf("from entry %d of %d: got %d remaining, want %d", next, r.LastIndex, rest.remaining(), want)
 		}
 	}
 }
@@ -84,15 +84,16 @@ func TestOnlyARevocationEndsALease(t *testing.T) {
 		0: {LeaseGrant: &etcdserverpb.LeaseGrantRequest{ID: 7}},
 	} {
 		if b, err := proto.Marshal(request); err != nil || revokedLease(b) != want {
-			t.Errorf("%v ends lease %d, %v", request, revokedLease(b), err)
+			t.Errorf("revokedLease(%v) = %d, %v; want %d", request, revokedLease(b), err, want)
 		}
 	}
 }
 
-// TestADBAloneIsSalvagedWholeOrNotAtAll, and what lies behind its last page is cut off.
+// TestSalvageDBWithoutWAL checks that a db on its own is salvaged completely or not at all, and
+// that rewriteMetas truncates it after its last page.
 func TestADBAloneIsSalvagedWholeOrNotAtAll(t *testing.T) {
 	out := func() string { return filepath.Join(t.TempDir(), "image") }
-	want, err := Salvage(t.Context(), layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), out(), nil)
+	want, err := Salvage(t.Context(), writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), out(), nil)
 	if err = errors.Join(err, rewriteMetas(t.Context(), want.Image)); err != nil {
 		t.Fatal(err)
 	}
@@ -104,17 +105,17 @@ func TestADBAloneIsSalvagedWholeOrNotAtAll(t *testing.T) {
 		t.Errorf("got %+v, %v; want %+v", got.Content, err, want.Content)
 	}
 	clear(db[2*4096:]) // all but the meta pages
-	if _, err := Salvage(t.Context(), Source{DB: layOut(t, db, nil).DB}, out(), nil); err == nil || !strings.Contains(err.Error(), "at byte") {
-		t.Errorf("without its pages: %v", err)
+	if _, err := Salvage(t.Context(), Source{DB: writeSource(t, db, nil).DB}, out(), nil); err == nil || !strings.Contains(err.Error(), "at byte") {
+		t.Errorf("without its pages: got %v, want an error with an offset", err)
 	}
 }
 
 func TestAReceivedDBDoesNotCountWithoutALog(t *testing.T) {
-	s := layOut(t, nil, nil)
+	s := writeSource(t, nil, nil)
 	if err := os.WriteFile(filepath.Join(filepath.Dir(s.DB), "0000000000000032.snap.db"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got := effectiveDB(t.Context(), s.DB, s.WALDir+"-gone"); got != s.DB {
-		t.Errorf("it goes on from %s", got)
+		t.Errorf("effectiveDB = %s, want %s", got, s.DB)
 	}
 }

@@ -19,17 +19,19 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-type logged = pb.InternalRaftRequest
+type raftRequest = pb.InternalRaftRequest
 
-func putting(key string, lease int64) *logged {
-	return &logged{Put: &pb.PutRequest{Key: []byte(key), Lease: lease}}
+func putRequest(key string, lease int64) *raftRequest {
+	return &raftRequest{Put: &pb.PutRequest{Key: []byte(key), Lease: lease}}
 }
 
-// addingRole is a request that only etcd's own applier understands: it takes over there.
-func addingRole() *logged { return &logged{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "reader"}} }
+// addRoleRequest returns a request that the appender cannot handle, so etcd's own applier takes over.
+func addRoleRequest() *raftRequest {
+	return &raftRequest{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "reader"}}
+}
 
-// writeLog makes a log that begins behind an entry and has some requests, all of one term.
-func writeLog(t *testing.T, behind, term uint64, requests ...*logged) string {
+// writeWAL writes a WAL that starts after the given index and contains the requests, all in one term.
+func writeWAL(t *testing.T, after, term uint64, requests ...*raftRequest) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "wal")
 	w, err := wal.Create(zap.NewNop(), dir, nil)
@@ -40,12 +42,12 @@ func writeLog(t *testing.T, behind, term uint64, requests ...*logged) string {
 	for i, r := range requests {
 		r.Header = &pb.RequestHeader{ID: 7}
 		data, failed := proto.Marshal(r)
-		entries, err = append(entries, &raftpb.Entry{Term: &term, Index: new(behind + uint64(i) + 1), Data: data}), errors.Join(err, failed)
+		entries, err = append(entries, &raftpb.Entry{Term: &term, Index: new(after + uint64(i) + 1), Data: data}), errors.Join(err, failed)
 	}
-	if behind > 0 {
-		err = errors.Join(err, w.SaveSnapshot(&walpb.Snapshot{Index: &behind, Term: &term, ConfState: &raftpb.ConfState{Voters: []uint64{1}}}))
+	if after > 0 {
+		err = errors.Join(err, w.SaveSnapshot(&walpb.Snapshot{Index: &after, Term: &term, ConfState: &raftpb.ConfState{Voters: []uint64{1}}}))
 	}
-	if err := errors.Join(err, w.Save(&raftpb.HardState{Term: &term, Commit: &behind}, entries), w.Close()); err != nil {
+	if err := errors.Join(err, w.Save(&raftpb.HardState{Term: &term, Commit: &after}, entries), w.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -60,63 +62,63 @@ func salvaged(t *testing.T, s Source) Report {
 	return r
 }
 
-// seedImage is the db of a real etcd.
+// seedImage salvages the db of a real etcd.
 func seedImage(t *testing.T) Report {
 	t.Helper()
-	return salvaged(t, Source{DB: layOut(t, seeds(t, ".db")[1], nil).DB})
+	return salvaged(t, Source{DB: writeSource(t, seeds(t, ".db")[1], nil).DB})
 }
 
-// then is an image with a log that goes on from it.
-func then(t *testing.T, from Report, requests ...*logged) Source {
+// withWAL returns a Source with the image from and a WAL that continues it with the requests.
+func withWAL(t *testing.T, from Report, requests ...*raftRequest) Source {
 	t.Helper()
-	return Source{DB: from.Image, WALDir: writeLog(t, from.LastIndex, from.LastTerm, requests...)}
+	return Source{DB: from.Image, WALDir: writeWAL(t, from.LastIndex, from.LastTerm, requests...)}
 }
 
 func TestASalvageEndsWithTheRevisionThatIsWanted(t *testing.T) {
 	db := seedImage(t)
 	for applier, s := range map[string]Source{
-		"Salvor's": then(t, db, putting("a", 0), putting("b", 0), putting("c", 0)),
-		"etcd's":   then(t, db, addingRole(), putting("a", 0), putting("b", 0), putting("c", 0)),
+		"Salvor's": withWAL(t, db, putRequest("a", 0), putRequest("b", 0), putRequest("c", 0)),
+		"etcd's":   withWAL(t, db, addRoleRequest(), putRequest("a", 0), putRequest("b", 0), putRequest("c", 0)),
 	} {
 		for wanted, want := range map[int64]int64{0: 0, 2: 2, 9: 3} {
 			s.Until = db.Revision + wanted
 			if r := salvaged(t, s); r.Revision != db.Revision+want || r.Keys != db.Keys+want {
-				t.Errorf("%s applier, %d revisions wanted: %d more, and %d keys", applier, wanted, r.Revision-db.Revision, r.Keys-db.Keys)
+				t.Errorf("%s applier, until +%d: got %d more revisions and %d more keys, want %d", applier, wanted, r.Revision-db.Revision, r.Keys-db.Keys, want)
 			}
 		}
 	}
 }
 
 func TestALeaseThatTheLogEndsTakesItsKeysOutOfTheDB(t *testing.T) {
-	db := salvaged(t, then(t, seedImage(t), &logged{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putting("a", 77), putting("b", 77)))
-	if r := salvaged(t, then(t, db, putting("c", 0), &logged{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})); r.Keys != db.Keys-1 || r.Applied != 2 {
+	db := salvaged(t, withWAL(t, seedImage(t), &raftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putRequest("a", 77), putRequest("b", 77)))
+	if r := salvaged(t, withWAL(t, db, putRequest("c", 0), &raftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})); r.Keys != db.Keys-1 || r.Applied != 2 {
 		t.Errorf("%d keys of %d after %d entries: want two gone and one new", r.Keys, db.Keys, r.Applied)
 	}
 }
 
 func TestUnderAnAlarmTheLogIsAppliedAsEtcdDid(t *testing.T) {
-	alarm := func(a pb.AlarmRequest_AlarmAction) *logged {
-		return &logged{Alarm: &pb.AlarmRequest{Action: a, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}}
+	alarm := func(a pb.AlarmRequest_AlarmAction) *raftRequest {
+		return &raftRequest{Alarm: &pb.AlarmRequest{Action: a, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}}
 	}
-	db := salvaged(t, then(t, seedImage(t), alarm(pb.AlarmRequest_ACTIVATE)))
-	if r := salvaged(t, then(t, db, putting("refused", 0), alarm(pb.AlarmRequest_DEACTIVATE), putting("taken", 0))); r.Keys != db.Keys+1 || r.Applied != 3 {
+	db := salvaged(t, withWAL(t, seedImage(t), alarm(pb.AlarmRequest_ACTIVATE)))
+	if r := salvaged(t, withWAL(t, db, putRequest("refused", 0), alarm(pb.AlarmRequest_DEACTIVATE), putRequest("taken", 0))); r.Keys != db.Keys+1 || r.Applied != 3 {
 		t.Errorf("%d new keys after %d entries, want one", r.Keys-db.Keys, r.Applied)
 	}
 }
 
 func TestACompactionInTheLogIsCarriedOut(t *testing.T) {
 	db := seedImage(t)
-	for _, more := range [][]*logged{nil, {addingRole()}} {
-		compaction := &logged{Compaction: &pb.CompactionRequest{Revision: db.Revision + 2}}
-		r := salvaged(t, then(t, db, append([]*logged{putting("a", 0), putting("a", 0), compaction}, more...)...))
-		if got := records(t, r.Image); got != r.Keys || r.Applied != 3+len(more) {
+	for _, more := range [][]*raftRequest{nil, {addRoleRequest()}} {
+		compaction := &raftRequest{Compaction: &pb.CompactionRequest{Revision: db.Revision + 2}}
+		r := salvaged(t, withWAL(t, db, append([]*raftRequest{putRequest("a", 0), putRequest("a", 0), compaction}, more...)...))
+		if got := countRecords(t, r.Image); got != r.Keys || r.Applied != 3+len(more) {
 			t.Errorf("%d records of %d keys after %d entries, want one for each", got, r.Keys, r.Applied)
 		}
 	}
 }
 
-// records counts the revisions of keys that an image holds.
-func records(t *testing.T, image string) (n int64) {
+// countRecords returns the number of records in an image's key bucket.
+func countRecords(t *testing.T, image string) (n int64) {
 	t.Helper()
 	db, err := bbolt.Open(image, 0o600, &bbolt.Options{ReadOnly: true})
 	if err != nil {
@@ -129,10 +131,10 @@ func records(t *testing.T, image string) (n int64) {
 	return n
 }
 
-// TestAnOrdinaryLogNeedsNoApplierOfEtcds, which would read the whole db into its memory.
+// TestAppenderHandlesAnOrdinaryWAL matters because etcd's applier would index the whole db in memory.
 func TestAnOrdinaryLogNeedsNoApplierOfEtcds(t *testing.T) {
-	leased := salvaged(t, then(t, seedImage(t), &logged{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putting("a", 77)))
-	s := then(t, leased, putting("b", 0), &logged{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})
+	leased := salvaged(t, withWAL(t, seedImage(t), &raftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putRequest("a", 77)))
+	s := withWAL(t, leased, putRequest("b", 0), &raftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})
 	p, err := openPages(s.DB)
 	if err != nil {
 		t.Fatal(err)
@@ -151,58 +153,59 @@ func TestAnOrdinaryLogNeedsNoApplierOfEtcds(t *testing.T) {
 	}
 	defer db.checked.checker.close()
 	if n, err := appendTail(t.Context(), work, p, db, rest, &Report{}, m); n != 2 || err != nil {
-		t.Errorf("%d of 2 entries are appended, %v", n, err)
+		t.Errorf("appended %d entries, %v; want 2", n, err)
 	}
 }
 
-// TestADBWithOneBadRecordIsRefused; a bad meta page is not counted, since it has a twin.
+// TestSalvageRejectsOneBadRecord also checks that a bad meta page is not counted, because the other
+// one is valid.
 func TestADBWithOneBadRecordIsRefused(t *testing.T) {
-	db, err := os.ReadFile(salvaged(t, then(t, seedImage(t), putting("the key", 0))).Image)
+	db, err := os.ReadFile(salvaged(t, withWAL(t, seedImage(t), putRequest("the key", 0))).Image)
 	if err != nil {
 		t.Fatal(err)
 	}
 	db = bytes.ReplaceAll(db, []byte("\x07the key"), []byte("\x7fthe key")) // its length
 	clear(db[:4096])
-	_, err = Salvage(t.Context(), Source{DB: layOut(t, db, nil).DB}, filepath.Join(t.TempDir(), "image"), nil)
-	if err == nil || !strings.Contains(err.Error(), "damaged at 1 places") {
-		t.Errorf("got %v", err)
+	_, err = Salvage(t.Context(), Source{DB: writeSource(t, db, nil).DB}, filepath.Join(t.TempDir(), "image"), nil)
+	if err == nil || !strings.Contains(err.Error(), "damaged (1 defect,") {
+		t.Errorf("got %v, want an error about exactly one defect", err)
 	}
 }
 
 func TestBothMetaPagesOfAnImageTellTheSameTree(t *testing.T) {
 	db := seedImage(t)
-	for _, request := range []*logged{putting("a", 0), addingRole()} {
-		b, err := os.ReadFile(salvaged(t, then(t, db, request, putting("b", 0))).Image)
-		const root, txid = 32, 64 // where they lie in the page
+	for _, request := range []*raftRequest{putRequest("a", 0), addRoleRequest()} {
+		b, err := os.ReadFile(salvaged(t, withWAL(t, db, request, putRequest("b", 0))).Image)
+		const root, txid = 32, 64 // offsets in the page
 		if err != nil || !bytes.Equal(b[root:txid], b[4096+root:4096+txid]) {
-			t.Errorf("after %v they differ (%v)", request, err)
+			t.Errorf("after %v the meta pages differ (%v)", request, err)
 		}
 	}
 }
 
 func TestALogOfAnotherHistoryIsNotApplied(t *testing.T) {
 	db := seedImage(t)
-	var requests []*logged
+	var requests []*raftRequest
 	for range db.LastIndex + 1 {
-		requests = append(requests, putting("a", 0))
+		requests = append(requests, putRequest("a", 0))
 	}
-	_, err := Salvage(t.Context(), Source{DB: db.Image, WALDir: writeLog(t, 0, db.LastTerm+1, requests...)}, filepath.Join(t.TempDir(), "image"), nil)
-	if err == nil || !strings.Contains(err.Error(), "of another history") {
-		t.Errorf("got %v", err)
+	_, err := Salvage(t.Context(), Source{DB: db.Image, WALDir: writeWAL(t, 0, db.LastTerm+1, requests...)}, filepath.Join(t.TempDir(), "image"), nil)
+	if err == nil || !strings.Contains(err.Error(), "belongs to another history") {
+		t.Errorf("got %v, want an error about another history", err)
 	}
 }
 
 func TestAFinishedSalvageIsNotDoneAgain(t *testing.T) {
 	s := Source{DB: seedImage(t).Image}
 	first := salvaged(t, s)
-	again, err := Salvage(t.Context(), s, first.Image, func(int64, int64) { t.Error("it works") })
+	again, err := Salvage(t.Context(), s, first.Image, func(int64, int64) { t.Error("progress was reported, so the salvage ran again") })
 	if err != nil || again.SHA256 != first.SHA256 {
-		t.Errorf("got %+v, %v", again, err)
+		t.Errorf("got %+v, %v; want the first result", again, err)
 	}
 }
 
-// TestASalvageAsksForItsRoomFirst: for the db and what rewrites it, for the log's entries,
-// and some to spare.
+// TestSalvageChecksFreeSpaceFirst checks the space that it requires: two copies of the db, three of
+// the WAL entries, and a margin.
 func TestASalvageAsksForItsRoomFirst(t *testing.T) {
 	small := t.TempDir()
 	if err := unix.Mount("tmpfs", small, "tmpfs", 0, "size=1m"); err != nil {
@@ -210,13 +213,13 @@ func TestASalvageAsksForItsRoomFirst(t *testing.T) {
 	}
 	defer unix.Unmount(small, unix.MNT_DETACH)
 	db := seedImage(t)
-	_, err := Salvage(t.Context(), then(t, db, putting(strings.Repeat("k", 100_000), 0)), filepath.Join(small, "image"), nil)
+	_, err := Salvage(t.Context(), withWAL(t, db, putRequest(strings.Repeat("k", 100_000), 0)), filepath.Join(small, "image"), nil)
 	var free, needed int64
 	if _, failed := fmt.Sscanf(fmt.Sprint(err), "salvage "+db.Image+": "+small+" has %d bytes free and %d are needed", &free, &needed); failed != nil {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want an error about free space", err)
 	}
 	if want := 2*db.Bytes + 300_000 + 64<<20; needed < want-1000 || needed > want+1000 {
-		t.Errorf("it asks for %d bytes, want about %d", needed, want)
+		t.Errorf("it requires %d bytes, want about %d", needed, want)
 	}
 }
 
@@ -227,12 +230,12 @@ func TestOnlyADBBehindTheOneThatWasSentGivesWay(t *testing.T) {
 		if err := os.Link(db.Image, sent); err != nil {
 			t.Fatal(err)
 		}
-		log := writeLog(t, db.LastIndex+ahead, db.LastTerm)
+		log := writeWAL(t, db.LastIndex+ahead, db.LastTerm)
 		if got := effectiveDB(t.Context(), db.Image, log); (got == sent) != (ahead > 0) {
-			t.Errorf("with one that is %d entries ahead it goes on from %s", ahead, got)
+			t.Errorf("received db %d entries ahead: got %s, want the received db only if it is ahead", ahead, got)
 		}
 		if broken := filepath.Join(filepath.Dir(db.Image), "db"); os.WriteFile(broken, []byte("no db"), 0o600) != nil || effectiveDB(t.Context(), broken, log) != broken {
-			t.Error("a db that cannot be opened gives way: etcd would not start")
+			t.Error("effectiveDB skipped an unreadable db, but etcd would fail to start on it")
 		}
 	}
 }

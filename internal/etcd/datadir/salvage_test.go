@@ -15,10 +15,11 @@ import (
 	"go.uber.org/zap"
 )
 
-// TestSourceChanges: what is salvaged while somebody writes to it is no image.
+// TestSalvageFailsIfSourceChanges checks that no image is published if the source is modified
+// meanwhile.
 func TestSourceChanges(t *testing.T) {
 	for _, changed := range []string{"db", "log"} {
-		s := layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
+		s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 		path := s.DB
 		if changed == "log" {
 			path = filepath.Join(s.WALDir, "0000000000000000-0000000000000000.wal")
@@ -32,20 +33,20 @@ func TestSourceChanges(t *testing.T) {
 				}
 			}
 		})
-		if err == nil || !strings.Contains(err.Error(), "changed while it was read") || !touched {
-			t.Errorf("the %s was written to meanwhile: %v", changed, err)
+		if err == nil || !strings.Contains(err.Error(), "changed while it was being read") || !touched {
+			t.Errorf("the %s was modified: got %v, want an error about the change", changed, err)
 		}
 		if _, err := os.Stat(out); err == nil {
-			t.Errorf("the %s was written to meanwhile, and an image is there", changed)
+			t.Errorf("the %s was modified, but an image was published", changed)
 		}
 	}
 }
 
-// TestReceivedBesideEtcd: a db that a leader has sent is what a stopped member goes
-// on from; while an etcd holds its own db, that is the one.
+// TestReceivedDBCountsOnlyWhenStopped checks that a db received from the leader is used for a
+// stopped member, but not while etcd has its own db locked.
 func TestReceivedBesideEtcd(t *testing.T) {
 	const sent = 50
-	s := layOut(t, seeds(t, ".db")[1], nil)
+	s := writeSource(t, seeds(t, ".db")[1], nil)
 	if err := os.RemoveAll(s.WALDir); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestReceivedBesideEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := effectiveDB(t.Context(), s.DB, s.WALDir); got != received {
-		t.Errorf("a stopped member goes on from %s, want %s", got, received)
+		t.Errorf("stopped member: got %s, want %s", got, received)
 	}
 	etcd, err := os.Open(s.DB)
 	if err != nil {
@@ -79,6 +80,6 @@ func TestReceivedBesideEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := effectiveDB(t.Context(), s.DB, s.WALDir); got != s.DB {
-		t.Errorf("a running member uses %s, not %s", s.DB, got)
+		t.Errorf("running member: got %s, want %s", got, s.DB)
 	}
 }

@@ -9,10 +9,9 @@ import (
 	"testing"
 )
 
-// seeds gives the real files in testdata/hostile whose names end in suffix:
-// the db and the log, without the zeros at its end, that etcd 3.4.23 and 3.6.16
-// left when they were killed after a dozen writes, a transaction, a lease and a
-// compaction.
+// seeds returns the files in testdata/hostile whose names end in suffix. They are the db and the
+// WAL, without trailing zeros, that etcd 3.4.23 and 3.6.16 left when killed after a dozen writes, a
+// transaction, a lease and a compaction.
 func seeds(f testing.TB, suffix string) [][]byte {
 	f.Helper()
 	names, err := filepath.Glob(filepath.Join("testdata", "hostile", "*"+suffix+".gz"))
@@ -39,5 +38,7 @@ func seeds(f testing.TB, suffix string) [][]byte {
 	return all
 }
 
-// gaveUp tells whether a reader only survived because a panic was caught.
-func gaveUp(message string) bool { return strings.Contains(message, "the reader gave up") }
+// recoveredFromPanic reports whether message comes from a recovered panic in the db reader.
+func recoveredFromPanic(message string) bool {
+	return strings.Contains(message, "reading the db panicked")
+}

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// served restores in every way and asks a real etcd what it makes of it.
+// served restores in each mode and checks the result with a real etcd.
 func (c crashed) served(t *testing.T) {
 	for _, compact := range []bool{false, true} {
 		for _, bump := range []int64{0, 1000} {
@@ -34,7 +34,7 @@ func (c crashed) serve(t *testing.T, compact bool, bump int64) {
 	source := must(datadir.HashKVOf(t.Context(), c.saved, 0))(t)
 	want := must(datadir.HashKVOf(t.Context(), dbOf(m.dir), 0))(t)
 	if bump == 0 && !compact && want.Hash != source.Hash {
-		t.Errorf("the hash %+v is not the source's, %+v", want, source)
+		t.Errorf("got hash %+v, want the source's %+v", want, source)
 	}
 	start(t, m)
 	endpoint := m.cfg.ListenClientUrls[0].String()
@@ -47,16 +47,16 @@ func (c crashed) serve(t *testing.T, compact bool, bump int64) {
 	}
 	if compact || bump > 0 {
 		ctx := wait.Context(t)
-		// A watch at the compacted revision itself is allowed; below it is not.
+		// A watch at the compaction revision itself is allowed, but not before it.
 		if w := <-m.client.Watch(ctx, "leased", clientv3.WithRev(c.live.Revision-1)); !errors.Is(w.Err(), rpctypes.ErrCompacted) {
-			t.Errorf("a watch from before: %v", w.Err())
+			t.Errorf("watch from before the restore: got %v, want ErrCompacted", w.Err())
 		}
 	}
-	rewrite(t, m, r.Revision)
+	exercise(t, m, r.Revision)
 }
 
-// rewrite writes, compacts, defragments, restarts and reads.
-func rewrite(t *testing.T, m *member, revision int64) {
+// exercise writes, compacts, defragments and restarts a member, and checks that its content survives.
+func exercise(t *testing.T, m *member, revision int64) {
 	t.Helper()
 	for i := range 300 {
 		must(m.client.Put(t.Context(), fmt.Sprintf("/registry/pods/default/p%03d", i%97), "new"))(t)
@@ -66,7 +66,7 @@ func rewrite(t *testing.T, m *member, revision int64) {
 	before := liveContent(t, m.client)
 	m.stop()
 	if r := check(t, m.dir, datadir.L2); !r.Passed {
-		t.Errorf("after etcd's own work: %+v", r.Rungs)
+		t.Errorf("after etcd wrote to it: got %+v, want the check to pass", r.Rungs)
 	}
 	buckets(t, dbOf(m.dir))
 	start(t, m)
@@ -78,8 +78,8 @@ func rewrite(t *testing.T, m *member, revision int64) {
 	t.Errorf("the content changed over a restart")
 }
 
-// repeated refuses to restore over a finished restore.
-func (c crashed) repeated(t *testing.T) {
+// restoreTwice checks that a finished restore is not overwritten.
+func (c crashed) restoreTwice(t *testing.T) {
 	root := t.TempDir()
 	o := options(c.saved, "")
 	o.InitialCluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2"
@@ -88,7 +88,7 @@ func (c crashed) repeated(t *testing.T) {
 	must(datadir.Restore(t.Context(), o, nil))(t)
 	want := treeState(t, root)
 	if _, err := datadir.Restore(t.Context(), o, nil); err == nil || !strings.Contains(err.Error(), "aside first") {
-		t.Errorf("a finished restore was repeated over its result: %v", err)
+		t.Errorf("second restore: got %v, want a request to move the data aside", err)
 	}
 	if diff := cmp.Diff(want, treeState(t, root)); diff != "" {
 		t.Errorf("a refused restore changed files: %s", diff)

@@ -22,18 +22,19 @@ import (
 func dbOf(dir string) string  { return filepath.Join(dir, "member", "snap", "db") }
 func walOf(dir string) string { return filepath.Join(dir, "member", "wal") }
 
-// crashed is one member that was copied while it ran, with what it knew.
+// crashed is a copy of a running member's files, which looks like a crash, together with the
+// member's true state.
 type crashed struct {
-	dir     string // the copy: the db lags behind the log
-	stopped string // the data dir after an orderly stop
+	dir     string // the copy, whose db lags behind its WAL
+	stopped string // the data dir after a clean shutdown
 	saved   string // a snapshot that etcd's client saved
 	live    cluster.Content
 	status  *clientv3.StatusResponse
 	lease   clientv3.LeaseID
-	last    clientv3.LeaseID // binds a key to the end
+	last    clientv3.LeaseID // still has a key at the end
 }
 
-// crash runs one member, writes, copies it under way and stops it.
+// crash starts one member, runs a workload, copies its files while it runs, and stops it.
 func crash(t *testing.T) crashed {
 	t.Helper()
 	root := t.TempDir()
@@ -45,7 +46,7 @@ func crash(t *testing.T) crashed {
 	must(m.client.Compact(ctx, rev-10, clientv3.WithCompactPhysical()))(t)
 	c := crashed{dir: filepath.Join(root, "crashed"), stopped: m.dir, saved: filepath.Join(root, "saved.db")}
 	c.lease = workload(t, m.client, 150)
-	settle(t, m)
+	waitForLastFlush(t, m)
 	rev = must(m.client.Get(ctx, "leased"))(t).Header.Revision
 	must(m.client.Compact(ctx, rev-100, clientv3.WithCompactPhysical()))(t)
 	c.last = workload(t, m.client, 300)
@@ -56,13 +57,13 @@ func crash(t *testing.T) crashed {
 
 	d := must(datadir.Inspect(ctx, m.dir, ""))(t)
 	if !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 || d.DB.Value.InUse != 0 || len(d.DB.Value.Members) != 1 {
-		t.Errorf("Inspect beside a running etcd: %+v", d)
+		t.Errorf("Inspect while etcd runs: got %+v, want metadata without damage or InUse", d)
 	}
 	if _, err := datadir.Salvage(ctx, datadir.Source{DB: dbOf(m.dir), WALDir: walOf(m.dir)}, filepath.Join(root, "x"), nil); !errors.Is(err, datadir.ErrInUse) {
-		t.Errorf("Salvage beside a running etcd: %v", err)
+		t.Errorf("Salvage while etcd runs: got %v, want ErrInUse", err)
 	}
 	if _, err := datadir.ContentOf(ctx, dbOf(m.dir), 0); !errors.Is(err, datadir.ErrInUse) {
-		t.Errorf("ContentOf beside a running etcd: %v", err)
+		t.Errorf("ContentOf while etcd runs: got %v, want ErrInUse", err)
 	}
 	must(savesnap.SaveWithVersion(ctx, zap.NewNop(), clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop()}, c.saved))(t)
 	m.stop()
@@ -75,26 +76,26 @@ func TestSingleMember(t *testing.T) {
 	t.Run("salvage", c.salvage)
 	t.Run("stopped", c.inspectStopped)
 	t.Run("snapshot", c.snapshots)
-	t.Run("objects", c.objectsAreThoseThatLive)
+	t.Run("objects", c.liveObjects)
 	t.Run("in use", c.unlocked)
-	t.Run("snapshots in one reading", c.snapshotsInOnePass)
+	t.Run("snapshots in one pass", c.snapshotsInOnePass)
 	t.Run("not a snapshot", notSnapshots)
 	t.Run("changes", c.changes)
-	t.Run("log flipped", c.logFlipped)
-	t.Run("log flipped before the db", c.logFlippedEarly)
-	t.Run("log length flipped", c.logLengthFlipped)
-	t.Run("log torn", c.logTorn)
-	t.Run("log hole", c.logHole)
-	t.Run("log segment missing", c.logSegmentMissing)
-	t.Run("log missing", c.logMissing)
-	t.Run("log purged", c.logPurged)
-	t.Run("log flips", c.logFlips)
-	t.Run("log tail", c.logTail)
-	t.Run("snapshot of a leader", c.leaderSent)
+	t.Run("log flipped", c.walFlipped)
+	t.Run("log flipped before the db", c.walFlippedEarly)
+	t.Run("log length flipped", c.walLengthFlipped)
+	t.Run("log torn", c.walTorn)
+	t.Run("log hole", c.walHole)
+	t.Run("log segment missing", c.walSegmentMissing)
+	t.Run("log missing", c.walMissing)
+	t.Run("log purged", c.walPurged)
+	t.Run("log flips", c.walRandomFlips)
+	t.Run("log tail", c.walUncommittedTail)
+	t.Run("snapshot of a leader", c.snapshotFromLeader)
 	t.Run("log of another history", c.otherHistory)
-	t.Run("two lives", c.twoLives)
-	t.Run("revisions to come", c.revisionsToCome)
-	t.Run("scavenged", c.scavenged)
+	t.Run("mismatched db and WAL", c.mismatchedDBAndWAL)
+	t.Run("revision forecast", c.revisionForecast)
+	t.Run("page recovery", c.recoverPages)
 	t.Run("start values", c.startValues)
 	t.Run("start values of a newer etcd", c.newerEtcd)
 	t.Run("start values in a salvage", c.salvageBadMark)
@@ -103,14 +104,14 @@ func TestSingleMember(t *testing.T) {
 	t.Run("db flips", c.dbFlips)
 	t.Run("build alone", c.build)
 	t.Run("restore", c.restores)
-	t.Run("restore refused", c.refused)
-	t.Run("restore from a stream", c.arrives)
-	t.Run("restore from a wrong stream", c.arrivesWrong)
-	t.Run("snapshot that has landed", c.lands)
-	t.Run("ladder", c.ladder)
+	t.Run("restore refused", c.restoreRejected)
+	t.Run("restore from a stream", c.restoreStream)
+	t.Run("restore from a wrong stream", c.restoreBadStream)
+	t.Run("received snapshot", c.verifyReceived)
+	t.Run("ladder", c.checkLevels)
 	t.Run("served", c.served)
-	t.Run("restore repeated", c.repeated)
-	t.Run("restore leaves the old life", c.oldLifeIsLeft)
+	t.Run("restore repeated", c.restoreTwice)
+	t.Run("restore leaves the old life", c.restoreDropsOldState)
 	t.Run("good trailer", c.goodTrailer)
 	t.Run("torn copy", c.tornCopy)
 	t.Run("leftovers", c.leftovers)
@@ -120,7 +121,7 @@ func TestSingleMember(t *testing.T) {
 	t.Run("inconsistent", c.inconsistent)
 }
 
-// copy gives a fresh copy of the crashed data dir.
+// copy returns a fresh copy of the data dir from.
 func (c crashed) copy(t *testing.T, from string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "etcd")
@@ -136,32 +137,32 @@ func (c crashed) inspect(t *testing.T) {
 	before := treeState(t, c.dir)
 	d := must(datadir.Inspect(t.Context(), c.dir, ""))(t)
 	if d.State != cluster.DirData || len(d.Damage) > 0 || !d.DB.OK || !d.Log.OK {
-		t.Fatalf("got %+v", d)
+		t.Fatalf("got %+v, want an intact data dir", d)
 	}
 	db, log := d.DB.Value, d.Log.Value
 	if uint64(d.ClusterID.Value) != c.status.Header.ClusterId || uint64(d.MemberID.Value) != c.status.Header.MemberId {
-		t.Errorf("IDs %s %s", d.ClusterID.Value, d.MemberID.Value)
+		t.Errorf("got IDs %s and %s, want those in the member's status", d.ClusterID.Value, d.MemberID.Value)
 	}
 	if log.LastIndex != c.status.RaftIndex || log.ReachIndex != log.LastIndex || log.LastTerm != c.status.RaftTerm || !log.Whole {
 		t.Errorf("log %+v, want last index %d", log, c.status.RaftIndex)
 	}
 	if len(log.Segments) < 2 {
-		t.Errorf("only %d segments: the test wants several", len(log.Segments))
+		t.Errorf("got %d segments, want several", len(log.Segments))
 	}
 	if db.ConsistentIndex >= log.LastIndex || db.Revision >= c.live.Revision {
-		t.Errorf("the db (entry %d, revision %d) does not lag behind the log: the test proves nothing", db.ConsistentIndex, db.Revision)
+		t.Errorf("the db (entry %d, revision %d) does not lag behind the WAL: the test proves nothing", db.ConsistentIndex, db.Revision)
 	}
 	if beyond := c.live.Revision - db.Revision; log.RevisionsBeyondDB < beyond || log.RevisionsBeyondDB > 2*beyond {
-		t.Errorf("RevisionsBeyondDB %d, in truth %d", log.RevisionsBeyondDB, beyond)
+		t.Errorf("got RevisionsBeyondDB %d, want at least %d and at most twice that", log.RevisionsBeyondDB, beyond)
 	}
 	if db.InUse <= 0 || db.InUse > db.Size || db.CompactRevision == 0 || len(db.Members) != 1 || db.Members[0].Name != "m1" {
-		t.Errorf("db %+v", db)
+		t.Errorf("got db %+v, want a verified, compacted db with member m1", db)
 	}
 	if last := log.Terms[len(log.Terms)-1]; last.Term != log.LastTerm || last.Sum == 0 || log.TermAt(log.LastIndex) != log.LastTerm || log.TermAt(last.From-1) >= last.Term {
-		t.Errorf("terms %+v", log.Terms)
+		t.Errorf("got terms %+v, want them to end with the last term and its checksum", log.Terms)
 	}
 	if diff := cmp.Diff(before, treeState(t, c.dir)); diff != "" {
-		t.Errorf("Inspect wrote: %s", diff)
+		t.Errorf("Inspect changed files: %s", diff)
 	}
 }
 
@@ -174,7 +175,7 @@ func (c crashed) salvage(t *testing.T) {
 		t.Errorf("content: %s", diff)
 	}
 	if r.LastIndex != c.status.RaftIndex || r.Applied == 0 || r.Revision != c.live.Revision || r.Keys != c.live.Keys {
-		t.Errorf("report %+v", r)
+		t.Errorf("got report %+v, want the member's last index, revision and key count", r)
 	}
 	if done != total || total == 0 {
 		t.Errorf("progress ended at %d of %d", done, total)
@@ -186,8 +187,8 @@ func (c crashed) salvage(t *testing.T) {
 	if diff := cmp.Diff(r, again); diff != "" {
 		t.Errorf("repeated: %s", diff)
 	}
-	if _, err := datadir.Salvage(t.Context(), source(c.stopped), out, nil); err == nil || !strings.Contains(err.Error(), "not made from this source") {
-		t.Errorf("another source over the same image: %v", err)
+	if _, err := datadir.Salvage(t.Context(), source(c.stopped), out, nil); err == nil || !strings.Contains(err.Error(), "not created from this source") {
+		t.Errorf("another source over the same image: got %v, want it rejected", err)
 	}
 	s := must(snapshot.NewV3(zap.NewNop()).Status(out))(t)
 	if s.Revision != c.live.Revision || int64(s.TotalKey) != c.live.Keys {
@@ -197,7 +198,7 @@ func (c crashed) salvage(t *testing.T) {
 	cancel()
 	other := filepath.Join(t.TempDir(), "cancelled.db")
 	if _, err := datadir.Salvage(ctx, source(c.dir), other, nil); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled: %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 	if left, _ := filepath.Glob(other + "*"); len(left) > 0 {
 		t.Errorf("a cancelled salvage left %v", left)
@@ -207,11 +208,11 @@ func (c crashed) salvage(t *testing.T) {
 func (c crashed) inspectStopped(t *testing.T) {
 	d := must(datadir.Inspect(t.Context(), c.stopped, ""))(t)
 	if len(d.Damage) > 0 || d.DB.Value.Revision != c.live.Revision || d.Log.Value.RevisionsBeyondDB != 0 {
-		t.Errorf("got %+v", d)
+		t.Errorf("got %+v, want an intact db that has applied the whole WAL", d)
 	}
 	r := must(datadir.Salvage(t.Context(), source(c.stopped), filepath.Join(t.TempDir(), "i"), nil))(t)
 	if r.Applied != 0 || r.Content != c.live {
-		t.Errorf("nothing was to apply, yet %+v", r)
+		t.Errorf("got %+v, want all data and no entries applied", r)
 	}
 }
 
@@ -220,7 +221,7 @@ func (c crashed) changes(t *testing.T) {
 	since := d.DB.Value.CompactRevision
 	ch := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), since, datadir.Naming{}))(t)
 	if ch.Since != since || ch.Revisions != c.live.Revision-since || ch.Changed == 0 || ch.Deleted == 0 {
-		t.Errorf("got %+v", ch)
+		t.Errorf("got %+v, want changed and deleted keys", ch)
 	}
 	none := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), c.live.Revision, datadir.Naming{}))(t)
 	if diff := cmp.Diff(cluster.Changes{Since: c.live.Revision}, none); diff != "" {
@@ -238,7 +239,7 @@ func (c crashed) changes(t *testing.T) {
 	}
 }
 
-// frames lists where the records of a segment begin, by etcd's framing.
+// frames returns the offset of each record in a WAL segment.
 func frames(b []byte) []int {
 	var at []int
 	for off := 0; off+8 <= len(b); {
@@ -256,7 +257,7 @@ func frames(b []byte) []int {
 	return at
 }
 
-// segments gives the WAL files of a data dir in order.
+// segments returns the WAL files of a data dir in order.
 func segments(t *testing.T, dir string) []string {
 	t.Helper()
 	names := must(filepath.Glob(filepath.Join(walOf(dir), "*.wal")))(t)
@@ -272,8 +273,8 @@ func kinds(ds []cluster.Damage) []cluster.DamageKind {
 	return ks
 }
 
-// oneDamage inspects and wants exactly one damage of a kind at a place.
-func oneDamage(t *testing.T, dir string, kind cluster.DamageKind, file string, off int64) cluster.DataDir {
+// expectOneDamage inspects dir and requires exactly one damage, of the given kind and location.
+func expectOneDamage(t *testing.T, dir string, kind cluster.DamageKind, file string, off int64) cluster.DataDir {
 	t.Helper()
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if len(d.Damage) != 1 || d.Damage[0].Kind != kind || d.Damage[0].File != file || d.Damage[0].Offset != off {
@@ -282,9 +283,9 @@ func oneDamage(t *testing.T, dir string, kind cluster.DamageKind, file string, o
 	return d
 }
 
-// partly salvages a dir whose log is cut, and holds the result against the
-// whole history at the same revision.
-func (c crashed) partly(t *testing.T, dir string) datadir.Report {
+// salvagePrefix salvages a data dir whose WAL may be cut short, and compares the result with the
+// full history at the same revision.
+func (c crashed) salvagePrefix(t *testing.T, dir string) datadir.Report {
 	t.Helper()
 	r := must(datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)
 	want := must(datadir.ContentOf(t.Context(), dbOf(c.stopped), r.Revision))(t)
@@ -294,7 +295,7 @@ func (c crashed) partly(t *testing.T, dir string) datadir.Report {
 	return r
 }
 
-func (c crashed) logFlipped(t *testing.T) {
+func (c crashed) walFlipped(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	last := segments(t, dir)[len(segments(t, dir))-1]
 	var at int
@@ -304,42 +305,42 @@ func (c crashed) logFlipped(t *testing.T) {
 		b[at+60] ^= 0x40
 		return b
 	})
-	d := oneDamage(t, dir, cluster.DamageWAL, last, int64(at))
+	d := expectOneDamage(t, dir, cluster.DamageWAL, last, int64(at))
 	if l := d.Log.Value; l.Whole || l.LastIndex >= c.status.RaftIndex || l.LastIndex < d.DB.Value.ConsistentIndex {
-		t.Errorf("log %+v", l)
+		t.Errorf("got WAL %+v, want it cut short after the db's applied index", l)
 	}
-	r := c.partly(t, dir)
+	r := c.salvagePrefix(t, dir)
 	if r.LastIndex != d.Log.Value.LastIndex || len(r.Damage) != 1 || r.Revision >= c.live.Revision {
-		t.Errorf("report %+v", r)
+		t.Errorf("got report %+v, want one damage and a result that ends at it", r)
 	}
 }
 
-// logFlippedEarly: what the db has applied need not be readable in the log.
-func (c crashed) logFlippedEarly(t *testing.T) {
+// walFlippedEarly checks that damage in entries that the db has already applied loses nothing.
+func (c crashed) walFlippedEarly(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	first := segments(t, dir)[0]
 	var at int
 	edit(t, first, func(b []byte) []byte {
 		all := frames(b)
 		i := 12
-		for all[i+1]-all[i] <= 40 { // a small one ends with bytes that no checksum covers
+		for all[i+1]-all[i] <= 40 { // a small record ends in bytes that no checksum covers
 			i++
 		}
 		at = all[i]
 		b[at+30] ^= 1
 		return b
 	})
-	d := oneDamage(t, dir, cluster.DamageWAL, first, int64(at))
+	d := expectOneDamage(t, dir, cluster.DamageWAL, first, int64(at))
 	if l := d.Log.Value; l.LastIndex >= d.DB.Value.ConsistentIndex || l.ReachIndex != c.status.RaftIndex {
-		t.Errorf("log %+v", l)
+		t.Errorf("got WAL %+v, want early damage that does not limit ReachIndex", l)
 	}
-	if r := c.partly(t, dir); r.Content != c.live {
+	if r := c.salvagePrefix(t, dir); r.Content != c.live {
 		t.Errorf("content %+v, want everything", r.Content)
 	}
 }
 
-// logLengthFlipped: etcd would take this for a torn tail and cut the log here.
-func (c crashed) logLengthFlipped(t *testing.T) {
+// walLengthFlipped corrupts a record's length, which etcd would mistake for a torn tail and truncate.
+func (c crashed) walLengthFlipped(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	last := segments(t, dir)[len(segments(t, dir))-1]
 	var at int
@@ -349,11 +350,11 @@ func (c crashed) logLengthFlipped(t *testing.T) {
 		b[at+3] ^= 0x20
 		return b
 	})
-	oneDamage(t, dir, cluster.DamageWAL, last, int64(at))
-	c.partly(t, dir)
+	expectOneDamage(t, dir, cluster.DamageWAL, last, int64(at))
+	c.salvagePrefix(t, dir)
 }
 
-func (c crashed) logTorn(t *testing.T) {
+func (c crashed) walTorn(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	last := segments(t, dir)[len(segments(t, dir))-1]
 	var at int
@@ -370,16 +371,16 @@ func (c crashed) logTorn(t *testing.T) {
 			}
 		}
 	})
-	d := oneDamage(t, dir, cluster.DamageTornTail, last, int64(at))
+	d := expectOneDamage(t, dir, cluster.DamageTornTail, last, int64(at))
 	if !d.Log.Value.Whole {
-		t.Error("a torn tail cuts nothing that was whole")
+		t.Error("torn tail: got Whole = false, want true")
 	}
-	c.partly(t, dir)
+	c.salvagePrefix(t, dir)
 	edit(t, last, func(b []byte) []byte { return b[:at+200] })
-	oneDamage(t, dir, cluster.DamageTornTail, last, int64(at))
+	expectOneDamage(t, dir, cluster.DamageTornTail, last, int64(at))
 }
 
-func (c crashed) logHole(t *testing.T) {
+func (c crashed) walHole(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	last := segments(t, dir)[len(segments(t, dir))-1]
 	var at int
@@ -389,11 +390,11 @@ func (c crashed) logHole(t *testing.T) {
 		clear(b[at:all[len(all)-7]])
 		return b
 	})
-	oneDamage(t, dir, cluster.DamageWAL, last, int64(at))
-	c.partly(t, dir)
+	expectOneDamage(t, dir, cluster.DamageWAL, last, int64(at))
+	c.salvagePrefix(t, dir)
 }
 
-func (c crashed) logSegmentMissing(t *testing.T) {
+func (c crashed) walSegmentMissing(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	all := segments(t, dir)
 	if len(all) < 3 {
@@ -403,12 +404,12 @@ func (c crashed) logSegmentMissing(t *testing.T) {
 	if err := os.Rename(gone, gone+".away"); err != nil {
 		t.Fatal(err)
 	}
-	d := oneDamage(t, dir, cluster.DamageWALMissing, all[len(all)-1], -1)
+	d := expectOneDamage(t, dir, cluster.DamageWALMissing, all[len(all)-1], -1)
 	if d.Log.Value.Whole {
-		t.Error("the log is not whole")
+		t.Error("missing segment: got Whole = true, want false")
 	}
 	if d.Log.Value.LastIndex >= d.DB.Value.ConsistentIndex {
-		c.partly(t, dir)
+		c.salvagePrefix(t, dir)
 	}
 	for _, s := range all[:len(all)-2] {
 		if err := os.Remove(s); err != nil {
@@ -417,6 +418,6 @@ func (c crashed) logSegmentMissing(t *testing.T) {
 	}
 	_, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil)
 	if err == nil || !strings.Contains(err.Error(), "are missing") {
-		t.Errorf("a gap between db and log: %v", err)
+		t.Errorf("gap between db and WAL: got %v, want an error about missing entries", err)
 	}
 }

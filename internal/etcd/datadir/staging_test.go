@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// disk is the root of a file system, as a disk for the log is mounted; where that
-// may not be done, a folder like it.
-func disk(t *testing.T, path string) {
+// mountDisk mounts a file system at path, like a dedicated WAL disk. Without permission to mount,
+// it creates a directory that looks like one.
+func mountDisk(t *testing.T, path string) {
 	t.Helper()
 	if err := os.MkdirAll(path, 0o750); err != nil {
 		t.Fatal(err)
@@ -27,29 +27,28 @@ func disk(t *testing.T, path string) {
 	}
 }
 
-// layouts are the places that a data dir and its log may get.
+// layouts returns functions that prepare each possible state of the target directories.
 func layouts() map[string]func(t *testing.T, dir, wal string) {
-	folder := func(t *testing.T, path string) {
+	mkdir := func(t *testing.T, path string) {
 		t.Helper()
 		if err := os.Mkdir(path, 0o750); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return map[string]func(t *testing.T, dir, wal string){
-		"nothing there":           func(*testing.T, string, string) {},
-		"an empty folder for log": func(t *testing.T, _, wal string) { folder(t, wal) },
-		"empty folders for both":  func(t *testing.T, dir, wal string) { folder(t, dir); folder(t, wal) },
-		"a disk for the log":      func(t *testing.T, _, wal string) { disk(t, wal) },
-		"a disk for each":         func(t *testing.T, dir, wal string) { disk(t, dir); disk(t, wal) },
+		"nothing there":          func(*testing.T, string, string) {},
+		"an empty WAL directory": func(t *testing.T, _, wal string) { mkdir(t, wal) },
+		"two empty directories":  func(t *testing.T, dir, wal string) { mkdir(t, dir); mkdir(t, wal) },
+		"a disk for the WAL":     func(t *testing.T, _, wal string) { mountDisk(t, wal) },
+		"a disk for each":        func(t *testing.T, dir, wal string) { mountDisk(t, dir); mountDisk(t, wal) },
 	}
 }
 
-// TestLogOnItsOwn: a data dir whose log lies elsewhere is written into whatever is
-// there for them, also where it was interrupted between the two; a result without
-// its log is none.
+// TestRestoreWithSeparateWALDir restores into every layout, also after an interruption between
+// moving the WAL and the data dir.
 func TestLogOnItsOwn(t *testing.T) {
 	for name, prepare := range layouts() {
-		for moved := -1; moved <= 2; moved++ { // parts in place when it was killed; -1: it was not
+		for moved := -1; moved <= 2; moved++ { // parts already moved when it was interrupted; -1 means no interruption
 			root := t.TempDir()
 			dir, wal := filepath.Join(root, "etcd"), filepath.Join(root, "wal")
 			prepare(t, dir, wal)
@@ -60,7 +59,7 @@ func TestLogOnItsOwn(t *testing.T) {
 			o := RestoreOptions{Source: source, SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: dir, WALDir: wal}},
 				InitialCluster: "m=http://127.0.0.1:1", Token: "t"}
 			if moved >= 0 {
-				killed(t, o, moved)
+				interruptRestore(t, o, moved)
 			}
 			if _, err := Restore(t.Context(), o, nil); err != nil {
 				t.Errorf("%s, %d: %v", name, moved, err)
@@ -68,20 +67,20 @@ func TestLogOnItsOwn(t *testing.T) {
 			}
 			d, err := Inspect(t.Context(), dir, wal)
 			if err != nil || !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 {
-				t.Errorf("%s, %d: %+v %v", name, moved, d, err)
+				t.Errorf("%s, %d: got %+v, %v; want an intact data dir", name, moved, d, err)
 			}
 			if left, _ := filepath.Glob(filepath.Join(root, "*", ".salvor*")); len(left) > 0 {
 				t.Errorf("%s, %d: left behind: %v", name, moved, left)
 			}
 			if _, err := Restore(t.Context(), o, nil); err == nil {
-				t.Errorf("%s, %d: restored over the result", name, moved)
+				t.Errorf("%s, %d: a second restore overwrote the result, want an error", name, moved)
 			}
 		}
 	}
 }
 
-// killed does a restore up to the moment when some of its parts are in place.
-func killed(t *testing.T, o RestoreOptions, moved int) {
+// interruptRestore runs a restore until the given number of its parts have been moved into place.
+func interruptRestore(t *testing.T, o RestoreOptions, moved int) {
 	t.Helper()
 	w, err := newRestorer(o)
 	if err != nil {
@@ -109,8 +108,8 @@ func killed(t *testing.T, o RestoreOptions, moved int) {
 	}
 }
 
-// TestLogInsideTheDataDir: a log may have its place in the data dir, as etcdutl lets
-// it, whatever of the two is there already.
+// TestRestoreWithWALInsideDataDir checks that, as with etcdutl, the WAL directory may be inside the
+// data dir, whichever of the two already exists.
 func TestLogInsideTheDataDir(t *testing.T) {
 	for below, existing := range map[string][]string{
 		"wal": {"", "etcd", "etcd/wal"}, "logs/wal": {"", "etcd", "etcd/logs"}, "member/log": {"", "etcd"},
@@ -126,7 +125,7 @@ func TestLogInsideTheDataDir(t *testing.T) {
 				o := RestoreOptions{Source: source, SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: dir, WALDir: wal}},
 					InitialCluster: "m=http://127.0.0.1:1", Token: "t"}
 				if moved >= 0 {
-					killed(t, o, moved)
+					interruptRestore(t, o, moved)
 				}
 				_, err := Restore(t.Context(), o, nil)
 				d, lookErr := Inspect(t.Context(), dir, wal)
@@ -141,15 +140,15 @@ func TestLogInsideTheDataDir(t *testing.T) {
 	}
 }
 
-// TestNoPlaceForARestore: what stands in the way is said before anything is written.
+// TestRestoreRejectsOccupiedTargets checks that obstacles are reported before anything is written.
 func TestNoPlaceForARestore(t *testing.T) {
 	db := seeds(t, ".db")[1]
 	for name, c := range map[string]struct{ dir, wal, make, link, want string }{
-		"a file":                   {dir: "d", wal: "source", want: "no folder"},
-		"a link to nothing":        {dir: "d", wal: "w", link: "w", want: "make that folder first"},
-		"files of somebody":        {dir: "d", wal: "w", make: "w/mine/x", want: "not empty"},
-		"a data dir in its log":    {dir: "w/d", wal: "w", want: "its log's alone"},
-		"folders without a member": {dir: "d", make: "d/member/wal", want: "d/member is there already, without any data"},
+		"a file":                          {dir: "d", wal: "source", want: "not a directory"},
+		"a link to nothing":               {dir: "d", wal: "w", link: "w", want: "create that directory first"},
+		"foreign files":                   {dir: "d", wal: "w", make: "w/mine/x", want: "not empty"},
+		"a data dir in its WAL directory": {dir: "w/d", wal: "w", want: "must contain only its WAL"},
+		"directories without a member":    {dir: "d", make: "d/member/wal", want: "d/member already exists but contains no data"},
 	} {
 		root := t.TempDir()
 		t.Chdir(root)
@@ -167,13 +166,13 @@ func TestNoPlaceForARestore(t *testing.T) {
 		_, err = Restore(t.Context(), RestoreOptions{Source: "source", SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: c.dir, WALDir: c.wal}},
 			InitialCluster: "m=http://127.0.0.1:1", Token: "t"}, nil)
 		if after, _ := filepath.Glob("*"); err == nil || !strings.Contains(err.Error(), c.want) || !slices.Equal(before, after) {
-			t.Errorf("%s: %v, %v became %v", name, err, before, after)
+			t.Errorf("%s: got error %v and files %v, want %q and files %v", name, err, after, c.want, before)
 		}
 	}
 }
 
-// TestLogTakenAway: a restore that is repeated because its log has gone does not
-// say that it is done.
+// TestRestoreStartsOverIfWALWasRemoved checks that an interrupted restore is not considered
+// complete once its WAL is gone.
 func TestLogTakenAway(t *testing.T) {
 	root := t.TempDir()
 	dir, wal := filepath.Join(root, "etcd"), filepath.Join(root, "wal")
@@ -183,7 +182,7 @@ func TestLogTakenAway(t *testing.T) {
 	}
 	o := RestoreOptions{Source: source, SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: dir, WALDir: wal}},
 		InitialCluster: "m=http://127.0.0.1:1", Token: "t"}
-	killed(t, o, 1)
+	interruptRestore(t, o, 1)
 	if err := os.RemoveAll(wal); err != nil {
 		t.Fatal(err)
 	}
@@ -191,14 +190,14 @@ func TestLogTakenAway(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d, err := Inspect(t.Context(), dir, wal); err != nil || !d.Log.OK || len(d.Damage) > 0 {
-		t.Errorf("%+v %v", d, err)
+		t.Errorf("got %+v, %v; want an intact WAL", d, err)
 	}
 }
 
-// TestBuildWithItsLogElsewhere holds the same of a recovery's builds.
+// TestBuildWithSeparateWALDir checks the same layouts with BuildMember.
 func TestBuildWithItsLogElsewhere(t *testing.T) {
 	image := filepath.Join(t.TempDir(), "image")
-	if _, err := Salvage(t.Context(), layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), image, nil); err != nil {
+	if _, err := Salvage(t.Context(), writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), image, nil); err != nil {
 		t.Fatal(err)
 	}
 	for name, prepare := range layouts() {
@@ -212,23 +211,22 @@ func TestBuildWithItsLogElsewhere(t *testing.T) {
 			continue
 		}
 		if again, err := BuildMember(t.Context(), b, nil); err != nil || again.Revision != first.Revision {
-			t.Errorf("%s, repeated: %+v %v", name, again, err)
+			t.Errorf("%s, repeated: got %+v, %v; want the first result", name, again, err)
 		}
 		if d, err := Inspect(t.Context(), b.Dir, b.WALDir); err != nil || !d.Log.OK || len(d.Damage) > 0 {
-			t.Errorf("%s: %+v %v", name, d, err)
+			t.Errorf("%s: got %+v, %v; want an intact WAL", name, d, err)
 		}
 	}
 }
 
-// TestPathsAreBytes: a path need not be UTF-8, and the notes that lie there are
-// found again.
+// TestNonUTF8Paths checks that the JSON notes are still recognized if their paths are not valid UTF-8.
 func TestPathsAreBytes(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "d\xff\xfe")
 	if err := os.Mkdir(root, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	image := filepath.Join(root, "image")
-	s := layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
+	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 	for range 2 {
 		if r, err := Salvage(t.Context(), s, image, nil); err != nil || r.Image != image {
 			t.Fatalf("%+v %v", r, err)
@@ -242,7 +240,7 @@ func TestPathsAreBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, ok := LandedAt(image); !ok || again.Path != image || again.Snapshot.Path != image {
-		t.Errorf("what was found of %q is not believed: %+v", image, again)
+		t.Errorf("%q: got %+v, want the cached result", image, again)
 	}
 	b := Build{Image: image, Dir: filepath.Join(root, "built"), WALDir: filepath.Join(root, "log"), Name: "m",
 		PeerURLs: []string{"http://127.0.0.1:1"}, InitialCluster: "m=http://127.0.0.1:1", Token: "t"}
@@ -253,7 +251,7 @@ func TestPathsAreBytes(t *testing.T) {
 	}
 	o := RestoreOptions{Source: image, Members: []RestoreMember{{Name: "m", Dir: filepath.Join(root, "etcd"), WALDir: filepath.Join(root, "wal")}},
 		InitialCluster: "m=http://127.0.0.1:1", Token: "t"}
-	killed(t, o, 2)
+	interruptRestore(t, o, 2)
 	if r, err := Restore(t.Context(), o, nil); err != nil || r.Members[0].Dir != o.Members[0].Dir {
 		t.Errorf("interrupted: %+v %v", r, err)
 	}

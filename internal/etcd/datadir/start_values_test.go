@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// setValue changes one value of a db as rot would: all pages stay sound.
+// setValue changes one value in a db, as bit rot would, leaving all pages valid.
 func setValue(t *testing.T, path, bucket, key, value string) {
 	t.Helper()
 	db := must(bolt.Open(path, 0o600, &bolt.Options{NoSync: true, NoFreelistSync: true}))(t)
@@ -37,7 +37,8 @@ func checkCopy(t *testing.T, path string, level datadir.Level, forRestore bool) 
 
 const badMark = "\x00\x00\x00\x00\x00\x00\x00\x05x\x00\x00\x00\x00\x00\x00\x00\x00"
 
-// startValues: what etcd dies on at its start is found, and does not get into a restore.
+// startValues checks that values that crash etcd at startup are detected, and not carried into a
+// restore.
 func (c crashed) startValues(t *testing.T) {
 	for _, x := range [][3]string{
 		{"cluster", "clusterVersion", "3x7.0"},
@@ -55,7 +56,7 @@ func (c crashed) startValues(t *testing.T) {
 	} {
 		path := c.withValue(t, x[0], x[1], x[2])
 		r := checkCopy(t, path, datadir.L4, false)
-		if d := r.Rungs[3].Damage; failed(r) != "L3" || len(d) != 1 || !strings.Contains(d[0].What, x[1]) {
+		if d := r.Rungs[3].Damage; failedLevels(r) != "L3" || len(d) != 1 || !strings.Contains(d[0].What, x[1]) {
 			t.Errorf("%q: want L3 to name it, got %+v", x, r.Rungs)
 		} else if zh := d[0].WhatText.In(i18n.Chinese); strings.Contains(zh, "damaged") {
 			t.Errorf("not in Chinese: %s", zh)
@@ -64,24 +65,24 @@ func (c crashed) startValues(t *testing.T) {
 		o.SkipHashCheck = true
 		must(datadir.Restore(t.Context(), o, nil))(t)
 		if after := checkCopy(t, o.Members[0].Dir, datadir.L3, false); !after.Passed || after.Keys != r.Keys {
-			t.Errorf("%q: want a sound restore with %d keys, got %+v", x, r.Keys, after)
+			t.Errorf("%q: want an intact restore with %d keys, got %+v", x, r.Keys, after)
 		}
 	}
 	if r := checkCopy(t, c.withValue(t, "meta", "finishedCompactRev", badMark), datadir.L4, true); !r.Passed || r.HashKV == nil {
 		t.Errorf("want etcd to serve what is restored from a damaged mark, got %+v", r.Rungs)
 	}
-	if r := checkCopy(t, c.withValue(t, "auth", "authRevision", "short"), datadir.L4, true); failed(r) != "L3" {
+	if r := checkCopy(t, c.withValue(t, "auth", "authRevision", "short"), datadir.L4, true); failedLevels(r) != "L3" {
 		t.Errorf("want L3 to fail for what a restore carries over, got %+v", r.Rungs)
 	}
 }
 
-// newerEtcd: a version of the future does not pass, and is not called damage.
+// newerEtcd checks that a future etcd version fails the check without being reported as damage.
 func (c crashed) newerEtcd(t *testing.T) {
 	for _, x := range [][3]string{{"cluster", "clusterVersion", "9.7.0"}, {"meta", "storageVersion", "3.19.0"}} {
 		path := c.withValue(t, x[0], x[1], x[2])
 		r := checkCopy(t, path, datadir.L3, false)
 		l3 := r.Rungs[3]
-		if r.Passed || failed(r) != "L3" || r.Damaged() || !strings.Contains(l3.Note, fmt.Sprintf("%s is %s", x[1], x[2])) {
+		if r.Passed || failedLevels(r) != "L3" || r.Damaged() || !strings.Contains(l3.Note, fmt.Sprintf("%s is %s", x[1], x[2])) {
 			t.Errorf("%q: want L3 to fail without damage, got %+v", x, r.Rungs)
 		}
 		if zh := l3.NoteText.In(i18n.Chinese); strings.Contains(zh, "newer") {
@@ -93,7 +94,8 @@ func (c crashed) newerEtcd(t *testing.T) {
 	}
 }
 
-// salvageBadMark: an alarm sends the log through etcd's own store, which reads the marks.
+// salvageBadMark uses an alarm to force the replay through etcd's own store, which reads the
+// compaction marks.
 func (c crashed) salvageBadMark(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "d")
 	copyTree(t, c.dir, dir)

@@ -24,8 +24,8 @@ import (
 
 const statusEnv = "SALVOR_STATUS_CHILD"
 
-// TestStatusChild asks etcdutl for the status of files; a broken one can end the
-// whole process.
+// TestStatusChild runs etcdutl's status on files. It needs its own process, because a broken file
+// can crash it.
 func TestStatusChild(t *testing.T) {
 	list := os.Getenv(statusEnv)
 	if list == "" {
@@ -42,8 +42,8 @@ func TestStatusChild(t *testing.T) {
 	}
 }
 
-// etcdutlSays gives for each file what etcdutl prints, or "refused".
-func etcdutlSays(t *testing.T, files []string) []string {
+// etcdutlStatuses returns etcdutl's output for each file, or "refused".
+func etcdutlStatuses(t *testing.T, files []string) []string {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
@@ -53,27 +53,26 @@ func etcdutlSays(t *testing.T, files []string) []string {
 	for len(all) < len(files) {
 		c := exec.CommandContext(t.Context(), exe, "-test.run", "^TestStatusChild$", "-test.timeout", "20s")
 		c.Env = append(os.Environ(), statusEnv+"="+strings.Join(files[len(all):], " "))
-		out, _ := c.Output() // a crash is an answer
+		out, _ := c.Output() // a crash is a valid outcome
 		for s := bufio.NewScanner(bytes.NewReader(out)); s.Scan(); {
 			if said, ok := strings.CutPrefix(s.Text(), "STATUS "); ok {
 				all = append(all, said)
 			}
 		}
 		if len(all) < len(files) {
-			all = append(all, "refused") // it fell over this one
+			all = append(all, "refused") // it crashed on this file
 		}
 		if t.Context().Err() != nil {
-			t.Fatalf("etcdutl cannot be asked: %s", out)
+			t.Fatalf("failed to run etcdutl: %s", out)
 		}
 	}
 	return all
 }
 
-// treeDB is a db with branch pages, pages that go on in the next, free pages and a
-// list of them.
+// treeDB returns a db with branch pages, overflow pages, free pages and a freelist.
 func treeDB(t *testing.T) []byte {
 	t.Helper()
-	path, _ := listed(t)
+	path, _ := dbWithFreelist(t)
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{FreelistType: bbolt.FreelistMapType})
 	if err != nil {
 		t.Fatal(err)
@@ -105,9 +104,9 @@ func treeDB(t *testing.T) []byte {
 	return b
 }
 
-// wrongFields gives every field of a db's pages a few other values, one at a time. None is so
-// large that etcdutl would fill the memory with its complaints.
-func wrongFields(b []byte, meta boltMeta, each func(name string, b []byte)) {
+// eachWrongField calls each with copies of a db in which one page field has a wrong value. The
+// values are small enough that etcdutl's error reports do not exhaust memory.
+func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 	ne := binary.NativeEndian
 	change := func(name string, at, width int) {
 		if at+width > len(b) {
@@ -125,7 +124,7 @@ func wrongFields(b []byte, meta boltMeta, each func(name string, b []byte)) {
 			case 2:
 				ne.PutUint16(c[at:], uint16(f(uint64(ne.Uint16(c[at:])))))
 			}
-			if at < 2*meta.pageSize { // a meta whose checksum is right
+			if at < 2*meta.pageSize { // keep the meta page's checksum valid
 				m := c[at/meta.pageSize*meta.pageSize+pageHeaderSize:]
 				h := fnv.New64a()
 				h.Write(m[:56])
@@ -141,7 +140,7 @@ func wrongFields(b []byte, meta boltMeta, each func(name string, b []byte)) {
 		page := n * meta.pageSize
 		id, flags, count, _ := pageHeader(b[page:])
 		if met[flags]++; id != uint64(n) || met[flags] > 2 {
-			continue // the rest of a page before, never written, or one more of the same
+			continue // an overflow page, an unused page, or enough of this type already
 		}
 		for _, f := range []struct {
 			name      string
@@ -166,8 +165,8 @@ func wrongFields(b []byte, meta boltMeta, each func(name string, b []byte)) {
 	}
 }
 
-// TestStatusRefuses: a file that etcdutl refuses gets no figures, whatever field of
-// it is wrong, and a file that both read gets the same.
+// TestStatusRefuses checks that StatusOf rejects every file that etcdutl rejects, and has the same
+// output for files that both accept.
 func TestStatusRefuses(t *testing.T) {
 	b := treeDB(t)
 	meta, _, err := readMeta(bytes.NewReader(b))
@@ -186,7 +185,7 @@ func TestStatusRefuses(t *testing.T) {
 	for _, size := range []int{0, 1, 100, 4096, 8192, 9000, int(meta.end-1) * meta.pageSize, len(b) - 1} {
 		add(fmt.Sprintf("cut to %d", size), b[:size])
 	}
-	wrongFields(b, meta, add)
+	eachWrongField(b, meta, add)
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
 		c := bytes.Clone(b)
@@ -195,7 +194,7 @@ func TestStatusRefuses(t *testing.T) {
 		add(fmt.Sprintf("bit %d of byte %d", bit, at), c)
 	}
 	refused, stricter := 0, 0
-	for i, theirs := range etcdutlSays(t, files) {
+	for i, theirs := range etcdutlStatuses(t, files) {
 		st, err := StatusOf(t.Context(), files[i])
 		ours, _ := json.Marshal(st)
 		switch {

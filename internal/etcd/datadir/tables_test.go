@@ -14,8 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// TestTreeWriter writes trees of every shape and lets bbolt read, check and
-// change them.
+// TestTreeWriter writes trees of many shapes, and has bbolt read, check and modify them.
 func TestTreeWriter(t *testing.T) {
 	for _, pageSize := range []int{4096, 16384} {
 		for _, n := range []int{0, 1, 2, 3, 200, 20000} {
@@ -89,7 +88,7 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	}
 }
 
-// TestKeyTable holds a table against a map.
+// TestKeyTable compares a keyTable with a map.
 func TestKeyTable(t *testing.T) {
 	table, want := newKeyTable[int](), map[string]int{}
 	random := rand.New(rand.NewPCG(2, 2))
@@ -110,7 +109,7 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// FuzzRecord holds the reader in place against protobuf's own.
+// FuzzRecord compares parseRecord with proto.Unmarshal.
 func FuzzRecord(f *testing.F) {
 	kv := &mvccpb.KeyValue{Key: []byte("k"), Value: []byte("v"), CreateRevision: 1, ModRevision: 2, Version: 2, Lease: 7}
 	seed, err := proto.Marshal(kv)

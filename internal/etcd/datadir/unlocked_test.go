@@ -19,8 +19,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestUnlockedBesideAWriter reads the db of an etcd that writes all the time:
-// what is read must be refused, or be one revision of it, whole.
+// TestInspectUnlockedDuringWrites reads the db of an etcd that is writing constantly. Each read
+// must either fail or return exactly one revision.
 func TestUnlockedBesideAWriter(t *testing.T) {
 	m := newMembers(t, t.TempDir(), 1)[0]
 	m.cfg.BackendBatchInterval = 4 * time.Millisecond
@@ -35,7 +35,7 @@ func TestUnlockedBesideAWriter(t *testing.T) {
 				_, _ = m.client.Delete(ctx, fmt.Sprintf("/registry/pods/default/w%d", (i+7)%40))
 			}
 			if i%64 == 63 {
-				time.Sleep(30 * time.Millisecond) // so that some readings are let through
+				time.Sleep(30 * time.Millisecond) // let some reads succeed
 			}
 		}
 	})
@@ -58,11 +58,11 @@ func TestUnlockedBesideAWriter(t *testing.T) {
 		}
 	}
 	if whole < 5 || refused < 5 {
-		t.Errorf("%d readings, %d refused: the test proves nothing", whole, refused)
+		t.Errorf("%d successful reads, %d failed: the test proves nothing", whole, refused)
 	}
 }
 
-// countUnlocked reads a db in use and counts its objects.
+// countUnlocked counts the objects in the db of a running etcd.
 func countUnlocked(t *testing.T, dir string) (revision, n int64, err error) {
 	t.Helper()
 	d, o, err := datadir.InspectUnlocked(t.Context(), dir, "")
@@ -77,8 +77,8 @@ func countUnlocked(t *testing.T, dir string) (revision, n int64, err error) {
 	return d.DB.Value.Revision, n, err
 }
 
-// writeComparison holds a db as bbolt does.
-func writeComparison(t *testing.T, path string) *os.File {
+// lockLikeEtcd takes the exclusive lock on a db, as bbolt does.
+func lockLikeEtcd(t *testing.T, path string) *os.File {
 	t.Helper()
 	f := must(os.OpenFile(path, os.O_RDWR, 0))(t)
 	t.Cleanup(func() { _ = f.Close() })
@@ -88,9 +88,8 @@ func writeComparison(t *testing.T, path string) *os.File {
 	return f
 }
 
-// unlocked: a db in use is read as one at rest is, its damage is found, and
-// nobody who wants its lock has to wait; a commit between the inspection and the
-// end of the objects is noticed.
+// unlocked checks that InspectUnlocked finds the same objects and damage in a locked db as in an
+// idle one, never blocks etcd, and detects a commit made before the objects have been read.
 func (c crashed) unlocked(t *testing.T) {
 	dir := c.copy(t, c.stopped)
 	rest, o, err := datadir.InspectObjects(t.Context(), dir, "")
@@ -99,14 +98,14 @@ func (c crashed) unlocked(t *testing.T) {
 	}
 	want := objectsIn(t, o)
 	o.Close()
-	f := writeComparison(t, dbOf(dir))
+	f := lockLikeEtcd(t, dbOf(dir))
 
 	d, o, err := datadir.InspectObjects(t.Context(), dir, "")
 	if err != nil || !o.InUse() || d.DB.Value.InUse != 0 {
-		t.Fatalf("a db in use is read whole: %+v %v", d.DB, err)
+		t.Fatalf("locked db: got %+v, %v; want only its metadata to be read", d.DB, err)
 	}
 	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); !errors.Is(err, datadir.ErrInUse) {
-		t.Errorf("objects of a db in use: %v", err)
+		t.Errorf("objects of a db in use: got %v, want ErrInUse", err)
 	}
 	o.Close()
 
@@ -118,14 +117,14 @@ func (c crashed) unlocked(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		t.Errorf("an etcd that wants its db has to wait for who reads it: %v", err)
+		t.Errorf("the reader blocks etcd from locking its db: %v", err)
 	}
 	if got := objectsIn(t, o); got != want {
-		t.Errorf("objects %s, at rest %s", got, want)
+		t.Errorf("got objects %s, want %s", got, want)
 	}
-	commit(t, dbOf(dir))
+	simulateCommit(t, dbOf(dir))
 	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); !errors.Is(err, datadir.ErrCommits) {
-		t.Errorf("after a commit: %v", err)
+		t.Errorf("after a commit: got %v, want ErrConcurrentWrite", err)
 	}
 	o.Close()
 
@@ -136,21 +135,20 @@ func (c crashed) unlocked(t *testing.T) {
 	}
 	d, o, err = datadir.InspectUnlocked(t.Context(), dir, "")
 	if err != nil || len(d.Damage) == 0 || d.Damage[0].File != dbOf(dir) || d.Damage[0].Offset != int64(leaf) {
-		t.Errorf("damage of a db in use: %+v %v", d.Damage, err)
+		t.Errorf("damage of a db in use: got %+v, %v; want damage in the first leaf", d.Damage, err)
 	}
 	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); err == nil {
-		t.Error("objects are read from a damaged db")
+		t.Error("Each succeeded on a damaged db, want an error")
 	}
 	o.Close()
 }
 
-// commit makes the other meta page of a db the newest, as a commit of bbolt
-// does that changes nothing.
-func commit(t *testing.T, path string) {
+// simulateCommit overwrites a db in place with a copy that has one more bbolt commit.
+func simulateCommit(t *testing.T, path string) {
 	t.Helper()
 	from := filepath.Join(t.TempDir(), "db")
 	copyFile(t, path, from)
-	bump(t, from)
+	commitWithBolt(t, from)
 	b := must(os.ReadFile(from))(t)
 	f := must(os.OpenFile(path, os.O_WRONLY, 0))(t)
 	defer f.Close()
@@ -159,8 +157,8 @@ func commit(t *testing.T, path string) {
 	}
 }
 
-// bump lets bbolt itself commit once.
-func bump(t *testing.T, path string) {
+// commitWithBolt makes one commit with bbolt.
+func commitWithBolt(t *testing.T, path string) {
 	t.Helper()
 	db := must(bolt.Open(path, 0o600, &bolt.Options{NoFreelistSync: true}))(t)
 	defer db.Close()

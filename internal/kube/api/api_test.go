@@ -17,7 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestBuiltinResources holds the table of what is stored against what Kubernetes serves.
+// TestBuiltinResources compares the table of stored resources with Kubernetes' published discovery
+// data.
 func TestBuiltinResources(t *testing.T) {
 	groups, err := PublishedDiscovery()
 	if err != nil {
@@ -39,16 +40,16 @@ func TestBuiltinResources(t *testing.T) {
 		}
 	}
 	if n < 50 {
-		t.Errorf("only %d resources", n)
+		t.Errorf("got %d resources, want at least 50", n)
 	}
 	for path, want := range map[string]bool{"example.com/widgets": true, "ranges": false, "masterleases": false, "foo/bar": false} {
 		if _, ok := ByPath(path); ok != want {
-			t.Errorf("%s: %v", path, ok)
+			t.Errorf("ByPath(%s): got ok = %v, want %v", path, ok, want)
 		}
 	}
 }
 
-// TestStoredDefinition is in the form of v1beta1 and shown in that of v1.
+// TestStoredCRDIsConverted checks that a CRD stored as v1beta1 is returned as v1.
 func TestStoredDefinition(t *testing.T) {
 	stored := `{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1beta1","metadata":{"name":"w.e.com"},
 "spec":{"group":"e.com","version":"v1","names":{"plural":"w","kind":"W"},"scope":"Namespaced","validation":{"openAPIV3Schema":{"type":"object"}},
@@ -99,22 +100,22 @@ func TestConvert(t *testing.T) {
 		c.from.GetObjectKind().SetGroupVersionKind(c.is.WithKind(c.to.Kind))
 		got, ok := Convert(c.from, c.to)
 		if ok != c.want || ok && got.GetObjectKind().GroupVersionKind() != c.to || !ok && got != c.from {
-			t.Errorf("%s to %s: %v, %T", c.is, c.to, ok, got)
+			t.Errorf("%s to %s: got %v and a %T, want %v", c.is, c.to, ok, got, c.want)
 		}
 	}
 	got, _ := Convert(event, eventsv1.SchemeGroupVersion.WithKind("Event"))
 	if e, ok := got.(*eventsv1.Event); !ok || e.Note != "m" || e.DeprecatedCount != 3 || e.Regarding.Name != "web" {
-		t.Errorf("event: %+v", got)
+		t.Errorf("got %+v, want the converted Event", got)
 	}
 	if now, ok := Current(budget).(interface{ GetName() string }); !ok || Current(budget).GetObjectKind().GroupVersionKind().Version != "v1" {
-		t.Errorf("the current version of a budget: %T", now)
+		t.Errorf("got %T, want a v1 PodDisruptionBudget", now)
 	}
 }
 
 func TestWhatCannotBeDecoded(t *testing.T) {
 	for value, want := range map[string]string{
-		"": "JSON", "{}": "no kind", "k8s\x00": "does not know", "k8s\x00\xff": "envelope", `{"kind":"Pod","apiVersion":"v1","spec":3}`: "Pod",
-		"k8s\x00\x0a\x0f\x0a\x04x/v1\x12\x07Strange": "does not know the kind Strange of x/v1",
+		"": "JSON", "{}": "lacks kind", "k8s\x00": "does not support", "k8s\x00\xff": "envelope", `{"kind":"Pod","apiVersion":"v1","spec":3}`: "Pod",
+		"k8s\x00\x0a\x0f\x0a\x04x/v1\x12\x07Strange": "does not support kind Strange in x/v1",
 	} {
 		if _, err := Decode([]byte(value), 1); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", value, err, want)
@@ -132,7 +133,7 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if _, err := JSON(obj); err != nil {
-			t.Errorf("%q is read and cannot be written: %v", value, err)
+			t.Errorf("%q decodes but cannot be encoded: %v", value, err)
 		}
 		Current(obj)
 	})

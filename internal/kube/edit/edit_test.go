@@ -25,13 +25,13 @@ func TestChangeAndBack(t *testing.T) {
 		x.edit.Op = Change
 		got, err := x.edit.Stored([]byte(before))
 		if string(got) != x.after {
-			t.Errorf("%v gives %s, %v", x.edit.Fields, got, err)
+			t.Errorf("%v: got %s, %v; want %s", x.edit.Fields, got, err, x.after)
 		}
 		for _, e := range Reverse([]Edit{x.edit}) {
 			got, err = e.Stored(got)
 		}
 		if string(got) != x.back {
-			t.Errorf("%v taken back gives %s, %v", x.edit.Fields, got, err)
+			t.Errorf("%v reversed: got %s, %v; want %s", x.edit.Fields, got, err, x.back)
 		}
 	}
 }
@@ -44,14 +44,14 @@ func TestNothingUnknownIsDropped(t *testing.T) {
 	}
 	e := Edit{Op: Change, Fields: []Field{Set("b", "c", "data", "a")}}
 	if got, err := e.Stored(stored("")); !bytes.Contains(got, []byte(`"data":{"a":"c"},"kind":"ConfigMap"`)) {
-		t.Errorf("%s, %v", got, err)
+		t.Errorf("got %s, %v; want the changed ConfigMap as JSON", got, err)
 	}
 	for _, value := range [][]byte{stored("\x78\x01"), []byte("k8s:enc:aescbc:v1:key:…")} {
 		if got, err := e.Stored(value); err == nil {
-			t.Errorf("%q became %s", value, got)
+			t.Errorf("%q: got %s, want an error", value, got)
 		}
 	}
 	if got, err := e.Stored(nil); got != nil || err != nil {
-		t.Errorf("what is gone became %s, %v", got, err)
+		t.Errorf("missing object: got %s, %v; want nil", got, err)
 	}
 }

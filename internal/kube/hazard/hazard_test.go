@@ -31,8 +31,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// stored is the value of an object as kube-apiserver writes it: the envelope
-// of runtime.Unknown behind the magic.
+// stored encodes an object as kube-apiserver does: the magic prefix followed by a runtime.Unknown.
 func stored(t *testing.T, apiVersion, kind string, obj interface{ Marshal() ([]byte, error) }) []byte {
 	t.Helper()
 	raw, err := obj.Marshal()
@@ -51,8 +50,8 @@ func meta(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID("uid-" + namespace + "-" + name)}
 }
 
-// healthy adds what every cluster has.
-func healthy(t *testing.T, s *Scan) {
+// addEssentials adds the objects that every cluster has.
+func addEssentials(t *testing.T, s *Scan) {
 	t.Helper()
 	for _, n := range []string{"default", "kube-system"} {
 		s.Add("/registry/namespaces/"+n, stored(t, "v1", "Namespace", &corev1.Namespace{ObjectMeta: meta("", n)}))
@@ -66,19 +65,19 @@ func pointer[T any](v T) *T { return &v }
 
 func TestHealthyData(t *testing.T) {
 	s := New(Inputs{Minor: 34})
-	healthy(t, s)
+	addEssentials(t, s)
 	h := s.Done()
 	if h.Objects != 5 || h.System != "uid--kube-system" || len(h.Missing)+len(h.Webhooks)+len(h.Encrypted) > 0 || h.Deleting.Count+h.Unreadable.Count+h.Gone.Count+h.Dangling.Count > 0 {
-		t.Errorf("%+v", h)
+		t.Errorf("got %+v, want 5 objects and no hazards", h)
 	}
 	if h = New(Inputs{}).Done(); len(h.Missing) > 0 {
-		t.Error("an etcd without Kubernetes lacks nothing")
+		t.Error("got missing objects for an etcd without Kubernetes data, want none")
 	}
 }
 
 func TestHazards(t *testing.T) {
 	s := New(Inputs{Minor: 36, Encryption: cluster.Unknown[kube.Encryption]("not here")})
-	healthy(t, s)
+	addEssentials(t, s)
 	hook := func(name string, policy admissionv1.FailurePolicyType, resources ...string) admissionv1.MutatingWebhook {
 		return admissionv1.MutatingWebhook{Name: name, FailurePolicy: &policy,
 			ClientConfig: admissionv1.WebhookClientConfig{Service: &admissionv1.ServiceReference{Namespace: "kruise", Name: "hook"}},
@@ -117,7 +116,7 @@ func TestHazards(t *testing.T) {
 	s.Add("/registry/configmaps/default/broken", []byte("k8s\x00garbage"))
 	h := s.Done()
 	if len(h.Webhooks) != 1 || h.Webhooks[0].Name != "mpod.kb.io" || h.Webhooks[0].Backend || h.Webhooks[0].Hits[0] != "pods" {
-		t.Errorf("webhooks %+v", h.Webhooks)
+		t.Errorf("got webhooks %+v, want only mpod.kb.io, blocking pods without a backend", h.Webhooks)
 	}
 	for what, c := range map[string]struct {
 		got  cluster.Names
@@ -132,12 +131,12 @@ func TestHazards(t *testing.T) {
 		}
 	}
 	if h.DeletePolicy != 3 || strings.Join(h.Nodes, "") != "node-1" || strings.Join(h.MasterLeases, "") != "10.9.9.9" {
-		t.Errorf("%+v", h)
+		t.Errorf("got %+v, want 3 volumes with policy Delete, node-1 and master lease 10.9.9.9", h)
 	}
 }
 
-// sealedCBC encrypts as kube-apiserver's aescbc provider does.
-func sealedCBC(t *testing.T, key []byte, name string, plain []byte) []byte {
+// encryptCBC encrypts as kube-apiserver's aescbc provider does.
+func encryptCBC(t *testing.T, key []byte, name string, plain []byte) []byte {
 	t.Helper()
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -153,7 +152,7 @@ func sealedCBC(t *testing.T, key []byte, name string, plain []byte) []byte {
 	return append([]byte("k8s:enc:aescbc:v1:"+name+":"), out...)
 }
 
-func sealedGCM(t *testing.T, key []byte, name, etcdKey string, plain []byte) []byte {
+func encryptGCM(t *testing.T, key []byte, name, etcdKey string, plain []byte) []byte {
 	t.Helper()
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -173,13 +172,13 @@ func configuration(t *testing.T, provider, name string, key []byte) cluster.Know
 		provider, name, base64.StdEncoding.EncodeToString(key)))))
 }
 
-// TestEncryption tries every way to lose a key: none configured, another name,
-// another key of the same name, the right one; and KMS, which cannot be tried.
+// TestEncryption covers the right key, no key, a key with another name, a different key with the
+// same name, and KMS, which Salvor cannot test.
 func TestEncryption(t *testing.T) {
 	right, wrong := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	const at = "/registry/secrets/default/x"
 	plain := stored(t, "v1", "Secret", &corev1.Secret{ObjectMeta: meta("default", "x")})
-	cbc, gcm := sealedCBC(t, right, "key1", plain), sealedGCM(t, right, "key1", at, plain)
+	cbc, gcm := encryptCBC(t, right, "key1", plain), encryptGCM(t, right, "key1", at, plain)
 	for name, c := range map[string]struct {
 		conf               cluster.Known[kube.Encryption]
 		value              []byte
@@ -199,17 +198,16 @@ func TestEncryption(t *testing.T) {
 		s.Add(at+"2", c.value)
 		h := s.Done()
 		if len(h.Encrypted) != 1 || h.Encrypted[0].Values != 2 {
-			t.Fatalf("%s: %+v", name, h.Encrypted)
+			t.Fatalf("%s: got %+v, want one key with two values", name, h.Encrypted)
 		}
 		e := h.Encrypted[0]
 		if e.Configured.OK != c.configured.OK || e.Configured.Value != c.configured.Value || e.Opened.OK != c.opened.OK || e.Opened.Value != c.opened.Value {
-			t.Errorf("%s: configured %+v, opened %+v", name, e.Configured, e.Opened)
+			t.Errorf("%s: got configured %+v, opened %+v; want %+v, %+v", name, e.Configured, e.Opened, c.configured, c.opened)
 		}
 	}
 }
 
-// TestIdentity compares the authority and the tokens in the data with the
-// machine's.
+// TestIdentity checks how the CA and the tokens in the data are compared with the host's.
 func TestIdentity(t *testing.T) {
 	ca, err := pki.NewAuthority("kubernetes", time.Now())
 	if err != nil {
@@ -251,19 +249,19 @@ func TestIdentity(t *testing.T) {
 			Data: map[string][]byte{"token": []byte(signed + "." + b64(sig))}}))
 		h := s.Done()
 		if !h.Authority.OK || h.Authority.Value != want {
-			t.Errorf("%s: authority %+v", name, h.Authority)
+			t.Errorf("%s: got CA %+v, want %s", name, h.Authority, want)
 		}
 		if h.TokensSigned.OK != c.ok.OK || h.TokensSigned.Value != c.ok.Value {
-			t.Errorf("%s: %+v", name, h.TokensSigned)
+			t.Errorf("%s: got TokensSigned %+v, want %+v", name, h.TokensSigned, c.ok)
 		}
 	}
 }
 
-// TestListedNames: namespaces and definitions are listed whole or not at all,
-// encrypted ones too, and none that was being deleted.
+// TestListedNames checks that namespaces and CRDs are listed completely or not at all, including
+// encrypted ones but not those being deleted.
 func TestListedNames(t *testing.T) {
 	s := New(Inputs{})
-	healthy(t, s)
+	addEssentials(t, s)
 	ending := meta("", "ending")
 	ending.DeletionTimestamp = &metav1.Time{Time: time.Now()}
 	s.Add("/registry/namespaces/ending", stored(t, "v1", "Namespace", &corev1.Namespace{ObjectMeta: ending}))
@@ -272,7 +270,7 @@ func TestListedNames(t *testing.T) {
 		[]byte(`{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1","metadata":{"name":"orders.example.com"},"spec":{"group":"example.com"}}`))
 	h := s.Done()
 	if got := fmt.Sprint(h.Namespaces.Value, h.Definitions.Value); got != "[default kube-system sealed] [orders.example.com]" || !h.Namespaces.OK || !h.Definitions.OK {
-		t.Error(got)
+		t.Errorf("got %s, want [default kube-system sealed] [orders.example.com]", got)
 	}
 	s = New(Inputs{})
 	for i := range cluster.MaxListed + 1 {
@@ -280,6 +278,6 @@ func TestListedNames(t *testing.T) {
 		s.Add("/registry/namespaces/"+n, stored(t, "v1", "Namespace", &corev1.Namespace{ObjectMeta: meta("", n)}))
 	}
 	if h = s.Done(); h.Namespaces.OK || !strings.Contains(h.Namespaces.Why, "1001") || !h.Definitions.OK || h.Definitions.Value == nil {
-		t.Errorf("%v %v", h.Namespaces, h.Definitions)
+		t.Errorf("got %v and %v, want too many namespaces and an empty list of CRDs", h.Namespaces, h.Definitions)
 	}
 }

@@ -22,6 +22,6 @@ func TestTheTimeOfDataIsThatOfItsControlPlane(t *testing.T) {
 		t.Errorf("got %s, want an hour before %s", got, now)
 	}
 	if renew("kube-system/apiserver-b", -time.Hour); !s.Done().Renewed.IsZero() {
-		t.Errorf("beside a lease from the future: %s", s.Done().Renewed)
+		t.Errorf("with a Lease from the future: got %s, want the zero time", s.Done().Renewed)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
-// Runtimes tell which pods were made, made anew and removed, on their own nodes only.
+// Container runtimes show which Pods were created, recreated and deleted, but only on their own nodes.
 func TestContainersAsWitnesses(t *testing.T) {
 	pod := func(name, node, phase, annotations string) objectdiff.Object {
 		return object(objectdiff.Pods+"shop/"+name, `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"`+name+`","uid":"`+name+`","annotations":{`+annotations+`}},
@@ -28,7 +28,7 @@ func TestContainersAsWitnesses(t *testing.T) {
 		t.Errorf("%d are the same, want 2: %v", sum.Same, err)
 	}
 	want := `pods
-		~ shop/db-0 created anew, created 2026-02-03T04:05:06Z, images web:1 -> web:2
+		~ shop/db-0 recreated, created 2026-02-03T04:05:06Z, images web:1 -> web:2
 		- shop/gone revision 7, images web:1
 		+ shop/new created 2026-02-03T04:05:06Z, images web:2`
 	if d := cmp.Diff(strings.Fields(want), strings.Fields(out.String())); d != "" {

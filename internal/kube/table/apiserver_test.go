@@ -26,13 +26,13 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// server is a real kube-apiserver over a real etcd, with all APIs that it has.
+// server is a real kube-apiserver with a real etcd and all APIs enabled.
 type server struct {
 	*kube.Client
 	t *testing.T
 }
 
-// alphas are the features without which some kinds are not served.
+// alphas lists the feature gates that some kinds need in order to be served.
 const alphas = "ClusterTrustBundle=true,PodCertificateRequest=true,GenericWorkload=true,StorageVersionMigrator=true,DRADeviceTaintRules=true,DRAResourcePoolStatus=true"
 
 func newServer(t *testing.T) *server {
@@ -93,14 +93,14 @@ func (s *server) resources() ([]served, error) {
 	return out, nil
 }
 
-// create makes the objects of a file, in order.
+// create creates the objects in a file, in order.
 func (s *server) create(file string) {
 	s.t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	in := yaml.NewDecoder(bytes.NewReader([]byte(certified(s.t).Replace(string(b)))))
+	in := yaml.NewDecoder(bytes.NewReader([]byte(certReplacer(s.t).Replace(string(b)))))
 	for {
 		var o map[string]any
 		if err := in.Decode(&o); errors.Is(err, io.EOF) {
@@ -119,7 +119,7 @@ func (s *server) make(o map[string]any) error {
 	delete(o, "status")
 	delete(o, "after")
 	version := fmt.Sprint(o["apiVersion"])
-	if strings.HasPrefix(version, "example.org/") { // its definition has no status subresource
+	if strings.HasPrefix(version, "example.org/") { // its CRD has no status subresource
 		o["status"], status = status, nil
 	}
 	r, err := s.resource(version, fmt.Sprint(o["kind"]))
@@ -146,7 +146,7 @@ func (s *server) make(o map[string]any) error {
 	return err
 }
 
-// resource finds the resource of a kind, which a definition may just have made.
+// resource returns the resource of a kind, waiting for it in case its CRD was just created.
 func (s *server) resource(apiVersion, kind string) (served, error) {
 	var err error
 	for range wait.Attempts() {
@@ -161,8 +161,8 @@ func (s *server) resource(apiVersion, kind string) (served, error) {
 	return served{}, errors.Join(fmt.Errorf("%s %s is not served", apiVersion, kind), err)
 }
 
-// certified fills in what has to be signed.
-func certified(t *testing.T) *strings.Replacer {
+// certReplacer fills in the placeholders for certificates and signing requests.
+func certReplacer(t *testing.T) *strings.Replacer {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {

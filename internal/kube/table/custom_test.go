@@ -55,12 +55,12 @@ func TestCustomResources(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", tt.version, diff)
 		}
 	}
-	if _, err := Custom([]byte(certificate), "v3"); err == nil || err.Error() != `custom resource definition "certificates.example.org" has no version "v3"` {
-		t.Errorf("a version that is not there: %v", err)
+	if _, err := Custom([]byte(certificate), "v3"); err == nil || err.Error() != `CRD "certificates.example.org" has no version "v3"` {
+		t.Errorf("unknown version: got %v, want an error that names it", err)
 	}
 }
 
-// Definitions are stored as v1beta1: columns that all versions have lie beside them.
+// CRDs are stored as v1beta1, in which columns shared by all versions are at the top of the spec.
 func TestColumnsOfStoredDefinition(t *testing.T) {
 	k, err := Custom([]byte(`{"spec":{"additionalPrinterColumns":[{"name":"Since","type":"date","JSONPath":".metadata.creationTimestamp"}],"versions":[{"name":"v1"}]}}`), "v1")
 	if err != nil {
@@ -69,6 +69,6 @@ func TestColumnsOfStoredDefinition(t *testing.T) {
 	o := &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"name": "x", "creationTimestamp": noon().Add(-time.Hour).Format(time.RFC3339)}}}
 	b, err := json.Marshal(rows(k.Of([]runtime.Object{o}, Options{Now: noon()})))
 	if err != nil || string(b) != `[["x","60m"]]` {
-		t.Errorf("%s %v", b, err)
+		t.Errorf("got %s, %v; want x with age 60m", b, err)
 	}
 }

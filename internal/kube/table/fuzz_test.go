@@ -15,8 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// FuzzTables: what is shown comes from damaged files, too. However broken an object is,
-// it has a row with a name's cell, and nothing panics.
+// FuzzTables checks that any object, however damaged, gets a complete row without a panic.
 func FuzzTables(f *testing.F) {
 	for _, o := range testObjects(f) {
 		f.Add(o)
@@ -39,7 +38,7 @@ func FuzzTables(f *testing.F) {
 	})
 }
 
-// testObjects gives the objects of testdata as JSON.
+// testObjects returns the objects in testdata as JSON.
 func testObjects(t testing.TB) [][]byte {
 	t.Helper()
 	files, err := filepath.Glob("testdata/*.yaml")

@@ -15,17 +15,16 @@ func noon() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }
 
 func ago(d time.Duration) metav1.Time { return metav1.NewTime(noon().Add(-d)) }
 
-// runs, waits and ends are states of a container; restarted is what is left of its
-// former life.
-func runs(name string) corev1.ContainerStatus {
+// running, waiting and terminated return container statuses. restarted adds a restart history to one.
+func running(name string) corev1.ContainerStatus {
 	return corev1.ContainerStatus{Name: name, Ready: true, Started: new(true), State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 }
 
-func waits(name, reason string) corev1.ContainerStatus {
+func waiting(name, reason string) corev1.ContainerStatus {
 	return corev1.ContainerStatus{Name: name, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}}
 }
 
-func ends(name, reason string, code, signal int32) corev1.ContainerStatus {
+func terminated(name, reason string, code, signal int32) corev1.ContainerStatus {
 	return corev1.ContainerStatus{Name: name, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: reason, ExitCode: code, Signal: signal}}}
 }
 
@@ -54,7 +53,7 @@ func initialized(s *corev1.PodStatus, ready corev1.ConditionStatus) {
 }
 
 func TestStatusOfPods(t *testing.T) {
-	done := ends("setup", "Completed", 0, 0)
+	done := terminated("setup", "Completed", 0, 0)
 	deleted := func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon()} }
 	for _, tt := range []struct {
 		what, ready, status, restarts string
@@ -67,41 +66,41 @@ func TestStatusOfPods(t *testing.T) {
 		}},
 		{"evicted", "0/3", "Evicted", "0", corev1.PodFailed, func(p *corev1.Pod) { p.Status.Reason = "Evicted" }},
 		{"first init container runs", "0/3", "Init:0/2", "0", corev1.PodPending, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{runs("setup"), waits("proxy", "PodInitializing")}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{running("setup"), waiting("proxy", "PodInitializing")}
 		}},
 		{"init container fails again and again", "0/3", "Init:CrashLoopBackOff", "4 (2m ago)", corev1.PodPending, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{restarted(waits("setup", "CrashLoopBackOff"), 4, 2*time.Minute)}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{restarted(waiting("setup", "CrashLoopBackOff"), 4, 2*time.Minute)}
 		}},
 		{"init container was killed", "0/3", "Init:Signal:9", "0", corev1.PodPending, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{ends("setup", "", 137, 9)}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{terminated("setup", "", 137, 9)}
 		}},
 		{"sidecar waits for its image", "0/3", "Init:ErrImagePull", "0", corev1.PodPending, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, waits("proxy", "ErrImagePull")}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, waiting("proxy", "ErrImagePull")}
 		}},
 		{"all run, the sidecar was restarted after the init container", "3/3", "Running", "3 (5m ago)", corev1.PodRunning, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{restarted(done, 7, time.Minute), restarted(runs("proxy"), 2, 5*time.Minute)}
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{restarted(runs("a"), 1, time.Hour), runs("b")}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{restarted(done, 7, time.Minute), restarted(running("proxy"), 2, 5*time.Minute)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{restarted(running("a"), 1, time.Hour), running("b")}
 			initialized(&p.Status, corev1.ConditionTrue)
 		}},
 		{"initialized, and the sidecar crashes", "2/3", "Init:CrashLoopBackOff", "5 (10s ago)", corev1.PodRunning, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, restarted(waits("proxy", "CrashLoopBackOff"), 5, 10*time.Second)}
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{runs("a"), runs("b")}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, restarted(waiting("proxy", "CrashLoopBackOff"), 5, 10*time.Second)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{running("a"), running("b")}
 			initialized(&p.Status, corev1.ConditionFalse)
 		}},
 		{"the first container that is in trouble speaks", "0/3", "CrashLoopBackOff", "2 (20s ago)", corev1.PodRunning, func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, ends("proxy", "Completed", 0, 0)}
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{restarted(waits("a", "CrashLoopBackOff"), 2, 20*time.Second), ends("b", "OOMKilled", 137, 0)}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{done, terminated("proxy", "Completed", 0, 0)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{restarted(waiting("a", "CrashLoopBackOff"), 2, 20*time.Second), terminated("b", "OOMKilled", 137, 0)}
 		}},
 		{"one has completed, one runs, ready", "1/3", "Running", "0", corev1.PodRunning, func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{ends("a", "Completed", 0, 0), runs("b")}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("a", "Completed", 0, 0), running("b")}
 			initialized(&p.Status, corev1.ConditionTrue)
 		}},
 		{"one has completed, one runs, not ready", "1/3", "NotReady", "0", corev1.PodRunning, func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{ends("a", "Completed", 0, 0), runs("b")}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("a", "Completed", 0, 0), running("b")}
 			initialized(&p.Status, corev1.ConditionFalse)
 		}},
 		{"one has completed, one has failed", "0/3", "ExitCode:3", "0", corev1.PodFailed, func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{ends("a", "Completed", 0, 0), ends("b", "", 3, 0)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{terminated("a", "Completed", 0, 0), terminated("b", "", 3, 0)}
 		}},
 		{"deleted while it runs", "0/3", "Terminating", "0", corev1.PodRunning, deleted},
 		{"deleted after its end", "0/3", "Succeeded", "0", corev1.PodSucceeded, deleted},

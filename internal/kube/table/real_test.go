@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// A real API server decides what is right: whole tables are compared, of every resource
-// in every version that it serves.
+// A real API server is the reference. This compares the whole table of every resource in every
+// version that it serves.
 func TestIntegrationTablesOfRealServer(t *testing.T) {
 	s := newServer(t)
 	for _, file := range []string{"core", "workloads", "cluster"} {
@@ -28,9 +28,9 @@ func TestIntegrationTablesOfRealServer(t *testing.T) {
 	}
 	for _, r := range resources {
 		switch r.path("") {
-		case "/apis/autoscaling/v1/horizontalpodautoscalers": // there metrics are served in another order than they have
+		case "/apis/autoscaling/v1/horizontalpodautoscalers": // this version reorders the metrics
 			continue
-		case "/api/v1/componentstatuses": // to list them, the server asks whoever listens at the scheduler's port
+		case "/api/v1/componentstatuses": // listing them makes the server probe whatever listens on the scheduler's port
 			continue
 		}
 		t.Run(r.group+"/"+r.version+"/"+r.resource, func(t *testing.T) { s.compare(t, r) })
@@ -65,8 +65,8 @@ func (s *server) compare(t *testing.T, r served) {
 	}
 }
 
-// both gives the server's table and ours, of the same revision and of a moment in which
-// no age passes into the next.
+// both returns the server's table and ours, for the same revision and at a time when no age changes
+// in between.
 func (s *server) both(t *testing.T, r served, k Kind, list *unstructured.UnstructuredList) (want, got any) {
 	t.Helper()
 	path := r.path("")
@@ -87,11 +87,11 @@ func (s *server) both(t *testing.T, r served, k Kind, list *unstructured.Unstruc
 		}
 		return want, got
 	}
-	t.Fatal("no moment without a change of ages")
+	t.Fatal("the ages changed during every attempt")
 	return nil, nil
 }
 
-// ours is our table of now, as JSON is read.
+// ours returns our table for the current time, as decoded JSON.
 func ours(t *testing.T, k Kind, list *unstructured.UnstructuredList) (got any) {
 	t.Helper()
 	var objects []runtime.Object

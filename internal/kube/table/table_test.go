@@ -20,7 +20,7 @@ func rows(t *metav1.Table) [][]any {
 	return out
 }
 
-// An object that nobody can decrypt, or whose type nobody knows, must not hide the others.
+// An object that cannot be decrypted or has an unknown type must not hide the others.
 func TestObjectsThatCannotBeRead(t *testing.T) {
 	meta := metav1.ObjectMeta{Name: "keys", Namespace: "shop", CreationTimestamp: ago(48 * time.Hour)}
 	odd := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"name": "odd"}, "data": "no map"}}
@@ -66,7 +66,7 @@ func TestWhatARowCarries(t *testing.T) {
 	}
 }
 
-// An API server makes these when it is asked, and stores none.
+// An API server computes these on request and does not store them.
 func TestComponentStatuses(t *testing.T) {
 	status := func(name string, c ...corev1.ComponentCondition) runtime.Object {
 		return &corev1.ComponentStatus{ObjectMeta: metav1.ObjectMeta{Name: name}, Conditions: c}

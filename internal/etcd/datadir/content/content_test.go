@@ -19,7 +19,7 @@ func sum(t *testing.T, kvs ...*mvccpb.KeyValue) cluster.Content {
 	return h.Sum(9)
 }
 
-// TestEveryFieldCounts changes one field at a time.
+// TestEveryFieldAffectsTheHash changes one field at a time.
 func TestEveryFieldCounts(t *testing.T) {
 	seen := map[string]bool{}
 	variants := [][]*mvccpb.KeyValue{
@@ -34,16 +34,16 @@ func TestEveryFieldCounts(t *testing.T) {
 	for i, v := range variants {
 		c := sum(t, v...)
 		if c.Keys != int64(len(v)) || c.Revision != 9 {
-			t.Errorf("variant %d: %+v", i, c)
+			t.Errorf("variant %d: got %+v, want %d keys at revision 9", i, c, len(v))
 		}
 		seen[c.SHA256] = true
 	}
 	if len(seen) != len(variants) {
-		t.Errorf("%d different sums of %d variants", len(seen), len(variants))
+		t.Errorf("got %d distinct hashes, want %d", len(seen), len(variants))
 	}
 }
 
-// TestOrderAndPhantom: keys come in order, and the empty key does not count.
+// TestKeyOrderAndEmptyKey checks that keys must be ascending and that the empty key is ignored.
 func TestOrderAndPhantom(t *testing.T) {
 	if got, want := sum(t, &mvccpb.KeyValue{ModRevision: 5}, &mvccpb.KeyValue{Key: []byte("a")}), sum(t, &mvccpb.KeyValue{Key: []byte("a")}); got != want {
 		t.Errorf("with the empty key %+v, without %+v", got, want)
@@ -51,7 +51,7 @@ func TestOrderAndPhantom(t *testing.T) {
 	h := content.NewHasher()
 	for i, k := range []string{"b", "b", "a"} {
 		if err := h.Add(&mvccpb.KeyValue{Key: []byte(k)}); (err == nil) != (i == 0) {
-			t.Errorf("key %d, %q: %v", i, k, err)
+			t.Errorf("key %d, %q: got error %v, want only the first key accepted", i, k, err)
 		}
 	}
 }

@@ -24,7 +24,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// store writes a db as etcd lays it out, revision by revision.
+// store builds a db in etcd's format, one revision at a time.
 type store struct {
 	t        testing.TB
 	path     string
@@ -65,7 +65,7 @@ func (s *store) record(kv *mvccpb.KeyValue, mark string) {
 	s.records = append(s.records, [2][]byte{k, b})
 }
 
-// write makes the file and gives it as a side at its newest revision.
+// write writes the file and returns it as a side at its latest revision.
 func (s *store) write() objectdiff.Side {
 	s.t.Helper()
 	db, err := bolt.Open(s.path, 0o600, &bolt.Options{NoSync: true, NoFreelistSync: true})
@@ -125,7 +125,7 @@ func compare(t testing.TB, a, b objectdiff.Side) ([]objectdiff.Change, objectdif
 	return got, s
 }
 
-// pair is two stores with a common past.
+// pair returns two stores that share their early history.
 func pair(t *testing.T) (a, b *store) {
 	a, b = newStore(t), newStore(t)
 	for _, s := range []*store{a, b} {
@@ -165,7 +165,7 @@ func TestCompare(t *testing.T) {
 	}
 	if sum.Created != 1 || sum.Deleted != 1 || sum.Changed != 5 || sum.Same != 2 || sum.Rewritten != 1 ||
 		sum.KeysA != 8 || sum.KeysB != 8 || sum.Equal() {
-		t.Errorf("%+v", sum)
+		t.Errorf("got summary %+v, want 1 created, 1 deleted, 5 changed, 2 same, 1 rewritten, and 8 keys on each side", sum)
 	}
 	find := func(key string) objectdiff.Change {
 		return got[slices.IndexFunc(got, func(c objectdiff.Change) bool { return c.Key == key })]
@@ -173,22 +173,22 @@ func TestCompare(t *testing.T) {
 	edited := find("/registry/configmaps/default/edited")
 	if edited.A.ModRevision != 3 || edited.B.ModRevision != 10 || edited.B.CreateRevision != 3 || edited.B.Version != 2 ||
 		!edited.B.Created.Equal(born) || edited.B.Kind != "ConfigMap" {
-		t.Errorf("%+v %+v", edited.A, edited.B)
+		t.Errorf("got %+v and %+v, want a ConfigMap modified at revisions 3 and 10", edited.A, edited.B)
 	}
 	if s := find("/registry/secrets/kube-system/s"); s.B.Encrypted != "aescbc" {
-		t.Errorf("%+v", s.B)
+		t.Errorf("got %+v, want it encrypted with aescbc", s.B)
 	}
 	if n := find("/registry/minions/n"); n.B.Unreadable == "" {
-		t.Errorf("%+v", n.B)
+		t.Errorf("got %+v, want it unreadable", n.B)
 	}
-	// The other way round, created and deleted change places.
+	// Swapping the sides swaps created and deleted.
 	_, back := compare(t, b, a)
 	if back.Created != sum.Deleted || back.Deleted != sum.Created || back.Changed != sum.Changed {
-		t.Errorf("%+v", back)
+		t.Errorf("swapped sides: got %+v, want created and deleted swapped", back)
 	}
-	// At the revision where the two parted they are equal.
+	// They are equal at the last shared revision.
 	if list, s := compare(t, a, objectdiff.Side{Path: b.Path, Revision: left.revision}); len(list) > 0 || !s.Equal() {
-		t.Errorf("%+v", list)
+		t.Errorf("got changes %+v, want none", list)
 	}
 }
 
@@ -203,8 +203,8 @@ func TestWriters(t *testing.T) {
 	}
 	for _, want := range []string{
 		"  + default/new ", "  - default/gone ", "  ~ default/edited ", "revision 3 -> 10, created 2026-02-03T04:05:06Z",
-		"B has 1 keys that A has not, lacks 1 that A has, and differs in 5; 2 are the same (1 of them",
-		"created anew", "encrypted (aescbc)", "unreadable",
+		"From A to B: 1 keys created, 1 deleted, 5 changed, 2 unchanged (1 of them",
+		"recreated", "encrypted (aescbc)", "unreadable",
 	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("no %q in\n%s", want, text.String())
@@ -224,7 +224,7 @@ func TestWriters(t *testing.T) {
 	}
 }
 
-// TestDamage: what cannot be read on one side is never told as deleted.
+// TestDamage checks that unreadable keys are never reported as deleted.
 func TestDamage(t *testing.T) {
 	a, b := newStore(t), newStore(t)
 	for i := range 2000 {
@@ -244,7 +244,7 @@ func TestDamage(t *testing.T) {
 	}
 	n := 0
 	if _, err := diff.Compare(t.Context(), left, right, func(objectdiff.Change) error { n++; return nil }); err == nil || n > 0 {
-		t.Errorf("%d changes, %v", n, err)
+		t.Errorf("got %d changes, %v; want none and an error", n, err)
 	}
 }
 

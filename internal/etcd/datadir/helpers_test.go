@@ -37,8 +37,8 @@ type member struct {
 	client          *clientv3.Client
 }
 
-// newMembers prepares n members on free loopback ports. Their db is flushed
-// only when asked for, so that it lags behind the log as after a crash.
+// newMembers configures n members on free loopback ports. They flush their db only when forced to,
+// so it lags behind the WAL as it would after a crash.
 func newMembers(t *testing.T, root string, n int) []*member {
 	t.Helper()
 	var ms []*member
@@ -86,7 +86,7 @@ func start(t *testing.T, ms ...*member) {
 		select {
 		case <-m.etcd.Server.ReadyNotify():
 		case <-time.After(wait.StallLimit):
-			t.Fatalf("%s does not become ready", m.name)
+			t.Fatalf("timed out waiting for %s to be ready", m.name)
 		}
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{m.cfg.ListenClientUrls[0].String()}, Logger: zap.NewNop()})
 		if err != nil {
@@ -97,9 +97,9 @@ func start(t *testing.T, ms ...*member) {
 	}
 }
 
-// settle waits until a member has written its storage version: the last time
-// that it flushes its db of its own accord.
-func settle(t *testing.T, m *member) {
+// waitForLastFlush waits until a member has written its storage version, which is the last time
+// that it flushes its db on its own.
+func waitForLastFlush(t *testing.T, m *member) {
 	t.Helper()
 	for range wait.Attempts() {
 		s := must(m.client.Status(t.Context(), m.cfg.ListenClientUrls[0].String()))(t)
@@ -107,10 +107,10 @@ func settle(t *testing.T, m *member) {
 			return
 		}
 	}
-	t.Fatalf("%s writes no storage version", m.name)
+	t.Fatalf("timed out waiting for %s to write its storage version", m.name)
 }
 
-// stop stops a member in order, once.
+// stop shuts a member down cleanly. It is safe to call more than once.
 func (m *member) stop() {
 	if m.etcd != nil {
 		m.etcd.Close()
@@ -132,7 +132,7 @@ func mustURL(t *testing.T, s string) url.URL {
 	return *u
 }
 
-// must gives v or ends the test.
+// must returns a function that returns v, or fails the test if err is not nil.
 func must[T any](v T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -143,7 +143,7 @@ func must[T any](v T, err error) func(t *testing.T) T {
 	}
 }
 
-// liveContent computes the fingerprint over the API, page by page.
+// liveContent computes the content fingerprint through the etcd API.
 func liveContent(t *testing.T, c *clientv3.Client) cluster.Content {
 	t.Helper()
 	h := content.NewHasher()
@@ -174,7 +174,7 @@ func copyTree(t *testing.T, from, to string) {
 	}
 }
 
-// treeState describes every file below the folders: digest and time.
+// treeState returns the checksum, size and modification time of every file under dirs.
 func treeState(t *testing.T, dirs ...string) map[string]string {
 	t.Helper()
 	state := map[string]string{}
@@ -224,8 +224,8 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
-// workload writes everything that a log can hold, and returns the lease that
-// guards the key "leased".
+// workload makes every kind of write that a WAL can contain, and returns the lease of the key
+// "leased".
 func workload(t *testing.T, c *clientv3.Client, rounds int) clientv3.LeaseID {
 	t.Helper()
 	ctx := wait.Context(t)
@@ -243,7 +243,7 @@ func workload(t *testing.T, c *clientv3.Client, rounds int) clientv3.LeaseID {
 		key := fmt.Sprintf("/registry/pods/default/p%03d", i%97)
 		must(c.Put(ctx, key, fmt.Sprintf("%d %s", i, pad)))(t)
 		if i == rounds/15 {
-			must(c.Revoke(ctx, short))(t) // flushes the db; what follows is in the log only
+			must(c.Revoke(ctx, short))(t) // flushes the db, so later writes are only in the WAL
 		}
 		switch i % 10 {
 		case 3:

@@ -14,10 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// twoLives: a db and a log that came to lie side by side by a restore that did not
-// know of the log's own folder, or by a copy, are not one member; a db that is only
-// older than its own log is.
-func (c crashed) twoLives(t *testing.T) {
+// mismatchedDBAndWAL checks that a db and a WAL from different histories are detected, as after a
+// restore that missed a separate WAL directory. A db that is merely older than its own WAL is fine.
+func (c crashed) mismatchedDBAndWAL(t *testing.T) {
 	initial := must(datadir.Inspect(t.Context(), c.dir, ""))(t).DB.Value.Members[0]
 	restore := func(token string) string {
 		dir := filepath.Join(t.TempDir(), "etcd")
@@ -42,28 +41,28 @@ func (c crashed) twoLives(t *testing.T) {
 			d := must(datadir.Inspect(t.Context(), x.db, walOf(x.wal)))(t)
 			alien := len(d.Damage) == 1 && d.Damage[0].Kind == cluster.DamageOtherLog
 			if alien != x.alien || !alien && len(d.Damage) > 0 {
-				t.Errorf("damage %+v", d.Damage)
+				t.Errorf("got damage %+v, want a history mismatch = %t", d.Damage, x.alien)
 			}
 			if got := d.Log.Value.Incomplete; got != x.alien {
 				t.Errorf("incomplete is %t, want %t", got, x.alien)
 			}
 			if alien && (d.Log.Value.ReachIndex != d.Log.Value.LastIndex || d.Log.Value.RevisionsBeyondDB != 0) {
-				t.Errorf("they lead to something together: %+v", d.Log.Value)
+				t.Errorf("got %+v, want no revisions from a WAL of another history", d.Log.Value)
 			}
 			_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(x.db), WALDir: walOf(x.wal)}, filepath.Join(t.TempDir(), "i"), nil)
 			if (err != nil && strings.Contains(err.Error(), "another history")) != x.alien || err != nil && !x.alien {
-				t.Errorf("salvaged together: %v", err)
+				t.Errorf("Salvage: got error %v, want a history mismatch = %t", err, x.alien)
 			}
 		})
 	}
 }
 
-// TestTermsTellLivesApart: the first request of a term is what two lives that use one
-// term twice differ in; what a later leader has overwritten does not count.
+// TestTermChecksumsDistinguishHistories checks that two histories that reuse a term differ in the
+// checksum of its first request. Entries that a later leader overwrote do not count.
 func TestTermsTellLivesApart(t *testing.T) {
 	sums := func(key string, commit uint64) []cluster.TermStart {
 		dir := filepath.Join(t.TempDir(), "etcd")
-		l := newLog(t, walOf(dir), 2)
+		l := newTestWAL(t, walOf(dir), 2)
 		l.save(t, 0, 1, 3)
 		l.term, l.key = 3, "overwritten"
 		l.save(t, 3, 4, 5)
@@ -76,19 +75,19 @@ func TestTermsTellLivesApart(t *testing.T) {
 	}
 	one, two, open := sums("a", 6), sums("b", 6), sums("a", 3)
 	if len(one) != 2 || one[1].Term != 4 || one[1].From != 4 || one[1].Sum == 0 || one[0] != two[0] || one[1].Sum == two[1].Sum {
-		t.Errorf("%+v and %+v", one, two)
+		t.Errorf("got terms %+v and %+v, want them to differ only in the checksum of term 4", one, two)
 	}
 	if open[1].Sum != 0 {
-		t.Errorf("what is not committed tells nothing: %+v", open)
+		t.Errorf("got %+v, want no checksum for an uncommitted request", open)
 	}
 }
 
-// TestThrownOutByForce: a removal that nobody asked for is --force-new-cluster's, as long
-// as it stands in the log.
+// TestForcedRemovals checks that a member removal without a request ID is attributed to
+// --force-new-cluster, unless it was overwritten.
 func TestThrownOutByForce(t *testing.T) {
 	forced := func(id *uint64, overwritten bool) []uint64 {
 		dir := filepath.Join(t.TempDir(), "etcd")
-		l := newLog(t, walOf(dir), 2)
+		l := newTestWAL(t, walOf(dir), 2)
 		l.save(t, 0, 1, 3)
 		data := must(proto.Marshal(&raftpb.ConfChange{Id: id, Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: proto.Uint64(5)}))(t)
 		if err := l.w.Save(&raftpb.HardState{Term: &l.term, Vote: proto.Uint64(1), Commit: proto.Uint64(3)},
@@ -105,9 +104,9 @@ func TestThrownOutByForce(t *testing.T) {
 		return must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value.Forced
 	}
 	if by := forced(nil, false); !slices.Equal(by, []uint64{4}) {
-		t.Errorf("by force: %v", by)
+		t.Errorf("got forced entries %v, want [4]", by)
 	}
 	if asked, gone := forced(proto.Uint64(9), false), forced(nil, true); len(asked)+len(gone) > 0 {
-		t.Errorf("asked for: %v, overwritten: %v", asked, gone)
+		t.Errorf("got forced entries %v (requested) and %v (overwritten), want none", asked, gone)
 	}
 }

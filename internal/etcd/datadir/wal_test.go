@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-func (c crashed) logMissing(t *testing.T) {
+func (c crashed) walMissing(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	all := segments(t, dir)
 	for _, s := range all[1:] {
@@ -31,7 +31,7 @@ func (c crashed) logMissing(t *testing.T) {
 	copyFile(t, dbOf(c.stopped), dbOf(dir))
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if !slices.Equal(kinds(d.Damage), []cluster.DamageKind{cluster.DamageBehind}) {
-		t.Errorf("damage %+v", d.Damage)
+		t.Errorf("got damage %+v, want only a WAL that ends before the db", d.Damage)
 	}
 	if err := os.RemoveAll(walOf(dir)); err != nil {
 		t.Fatal(err)
@@ -41,12 +41,12 @@ func (c crashed) logMissing(t *testing.T) {
 	}
 	d = must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if d.State != cluster.DirEmpty && !slices.Equal(kinds(d.Damage), []cluster.DamageKind{cluster.DamageDBMissing, cluster.DamageWALMissing}) {
-		t.Errorf("nothing left: %+v", d)
+		t.Errorf("got %+v, want an empty data dir, or a missing db and WAL", d)
 	}
 }
 
-// logPurged: etcd deletes old segments; what is left is whole.
-func (c crashed) logPurged(t *testing.T) {
+// walPurged checks that a WAL is still intact after etcd has purged old segments.
+func (c crashed) walPurged(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	if err := os.Remove(segments(t, dir)[0]); err != nil {
 		t.Fatal(err)
@@ -58,14 +58,14 @@ func (c crashed) logPurged(t *testing.T) {
 	if l := d.Log.Value; len(d.Damage) > 0 || !l.Whole || l.FirstIndex < 2 || l.LastIndex != c.status.RaftIndex {
 		t.Errorf("got %+v, damage %+v", l, d.Damage)
 	}
-	if r := c.partly(t, dir); r.Content != c.live {
-		t.Errorf("content %+v", r.Content)
+	if r := c.salvagePrefix(t, dir); r.Content != c.live {
+		t.Errorf("got content %+v, want %+v", r.Content, c.live)
 	}
 }
 
-// logFlips flips single bits all over the log: whatever is salvaged is a true
-// state of the history, and what is missing is told.
-func (c crashed) logFlips(t *testing.T) {
+// walRandomFlips flips single bits throughout the WAL. Every salvage must be a real state of the
+// history, and any loss must be reported.
+func (c crashed) walRandomFlips(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 30 {
@@ -87,7 +87,7 @@ func (c crashed) logFlips(t *testing.T) {
 		case err != nil && !strings.Contains(err.Error(), "are missing"):
 			t.Errorf("%s byte %d: %v", filepath.Base(file), at, err)
 		case err == nil && len(r.Damage) == 0 && r.Content != c.live:
-			t.Errorf("%s byte %d: no damage told, but %+v", filepath.Base(file), at, r)
+			t.Errorf("%s byte %d: data is missing but no damage is reported: %+v", filepath.Base(file), at, r)
 		case err == nil:
 			if want := must(datadir.ContentOf(t.Context(), dbOf(c.stopped), r.Revision))(t); want != r.Content {
 				t.Errorf("%s byte %d: %s", filepath.Base(file), at, cmp.Diff(want, r.Content))
@@ -99,7 +99,7 @@ func (c crashed) logFlips(t *testing.T) {
 	}
 }
 
-// appendEntries adds entries to a log without raising its commit index.
+// appendEntries appends entries to a WAL without raising its commit index.
 func appendEntries(t *testing.T, dir string, data ...[]byte) {
 	t.Helper()
 	w := must(wal.Open(zap.NewNop(), walOf(dir), &walpb.Snapshot{}))(t)
@@ -123,18 +123,17 @@ func appendEntries(t *testing.T, dir string, data ...[]byte) {
 	}
 }
 
-// logTail: entries above the persisted commit index may have been acknowledged
-// and are applied; requests of the v2 API are passed over, those of a newer
-// etcd refused.
-func (c crashed) logTail(t *testing.T) {
+// walUncommittedTail checks that entries beyond the stored commit index are applied, because they
+// may have been acknowledged. v2 requests are skipped, and requests from a newer etcd are rejected.
+func (c crashed) walUncommittedTail(t *testing.T) {
 	put := must(proto.Marshal(&etcdserverpb.InternalRaftRequest{
 		Header: &etcdserverpb.RequestHeader{ID: 7},
 		Put:    &etcdserverpb.PutRequest{Key: []byte("tail"), Value: []byte("1")},
 	}))(t)
 	v2 := []byte{0x08, 1, 0x12, 2, 0x08, 5} // ID 1, and field 2: a v2 request
 	before34 := []byte{0x08, 1, 0x12, 3, 'P', 'U', 'T'}
-	// What an etcd 3.5 with --enable-v2 logs when it is asked for /health: with a
-	// Val that passes for a put, and a PrevValue that passes for a transaction.
+	// etcd 3.5 with --enable-v2 logs this for a /health request. Its Val field looks like a put, and
+	// its PrevValue field like a transaction.
 	health := []byte{
 		0x08, 1, 0x12, 4, 'Q', 'G', 'E', 'T', 0x1a, 0, 0x22, 0, 0x28, 0, 0x32, 0, 0x38, 0, 0x48, 0, 0x50, 0, 0x58, 0,
 		0x60, 0, 0x68, 0, 0x70, 0, 0x78, 0, 0x80, 1, 0,
@@ -147,29 +146,28 @@ func (c crashed) logTail(t *testing.T) {
 		t.Fatalf("log %+v, damage %+v", l, d.Damage)
 	}
 	if was, is := before.Log.Value.RevisionsBeyondDB, d.Log.Value.RevisionsBeyondDB; is != was+1 {
-		t.Errorf("%d revisions beyond the db, and %d with one put more", was, is)
+		t.Errorf("revisions beyond the db went from %d to %d, want one more", was, is)
 	}
 	r := must(datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)
 	if r.AboveCommit < 5 || r.V2 != 3 || r.Keys != c.live.Keys+1 || r.Revision != c.live.Revision+1 || r.LastIndex != c.status.RaftIndex+5 {
-		t.Errorf("report %+v", r)
+		t.Errorf("got report %+v, want 5 more entries, 3 of them v2, and one more key", r)
 	}
 	appendEntries(t, dir, []byte{0x08, 1, 0xfa, 0xfa, 0x03, 1, 0})
 	if _, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil); err == nil || !strings.Contains(err.Error(), "newer etcd") {
-		t.Errorf("an unknown request: %v", err)
+		t.Errorf("an unknown request: got %v, want an error about a newer etcd", err)
 	}
 	dir = c.copy(t, c.dir)
-	appendEntries(t, dir, []byte{0xa2, 0x06, 0x05, 0x08, 7, 0x12, 1, 0xff, 0x22, 5, 0x0a, 1, 'a', 0x12, 0}) // of a user "\xff"
+	appendEntries(t, dir, []byte{0xa2, 0x06, 0x05, 0x08, 7, 0x12, 1, 0xff, 0x22, 5, 0x0a, 1, 'a', 0x12, 0}) // by user "\xff"
 	if r, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil); err != nil || r.V2 != 0 || r.Revision != c.live.Revision+1 {
-		t.Errorf("a write of a user whose name is no UTF-8: %+v, %v", r, err)
+		t.Errorf("a write of a user whose name is not UTF-8: got %+v, %v; want it applied", r, err)
 	}
-	appendEntries(t, dir, []byte{0x08, 7, 0x42, 1, 0xff}) // a lease of no sense
+	appendEntries(t, dir, []byte{0x08, 7, 0x42, 1, 0xff}) // an invalid lease request
 	if r, err := datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil); err == nil || !strings.Contains(err.Error(), "cannot be decoded") {
-		t.Errorf("a request that cannot be decoded: %+v, %v", r, err)
+		t.Errorf("a request that cannot be decoded: got %+v, %v; want a decoding error", r, err)
 	}
 }
 
-// otherHistory refuses a log whose entries are not those that the db
-// applied.
+// otherHistory checks that Salvage rejects a WAL whose entries differ from those that the db applied.
 func (c crashed) otherHistory(t *testing.T) {
 	dir := t.TempDir()
 	w := must(wal.Create(zap.NewNop(), walOf(dir), nil))(t)
@@ -183,12 +181,12 @@ func (c crashed) otherHistory(t *testing.T) {
 	w.Close()
 	_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
 	if err == nil || !strings.Contains(err.Error(), "another history") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about another history", err)
 	}
 }
 
-// TestOverwrittenInsideDamage: what a later term overwrote inside damage is
-// not taken for the truth.
+// TestOverwrittenInsideDamage checks that entries are dropped if a later term may have overwritten
+// them within the damaged part.
 func TestOverwrittenInsideDamage(t *testing.T) {
 	dir := t.TempDir()
 	w := must(wal.Create(zap.NewNop(), walOf(dir), nil))(t)
@@ -211,12 +209,12 @@ func TestOverwrittenInsideDamage(t *testing.T) {
 	})
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if l := d.Log.Value; l.Whole || l.LastIndex != 2 || l.LastTerm != 1 {
-		t.Errorf("log %+v, damage %+v", l, d.Damage)
+		t.Errorf("got WAL %+v, damage %+v; want it to end at entry 2 of term 1", l, d.Damage)
 	}
 }
 
-// TestOverwrittenEntries holds the reading of a log that a new leader
-// overwrote, and of one that a leader's snapshot interrupted, against etcd's.
+// TestOverwrittenEntries checks that a WAL is read as etcd reads it after a new leader overwrites
+// entries, and after a leader sends a snapshot.
 func TestOverwrittenEntries(t *testing.T) {
 	entries := func(term uint64, indexes ...uint64) []*raftpb.Entry {
 		var es []*raftpb.Entry
@@ -239,10 +237,10 @@ func TestOverwrittenEntries(t *testing.T) {
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	l := d.Log.Value
 	if !cluster.Equal(d.ClusterID, cluster.Is(cluster.ID(9))) || !cluster.Equal(d.MemberID, cluster.Is(cluster.ID(7))) {
-		t.Errorf("IDs %+v %+v", d.ClusterID, d.MemberID)
+		t.Errorf("got IDs %+v and %+v, want 9 and 7", d.ClusterID, d.MemberID)
 	}
 	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.Term != 2 || l.Commit != 3 || !l.Whole {
-		t.Errorf("overwritten: %+v", l)
+		t.Errorf("overwritten: got %+v, want entries 1 to 4, ending in term 2", l)
 	}
 	own := must(wal.OpenForRead(zap.NewNop(), walOf(dir), &walpb.Snapshot{}))(t)
 	if _, _, es, err := own.ReadAll(); err != nil || uint64(len(es)) != l.LastIndex || es[2].GetTerm() != 2 {
@@ -253,7 +251,7 @@ func TestOverwrittenEntries(t *testing.T) {
 	}
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
 	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.SnapshotIndex != 0 || !l.Whole {
-		t.Errorf("behind a leader's snapshot that was not committed: %+v", l)
+		t.Errorf("uncommitted snapshot: got %+v, want entries 1 to 4", l)
 	}
 	save(3, 100, nil)
 	if err := w.Sync(); err != nil {
@@ -261,17 +259,17 @@ func TestOverwrittenEntries(t *testing.T) {
 	}
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
 	if l.FirstIndex != 0 || l.LastIndex != 100 || l.LastTerm != 3 || l.SnapshotIndex != 100 || !l.Whole {
-		t.Errorf("behind a leader's snapshot: %+v", l)
+		t.Errorf("committed snapshot: got %+v, want no entries and last index 100", l)
 	}
 	save(3, 101, entries(3, 101, 102))
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
 	if l.FirstIndex != 101 || l.LastIndex != 102 || !l.Whole {
-		t.Errorf("after a leader's snapshot: %+v", l)
+		t.Errorf("after the snapshot: got %+v, want entries 101 to 102", l)
 	}
 	save(3, 101, entries(3, 110))
 	d = must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if d.Log.Value.Whole || d.Log.Value.LastIndex != 102 {
-		t.Errorf("with a gap: %+v", d.Log.Value)
+		t.Errorf("with a gap: got %+v, want a damaged WAL that ends at 102", d.Log.Value)
 	}
 	w.Close()
 }

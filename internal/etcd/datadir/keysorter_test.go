@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestKeySorter: keys come in their order, however little of them fits in
-// memory, each with its place.
+// TestKeySorter checks that locations are returned in key order, with any memory limit.
 func TestKeySorter(t *testing.T) {
 	for _, limit := range []int{1, 100, 5000, 1 << 20} {
 		random := rand.New(rand.NewPCG(1, uint64(limit)))
@@ -28,7 +27,7 @@ func TestKeySorter(t *testing.T) {
 		}
 		s.close()
 		if len(got) != 500 || !slices.IsSorted(got) || slices.Contains(got, "") {
-			t.Errorf("with %d bytes: %d keys, sorted %v", limit, len(got), slices.IsSorted(got))
+			t.Errorf("limit %d: got %d keys, sorted = %v; want 500 sorted keys", limit, len(got), slices.IsSorted(got))
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 
 func born() time.Time { return time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC) }
 
-// stream gives objects as they stand there.
+// stream returns a Stream of the objects in the given order.
 func stream(objects ...objectdiff.Object) objectdiff.Stream {
 	return func(_ context.Context, visit func(objectdiff.Object) error) error {
 		for _, o := range objects {
@@ -83,11 +83,11 @@ func TestWhatWorkloadsTell(t *testing.T) {
 		t.Errorf("%v\n%s", err, text.String())
 	}
 	if same := compare(t, stream(deployment(t, 3, "web:1")), stream(deployment(t, 3, "web:2"))); !same[0].SameSpec {
-		t.Error("the same generation, and yet another spec")
+		t.Error("same generation: got SameSpec = false, want true")
 	}
 }
 
-// What Kubernetes writes by itself is told apart from what somebody has to make good.
+// Changes that Kubernetes makes on its own are distinguished from those that need restoring.
 func TestRoutine(t *testing.T) {
 	pod := func(owners string) string {
 		return `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"p","ownerReferences":[` + owners + `]}}`
@@ -102,28 +102,28 @@ func TestRoutine(t *testing.T) {
 		return nil
 	})
 	if err != nil || sum.Routine != 4 || sum.Created != 6 {
-		t.Errorf("%+v, %v", sum, err)
+		t.Errorf("got %+v, %v; want 6 created, 4 of them routine", sum, err)
 	}
 	if got := compare(t, stream(deployment(t, 3, "web:1")), stream(deployment(t, 3, "web:1", "x"))); !got[0].Routine {
-		t.Error("a change of the status alone is no routine")
+		t.Error("status change: got Routine = false, want true")
 	}
 	labelled := func(label string) objectdiff.Stream {
 		return stream(object("/registry/example.org/things/t", `{"apiVersion":"example.org/v1","kind":"Thing","metadata":{"name":"t","generation":3,"labels":{"team":"`+label+`"}}}`, 1))
 	}
 	if got := compare(t, labelled("a"), labelled("b")); !got[0].SameSpec || got[0].Routine {
-		t.Errorf("somebody set a label: %+v", got[0])
+		t.Errorf("label change: got %+v, want the same spec but not routine", got[0])
 	}
 }
 
-// A tarball of Velero knows no revisions: that is no difference.
+// A Velero archive has no revisions, which must not count as a difference.
 func TestWithoutRevisions(t *testing.T) {
 	o := object("/registry/configmaps/shop/c", "same", 7)
 	if got := compare(t, stream(o), stream(objectdiff.Object{Key: o.Key, Value: o.Value})); len(got) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got changes %+v, want none", got)
 	}
 }
 
-// What cannot be opened on one side is no change if nobody wrote it.
+// An object that cannot be decrypted on one side is unchanged if its revision is the same.
 func TestUnreadableObjects(t *testing.T) {
 	closed := func(key string, revision int64) objectdiff.Object {
 		o := object(key, "", revision)
@@ -133,7 +133,7 @@ func TestUnreadableObjects(t *testing.T) {
 	got := compare(t, stream(closed("/registry/secrets/a/same", 5), closed("/registry/secrets/a/written", 5)),
 		stream(object("/registry/secrets/a/same", "k8s:enc:aescbc:v1:key1:x", 5), closed("/registry/secrets/a/written", 6)))
 	if len(got) != 1 || got[0].Name != "written" || got[0].B.Unreadable != "no key opens it" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want only the rewritten secret", got)
 	}
 }
 
@@ -156,13 +156,13 @@ func TestTextMarksOnlyRecreatedObjects(t *testing.T) {
 		after.CreateRevision = created
 		var text strings.Builder
 		err := objectdiff.NewText(&text).Change(compare(t, stream(deployment(t, 1, "web:1")), stream(after))[0])
-		if err != nil || strings.Contains(text.String(), "created anew") != want {
+		if err != nil || strings.Contains(text.String(), "recreated") != want {
 			t.Errorf("created at revision %d: got %q, %v", created, text.String(), err)
 		}
 	}
 }
 
-// A stream that breaks off or is out of order must not make objects look deleted.
+// A stream that fails or is out of order must not make objects look deleted.
 func TestBrokenStreams(t *testing.T) {
 	whole := stream(object("a", "", 1), object("b", "", 1), object("c", "", 1))
 	broken := func(ctx context.Context, visit func(objectdiff.Object) error) error {
@@ -183,16 +183,16 @@ func TestBrokenStreams(t *testing.T) {
 			return nil
 		})
 		if err == nil || err.Error() != tt.want || deleted > 0 {
-			t.Errorf("%s: %d deleted, %v", tt.name, deleted, err)
+			t.Errorf("%s: got %d deleted, %v; want none and %q", tt.name, deleted, err, tt.want)
 		}
 	}
 	stop := errors.New("enough")
 	if _, err := objectdiff.Compare(t.Context(), whole, stream(), func(objectdiff.Change) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("an error of visit: %v", err)
+		t.Errorf("got %v, want the callback's error", err)
 	}
 }
 
-// A name or an image may be a formula: in a spreadsheet it has to stay what it is.
+// A name or an image that looks like a formula must not be evaluated by a spreadsheet.
 func TestSpreadsheet(t *testing.T) {
 	var out bytes.Buffer
 	w := objectdiff.NewCSV(&out)
@@ -221,6 +221,6 @@ func TestSpreadsheet(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if l := fmt.Sprint(lines[1]); l != "[created   web:1    false false  web:1  7   ]" {
-		t.Errorf("%s", l)
+		t.Errorf("unexpected first row %s", l)
 	}
 }

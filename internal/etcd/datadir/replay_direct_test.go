@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// TestQuickIsTheApplier applies the same random requests with and without the
-// quick way and compares the dbs byte for byte of content.
+// TestDirectApplyMatchesApplier applies the same random requests with and without applyDirect, and
+// compares the contents of the dbs.
 func TestQuickIsTheApplier(t *testing.T) {
 	for seed := range uint64(4) {
 		var dbs [2]map[string]string
@@ -44,15 +44,15 @@ func TestQuickIsTheApplier(t *testing.T) {
 			dbs[i] = contentOfDB(t, path)
 		}
 		if diff := cmp.Diff(dbs[1], dbs[0]); diff != "" {
-			t.Errorf("seed %d: the quick way differs: %s", seed, diff)
+			t.Errorf("seed %d: the dbs differ (-applier +direct): %s", seed, diff)
 		}
 		if quick[0] < 500 || quick[0] > 2500 || quick[1] != 0 {
-			t.Errorf("seed %d: %v requests went the quick way: the test proves nothing", seed, quick)
+			t.Errorf("seed %d: %v requests were applied directly: the test proves nothing", seed, quick)
 		}
 	}
 }
 
-// anyRequest makes what the quick way takes and what it must leave alone.
+// anyRequest returns a random request, which applyDirect may or may not be able to handle.
 func anyRequest(random *rand.Rand, n int) *pb.InternalRaftRequest {
 	req := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: uint64(n + 1)}}
 	key := func() []byte { return fmt.Appendf(nil, "k%02d", random.IntN(40)) }
@@ -124,7 +124,7 @@ func anyTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, rem
 		case 0:
 			r := &pb.RangeRequest{Key: key()}
 			if random.IntN(4) == 0 {
-				r.Revision = int64(random.IntN(2000)) // may be compacted or to come
+				r.Revision = int64(random.IntN(2000)) // may be compacted or in the future
 			}
 			return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: r}}
 		case 1:
@@ -135,7 +135,7 @@ func anyTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, rem
 			}
 		}
 		p := put()
-		p.Key = fmt.Appendf(nil, "t%d-%d-%d", depth, i, random.IntN(9)) // a transaction puts a key once
+		p.Key = fmt.Appendf(nil, "t%d-%d-%d", depth, i, random.IntN(9)) // a transaction may put each key only once
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: p}}
 	}
 	for i := range random.IntN(3) {

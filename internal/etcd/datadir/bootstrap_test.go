@@ -12,8 +12,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// layOut writes a data dir with a db, nil for none, and a log.
-func layOut(t *testing.T, db, log []byte) Source {
+// writeSource writes a db and a one-segment WAL. A nil argument omits that file.
+func writeSource(t *testing.T, db, log []byte) Source {
 	t.Helper()
 	s := Source{DB: filepath.Join(t.TempDir(), "member", "snap", "db"), WALDir: filepath.Join(t.TempDir(), "member", "wal")}
 	for path, b := range map[string][]byte{s.DB: db, filepath.Join(s.WALDir, "0000000000000000-0000000000000000.wal"): log} {
@@ -30,14 +30,14 @@ func layOut(t *testing.T, db, log []byte) Source {
 	return s
 }
 
-// TestLogAlone: whatever has become of a db, a log that goes back to the first
-// entry gives what both gave together.
+// TestSalvageFromWALAlone checks that, however the db is broken, a WAL that starts at the first
+// entry yields the same result as the intact db and WAL together.
 func TestLogAlone(t *testing.T) {
 	for version := range seeds(t, ".db") {
 		db, log := seeds(t, ".db")[version], seeds(t, ".wal")[version]
-		want, err := Salvage(t.Context(), layOut(t, db, log), filepath.Join(t.TempDir(), "x"), nil)
+		want, err := Salvage(t.Context(), writeSource(t, db, log), filepath.Join(t.TempDir(), "x"), nil)
 		if err != nil || want.LogAlone != "" {
-			t.Fatalf("%+v %v", want, err)
+			t.Fatalf("Salvage = %+v, %v; want it to use the db", want, err)
 		}
 		broken := append([]byte(nil), db...)
 		clear(broken[2*4096 : len(broken)-4096])
@@ -45,26 +45,26 @@ func TestLogAlone(t *testing.T) {
 			"zeros": make([]byte, len(db)), "missing": nil, "empty": {}, "cut off": db[:len(db)/2], "another file": []byte("# a text\n"), "damaged": broken,
 			"log for a db": log,
 		} {
-			s := layOut(t, b, log)
+			s := writeSource(t, b, log)
 			got, err := Salvage(t.Context(), s, filepath.Join(t.TempDir(), "x"), nil)
 			if err != nil || got.LogAlone == "" {
-				t.Errorf("%s: %+v %v", name, got, err)
+				t.Errorf("%s: got %+v, %v; want a salvage from the WAL alone", name, got, err)
 				continue
 			}
 			if got.Content != want.Content || got.Revision != want.Revision || got.LastIndex != want.LastIndex || got.LastTerm != want.LastTerm {
 				t.Errorf("%s: %+v, want %+v", name, got, want)
 			}
 			if _, err := Salvage(t.Context(), Source{DB: s.DB}, filepath.Join(t.TempDir(), "x"), nil); err == nil {
-				t.Errorf("%s: salvaged without its log", name)
+				t.Errorf("%s: Salvage without the WAL succeeded, want an error", name)
 			}
 		}
 	}
 }
 
-// TestLogOfARestore: a restored member's log begins with the first entry too, but
-// its data came with the db.
+// TestRestoredWALIsNotSalvagedAlone checks that a restored member's WAL is not enough on its own.
+// It also starts at entry 1, but the restored data is only in the db.
 func TestLogOfARestore(t *testing.T) {
-	s := layOut(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
+	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 	dir := filepath.Join(t.TempDir(), "m")
 	if _, err := Restore(t.Context(), RestoreOptions{Source: s.DB, SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: dir}},
 		InitialCluster: "m=http://127.0.0.1:1", Token: "t"}, nil); err != nil {
@@ -79,15 +79,14 @@ func TestLogOfARestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r, err := Salvage(t.Context(), restored, filepath.Join(t.TempDir(), "x"), nil); err == nil || !strings.Contains(err.Error(), "no such file") {
-		t.Errorf("made from a log that lacks the restored data: %+v %v", r, err)
+		t.Errorf("got %+v, %v; want an error about the missing db", r, err)
 	}
 	if d, err := Inspect(t.Context(), dir, ""); err != nil || !d.Log.OK || d.Log.Value.FromBirth {
-		t.Errorf("%+v %v", d.Log, err)
+		t.Errorf("got WAL %+v, %v; want FromBirth = false", d.Log, err)
 	}
 }
 
-// appendTerm adds an entry of a leader that was elected, to the log of a restored
-// member.
+// appendTerm appends the entry of a newly elected leader to a restored member's WAL.
 func appendTerm(t *testing.T, dir string, term uint64) {
 	t.Helper()
 	w, err := wal.Open(zap.NewNop(), dir, &walpb.Snapshot{Index: new(uint64(1)), Term: new(firstTerm)})

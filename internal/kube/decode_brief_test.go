@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// aPod is a stored pod with everything that a glimpse reads, and much else.
-func aPod(t testing.TB) []byte {
+// storedTestPod returns a stored Pod with every field that DecodeBrief reads, and many others.
+func storedTestPod(t testing.TB) []byte {
 	t.Helper()
 	c, err := NewCodec()
 	if err != nil {
@@ -30,8 +30,8 @@ func aPod(t testing.TB) []byte {
 	return b
 }
 
-// agree holds a glimpse against the whole reading of the same value.
-func agree(t *testing.T, value []byte) {
+// expectBriefMatchesFull compares DecodeBrief with Decode on the same value.
+func expectBriefMatchesFull(t *testing.T, value []byte) {
 	t.Helper()
 	full, err := Decode("/registry/pods/default/web", value)
 	if err != nil {
@@ -39,31 +39,31 @@ func agree(t *testing.T, value []byte) {
 	}
 	o, err := Glimpse("/registry/pods/default/web", value, true)
 	if err != nil {
-		t.Fatalf("what can be read in full cannot be glimpsed at: %v", err)
+		t.Fatalf("Decode succeeded, but DecodeBrief failed: %v", err)
 	}
 	if o.Kind != full.Kind || o.Group != full.Group || o.Version != full.Version || o.UID != full.UID || o.Deleting != full.Deleting || !slices.Equal(o.Owners, full.Owners) || !maps.Equal(o.Labels, full.Labels) {
-		t.Errorf("a glimpse gives %+v, the whole %+v", o, full)
+		t.Errorf("DecodeBrief = %+v, want the same fields as %+v", o, full)
 	}
 }
 
 func TestGlimpse(t *testing.T) {
-	b := aPod(t)
-	agree(t, b)
+	b := storedTestPod(t)
+	expectBriefMatchesFull(t, b)
 	if o, err := Glimpse("/registry/pods/default/web", b, false); err != nil || o.Labels != nil || o.UID != "uid-1" || !o.Deleting || len(o.Owners) != 2 {
-		t.Errorf("%+v %v", o, err)
+		t.Errorf("got %+v, %v; want UID, deletion flag and owners, but no labels", o, err)
 	}
 	if node, runs, err := PodNode(b); err != nil || node != "node-1" || runs {
-		t.Errorf("%s %v %v", node, runs, err)
+		t.Errorf("PodNode = %s, %v, %v; want node-1 and false", node, runs, err)
 	}
 	for _, broken := range [][]byte{b[:len(b)/2], []byte(prefixProtobuf), []byte(prefixProtobuf + "\xff\xff")} {
 		if _, err := Glimpse("/registry/pods/default/web", broken, true); err == nil {
-			t.Errorf("%q is no object", broken[:min(len(broken), 20)])
+			t.Errorf("%q: got no error, want one", broken[:min(len(broken), 20)])
 		}
 	}
 }
 
 func FuzzGlimpse(f *testing.F) {
-	f.Add(aPod(f))
+	f.Add(storedTestPod(f))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		_, _ = Glimpse("/registry/pods/default/web", value, true)
 		_, _, _ = PodNode(value)

@@ -17,9 +17,9 @@ func TestOnlyWritesComeBackToABusyServer(t *testing.T) {
 	defer s.Close()
 	c := &Client{url: s.URL, http: s.Client()}
 	if _, err := c.Do(t.Context(), http.MethodPost, "/", nil, nil); err != nil {
-		t.Errorf("a write: %v", err)
+		t.Errorf("write: got %v, want it retried successfully", err)
 	}
 	if _, err := c.Do(t.Context(), http.MethodGet, "/", nil, nil); !Answered(err, http.StatusTooManyRequests) {
-		t.Errorf("a read: %v", err)
+		t.Errorf("read: got %v, want status 429", err)
 	}
 }

@@ -2,14 +2,14 @@ package datadir
 
 import "context"
 
-// EntryPlace is where an entry lies in a log, for tests that damage it.
+// EntryLocation is the position of an entry in a WAL, for tests that damage it.
 type EntryPlace struct {
 	Index, Term uint64
 	File        string
 	From, To    int64
 }
 
-// EntryPlaces lists the entries of a healthy log.
+// EntryLocations returns the locations of the entries in an intact WAL.
 func EntryPlaces(ctx context.Context, walDir string) ([]EntryPlace, error) {
 	l, err := readWAL(ctx, walDir, false)
 	if err != nil {

@@ -16,10 +16,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// chronicle writes a db of n revisions of random keys, as etcd would, and a few
-// records that no etcd would write. It is for tests of what does not fit in
-// memory: it makes a million records in a second.
-func chronicle(t testing.TB, path string, n, keys int, wrong bool) {
+// writeLargeDB writes a db with n revisions of random keys, at about a million records per second.
+// If wrong is set, it includes a few invalid records and omits a lease.
+func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 	t.Helper()
 	f, err := os.Create(path)
 	if err != nil {
@@ -31,7 +30,7 @@ func chronicle(t testing.TB, path string, n, keys int, wrong bool) {
 	random := rand.New(rand.NewPCG(5, uint64(n)))
 	last := make([]keyState, keys)
 	for rev := int64(2); rev < int64(n)+2; rev++ {
-		k := int(rev) - 2 // every key once, then any
+		k := int(rev) - 2 // every key once, then random ones
 		if k >= keys {
 			k = random.IntN(keys)
 		}
@@ -78,10 +77,10 @@ func chronicle(t testing.TB, path string, n, keys int, wrong bool) {
 	}
 }
 
-// TestTallyInFile: what does not fit in memory is judged as what does.
+// TestSpilledCheckMatchesInMemory checks that spilling to disk does not change the result of a check.
 func TestTallyInFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
-	chronicle(t, path, 30_000, 5_000, true)
+	writeLargeDB(t, path, 30_000, 5_000, true)
 	p, err := openPages(path)
 	if err != nil {
 		t.Fatal(err)
@@ -111,13 +110,13 @@ func TestTallyInFile(t *testing.T) {
 	for _, slots := range []int{1, 3_000, 6_000} {
 		got, also, boundAlso := judge(slots)
 		if got.checker.keys.disk == nil {
-			t.Errorf("%d slots: nothing went to a file: the test proves nothing", slots)
+			t.Errorf("%d slots: nothing was spilled: the test proves nothing", slots)
 		}
 		if diff := cmp.Diff(said, also) + cmp.Diff(bound, boundAlso); diff != "" {
 			t.Errorf("%d slots: %s", slots, diff)
 		}
 		if got.keys != want.keys || got.records != want.records || got.checker.orphans != want.checker.orphans {
-			t.Errorf("%d slots: %d keys, %d records, %d orphans", slots, got.keys, got.records, got.checker.orphans)
+			t.Errorf("%d slots: got %d keys, %d records, %d orphans; want %d, %d, %d", slots, got.keys, got.records, got.checker.orphans, want.keys, want.records, want.checker.orphans)
 		}
 		for k := range 5_100 { // some do not exist
 			key := fmt.Appendf(nil, "k%d", k)
@@ -128,14 +127,14 @@ func TestTallyInFile(t *testing.T) {
 				t.Fatalf("%d slots: %s is %+v and %+v, want %+v", slots, key, b, *c, a)
 			}
 		}
-		sheds(t, got.checker.keys)
+		exerciseSpilledTable(t, got.checker.keys)
 		got.checker.close()
-		sameSurvey(t, p, slots)
+		expectSameLiveIndex(t, p, slots)
 	}
 }
 
-// sheds changes an index in a file again and again, and adds to it.
-func sheds(t *testing.T, table *keyTable[keyState]) {
+// exerciseSpilledTable repeatedly updates and inserts keys in a table that has spilled to disk.
+func exerciseSpilledTable(t *testing.T, table *keyTable[keyState]) {
 	t.Helper()
 	table.limit = 4096
 	want := map[string]int64{}
@@ -159,8 +158,8 @@ func sheds(t *testing.T, table *keyTable[keyState]) {
 	}
 }
 
-// sameSurvey: what is live is the same, wherever the keys are.
-func sameSurvey(t *testing.T, p *pageFile, slots int) {
+// expectSameLiveIndex checks that spilling does not change which records are live.
+func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
 	t.Helper()
 	all, err := p.buckets(t.Context())
 	if err != nil {
@@ -181,21 +180,20 @@ func sameSurvey(t *testing.T, p *pageFile, slots int) {
 			t.Fatal(err)
 		}
 		if found.file == nil && at == 0 {
-			t.Errorf("%d slots: nothing went to a file: the test proves nothing", slots)
+			t.Errorf("%d slots: nothing was spilled: the test proves nothing", slots)
 		}
 		if s.keys != want.keys || s.bytes != want.bytes || s.records != want.records || want.keys < 1000 {
 			t.Errorf("%d slots at %d: %d keys of %d bytes, want %d of %d", slots, at, s.keys, s.bytes, want.keys, want.bytes)
 		}
 		for i := range want.records {
 			if s.isLive(i) != want.isLive(i) {
-				t.Fatalf("%d slots at %d: record %d", slots, at, i)
+				t.Fatalf("%d slots at %d: liveness of record %d differs", slots, at, i)
 			}
 		}
 	}
 }
 
-// TestRunOfEntries holds the packed entries of a log against plain ones, with
-// what is overwritten.
+// TestEntryRun compares an entryRun with a plain slice of entries, including truncation.
 func TestRunOfEntries(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
 	r := entryRun{base: 41}

@@ -115,7 +115,7 @@ func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 		return err
 	}
 	if len(damage) > 0 {
-		return i18n.Errorf("found %d defects, the first at byte %d: %s", len(damage), damage[0].Offset, damage[0].WhatText)
+		return i18n.Errorf("found %s, the first at byte %d: %s", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
 	live.buckets = db.checked.buckets
 	if err := live.finish(ctx); err != nil {

@@ -26,8 +26,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// altered is the source with other records in its small buckets, by bbolt, with
-// a trailer that fits; a nil value deletes.
+// altered returns a copy of the snapshot with changed records in its small buckets and a valid
+// trailer. A nil value deletes a record.
 func (c crashed) altered(t *testing.T, change map[string]map[string][]byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "altered.db")
@@ -59,12 +59,12 @@ func (c crashed) altered(t *testing.T, change map[string]map[string][]byte) stri
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	reseal(t, path)
+	appendTrailer(t, path)
 	return path
 }
 
-// reseal gives a db that has no trailer the one that fits.
-func reseal(t *testing.T, path string) {
+// appendTrailer appends a valid trailer to a db that has none.
+func appendTrailer(t *testing.T, path string) {
 	t.Helper()
 	edit(t, path, func(b []byte) []byte {
 		sum := sha256.Sum256(b)
@@ -77,10 +77,9 @@ func asJSON(t *testing.T, v any) []byte {
 	return must(json.Marshal(v))(t)
 }
 
-// oldLife is what a snapshot can carry of the cluster that it was taken from:
-// a learner, a removed member, an alarm, a pending downgrade, an old ConfState,
-// versions.
-func oldLife(t *testing.T) map[string]map[string][]byte {
+// oldClusterState returns the state that a snapshot can carry over from its cluster: a learner, a
+// removed member, an alarm, a pending downgrade, a ConfState and versions.
+func oldClusterState(t *testing.T) map[string]map[string][]byte {
 	t.Helper()
 	alarm := must(proto.Marshal(&etcdserverpb.AlarmMember{MemberID: 7, Alarm: etcdserverpb.AlarmType_CORRUPT}))(t)
 	return map[string]map[string][]byte{
@@ -94,10 +93,10 @@ func oldLife(t *testing.T) map[string]map[string][]byte {
 	}
 }
 
-// oldLifeIsLeft: nothing of the old cluster comes back, whatever it is written
-// for and whoever wrote it; what belongs to the data does.
-func (c crashed) oldLifeIsLeft(t *testing.T) {
-	source := c.altered(t, oldLife(t))
+// restoreDropsOldState checks that, for every target, a restore drops the old cluster's state but
+// keeps leases, users and roles.
+func (c crashed) restoreDropsOldState(t *testing.T) {
+	source := c.altered(t, oldClusterState(t))
 	was := buckets(t, source)
 	if s := must(datadir.InspectSnapshot(t.Context(), source))(t); len(s.DB.Value.Alarms) != 1 || len(s.DB.Value.RemovedMembers) != 1 || s.Trailer != cluster.TrailerGood {
 		t.Fatalf("%+v: the test proves nothing", s)
@@ -125,7 +124,7 @@ func (c crashed) oldLifeIsLeft(t *testing.T) {
 				t.Errorf("%s: ConfState %s", name, conf)
 			}
 			if index := binary.BigEndian.Uint64([]byte(now["meta"]["consistent_index"])); index != 1 {
-				t.Errorf("%s: consistent index %d: etcd would pass over the entries up to there", name, index)
+				t.Errorf("%s: consistent index %d, want 1: etcd would skip the entries up to it", name, index)
 			}
 			for _, b := range []string{"lease", "auth", "authUsers", "authRoles"} {
 				if diff := cmp.Diff(was[b], now[b]); diff != "" || b == "authUsers" && len(was[b]) == 0 {
@@ -136,11 +135,11 @@ func (c crashed) oldLifeIsLeft(t *testing.T) {
 	}
 }
 
-// goodTrailer: a digest proves that a file is what was streamed, not that what
-// was streamed is sound.
+// goodTrailer checks that damage is found despite a valid trailer, which proves only that the file
+// is what etcd streamed.
 func (c crashed) goodTrailer(t *testing.T) {
 	whole := must(os.ReadFile(c.saved))(t)
-	at := c.used(t, whole, " xxxxxxxx")
+	at := c.findInUsedPage(t, whole, " xxxxxxxx")
 	size := int(binary.NativeEndian.Uint32(whole[24:]))
 	leaf := keyLeaf(t, whole[:len(whole)-32], size)
 	for name, x := range map[string]struct {
@@ -161,16 +160,16 @@ func (c crashed) goodTrailer(t *testing.T) {
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		reseal(t, path)
+		appendTrailer(t, path)
 		r := check(t, path, datadir.L3)
-		if r.Passed || r.Trailer != cluster.TrailerGood || !strings.Contains(failed(r), x.fails) || strings.Contains(failed(r), "L1") {
-			t.Errorf("%s: failed %q, trailer %s", name, failed(r), r.Trailer)
+		if r.Passed || r.Trailer != cluster.TrailerGood || !strings.Contains(failedLevels(r), x.fails) || strings.Contains(failedLevels(r), "L1") {
+			t.Errorf("%s: got failed levels %q and trailer %s, want %s to fail with a good trailer", name, failedLevels(r), r.Trailer, x.fails)
 		}
 	}
 }
 
-// tornCopy: a db that was copied while etcd wrote it has pages of two moments.
-// Whatever the cut, it is found, or the file is a true state.
+// tornCopy simulates copying a db while etcd writes to it, which mixes pages from two points in
+// time. Each copy must either fail the check or be a real state of the db.
 func (c crashed) tornCopy(t *testing.T) {
 	early, late := must(os.ReadFile(dbOf(c.dir)))(t), must(os.ReadFile(dbOf(c.stopped)))(t)
 	path := filepath.Join(t.TempDir(), "torn.db")
@@ -191,18 +190,18 @@ func (c crashed) tornCopy(t *testing.T) {
 			}
 			got := must(datadir.ContentOf(t.Context(), path, 0))(t)
 			if want := must(datadir.ContentOf(t.Context(), dbOf(c.stopped), got.Revision))(t); got != want {
-				t.Errorf("cut at %d: passes with %+v, which is no state of it: %+v", cut, got, want)
+				t.Errorf("cut at %d: passes with %+v, which the db never contained; want %+v", cut, got, want)
 			}
 			sound++
 		}
 	}
 	if found < 10 {
-		t.Errorf("%d torn copies found, %d true: the test proves nothing", found, sound)
+		t.Errorf("%d torn copies found, %d valid: the test proves nothing", found, sound)
 	}
 }
 
-// leftovers: what etcd and people leave in a data dir is neither damage nor
-// data, and nothing is written over it.
+// leftovers checks that stray files from etcd or operators count as neither damage nor data, and
+// are never overwritten.
 func (c crashed) leftovers(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	for _, name := range []string{"member/snap/db.tmp.123", "member/snap/tmp456", "member/snap/00000000000000ff.snap.db",
@@ -213,31 +212,30 @@ func (c crashed) leftovers(t *testing.T) {
 	}
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
 	if len(d.Damage) > 0 || !d.Log.Value.Whole || d.Log.Value.LastIndex != c.status.RaftIndex {
-		t.Errorf("%+v", d)
+		t.Errorf("got %+v, want an intact data dir", d)
 	}
 	before := treeState(t, dir)
-	if r := c.partly(t, dir); r.Content != c.live {
-		t.Errorf("%+v", r.Content)
+	if r := c.salvagePrefix(t, dir); r.Content != c.live {
+		t.Errorf("got content %+v, want %+v", r.Content, c.live)
 	}
 	if _, err := datadir.Restore(t.Context(), options(c.saved, dir), nil); err == nil || !strings.Contains(err.Error(), "aside first") {
-		t.Errorf("a restore over it: %v", err)
+		t.Errorf("restore over the data dir: got %v, want a request to move it aside", err)
 	}
 	if diff := cmp.Diff(before, treeState(t, dir)); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// grown: a member's db is longer than its last page, and holds what older
-// transactions left there; an image ends with its pages.
+// grown checks that stale data after a db's last page is not damage, and is not copied into the image.
 func (c crashed) grown(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	edit(t, dbOf(dir), func(b []byte) []byte { return append(b, bytes.Repeat(b[4096:8192], 40)...) })
 	if d := must(datadir.Inspect(t.Context(), dir, ""))(t); len(d.Damage) > 0 {
-		t.Errorf("%+v", d.Damage)
+		t.Errorf("got damage %+v, want none", d.Damage)
 	}
 	r := must(datadir.Salvage(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)
 	if r.Content != c.live {
-		t.Errorf("%+v", r.Content)
+		t.Errorf("got content %+v, want %+v", r.Content, c.live)
 	}
 	b := must(os.ReadFile(r.Image))(t)
 	metas := [2]uint64{}
@@ -249,12 +247,12 @@ func (c crashed) grown(t *testing.T) {
 		metas[i] = binary.NativeEndian.Uint64(at[16:])
 	}
 	if metas[0] != metas[1] {
-		t.Errorf("the metas name different roots: %v", metas)
+		t.Errorf("the meta pages have different roots: %v", metas)
 	}
 }
 
-// storedFreelist: a db whose list of free pages is stored, which etcd's are not,
-// is read with it, and a page that is both free and used is found.
+// storedFreelist checks a db that stores its freelist, which etcd normally does not. A page that is
+// both free and in use must be detected.
 func (c crashed) storedFreelist(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	copyFile(t, dbOf(c.stopped), path)
@@ -268,8 +266,8 @@ func (c crashed) storedFreelist(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if r := check(t, path, datadir.L2); failed(r) != "L1" { // it has no trailer
-		t.Fatalf("%+v", r)
+	if r := check(t, path, datadir.L2); failedLevels(r) != "L1" { // it has no trailer
+		t.Fatalf("got %+v, want only L1 to fail", r)
 	}
 	edit(t, path, func(b []byte) []byte {
 		meta := b[16:]
@@ -278,18 +276,18 @@ func (c crashed) storedFreelist(t *testing.T) {
 		}
 		list, root := binary.NativeEndian.Uint64(meta[32:]), binary.NativeEndian.Uint64(meta[16:])
 		if list == ^uint64(0) || binary.NativeEndian.Uint16(b[list*4096+10:]) == 0 {
-			t.Fatal("no list of free pages: the test proves nothing")
+			t.Fatal("no freelist: the test proves nothing")
 		}
 		binary.NativeEndian.PutUint64(b[list*4096+16:], root)
 		return b
 	})
 	r := check(t, path, datadir.L2)
-	if !strings.Contains(failed(r), "L2") || !strings.Contains(fmt.Sprint(r.Rungs), "in use and in the list of free pages") {
-		t.Errorf("%+v", r)
+	if !strings.Contains(failedLevels(r), "L2") || !strings.Contains(fmt.Sprint(r.Rungs), "in use and in the freelist") {
+		t.Errorf("got %+v, want L2 to report a page that is both used and free", r)
 	}
 }
 
-// inconsistent: leases and users that contradict the keys and roles are told.
+// inconsistent checks that references to missing leases, roles and users are reported.
 func (c crashed) inconsistent(t *testing.T) {
 	gone := map[string][]byte{}
 	for lease := range buckets(t, c.saved)["lease"] {
@@ -297,19 +295,19 @@ func (c crashed) inconsistent(t *testing.T) {
 	}
 	user := must(proto.Marshal(&authpb.User{Name: []byte("u"), Roles: []string{"nowhere"}}))(t)
 	for says, change := range map[string]map[string]map[string][]byte{
-		"live keys are bound to leases that do not exist": {"lease": gone},
-		"which does not exist":                            {"authUsers": {"u": user}},
-		"nobody could administer it":                      {"auth": {"authEnabled": {1}}},
+		"live keys are attached to leases that do not exist": {"lease": gone},
+		"which does not exist":                               {"authUsers": {"u": user}},
+		"cannot be administered":                             {"auth": {"authEnabled": {1}}},
 	} {
 		r := check(t, c.altered(t, change), datadir.L3)
-		if failed(r) != "L3" || !strings.Contains(fmt.Sprint(r.Rungs), says) {
-			t.Errorf("%s: failed %q: %+v", says, failed(r), r.Rungs)
+		if failedLevels(r) != "L3" || !strings.Contains(fmt.Sprint(r.Rungs), says) {
+			t.Errorf("want L3 to report %q, got failed levels %q: %+v", says, failedLevels(r), r.Rungs)
 		}
 	}
 }
 
-// olderDB: a db from before the log's snapshot was put into a data dir. A check
-// says so before etcd does; a salvage has everything all the same.
+// olderDB checks a db that is older than the WAL's snapshot. Check must report it before etcd
+// would, and a salvage must still recover everything.
 func (c crashed) olderDB(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	w := must(wal.Open(zap.NewNop(), walOf(dir), &walpb.Snapshot{}))(t)
@@ -318,16 +316,16 @@ func (c crashed) olderDB(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := entries[len(entries)-1]
-	state.Commit = last.Index // etcd knows a snapshot by what is committed
+	state.Commit = last.Index // etcd ignores an uncommitted snapshot
 	err = errors.Join(w.Save(state, nil), w.SaveSnapshot(&walpb.Snapshot{Index: last.Index, Term: last.Term, ConfState: &raftpb.ConfState{Voters: []uint64{1}}}), w.Close())
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := must(datadir.Check(t.Context(), dir, datadir.CheckOptions{Level: datadir.L3}))(t)
-	if failed(r) != "L2" || !strings.Contains(fmt.Sprint(r.Rungs), "it is an older db") {
-		t.Errorf("failed %q: %+v", failed(r), r.Rungs)
+	if failedLevels(r) != "L2" || !strings.Contains(fmt.Sprint(r.Rungs), "an outdated db") {
+		t.Errorf("want L2 to report an outdated db, got failed levels %q: %+v", failedLevels(r), r.Rungs)
 	}
-	if got := c.partly(t, dir); got.Content != c.live {
-		t.Errorf("%+v", got.Content)
+	if got := c.salvagePrefix(t, dir); got.Content != c.live {
+		t.Errorf("got content %+v, want %+v", got.Content, c.live)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// failed lists the rungs that failed.
-func failed(r datadir.CheckReport) string {
+// failedLevels returns the names of the levels that failed.
+func failedLevels(r datadir.CheckReport) string {
 	var names []string
 	for _, x := range r.Rungs {
 		if x.State == datadir.RungFailed {
@@ -23,7 +23,7 @@ func failed(r datadir.CheckReport) string {
 	return strings.Join(names, " ")
 }
 
-// check judges values of the workload: all under /registry begin with a number.
+// check runs Check with a decoder for the workload, whose values under /registry start with a number.
 func check(t *testing.T, path string, level datadir.Level) datadir.CheckReport {
 	t.Helper()
 	return must(datadir.Check(t.Context(), path, datadir.CheckOptions{
@@ -37,15 +37,15 @@ func check(t *testing.T, path string, level datadir.Level) datadir.CheckReport {
 	}))(t)
 }
 
-// used finds text in a page that is in use; the first place may be in a page
-// that etcd has freed.
-func (c crashed) used(t *testing.T, whole []byte, text string) int {
+// findInUsedPage returns an offset of text in a page that is in use. The first match may be in a
+// freed page.
+func (c crashed) findInUsedPage(t *testing.T, whole []byte, text string) int {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "x")
 	for at := 0; ; at++ {
 		next := strings.Index(string(whole[at:]), text)
 		if next < 0 {
-			t.Fatalf("%q is in no page that is used", text)
+			t.Fatalf("%q not found in any used page", text)
 		}
 		at += next
 		b := slices.Clone(whole)
@@ -60,20 +60,21 @@ func (c crashed) used(t *testing.T, whole []byte, text string) int {
 	}
 }
 
-// ladder checks what is whole, and what etcdutl's status would let pass.
-func (c crashed) ladder(t *testing.T) {
+// checkLevels checks an intact snapshot, and then kinds of damage, including some that etcdutl's
+// status misses.
+func (c crashed) checkLevels(t *testing.T) {
 	root := t.TempDir()
 	before := treeState(t, filepath.Dir(c.saved))
 	r := check(t, c.saved, datadir.L4)
-	if failed(r) != "" || len(r.Rungs) != 5 || r.HashKV == nil || r.HashKV.Keys != r.Keys || r.Keys == 0 {
-		t.Errorf("whole: %+v", r)
+	if failedLevels(r) != "" || len(r.Rungs) != 5 || r.HashKV == nil || r.HashKV.Keys != r.Keys || r.Keys == 0 {
+		t.Errorf("intact snapshot: got %+v, want all five levels to pass", r)
 	}
 	if diff := cmp.Diff(before, treeState(t, filepath.Dir(c.saved))); diff != "" {
 		t.Errorf("the source changed: %s", diff)
 	}
 	whole := must(os.ReadFile(c.saved))(t)
 
-	first := c.used(t, whole, " xxxxxxxx")
+	first := c.findInUsedPage(t, whole, " xxxxxxxx")
 	for _, x := range []struct {
 		name, fails, says string
 		change            func(b []byte) []byte
@@ -85,7 +86,7 @@ func (c crashed) ladder(t *testing.T) {
 			}
 			return b
 		}},
-		{"cut in the middle", "L0", "needs", func(b []byte) []byte { return b[:len(b)/2] }},
+		{"cut in the middle", "L0", "truncated", func(b []byte) []byte { return b[:len(b)/2] }},
 		{"without its trailer", "L1", "missing", func(b []byte) []byte { return b[:len(b)-32] }},
 		{"second meta gone", "L1 L2", "meta page 1", func(b []byte) []byte { clear(b[4096:4200]); return b }},
 		{"no db", "L0", "text", func([]byte) []byte { return []byte("hello\n") }},
@@ -101,12 +102,12 @@ func (c crashed) ladder(t *testing.T) {
 				said += d.What + "\n"
 			}
 		}
-		if failed(r) != x.fails || !strings.Contains(said, x.says) || r.Passed || len(r.Rungs) != 5 {
-			t.Errorf("%s: failed %q and said %q; want %q and %q", x.name, failed(r), said, x.fails, x.says)
+		if failedLevels(r) != x.fails || !strings.Contains(said, x.says) || r.Passed || len(r.Rungs) != 5 {
+			t.Errorf("%s: got failed levels %q and damage %q; want %q and %q", x.name, failedLevels(r), said, x.fails, x.says)
 		}
 	}
 	other := must(datadir.Check(t.Context(), c.saved, datadir.CheckOptions{Level: datadir.L1, SHA256: strings.Repeat("0", 64)}))(t)
-	if failed(other) != "L1" {
-		t.Errorf("a swapped file: %+v", other)
+	if failedLevels(other) != "L1" {
+		t.Errorf("unexpected checksum: got %+v, want L1 to fail", other)
 	}
 }
