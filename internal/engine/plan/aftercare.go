@@ -10,16 +10,18 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// TaskCanary tries the way of a workload, and restarts what is in it.
+// TaskCanary tests that a workload can run on each node, and restarts components that block it.
 const TaskCanary Task = "canary"
 
-// Stale tells a plan that puts data under a Kubernetes which knew more, or may have.
+// RestoresOldData reports whether the plan rebuilds a Kubernetes cluster's etcd from data that
+// lacks, or may lack, writes that Kubernetes has already acted on.
 func (p Plan) Stale() bool {
-	behind := !p.Loss.NoneKnown() || !p.Loss.Proven && p.Source.Kind != diagnose.FromSurvivor
+	unprovenCopy := !p.Loss.Proven && p.Source.Kind != diagnose.FromSurvivor
+	behind := !p.Loss.NoneKnown() || unprovenCopy
 	return behind && p.Expect.BuiltBy != "" && len(p.Config.APIServers()) > 0
 }
 
-// Edits are those that the plan makes to objects, each once.
+// Edits returns the plan's object edits. An edit that is applied to every member is listed once.
 func (p Plan) Edits() (out []edit.Edit) {
 	for _, s := range p.Steps {
 		switch a := s.Action.(type) {
@@ -35,10 +37,10 @@ func (p Plan) Edits() (out []edit.Edit) {
 	return out
 }
 
-// recordPods keeps what is known of the pods that kubelets will end. No API server returns
-// before that.
+// recordPods saves the details of running pods that the restored data lacks, because kubelets will
+// terminate them. No API server is enabled before these steps have run.
 func (b *builder) recordPods() {
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		a := action.RecordPods{Out: b.caseFile(n.Host, "ended-pods.json")}
 		for _, w := range b.plan.Loss.Running {
 			if w.Host == n.Host {
@@ -46,20 +48,20 @@ func (b *builder) recordPods() {
 			}
 		}
 		if len(a.UIDs) > 0 {
-			b.disabledRest = append(b.disabledRest, b.addSpare(n.Host, n.Host, a))
+			b.beforeAPIServers = append(b.beforeAPIServers, b.addOptional(n.Host, n.Host, a))
 		}
 	}
 }
 
-// awaitQuarantine proves it on a host's API server, once that is ready.
+// awaitQuarantine waits until a host's API server, once it is ready, enforces the quarantine.
 func (b *builder) awaitQuarantine(host string, ready StepID) StepID {
 	if waves := b.choices.Quarantine.Policies; len(waves) > 0 {
-		return b.addSpare(host, host, action.AwaitQuarantine{Waves: waves}, ready)
+		return b.addOptional(host, host, action.AwaitQuarantine{Waves: waves}, ready)
 	}
 	return ready
 }
 
-// aftercare ends the restore of old data.
+// aftercare adds the warnings, pod restarts and canary that follow a restore of old data.
 func (b *builder) aftercare() {
 	q := b.choices.Quarantine
 	switch {
@@ -69,17 +71,17 @@ func (b *builder) aftercare() {
 		b.warn("quarantine")
 	}
 	b.plan.Warnings, b.plan.Expect.Excused = append(b.plan.Warnings, q.Warnings...), q.Excused
-	if apis := b.serving(); len(apis) > 0 && b.plan.Stale() {
+	if apis := b.apiServerNodes(); len(apis) > 0 && b.plan.Stale() {
 		s := sequence{b.plan.Steps, []StepID{step("", apis[0].Host, action.AwaitNodes{}).ID}}
-		s.restartPods(b.nodes(), q.Restart)
+		s.restartPods(b.reachableNodes(), q.Restart)
 		if !b.choices.NoCanary {
-			s.canary(b.facts.Config, apis[0].Host, b.nodes(), b.choices.Case)
+			s.canary(b.facts.Config, apis[0].Host, b.reachableNodes(), b.choices.Case)
 		}
 		b.plan.Steps = s.steps
 	}
 }
 
-// restartPods starts some anew, named by their nodes, in waves.
+// restartPods restarts the given pods, which are keyed by node name, in batches of nodes.
 func (s *sequence) restartPods(nodes []cluster.Node, pods map[string][]string) {
 	var all []Step
 	for _, n := range nodes {
@@ -87,16 +89,16 @@ func (s *sequence) restartPods(nodes []cluster.Node, pods map[string][]string) {
 			all = append(all, step(n.Host, n.Host, action.RestartPods{Pods: own}))
 		}
 	}
-	defer s.spare(len(s.steps))
-	for some := range slices.Chunk(all, wave) {
+	defer s.markOptional(len(s.steps))
+	for some := range slices.Chunk(all, batchSize) {
 		s.together(some)
 	}
 }
 
-// canary sends one over the nodes, in waves.
+// canary adds the steps that run a canary pod on each node, in batches.
 func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.Node, caseName string) {
-	defer s.spare(len(s.steps))
-	for some := range slices.Chunk(nodes, wave) {
+	defer s.markOptional(len(s.steps))
+	for some := range slices.Chunk(nodes, batchSize) {
 		start := action.StartCanary{Name: edit.NameOf(caseName + some[0].Host), Programs: map[string]string{}}
 		var walks []Step
 		for i, n := range some {
@@ -111,15 +113,15 @@ func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.No
 	}
 }
 
-// Canary makes the plan of a canary alone.
+// Canary returns a plan that only runs the canary.
 func Canary(cfg cluster.Config, through, caseName string) (Plan, error) {
 	var s sequence
-	s.canary(cfg, through, present(cfg), caseName)
+	s.canary(cfg, through, presentNodes(cfg), caseName)
 	return Compose(TaskCanary, cfg, caseName, s.steps)
 }
 
-// present are the nodes that are not given up.
-func present(cfg cluster.Config) []cluster.Node {
+// presentNodes returns the nodes whose hosts are not marked as gone.
+func presentNodes(cfg cluster.Config) []cluster.Node {
 	return slices.DeleteFunc(slices.Clone(cfg.Kubernetes.Nodes), func(n cluster.Node) bool {
 		h, _ := cfg.Host(n.Host)
 		return h.Gone

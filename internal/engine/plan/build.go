@@ -11,90 +11,90 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Reasons why there is no plan. Each maps to an exit code.
+// These errors explain why there is no plan. Each maps to an exit code.
 var (
 	// ErrHealthy is returned when nothing needs to be done.
-	ErrHealthy = i18n.Errorf("nothing to recover: the cluster serves with all its members")
-	// ErrRefused is returned when a recovery would not help or would harm.
+	ErrHealthy = i18n.Errorf("nothing to recover: all members are healthy")
+	// ErrRefused is returned when a recovery would not help, or would cause harm.
 	ErrRefused = i18n.Errorf("salvor refuses to act")
-	// ErrUnseen is returned when too little was observed to decide.
-	ErrUnseen = i18n.Errorf("too little could be observed to decide")
+	// ErrInsufficientFacts is returned when too little was observed to decide on a plan.
+	ErrUnseen = i18n.Errorf("not enough information to decide")
 	// ErrNoCandidate is returned when there is nothing to recover from.
-	ErrNoCandidate = i18n.Errorf("no usable candidate: neither a data dir nor a snapshot can be recovered from")
+	ErrNoCandidate = i18n.Errorf("no usable candidate: found no data dir or snapshot to recover from")
 )
 
-// Build makes the plan that answers a diagnosis.
+// Build returns the plan that repairs the diagnosed failure.
 func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if c.Case == "" || c.Token == "" {
-		return Plan{}, i18n.Errorf("build plan: a case name and a fresh token are needed")
+		return Plan{}, i18n.Errorf("build plan: a case name and a new cluster token are required")
 	}
 	if c.Bump == 0 {
 		c.Bump = DefaultBump
 	}
 	f, reset := withoutReset(f)
-	if err := blind(f); err != nil {
+	if err := checkMembersQueried(f); err != nil {
 		return Plan{}, err
 	}
-	if err := refusal(f, d, c); err != nil {
+	if err := checkScenario(f, d, c); err != nil {
 		return Plan{}, err
 	}
 	if cluster.ParseSource(c.Source).Kind == cluster.SourceSurvivor && c.Rewind {
 		d.Candidates = slices.Concat(d.Candidates, diagnose.MemberSources(f))
 	}
-	source, err := pick(d, c)
+	source, err := chooseSource(d, c)
 	if err != nil {
 		return Plan{}, err
 	}
 	if !c.SourceTime.IsZero() && c.SourceTime.Before(source.At) {
 		source.At, source.Loss.Since = c.SourceTime, c.SourceTime
 	}
-	if err := unnameable(f, source); err != nil {
+	if err := checkSourcePath(f, source); err != nil {
 		return Plan{}, err
 	}
 	b := &builder{facts: f, reset: reset, diag: d, choices: c, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
 		Source: source, Loss: lossOf(f, source), Config: f.Config}}
-	if c.goesBack(d) {
-		b.rewind()
+	if c.discardsWrites(d) {
+		b.warnOfRewind()
 	}
 	switch {
 	case source.Kind == diagnose.FromSurvivor || source.Kind == diagnose.FromSnapshot || source.Kind == diagnose.FromCopy || source.Kind == diagnose.FromPages:
 		b.rebuild()
 	case source.Kind == diagnose.FromVault:
-		return Plan{}, i18n.Errorf("%w: %s has not been fetched; `salvor recover` and `salvor plan` fetch it first", ErrNoCandidate, source.ID)
+		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
-		b.living()
+		b.repairLive()
 	case d.Scenario == diagnose.NoSpace:
-		b.makeRoom()
+		b.clearQuotaAlarm()
 	default:
-		return Plan{}, i18n.Errorf("%w: no plan repairs %q", ErrRefused, d.Scenario)
+		return Plan{}, i18n.Errorf("%w: there is no plan for scenario %q", ErrRefused, d.Scenario)
 	}
 	if err := cmp.Or(b.err, b.checkAddresses()); err != nil {
 		return Plan{}, err
 	}
-	if err := b.plan.foreign(f); err != nil {
+	if err := b.plan.checkMovedDirs(f); err != nil {
 		return Plan{}, err
 	}
-	if err := b.plan.unstartable(f); err != nil {
+	if err := b.plan.checkStartup(f); err != nil {
 		return Plan{}, err
 	}
-	if err := b.plan.unwritable(d); err != nil {
+	if err := b.plan.checkWritable(d); err != nil {
 		return Plan{}, err
 	}
-	if err := b.plan.lockedOut(f, d); err != nil {
+	if err := b.plan.checkAuth(f, d); err != nil {
 		return Plan{}, err
 	}
-	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.moreChecks()...)
-	p, err := b.plan.seal()
+	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.extraChecks()...)
+	p, err := b.plan.withID()
 	if err != nil {
 		return Plan{}, err
 	}
 	return p, p.Check()
 }
 
-// refusal says why a scenario has no plan.
-func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
+// checkScenario returns an error that explains why the scenario has no plan, or nil if it has one.
+func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	if c.overrides(d) {
-		return restoreRefusal(f, d)
+		return checkRestorable(f, d)
 	}
 	switch d.Scenario {
 	case diagnose.Healthy:
@@ -103,19 +103,24 @@ func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		}
 		return ErrHealthy
 	case diagnose.Degraded:
-		if waiting(d) || forceLeft(d) || c.Source == "quorum" && (len(strays(d)) > 0 || outvoted(d) != "") {
+		// A degraded cluster is left alone, unless a learner only needs promoting, a flag needs
+		// removing, or the operator has chosen the quorum's data over a diverged member's.
+		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvoted(d) != "")
+		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || replaceDiverged {
 			return nil
 		}
 		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Rewound:
-		whole := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
-		if c.Source == "quorum" && whole {
-			return i18n.Errorf("%w: all members serve, so there is nothing to replace; if the other history does not count, move its files elsewhere", ErrRefused)
+		allServing := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
+		if c.Source == "quorum" && allServing {
+			return i18n.Errorf("%w: all members are serving, so there is nothing to replace; to discard the other history, move its files elsewhere", ErrRefused)
 		}
-		if c.Source == "" || alive(d) && c.Source != "quorum" {
+		// With two histories, only the operator can say which one to keep.
+		leavesLiveQuorum := hasQuorum(d) && c.Source != "quorum"
+		if c.Source == "" || leavesLiveQuorum {
 			return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 		}
-		return nil // the operator has said which history counts
+		return nil // the operator has chosen a history
 	case diagnose.CertsExpired, diagnose.Blocked:
 		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Unreachable:
@@ -124,14 +129,14 @@ func refusal(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	return nil
 }
 
-// alive tells that a quorum serves.
-func alive(d diagnose.Diagnosis) bool {
+// hasQuorum reports whether a quorum is serving.
+func hasQuorum(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromQuorum })
 }
 
-// strays returns the stopped or stuck members that have committed writes which the quorum lacks.
+// membersWithExtraWrites returns the stopped or stuck members with committed writes that the quorum lacks.
 // No plan starts them on that data, but the operator can have them replaced.
-func strays(d diagnose.Diagnosis) []string {
+func membersWithExtraWrites(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, f := range d.Findings {
 		if f.Code == diagnose.SameIDOtherHistory {
@@ -141,7 +146,7 @@ func strays(d diagnose.Diagnosis) []string {
 	return out
 }
 
-// outvoted is the member that alone serves other data than the quorum, if there is one.
+// outvoted returns the only member whose data differs from the quorum's, or "" if there is none.
 func outvoted(d diagnose.Diagnosis) string {
 	for _, m := range d.Members {
 		if m.Outvoted {
@@ -151,9 +156,9 @@ func outvoted(d diagnose.Diagnosis) string {
 	return ""
 }
 
-// waiting tells whether a configured member is a learner, and that is all that
-// is wrong with the members: it only lacks its vote.
-func waiting(d diagnose.Diagnosis) bool {
+// onlyNeedsPromotion reports whether at least one configured member is a learner and all the
+// others are serving.
+func onlyNeedsPromotion(d diagnose.Diagnosis) bool {
 	learners := 0
 	for _, m := range d.Members {
 		switch m.State {
@@ -167,8 +172,8 @@ func waiting(d diagnose.Diagnosis) bool {
 	return learners > 0
 }
 
-// pick gives the candidate that the operator named, or the recommended one.
-func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
+// chooseSource returns the candidate that the operator named, or else the recommended one.
+func chooseSource(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 	if c.Source == "" {
 		if s, ok := d.Chosen(); ok {
 			return s, nil
@@ -180,7 +185,7 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrUnseen, s.ID, s.Why)
 		}
 		if r, ok := d.PageRecovery(); ok {
-			return diagnose.Candidate{}, i18n.Errorf("%w; look for a backup, and only where there is none: --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
+			return diagnose.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
 		}
 		return diagnose.Candidate{}, ErrNoCandidate
 	}
@@ -199,7 +204,7 @@ func pick(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 		}
 		return s, nil
 	}
-	return diagnose.Candidate{}, i18n.Errorf("no candidate is called %q: `salvor diagnose` lists them", c.Source)
+	return diagnose.Candidate{}, i18n.Errorf("unknown candidate %q: run `salvor diagnose` to list the candidates", c.Source)
 }
 
 // builder collects the steps of one plan.
@@ -209,33 +214,34 @@ type builder struct {
 	choices Choices
 	plan    Plan
 	err     error
-	// voters is how many votes the living cluster has, answering how many of
-	// them are up at the point that the plan has reached.
-	voters, answering int
-	// disabledRest are the steps that hold back what works through API servers.
-	disabledRest []StepID
-	// reset are the hosts that were rid of what a member needs.
+	// voters is the number of voting members in the live cluster. votersUp is how many of them
+	// will be up after the steps added so far.
+	voters, votersUp int
+	// beforeAPIServers are steps that must finish before any API server is enabled again, such as
+	// disabling the controller managers and schedulers.
+	beforeAPIServers []StepID
+	// reset is the set of hosts that have lost a member's keys and manifests, as after kubeadm reset.
 	reset map[string]bool
-	// only, when set, are the only hosts whose control plane is worked on.
-	only map[string]bool
+	// onlyHosts, if not nil, limits the hosts whose control plane the plan touches.
+	onlyHosts map[string]bool
 }
 
-// add appends a step; its ID is the action's kind with what tells it apart.
+// add appends a step and returns its ID, which has the form KIND@SUBJECT.
 func (b *builder) add(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := StepID(fmt.Sprintf("%s@%s", a.Kind(), subject))
 	b.plan.Steps = append(b.plan.Steps, Step{ID: id, Host: host, Action: a, Needs: needs, Why: b.why(subject)})
 	return id
 }
 
-// addSpare appends a step that the plan can do without.
-func (b *builder) addSpare(host, subject string, a action.Action, needs ...StepID) StepID {
+// addOptional appends a step whose failure does not stop the run.
+func (b *builder) addOptional(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := b.add(host, subject, a, needs...)
 	b.plan.Steps[len(b.plan.Steps)-1].Spare = true
 	return id
 }
 
-// why names the findings that a step answers: those about its subject, or the
-// cluster's as a whole.
+// why returns the codes of the findings that a step addresses: the critical root causes for its
+// subject or, if there are none, those of the whole cluster.
 func (b *builder) why(subject string) []diagnose.Code {
 	var own, whole []diagnose.Code
 	for _, f := range b.diag.Findings {
@@ -274,8 +280,8 @@ func (b *builder) state(member string) diagnose.State {
 	return diagnose.StateUnknown
 }
 
-// within gives the configured members in any of these states.
-func (b *builder) within(states ...diagnose.State) []cluster.Member {
+// membersIn returns the configured members that are in any of the given states.
+func (b *builder) membersIn(states ...diagnose.State) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range b.facts.Config.Members {
 		for _, s := range states {
@@ -291,7 +297,7 @@ func (b *builder) warn(key string, args ...any) {
 	b.plan.Warnings = append(b.plan.Warnings, i18n.New("warning."+key, args...))
 }
 
-// clientURLs are the client URLs of all configured members.
+// clientURLs returns the client URLs of all configured members.
 func (b *builder) clientURLs() []string {
 	var out []string
 	for _, m := range b.facts.Config.Members {

@@ -9,15 +9,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// wave is how many kubelets are started anew at the same time: all of a large
-// cluster would list everything at once.
-const wave = 20
+// batchSize is the number of nodes that are worked on at once. If all kubelets of a large cluster
+// restarted together, their list requests would overload the API servers.
+const batchSize = 20
 
-// nodes gives the nodes of Kubernetes whose machine can be worked on.
-func (b *builder) nodes() []cluster.Node {
+// reachableNodes returns the nodes whose host responded, limited to b.onlyHosts if that is set.
+func (b *builder) reachableNodes() []cluster.Node {
 	var out []cluster.Node
 	for _, n := range b.facts.Config.Kubernetes.Nodes {
-		if b.only != nil && !b.only[n.Host] {
+		if b.onlyHosts != nil && !b.onlyHosts[n.Host] {
 			continue
 		}
 		if h, ok := b.facts.Host(n.Host); ok && h.Reached.OK {
@@ -27,22 +27,22 @@ func (b *builder) nodes() []cluster.Node {
 	return out
 }
 
-// serving gives the nodes with an API server that can be worked on, those first
-// whose machine looks best: everything else waits for the first one.
-func (b *builder) serving() []cluster.Node {
+// apiServerNodes returns the reachable nodes that have an API server. The healthiest comes first,
+// because all other components wait for the first API server.
+func (b *builder) apiServerNodes() []cluster.Node {
 	var out []cluster.Node
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		if n.APIServer != (cluster.Component{}) {
 			out = append(out, n)
 		}
 	}
-	slices.SortStableFunc(out, func(x, y cluster.Node) int { return b.doubt(x) - b.doubt(y) })
+	slices.SortStableFunc(out, func(x, y cluster.Node) int { return b.startPriority(x) - b.startPriority(y) })
 	return out
 }
 
-// doubt grades a machine by the etcd member on it: one that serves, or whose
-// log was chosen, is the least doubtful, one that has lost its data the most.
-func (b *builder) doubt(n cluster.Node) int {
+// startPriority ranks a node by the health of its etcd member; lower starts first. A member that is
+// serving or provides the source WAL ranks 0, one that must be replaced 2, and any other 1.
+func (b *builder) startPriority(n cluster.Node) int {
 	worst := 0
 	for _, m := range b.facts.Config.Members {
 		if m.Host != n.Host {
@@ -50,7 +50,7 @@ func (b *builder) doubt(n cluster.Node) int {
 		}
 		switch s := b.state(m.Name); {
 		case m.Name == b.plan.Source.Log, s == diagnose.StateServing:
-		case slices.Contains(bad(), s):
+		case slices.Contains(statesToReplace(), s):
 			worst = max(worst, 2)
 		default:
 			worst = max(worst, 1)
@@ -59,17 +59,17 @@ func (b *builder) doubt(n cluster.Node) int {
 	return worst
 }
 
-// fence holds all of the control plane back that can be reached, API servers
-// first: one that runs without etcd makes kubelets wait for it, and one that
-// runs beside a rebuilt etcd shows its clients the old world.
-func (b *builder) fence(needs ...StepID) []StepID {
+// disableControlPlane disables the control plane components on all reachable hosts, API servers
+// first. An API server without etcd makes kubelets hang, and one that keeps running during a
+// rebuild serves stale data from its cache. It returns the steps that must precede stopping etcd.
+func (b *builder) disableControlPlane(needs ...StepID) []StepID {
 	var apis, rest []StepID
-	var held []string
-	for _, n := range b.serving() {
+	var disabledHosts []string
+	for _, n := range b.apiServerNodes() {
 		apis = append(apis, b.add(n.Host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...))
-		held = append(held, n.Host)
+		disabledHosts = append(disabledHosts, n.Host)
 	}
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
 			if n.Component(r) != (cluster.Component{}) {
 				rest = append(rest, b.add(n.Host, string(r)+"."+n.Host, action.DisableComponent{Role: r}, needs...))
@@ -77,23 +77,23 @@ func (b *builder) fence(needs ...StepID) []StepID {
 		}
 	}
 	for _, n := range b.facts.Config.APIServers() {
-		if h, ok := b.facts.Host(n.Host); (b.only == nil || b.only[n.Host]) && (!ok || !h.Reached.OK) {
+		if h, ok := b.facts.Host(n.Host); (b.onlyHosts == nil || b.onlyHosts[n.Host]) && (!ok || !h.Reached.OK) {
 			b.warn("api-unreached", n.Host)
 		}
 	}
-	if len(held) > 0 {
-		b.warn("api-down", strings.Join(held, ", "))
+	if len(disabledHosts) > 0 {
+		b.warn("api-down", strings.Join(disabledHosts, ", "))
 	}
-	// etcd may stop as soon as no API server is left; the others work through
-	// those, and only have to be gone before they return.
-	b.disabledRest = rest
+	// etcd can stop as soon as the API servers are down. The other components work through the
+	// API servers, so they only have to be down before those are enabled again.
+	b.beforeAPIServers = rest
 	return slices.Concat(needs, apis)
 }
 
-// quiet holds the API server of a member's machine back before the member is
-// started there, if both are static pods: a kubelet asks its own machine's API
-// server, which hangs without its etcd, and then starts nothing for minutes.
-func (b *builder) quiet(m cluster.Member, needs []StepID) []StepID {
+// disableLocalAPIServer disables the API server on a member's host, if the member is a static pod.
+// Otherwise the kubelet would query that API server, which hangs without its etcd, and would not
+// start the member for minutes. It returns needs plus the new step.
+func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []StepID {
 	n, ok := b.facts.Config.Node(m.Host)
 	if m.Run.StaticPod == "" || !ok || n.APIServer == (cluster.Component{}) {
 		return needs
@@ -106,51 +106,51 @@ func (b *builder) quiet(m cluster.Member, needs []StepID) []StepID {
 	return append(slices.Clone(needs), id)
 }
 
-// release lets the control plane go again after etcd is proven: one API
-// server, which has to take a write, then the others and what works through
-// them, then the kubelets, then nodes and load balancer. All of it is spare: a
-// sick machine must not keep the others down, and verification says what is not
-// back. Where the first API server does not come up, the next takes its part.
-func (b *builder) release(proven StepID, kubelets bool) {
-	needs := append([]StepID{proven}, b.disabledRest...)
-	apis := b.serving()
+// enableControlPlane starts the control plane again once etcd is verified. The order is: one API
+// server, which must accept a write; the other API servers and components; the kubelets; and then
+// the checks of the nodes and the load balancer.
+//
+// Every step is optional, so that one unhealthy host does not keep the others down; verification
+// reports what did not come back. If the first API server fails, the next one takes its role.
+func (b *builder) enableControlPlane(verified StepID, kubelets bool) {
+	needs := append([]StepID{verified}, b.beforeAPIServers...)
+	apis := b.apiServerNodes()
 	if len(apis) == 0 {
 		return
 	}
-	up := b.addSpare(apis[0].Host, apiServerOf(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
-	first := b.addSpare(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
-	held := b.awaitQuarantine(apis[0].Host, first)
-	last := []StepID{b.readdressObjects(apis[0].Host, held)}
+	up := b.addOptional(apis[0].Host, apiServerOf(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
+	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
+	quarantined := b.awaitQuarantine(apis[0].Host, first)
+	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
 	for _, n := range apis[1:] {
-		up := b.addSpare(n.Host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
-		last = append(last, b.awaitQuarantine(n.Host, b.addSpare(n.Host, n.Host, action.AwaitAPI{}, up)))
+		up := b.addOptional(n.Host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
+		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, up)))
 	}
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
 			if n.Component(r) != (cluster.Component{}) {
-				last = append(last, b.addSpare(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, held))
+				last = append(last, b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, quarantined))
 			}
 		}
 	}
 	if kubelets {
 		last = append(last, b.restartKubelets(last)...)
 	}
-	back := b.serve(apis, last)
-	for _, n := range b.nodes() {
+	nodesReady := b.awaitNodesAndBalancer(apis, last)
+	for _, n := range b.reachableNodes() {
 		if kubelets {
-			b.addSpare(n.Host, n.Host+"-pods", action.RestartKubelet{HeldUp: true}, back)
+			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{HeldUp: true}, nodesReady)
 		}
 	}
 }
 
-// apiServerOf is the subject of steps on a node's API server.
+// apiServerOf returns the subject used in the IDs of steps for a node's API server.
 func apiServerOf(n cluster.Node) string { return string(cluster.RoleAPIServer) + "." + n.Host }
 
-// freshen starts the kubelets anew that are to start members, while nothing
-// runs that they could wait for: such a one starts a manifest at once, has
-// forgotten the failures of the pod's earlier life, and lists everything anew
-// when the API is back.
-func (b *builder) freshen(members []cluster.Member, needs []StepID) []StepID {
+// restartMemberKubelets restarts the kubelets that have to start a member, while the API servers are
+// down and cannot make them hang. A restarted kubelet has no crash backoff, so it starts static pods
+// immediately, and it lists all objects again when the API is back.
+func (b *builder) restartMemberKubelets(members []cluster.Member, needs []StepID) []StepID {
 	var out []StepID
 	for _, m := range members {
 		n, ok := b.facts.Config.Node(m.Host)
@@ -159,18 +159,18 @@ func (b *builder) freshen(members []cluster.Member, needs []StepID) []StepID {
 		}
 		id := StepID(string(action.KindRestartKubelet) + "@" + n.Host)
 		if _, done := b.plan.Step(id); !done {
-			b.addSpare(n.Host, n.Host, action.RestartKubelet{}, needs...)
+			b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...)
 		}
 		out = append(out, id)
 	}
 	return out
 }
 
-// restartKubelets starts them anew in waves, those of control planes first, but
-// for those that were a moment ago.
+// restartKubelets restarts kubelets in batches, control plane nodes first. It skips those that the
+// plan already restarts.
 func (b *builder) restartKubelets(needs []StepID) []StepID {
 	var planes, workers []cluster.Node
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		_, fresh := b.plan.Step(StepID(string(action.KindRestartKubelet) + "@" + n.Host))
 		switch {
 		case fresh:
@@ -182,10 +182,10 @@ func (b *builder) restartKubelets(needs []StepID) []StepID {
 	}
 	var all []StepID
 	for _, group := range [][]cluster.Node{planes, workers} {
-		for i := 0; i < len(group); i += wave {
+		for i := 0; i < len(group); i += batchSize {
 			var these []StepID
-			for _, n := range group[i:min(i+wave, len(group))] {
-				these = append(these, b.addSpare(n.Host, n.Host, action.RestartKubelet{}, needs...))
+			for _, n := range group[i:min(i+batchSize, len(group))] {
+				these = append(these, b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...))
 			}
 			all, needs = append(all, these...), these
 		}
@@ -193,22 +193,22 @@ func (b *builder) restartKubelets(needs []StepID) []StepID {
 	return all
 }
 
-// serve waits for nodes and load balancer; what they do is no part of etcd, so
-// that the run goes on without them. The step that waits for nodes is given back.
-func (b *builder) serve(apis []cluster.Node, needs []StepID) StepID {
+// awaitNodesAndBalancer waits for the nodes and the load balancer, and returns the step that waits
+// for the nodes. Both steps are optional, because etcd does not depend on either.
+func (b *builder) awaitNodesAndBalancer(apis []cluster.Node, needs []StepID) StepID {
 	var nodes, urls []string
-	for _, n := range b.nodes() {
+	for _, n := range b.reachableNodes() {
 		nodes = append(nodes, n.NodeName())
 	}
 	for _, n := range apis {
 		urls = append(urls, n.API)
 	}
 	through := apis[0]
-	back := b.addSpare(through.Host, through.Host, action.AwaitNodes{Nodes: nodes, APIServers: len(apis), URLs: urls}, needs...)
+	nodesReady := b.addOptional(through.Host, through.Host, action.AwaitNodes{Nodes: nodes, APIServers: len(apis), URLs: urls}, needs...)
 	if lb := b.facts.Config.Kubernetes.LoadBalancer; lb != "" {
-		b.addSpare(through.Host, "load-balancer", action.AwaitBalancer{URL: lb, APIServers: urls}, needs...)
+		b.addOptional(through.Host, "load-balancer", action.AwaitBalancer{URL: lb, APIServers: urls}, needs...)
 	}
 	b.plan.Expect.APIServers = urls
 	b.plan.Expect.Nodes = nodes
-	return back
+	return nodesReady
 }

@@ -12,31 +12,31 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// bad are the states of members that must be replaced.
-func bad() []diagnose.State {
+// statesToReplace returns the states in which a member must be replaced.
+func statesToReplace() []diagnose.State {
 	return []diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster, diagnose.StateRemoved, diagnose.StateReverted}
 }
 
-// living repairs a cluster that keeps its identity: it starts what only has to
-// be started, so that every later step has as many voters as possible, and
-// then replaces what cannot come back, one member after the other.
-func (b *builder) living() {
+// repairLive repairs a cluster that keeps its identity. It first starts the members that are only
+// stopped, so that later steps have as many voters as possible. It then replaces the members that
+// cannot come back, one at a time.
+func (b *builder) repairLive() {
 	b.keepIdentity()
-	b.count()
+	b.countVoters()
 	if err := b.checkCanStart(); err != nil {
 		b.err = err
 		return
 	}
-	needs := b.readdressLiving(b.startAll(b.correctStartups()))
-	worst, unlisted := b.parted(b.order(append(b.within(bad()...), b.condemned()...)))
-	if len(worst)+len(unlisted)+len(b.failedJoins()) > 0 && b.err == nil {
-		needs = b.forget(b.secure(needs))
+	needs := b.readdressLive(b.startAll(b.correctStartups()))
+	toReplace, toRemove := b.partitionByReset(b.downFirst(append(b.membersIn(statesToReplace()...), b.divergedMembers()...)))
+	if len(toReplace)+len(toRemove)+len(b.failedJoins()) > 0 && b.err == nil {
+		needs = b.removeFailedJoins(b.snapshotFirst(needs))
 	}
-	needs = b.unlist(unlisted, needs)
-	if len(worst)+len(b.within(diagnose.StateLearner)) > 0 && b.err == nil {
+	needs = b.removeResetMembers(toRemove, needs)
+	if len(toReplace)+len(b.membersIn(diagnose.StateLearner)) > 0 && b.err == nil {
 		b.err = cmp.Or(b.checkNoTie(), b.checkCanAddMember())
 	}
-	for _, m := range worst {
+	for _, m := range toReplace {
 		if b.err == nil {
 			needs = b.replace(m, needs)
 		}
@@ -48,23 +48,23 @@ func (b *builder) living() {
 		b.err = b.refuseReset()
 	}
 	if b.err == nil {
-		b.release(b.prove(b.expected(), needs), false)
+		b.enableControlPlane(b.verifyEtcd(b.expectedMembers(), needs), false)
 	}
 }
 
 // checkCanAddMember refuses a new voter if a possible leader has an incomplete raft log.
 func (b *builder) checkCanAddMember() error {
-	for _, m := range b.within(diagnose.StateServing) {
+	for _, m := range b.membersIn(diagnose.StateServing) {
 		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
-			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; all members have to be rebuilt: run `%s`",
+			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; to rebuild all members, run `%s`",
 				ErrRefused, m.Name, diagnose.RebuildCommand(b.facts, b.diag))
 		}
 	}
 	return nil
 }
 
-// count takes stock of the voters that answer now.
-func (b *builder) count() {
+// countVoters sets b.voters and b.votersUp from the facts.
+func (b *builder) countVoters() {
 	for _, e := range b.memberList() {
 		if !e.Learner {
 			b.voters++
@@ -74,16 +74,16 @@ func (b *builder) count() {
 		b.voters = len(b.facts.Config.Members)
 	}
 	for _, m := range b.facts.Config.Members {
-		if f, ok := b.facts.Member(m.Name); ok && (b.answers(f) || b.state(m.Name) == diagnose.StateNoQuorum) {
-			b.answering++
+		if f, ok := b.facts.Member(m.Name); ok && (b.isServingVoter(f) || b.state(m.Name) == diagnose.StateNoQuorum) {
+			b.votersUp++
 		}
 	}
 }
 
-// promoteAll gives learners their vote that an earlier attempt has left without.
+// promoteAll promotes the learners that an earlier attempt left behind.
 func (b *builder) promoteAll(needs []StepID) []StepID {
-	for _, m := range b.within(diagnose.StateLearner) {
-		through := b.voice()
+	for _, m := range b.membersIn(diagnose.StateLearner) {
+		through := b.contactMember()
 		if b.err != nil {
 			return nil
 		}
@@ -92,24 +92,25 @@ func (b *builder) promoteAll(needs []StepID) []StepID {
 	return needs
 }
 
-// answers tells that a member of this lineage serves, on whatever disk.
-func (b *builder) answers(f cluster.MemberFacts) bool {
+// isServingVoter reports whether a member is a voter of this lineage and has a leader, whatever the
+// state of its disk.
+func (b *builder) isServingVoter(f cluster.MemberFacts) bool {
 	l := f.Live
 	ours := l.Value.ClusterID == b.diag.ClusterID.Value && b.state(f.Name) != diagnose.StateOtherCluster
 	return l.OK && ours && !l.Value.Learner && l.Value.Leader != 0
 }
 
-// condemned are members whose files look sound and must not be started beside the
-// living quorum, because their content differs from its: they are replaced from it.
-func (b *builder) condemned() []cluster.Member {
+// divergedMembers returns the members whose files look intact but whose data differs from the live
+// quorum's. They must not be started on that data, so they are replaced.
+func (b *builder) divergedMembers() []cluster.Member {
 	var out []cluster.Member
-	for _, m := range b.within(diagnose.StateStopped, diagnose.StateStuck) {
-		if b.isCondemned(m) {
+	for _, m := range b.membersIn(diagnose.StateStopped, diagnose.StateStuck) {
+		if b.isKnownCorrupt(m) {
 			out = append(out, m)
 		}
 	}
-	for _, m := range b.within(diagnose.StateHeld) {
-		if slices.Contains(strays(b.diag), m.Name) {
+	for _, m := range b.membersIn(diagnose.StateHeld) {
+		if slices.Contains(membersWithExtraWrites(b.diag), m.Name) {
 			out = append(out, m)
 		}
 	}
@@ -119,26 +120,25 @@ func (b *builder) condemned() []cluster.Member {
 	return out
 }
 
-// startInTurn starts members one after the other, each when the one before
-// answers its peers. With --initial-corrupt-check (kubeadm and kubespray set it)
-// a starting member asks every peer for its hash before it answers any: members
-// that start together wait for each other until the question times out, 15 s a
-// peer with kubespray's election timeout (etcdserver/corrupt.go, InitialCheck).
-// One that fails does not keep the next ones from being started, as long as a
-// quorum can be had.
+// startSequentially starts members one at a time, each once the previous one responds to its peers.
+// With --initial-corrupt-check, which kubeadm and kubespray set, a starting member asks every peer
+// for its hash before it answers any request. Members that start together therefore wait for each
+// other until the request times out, which takes 15s per peer with kubespray's election timeout
+// (etcdserver/corrupt.go, InitialCheck). If a member fails, the rest are still started as long as a
+// quorum is possible.
 //
-// list, when set, is the initial cluster that static pods' manifests are to
-// have from now on: kubeadm leaves its first member's with that member alone and
-// the state "new", which makes another cluster on the day its disk is lost.
-func (b *builder) startInTurn(members []cluster.Member, needs []StepID, list string) []StepID {
-	quiet := needs
+// If list is not empty, it becomes the --initial-cluster of the static pod manifests. kubeadm leaves
+// its first member's manifest with only that member and the state "new", so the member would
+// bootstrap a separate cluster if it ever lost its disk.
+func (b *builder) startSequentially(members []cluster.Member, needs []StepID, list string) []StepID {
+	apiDisabled := needs
 	for _, m := range members {
-		quiet = append(slices.Clone(quiet), b.quiet(m, needs)...)
+		apiDisabled = append(slices.Clone(apiDisabled), b.disableLocalAPIServer(m, needs)...)
 	}
-	quiet = uniqueSteps(quiet)
+	apiDisabled = uniqueSteps(apiDisabled)
 	var started []StepID
 	for _, m := range members {
-		started = append(started, b.addSpare(m.Host, m.Name, b.start(m, list), slices.Concat(quiet, started)...))
+		started = append(started, b.addOptional(m.Host, m.Name, b.startAction(m, list), slices.Concat(apiDisabled, started)...))
 	}
 	return started
 }
@@ -153,75 +153,75 @@ func uniqueSteps(in []StepID) []StepID {
 	return out
 }
 
-// startAll starts stopped members in turn, then restarts those that do not
-// answer, one at a time and only if the others can do without.
+// startAll starts the stopped members one at a time. It then restarts the unresponsive ones, also one
+// at a time, and only if the quorum does not depend on them.
 func (b *builder) startAll(needs []StepID) []StepID {
-	stopped := slices.DeleteFunc(b.within(diagnose.StateStopped), b.startsLater)
-	b.furthestFirst(stopped)
+	stopped := slices.DeleteFunc(b.membersIn(diagnose.StateStopped), b.startsLater)
+	b.sortByLogPosition(stopped)
 	started := needs
 	if len(stopped) > 0 {
-		started = b.startInTurn(stopped, needs, "")
+		started = b.startSequentially(stopped, needs, "")
 	}
-	b.answering += len(stopped)
-	stuck := slices.DeleteFunc(b.within(diagnose.StateStuck), b.startsLater)
+	b.votersUp += len(stopped)
+	stuck := slices.DeleteFunc(b.membersIn(diagnose.StateStuck), b.startsLater)
 	if len(stuck) == 0 {
 		return started
 	}
-	if b.alive() && b.answering < b.voters/2+1 {
-		b.err = i18n.Errorf("%w: a quorum serves, but only %d of its %d voters answer Salvor: the others may be well and only out of reach (check clientURLs and firewalls)",
-			ErrUnseen, b.answering, b.voters)
+	if b.recommendsQuorum() && b.votersUp < b.voters/2+1 {
+		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d voters respond to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
+			ErrUnseen, b.votersUp, b.voters)
 		return nil
 	}
 	for _, m := range stuck {
-		switch err := b.patient(m); {
-		case err != nil && len(stopped) > 0 && !b.alive():
-			b.answering++ // etcd answers no client until it has had a quorum, which the others bring
+		switch err := b.checkRestartable(m); {
+		case err != nil && len(stopped) > 0 && !b.recommendsQuorum():
+			b.votersUp++ // etcd serves no client until it has had a quorum, which the stopped members restore
 			continue
 		case len(b.oldPeerURLs(m)) > 0:
-			continue // the leader cannot reach it until readdressLiving has updated the member list
+			continue // the leader cannot reach it until readdressLive has updated the member list
 		case err != nil:
 			b.err = err
 			return nil
 		}
-		stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.quiet(m, started)...)
+		stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, started)...)
 		started = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, stop)}
-		b.answering++
+		b.votersUp++
 	}
 	return started
 }
 
-// patience is how long a member may take to read its own files before it
-// counts as hanging.
-const patience = 3 * time.Minute
+// startupTimeout is how long a member may take to load its files before it is considered hung.
+const startupTimeout = 3 * time.Minute
 
-// patient refuses to restart a member that has only just been started, and one that
-// may only have had no time to answer while the others serve.
-func (b *builder) patient(m cluster.Member) error {
+// checkRestartable refuses to restart a member that was started only recently, or that may just have
+// been slow to respond while the others are serving.
+func (b *builder) checkRestartable(m cluster.Member) error {
 	for _, x := range b.diag.Findings {
-		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.alive() {
-			return i18n.Errorf("%w: %s does not answer, and %s", ErrUnseen, m.Name, strings.Join(x.Against, "; "))
+		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.recommendsQuorum() {
+			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrUnseen, m.Name, strings.Join(x.Against, "; "))
 		}
 	}
 	f, _ := b.facts.Member(m.Name)
 	since := f.Process.Value.Since
-	if since.IsZero() || b.facts.At.Sub(since) >= patience {
+	if since.IsZero() || b.facts.At.Sub(since) >= startupTimeout {
 		return nil
 	}
-	return i18n.Errorf("%w: %s was started %s ago and does not answer yet; it may be reading its files: diagnose again in a few minutes",
+	return i18n.Errorf("%w: %s was started %s ago and does not respond yet; it may still be loading its data, so diagnose again in a few minutes",
 		ErrUnseen, m.Name, b.facts.At.Sub(since).Round(time.Second))
 }
 
-func (b *builder) alive() bool {
+// recommendsQuorum reports whether the diagnosis recommends a live quorum as the source.
+func (b *builder) recommendsQuorum() bool {
 	c, ok := b.diag.Chosen()
 	return ok && c.Kind == diagnose.FromQuorum
 }
 
-// order puts members that do not serve first: replacing them adds a voter
-// before one that still serves, on deleted files, is stopped.
-func (b *builder) order(ms []cluster.Member) []cluster.Member {
+// downFirst sorts the members that are not serving first. Replacing them restores a voter before the
+// plan stops a member that is still serving from deleted files.
+func (b *builder) downFirst(ms []cluster.Member) []cluster.Member {
 	var dead, serving []cluster.Member
 	for _, m := range ms {
-		if f, ok := b.facts.Member(m.Name); ok && b.answers(f) {
+		if f, ok := b.facts.Member(m.Name); ok && b.isServingVoter(f) {
 			serving = append(serving, m)
 		} else {
 			dead = append(dead, m)
@@ -230,29 +230,28 @@ func (b *builder) order(ms []cluster.Member) []cluster.Member {
 	return append(dead, serving...)
 }
 
-// keepIdentity expects the cluster to stay the one it is.
+// keepIdentity makes verification expect the current cluster ID.
 func (b *builder) keepIdentity() {
 	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 }
 
-// expected are the members that the cluster ought to have in the end: all that
-// can be worked on.
-func (b *builder) expected() []cluster.Member {
+// expectedMembers returns the members that the cluster should have after the plan: those on reachable
+// hosts. It adds a warning for each of the others.
+func (b *builder) expectedMembers() []cluster.Member {
 	var out []cluster.Member
 	for _, m := range b.facts.Config.Members {
 		if h, ok := b.facts.Host(m.Host); ok && h.Reached.OK {
 			out = append(out, m)
 		} else {
-			b.leaveOut(m)
+			b.warnLeftOut(m)
 		}
 	}
 	return out
 }
 
-// secure waits for the quorum and takes a snapshot before a membership is
-// changed for good.
-func (b *builder) secure(needs []StepID) []StepID {
-	through := b.voice()
+// snapshotFirst waits for a quorum and takes a snapshot, because a membership change cannot be undone.
+func (b *builder) snapshotFirst(needs []StepID) []StepID {
+	through := b.contactMember()
 	if b.err != nil {
 		return nil
 	}
@@ -262,19 +261,19 @@ func (b *builder) secure(needs []StepID) []StepID {
 	return []StepID{b.add(through.Host, through.Name, action.SaveSnapshot{Member: through.Name, Out: b.caseFile(through.Host, "before.db")}, needs...)}
 }
 
-// failedJoins returns the members that were added and never started, unless salvor.yaml
-// names them. They hold no data. A voter among them raises the quorum, and a learner keeps
-// every other member from joining.
+// failedJoins returns the members that were added but never started, unless salvor.yaml lists them.
+// They have no data. As a voter, such a member raises the quorum size; as a learner, it prevents any
+// other member from joining.
 func (b *builder) failedJoins() []cluster.MemberEntry {
 	return slices.DeleteFunc(slices.Clone(b.memberList()), func(e cluster.MemberEntry) bool {
 		return e.Name != "" || slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
 	})
 }
 
-// forget removes the failed joins from the member list.
-func (b *builder) forget(needs []StepID) []StepID {
+// removeFailedJoins removes the members that never started from the member list.
+func (b *builder) removeFailedJoins(needs []StepID) []StepID {
 	for _, e := range b.failedJoins() {
-		through, urls := b.voice(), strings.Join(e.PeerURLs, ",")
+		through, urls := b.contactMember(), strings.Join(e.PeerURLs, ",")
 		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: urls, OnlyUnstarted: true}, needs...)}
 		b.warn("failed-join", urls)
 		if !e.Learner {
@@ -284,11 +283,11 @@ func (b *builder) forget(needs []StepID) []StepID {
 	return needs
 }
 
-// voice is the member through which a living cluster is spoken to: one that
-// stays.
-func (b *builder) voice() cluster.Member {
+// contactMember returns the member that the plan sends its requests to. It is never one that the plan
+// replaces. If there is none, contactMember sets b.err.
+func (b *builder) contactMember() cluster.Member {
 	for _, s := range []diagnose.State{diagnose.StateServing, diagnose.StateStopped, diagnose.StateStuck, diagnose.StateNoQuorum} {
-		if ms := slices.DeleteFunc(b.within(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
+		if ms := slices.DeleteFunc(b.membersIn(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
 			return ms[0]
 		}
 	}
@@ -296,58 +295,58 @@ func (b *builder) voice() cluster.Member {
 	return cluster.Member{}
 }
 
-// replace removes a member and lets it join again as a learner. Its process is
-// stopped only while the others hold a quorum without it.
+// replace removes a member and adds it again as a learner. It refuses if the other members would have
+// no quorum while this one is stopped.
 func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
-	through := b.voice()
+	through := b.contactMember()
 	if b.err != nil {
 		return nil
 	}
 	f, _ := b.facts.Member(m.Name)
-	if b.answers(f) {
-		b.answering--
+	if b.isServingVoter(f) {
+		b.votersUp--
 	}
-	if b.answering < b.voters/2+1 {
-		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d voters, which is no quorum; bring another member back first", ErrRefused, m.Name, b.answering, b.voters)
+	if b.votersUp < b.voters/2+1 {
+		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d voters, fewer than a quorum; bring another member back first", ErrRefused, m.Name, b.votersUp, b.voters)
 		return nil
 	}
 	for _, e := range b.memberList() {
-		// Its own, from an attempt that did not come to its end, is replaced.
+		// The member's own learner entry, left by an interrupted attempt, is replaced below.
 		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) && !slices.ContainsFunc(b.failedJoins(), func(j cluster.MemberEntry) bool { return j.ID == e.ID }) {
-			b.err = i18n.Errorf("%w: member %s is a learner already, and etcd takes one at a time: `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
+			b.err = i18n.Errorf("%w: member %s is already a learner, and etcd allows only one; run `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}
 	}
-	stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.quiet(m, needs)...)
+	stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)
 	after := []StepID{stop}
 	var old cluster.ID
 	if e, ok := b.entryOf(m, f); ok {
 		old = e.ID
 		after = append(after, b.add(through.Host, m.Name, action.RemoveMember{Through: through.Name, ID: e.ID, Name: m.Name}, stop))
 	}
-	data, wal := b.moves(m)
+	data, wal := b.dirSwaps(m)
 	after = append(after, b.add(m.Host, m.Name, action.SetAside{From: data.live, To: data.aside}, stop))
 	if wal != nil {
 		after = append(after, b.add(m.Host, m.Name+"-wal", action.SetAside{From: wal.live, To: wal.aside}, stop))
 	}
 	learner := b.add(through.Host, m.Name, action.AddLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs, NotID: old}, after...)
 	start := b.add(m.Host, m.Name, action.StartMember{Member: m.Name, Clients: b.clientURLs()}, learner)
-	b.answering++
+	b.votersUp++
 	return []StepID{b.add(through.Host, m.Name, action.PromoteLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs}, start)}
 }
 
-// entryOf finds the membership that a member has to give up. The ID on its
-// disk counts only if the disk is this cluster's.
+// entryOf returns a member's entry in the member list. The member ID on its disk is used only if the
+// disk belongs to this cluster.
 func (b *builder) entryOf(m cluster.Member, f cluster.MemberFacts) (cluster.MemberEntry, bool) {
 	id := f.Disk.Value.MemberID
 	if d := f.Disk; !d.OK || !d.Value.ClusterID.OK || d.Value.ClusterID.Value != b.diag.ClusterID.Value {
-		id = cluster.Unknown[cluster.ID]("the disk is not this cluster's")
+		id = cluster.Unknown[cluster.ID]("the data dir does not belong to this cluster")
 	}
 	return cluster.FindEntry(b.memberList(), m, id, b.facts.Config.Members)
 }
 
-// memberList is the list of the lineage, from a live member if there is one, else from
-// the disk that has applied most: another may still list who was taken out since.
+// memberList returns the lineage's member list from a live member if there is one. Otherwise it uses
+// the db with the highest consistent index, because the others may still list removed members.
 func (b *builder) memberList() []cluster.MemberEntry {
 	var disk cluster.DB
 	for _, h := range b.facts.Hosts {
@@ -356,7 +355,9 @@ func (b *builder) memberList() []cluster.MemberEntry {
 				return m.Live.Value.Members.Value
 			}
 			d := m.Disk
-			further := disk.Members == nil || len(d.Value.DB.Value.Members) > 0 && d.Value.DB.Value.ConsistentIndex > disk.ConsistentIndex
+			// The first db is always used. Another replaces it only if it is newer and lists members.
+			newer := len(d.Value.DB.Value.Members) > 0 && d.Value.DB.Value.ConsistentIndex > disk.ConsistentIndex
+			further := disk.Members == nil || newer
 			if further && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == b.diag.ClusterID.Value {
 				disk = d.Value.DB.Value
 			}
@@ -365,12 +366,12 @@ func (b *builder) memberList() []cluster.MemberEntry {
 	return disk.Members
 }
 
-// makeRoom ends a quota alarm: snapshot, compact, defragment one by one with
-// the leader last, and only then disarm.
-func (b *builder) makeRoom() {
+// clearQuotaAlarm clears a NOSPACE alarm. It takes a snapshot, compacts, defragments one member at a
+// time with the leader last, and only then disarms the alarm.
+func (b *builder) clearQuotaAlarm() {
 	b.keepIdentity()
-	b.count()
-	through := b.voice()
+	b.countVoters()
+	through := b.contactMember()
 	if b.err != nil {
 		return
 	}
@@ -378,7 +379,7 @@ func (b *builder) makeRoom() {
 	var followers, leaders []cluster.Member
 	for _, m := range b.facts.Config.Members {
 		f, ok := b.facts.Member(m.Name)
-		if !ok || !b.answers(f) {
+		if !ok || !b.isServingVoter(f) {
 			continue
 		}
 		revision = max(revision, f.Live.Value.Revision)
@@ -395,5 +396,5 @@ func (b *builder) makeRoom() {
 	}
 	last = b.add(through.Host, through.Name, action.DisarmAlarm{Through: through.Name, Type: "NOSPACE"}, last)
 	b.warn("history-compacted", revision)
-	b.release(b.prove(b.expected(), []StepID{last}), false)
+	b.enableControlPlane(b.verifyEtcd(b.expectedMembers(), []StepID{last}), false)
 }

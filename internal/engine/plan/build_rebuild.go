@@ -8,54 +8,53 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// rebuild makes a new cluster from one image: from the files of survivors, or
-// from a snapshot. Nothing that exists is moved before every member's new data
-// dir has been built and checked beside it.
+// rebuild creates a new cluster from one image, which is a snapshot or is salvaged from the survivors'
+// files. No existing directory is moved until every member's new data dir has been built and checked.
 func (b *builder) rebuild() {
-	members := b.reachable()
+	members := b.reachableMembers()
 	src := b.plan.Source
-	mended := b.startupFiles(members, false)
+	corrected := b.removeForceFlag(members, false)
 	var stops []StepID
 	var image StepID
 	if src.Kind == diagnose.FromSnapshot {
 		image = b.add(src.Host, src.Host, action.CheckImage{Path: src.Path, SHA256: src.SHA256})
-		stops = b.stopAll(members, b.fence(image)...)
+		stops = b.stopAll(members, b.disableControlPlane(image)...)
 	} else {
-		stops = b.stopAll(members, b.fence()...)
+		stops = b.stopAll(members, b.disableControlPlane()...)
 		image = b.salvage(stops)
 	}
-	mended = append(mended, b.startupFiles(members, true, stops...)...)
+	corrected = append(corrected, b.removeForceFlag(members, true, stops...)...)
 	b.recordPods()
 	moved := b.readdressAll(stops)
 	builds := b.buildAll(members, image, stops)
-	placed := mended
+	placed := corrected
 	for _, m := range members {
 		placed = append(placed, b.swap(m, builds)...)
 	}
-	started := b.startInTurn(members, slices.Concat(placed, moved, b.freshen(members, slices.Concat(stops, moved))), cluster.InitialCluster(members))
-	b.release(b.redirect(b.prove(members, started)), true)
+	started := b.startSequentially(members, slices.Concat(placed, moved, b.restartMemberKubelets(members, slices.Concat(stops, moved))), cluster.InitialCluster(members))
+	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.BuiltBy = builds[0]
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
 	b.warn("watchers-relist")
 	b.warnOfOtherIdentity()
-	b.quotas(members)
+	b.warnOfQuotas(members)
 	b.aftercare()
 	if src.Loss.Doubt != nil && !src.Loss.Proven {
 		b.plan.Warnings = append(b.plan.Warnings, *src.Loss.Doubt)
 	}
 }
 
-// reachable gives the members whose host can be worked on; the others are left
-// out and joined again later.
-func (b *builder) reachable() []cluster.Member {
+// reachableMembers returns the members whose host responded. The others are left out with a warning,
+// and can rejoin later.
+func (b *builder) reachableMembers() []cluster.Member {
 	var in []cluster.Member
 	for _, m := range b.facts.Config.Members {
 		if h, ok := b.facts.Host(m.Host); ok && h.Reached.OK {
 			in = append(in, m)
 			continue
 		}
-		b.leaveOut(m)
+		b.warnLeftOut(m)
 	}
 	if len(in)%2 == 0 {
 		b.warn("even", len(in))
@@ -71,19 +70,18 @@ func (b *builder) stopAll(members []cluster.Member, needs ...StepID) []StepID {
 	return out
 }
 
-// imageName is the image's file in the case folder of every host.
+// imageName is the file name of the image in the case directory on each host.
 const imageName = "image.db"
 
-// runsOnNewLog reports whether a member runs although its log ends before what its db has
-// applied, as it does after its WAL was deleted. That log adds nothing to the db. It must not be
+// runsOnNewWAL reports whether a member is running although its WAL ends before its db's applied
+// index, which happens after the WAL is deleted. Such a WAL adds nothing to the db. It must not be
 // replayed either: it keeps growing until the member is stopped, and then contradicts the db.
-func runsOnNewLog(m cluster.MemberFacts) bool {
+func runsOnNewWAL(m cluster.MemberFacts) bool {
 	behind := slices.ContainsFunc(m.Disk.Value.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageBehind })
 	return behind && m.Process.Value.Running
 }
 
-// salvage brings log and db together on the host of the log and makes the
-// image there.
+// salvage copies the db to the host that has the WAL, if necessary, and builds the image there.
 func (b *builder) salvage(stops []StepID) StepID {
 	src := b.plan.Source
 	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == diagnose.FromCopy {
@@ -95,7 +93,7 @@ func (b *builder) salvage(stops []StepID) StepID {
 		log = db
 	}
 	s := action.Salvage{DB: db.DB(), Out: b.caseFile(log.Host, imageName), Scattered: src.Scattered}
-	if has && (src.DB != src.Log || !runsOnNewLog(b.memberFacts(log.Name))) {
+	if has && (src.DB != src.Log || !runsOnNewWAL(b.memberFacts(log.Name))) {
 		s.WALDir = log.WAL()
 		s.Served = src.DB == src.Log && b.memberFacts(log.Name).Live.Value.Linearizable.Value
 	}
@@ -113,7 +111,7 @@ func (b *builder) salvage(stops []StepID) StepID {
 	return b.add(log.Host, log.Name, s, needs...)
 }
 
-// buildAll brings the image to every host and builds each member from it.
+// buildAll copies the image to every host and builds each member's new data dir from it.
 func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepID) []StepID {
 	made, _ := b.plan.Step(image)
 	path := imagePath(made.Action)
@@ -125,9 +123,9 @@ func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepI
 			at[m.Host] = b.caseFile(m.Host, imageName)
 			ready[m.Host] = b.add(m.Host, m.Host+"-image", action.CopyFiles{FromHost: made.Host, From: path, To: at[m.Host]}, image)
 		}
-		data, wal := b.moves(m)
+		data, wal := b.dirSwaps(m)
 		bm := action.BuildMember{Member: m.Name, Image: at[m.Host], Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
-			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.target(), Edits: b.choices.Quarantine.Edits}
+			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
 		if wal != nil {
 			bm.WALDir = wal.build
 		}
@@ -136,9 +134,9 @@ func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepI
 	return builds
 }
 
-// bump is how far a rebuilt cluster is moved ahead of its source. A source far
-// behind what clients have seen (a rebuilt cluster that was rolled back) has
-// that gap added, or watches from there would stay open in silence.
+// bump returns how much to add to the source's revision. If the source is far behind the revisions
+// that clients have seen, as after a rebuild was rolled back, the gap is added too. Otherwise watches
+// from those revisions would stay open and silently receive nothing.
 func (b *builder) bump() int64 {
 	gap := b.diag.HighestRevision.Value - b.plan.Source.Revision.Value
 	if gap > b.choices.Bump/2 {
@@ -154,13 +152,13 @@ func imagePath(a action.Action) string {
 	case action.CheckImage:
 		return a.Path
 	default:
-		return "" // makes no image
+		return "" // the action produces no image
 	}
 }
 
-// swap sets a member's folders aside and puts the built ones in their place.
+// swap moves a member's directories aside and renames the new ones into their place.
 func (b *builder) swap(m cluster.Member, builds []StepID) []StepID {
-	data, wal := b.moves(m)
+	data, wal := b.dirSwaps(m)
 	steps := []StepID{b.swapOne(m, m.Name, data, builds)}
 	if wal != nil {
 		steps = append(steps, b.swapOne(m, m.Name+"-wal", *wal, builds))
@@ -168,19 +166,19 @@ func (b *builder) swap(m cluster.Member, builds []StepID) []StepID {
 	return steps
 }
 
-func (b *builder) swapOne(m cluster.Member, subject string, mv move, builds []StepID) StepID {
+func (b *builder) swapOne(m cluster.Member, subject string, mv dirSwap, builds []StepID) StepID {
 	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside, LogFiles: mv.logFiles}, builds...)
 	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.logFiles}, aside)
 }
 
-// KeepsOwnCount tells a plan that goes on with one of two histories as it is: its revision is
-// not raised above the other's.
+// KeepsRevision reports whether the plan continues one of two histories unchanged, so that its
+// revision is not raised above the other history's.
 func (p Plan) KeepsOwnCount() bool {
 	return p.Scenario == diagnose.Rewound && (p.Source.Kind == diagnose.FromQuorum || p.Source.Kind == diagnose.FromDisks)
 }
 
-// prove ends a plan: quorum, then a canary through every member.
-func (b *builder) prove(members []cluster.Member, needs []StepID) StepID {
+// verifyEtcd waits for a quorum and then checks a canary write through every member.
+func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 	first := members[0]
 	var all []string
 	for _, m := range members {
@@ -193,7 +191,7 @@ func (b *builder) prove(members []cluster.Member, needs []StepID) StepID {
 		b.plan.Expect.MinRevision = 0
 		b.warn("other-history-seen")
 	}
-	if b.plan.Source.Kind != diagnose.FromDisks { // whose logs end with what may never have been acknowledged
+	if b.plan.Source.Kind != diagnose.FromDisks { // a WAL on disk may end with unacknowledged writes
 		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)
 	}
 	return b.add(first.Host, first.Name, action.Canary{Through: first.Name, Members: all, Case: b.choices.Case}, await)

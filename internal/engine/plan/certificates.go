@@ -13,33 +13,32 @@ import (
 // TaskCertificates renews certificates.
 const TaskCertificates Task = "certificates"
 
-// Restarts say how a renewal starts programs anew.
+// RestartMode selects how components are restarted after certificates are replaced.
 type Restarts int
 
 const (
-	// OneByOne is for a control plane that serves: one machine after the other, and only
-	// what does not take its new files by itself.
+	// RestartRolling is for a control plane that is serving. It works on one host at a time, and
+	// restarts only the components that do not reload their certificates.
 	OneByOne Restarts = iota
-	// Together is for one that does not serve and lacks nothing but certificates: all at
-	// once, and with them what may be waiting after crashes.
+	// RestartAll is for a control plane that is down only because of its certificates. It restarts
+	// all hosts at once, including components that may be in crash backoff.
 	Together
-	// None is for one with other trouble as well: what may start is not for a renewal to say.
+	// RestartNone is for a control plane with other problems too. A renewal cannot know what is
+	// safe to start there.
 	None
 )
 
-// RenewCertificates makes the plan of a renewal: all files on all machines at once, then
-// the programs that need a restart.
-//
-// Machines that were not seen are not waited for.
+// RenewCertificates returns a plan that renews the files on all hosts at once, and then restarts the
+// components that need it. seen lists the hosts that responded; the plan does not wait for others.
 func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, how Restarts, caseName string) (Plan, error) {
 	if len(tasks) == 0 {
 		return Plan{}, i18n.Errorf("%s: %w", TaskCertificates, ErrNothingToDo)
 	}
-	r := renewal{cfg: cfg, name: caseName, how: how, seen: seen}
+	r := renewal{cfg: cfg, name: caseName, mode: how, seen: seen}
 	restart := map[string][]string{}
 	var hosts []string
 	for _, t := range tasks {
-		r.files(t)
+		r.renewFiles(t)
 		if t.Unseen {
 			continue
 		}
@@ -48,11 +47,11 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, ho
 		}
 		restart[t.Host] = append(restart[t.Host], t.Restart...)
 	}
-	warnings := unreached(cfg, seen)
+	warnings := unreachedWarnings(cfg, seen)
 	if how == None {
 		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, i18n.New("warning.certificates-only"))...)
 	}
-	renewed := r.last()
+	renewed := r.leafSteps()
 	var through string
 	for _, h := range hosts {
 		r.restart(h, restart[h], renewed)
@@ -60,30 +59,31 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, ho
 			through = h
 		}
 	}
-	after := r.last()
+	after := r.leafSteps()
 	for _, h := range hosts {
 		r.add(h, h, action.AwaitCertificates{}, after...)
 	}
-	if m, voters := r.member(); m.Name != "" {
+	if m, voters := r.reachableMember(); m.Name != "" {
 		after = []StepID{r.add(m.Host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: voters}, after...)}
 	}
 	if through != "" {
-		r.nodes(through, after)
+		r.awaitNodes(through, after)
 	}
 	return Compose(TaskCertificates, cfg, caseName, r.steps, warnings...)
 }
 
+// renewal collects the steps of a certificate renewal.
 type renewal struct {
 	cfg    cluster.Config
 	name   string
-	how    Restarts
+	mode   Restarts
 	seen   []string
 	steps  []Step
-	before []StepID // the last step of each machine that was worked on before, in a row
+	before []StepID // the last steps on the previous host of a rolling restart
 }
 
-// unreached names the machines whose certificates stay as they are.
-func unreached(cfg cluster.Config, seen []string) []i18n.Text {
+// unreachedWarnings returns a warning for each host that did not respond and keeps its certificates.
+func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range cfg.Hosts {
 		if !h.Gone && !slices.Contains(seen, h.Name) {
@@ -99,8 +99,8 @@ func (r *renewal) add(host, subject string, a action.Action, needs ...StepID) St
 	return id
 }
 
-// last are the steps that nothing waits for yet.
-func (r *renewal) last() []StepID {
+// leafSteps returns the steps that no other step depends on yet.
+func (r *renewal) leafSteps() []StepID {
 	var out []StepID
 	for _, s := range r.steps {
 		if !slices.ContainsFunc(r.steps, func(x Step) bool { return slices.Contains(x.Needs, s.ID) }) {
@@ -110,28 +110,28 @@ func (r *renewal) last() []StepID {
 	return out
 }
 
-func (r *renewal) state(host string) string {
+func (r *renewal) stateDir(host string) string {
 	h, _ := r.cfg.Host(host)
 	return h.State()
 }
 
-// files are renewed in a machine's own folders; where another machine signs, they come
-// from there.
-func (r *renewal) files(t certs.Task) {
+// renewFiles renews the certificates of one host. If another host has to sign them, they are issued
+// there and copied.
+func (r *renewal) renewFiles(t certs.Task) {
 	if len(t.Files) == 0 {
-		return // its programs only need a restart
+		return // its components only need a restart
 	}
-	subject, folder := t.Host, filepath.Join(r.state(t.Host), "cases", r.name)
-	a := action.RenewCertificates{Files: t.Files, Made: filepath.Join(folder, "certificates"),
-		Aside: filepath.Join(r.state(t.Host), "replaced", r.name)}
+	subject, caseDir := t.Host, filepath.Join(r.stateDir(t.Host), "cases", r.name)
+	a := action.RenewCertificates{Files: t.Files, Made: filepath.Join(caseDir, "certificates"),
+		Aside: filepath.Join(r.stateDir(t.Host), "replaced", r.name)}
 	if t.From == "" {
 		r.add(t.Host, subject, a)
 		return
 	}
 	subject += "-from-" + t.From
 	a.Made += "-from-" + t.From
-	a.Issued = filepath.Join(folder, "issued-by-"+t.From)
-	made := filepath.Join(r.state(t.From), "cases", r.name, "issued-for-"+t.Host)
+	a.Issued = filepath.Join(caseDir, "issued-by-"+t.From)
+	made := filepath.Join(r.stateDir(t.From), "cases", r.name, "issued-for-"+t.Host)
 	issued := r.add(t.From, subject, action.IssueCertificates{For: t.Host, Files: t.Files, To: made})
 	if t.Unseen {
 		return
@@ -140,46 +140,46 @@ func (r *renewal) files(t certs.Task) {
 	r.add(t.Host, subject, a, copied)
 }
 
-// restart starts the programs of one machine anew, in the order in which they build on
-// each other.
-func (r *renewal) restart(host string, programs []string, renewed []StepID) {
+// restart restarts the components of one host in dependency order.
+func (r *renewal) restart(host string, components []string, renewed []StepID) {
 	needs := renewed
-	if r.how == OneByOne && len(r.before) > 0 {
+	if r.mode == OneByOne && len(r.before) > 0 {
 		needs = r.before
 	}
 	n, isNode := r.cfg.Node(host)
-	did := false
+	restarted := false
 	for _, m := range r.cfg.Members {
-		if m.Host == host && slices.Contains(programs, "etcd") {
+		if m.Host == host && slices.Contains(components, "etcd") {
 			stop := r.add(host, m.Name, action.StopMember{Member: m.Name}, needs...)
-			needs, did = []StepID{r.add(host, m.Name, action.StartMember{Member: m.Name}, stop)}, true
+			needs, restarted = []StepID{r.add(host, m.Name, action.StartMember{Member: m.Name}, stop)}, true
 		}
 	}
 	kubelet := needs
 	for _, role := range cluster.Roles() {
-		if !isNode || n.Component(role) == (cluster.Component{}) || r.how == OneByOne && !slices.Contains(programs, string(role)) {
+		needsNoRestart := r.mode == OneByOne && !slices.Contains(components, string(role))
+		if !isNode || n.Component(role) == (cluster.Component{}) || needsNoRestart {
 			continue
 		}
-		needs, did = []StepID{r.add(host, string(role)+"."+host, action.RestartComponent{Role: role}, needs...)}, true
+		needs, restarted = []StepID{r.add(host, string(role)+"."+host, action.RestartComponent{Role: role}, needs...)}, true
 		if role == cluster.RoleAPIServer {
-			kubelet = needs // it waits for an API by itself, and its node is Ready the sooner
+			kubelet = needs // the kubelet waits for the API itself, so an early restart makes the node Ready sooner
 		}
 		if role == cluster.RoleAPIServer && n.API != "" && n.Kubeconfig != "" {
 			needs = []StepID{r.add(host, host, action.AwaitAPI{}, needs...)}
 		}
 	}
-	if isNode && r.how == Together {
+	if isNode && r.mode == Together {
 		r.add(host, host, action.RestartKubelet{}, kubelet...)
-	} else if isNode && slices.Contains(programs, "kubelet") {
-		needs, did = []StepID{r.add(host, host, action.RestartKubelet{}, needs...)}, true
+	} else if isNode && slices.Contains(components, "kubelet") {
+		needs, restarted = []StepID{r.add(host, host, action.RestartKubelet{}, needs...)}, true
 	}
-	if did {
+	if restarted {
 		r.before = needs
 	}
 }
 
-// member is one of etcd's that was seen, with how many voters make a quorum.
-func (r *renewal) member() (cluster.Member, int) {
+// reachableMember returns a member whose host responded, and the quorum size.
+func (r *renewal) reachableMember() (cluster.Member, int) {
 	for _, m := range r.cfg.Members {
 		if slices.Contains(r.seen, m.Host) {
 			return m, len(r.cfg.Members)/2 + 1
@@ -188,8 +188,8 @@ func (r *renewal) member() (cluster.Member, int) {
 	return cluster.Member{}, 0
 }
 
-// nodes waits until all nodes whose machines are known are Ready again.
-func (r *renewal) nodes(through string, needs []StepID) {
+// awaitNodes waits until the nodes on all hosts that responded are Ready again.
+func (r *renewal) awaitNodes(through string, needs []StepID) {
 	a := action.AwaitNodes{}
 	for _, n := range r.cfg.Kubernetes.Nodes {
 		if !slices.Contains(r.seen, n.Host) {

@@ -6,23 +6,23 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Check refuses an unsafe plan: a step that needs what does not come before
-// it, a folder that is moved before its successor has been built, two changes
-// of a living cluster side by side.
+// Check returns an error if the plan is unsafe: for example, if a step depends on a later step, a
+// directory is moved before its replacement is built, or a live cluster gets two changes at once.
 func (p Plan) Check() error {
+	// before maps each step to all the steps that it depends on, directly or indirectly.
 	before := map[StepID]map[StepID]bool{}
 	for _, s := range p.Steps {
 		if _, twice := before[s.ID]; twice {
-			return i18n.Errorf("check plan: two steps are called %s", s.ID)
+			return i18n.Errorf("check plan: duplicate step ID %s", s.ID)
 		}
 		if _, ok := p.Config.Host(s.Host); !ok {
-			return i18n.Errorf("check plan: step %s works on host %q, which salvor.yaml does not name", s.ID, s.Host)
+			return i18n.Errorf("check plan: step %s runs on host %q, which is not in salvor.yaml", s.ID, s.Host)
 		}
 		all := map[StepID]bool{}
 		for _, n := range s.Needs {
 			done, ok := before[n]
 			if !ok {
-				return i18n.Errorf("check plan: step %s needs %s, which does not come before it", s.ID, n)
+				return i18n.Errorf("check plan: step %s depends on %s, which is not an earlier step", s.ID, n)
 			}
 			all[n] = true
 			for d := range done {
@@ -31,7 +31,7 @@ func (p Plan) Check() error {
 		}
 		before[s.ID] = all
 	}
-	for _, rule := range []func(map[StepID]map[StepID]bool) error{p.checkAside, p.checkSerial, p.checkStopped, p.checkDisabled, p.checkReleased} {
+	for _, rule := range []func(map[StepID]map[StepID]bool) error{p.checkAside, p.checkSerial, p.checkStopped, p.checkDisabled, p.checkEnabled} {
 		if err := rule(before); err != nil {
 			return err
 		}
@@ -39,8 +39,7 @@ func (p Plan) Check() error {
 	return p.checkNames()
 }
 
-// checkAside demands that whatever replaces a data dir is ready before the
-// data dir is moved.
+// checkAside requires all new data dirs to be built before any existing one is moved aside.
 func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
 	for _, s := range p.Steps {
 		if _, ok := s.Action.(action.SetAside); !ok || p.Undoes != "" {
@@ -48,14 +47,14 @@ func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
 		}
 		for _, b := range p.Steps {
 			if _, ok := b.Action.(action.BuildMember); ok && !before[s.ID][b.ID] {
-				return i18n.Errorf("check plan: %s would move data before %s is done", s.ID, b.ID)
+				return i18n.Errorf("check plan: %s would move data before %s has finished", s.ID, b.ID)
 			}
 		}
 	}
 	return nil
 }
 
-// checkSerial demands that changes to a living cluster come one at a time.
+// checkSerial requires changes to a live cluster to run one at a time.
 func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
 	var last *Step
 	for i, s := range p.Steps {
@@ -63,15 +62,14 @@ func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
 			continue
 		}
 		if last != nil && !before[s.ID][last.ID] {
-			return i18n.Errorf("check plan: %s and %s would change a living cluster at the same time", last.ID, s.ID)
+			return i18n.Errorf("check plan: %s and %s would change a live cluster at the same time", last.ID, s.ID)
 		}
 		last = &p.Steps[i]
 	}
 	return nil
 }
 
-// checkStopped demands that the files of a member are neither read for salvage
-// nor moved while its process may run.
+// checkStopped requires a StopMember step before any step that salvages or moves a member's files.
 func (p Plan) checkStopped(before map[StepID]map[StepID]bool) error {
 	for _, s := range p.Steps {
 		switch s.Action.(type) {
@@ -86,14 +84,14 @@ func (p Plan) checkStopped(before map[StepID]map[StepID]bool) error {
 			}
 		}
 		if !stopped {
-			return i18n.Errorf("check plan: %s works on files of members that were not stopped before", s.ID)
+			return i18n.Errorf("check plan: %s uses a member's files before any member is stopped", s.ID)
 		}
 	}
 	return nil
 }
 
-// checkNames demands that no two steps set something aside under one name and
-// that a plan that loses data says so.
+// checkNames requires that no two steps move a directory to the same path, and that the plan
+// declares the data loss of its source.
 func (p Plan) checkNames() error {
 	to := map[string]StepID{}
 	for _, s := range p.Steps {
@@ -103,12 +101,12 @@ func (p Plan) checkNames() error {
 		}
 		key := s.Host + ":" + a.To
 		if other, twice := to[key]; twice {
-			return i18n.Errorf("check plan: %s and %s set two folders aside as %s", other, s.ID, a.To)
+			return i18n.Errorf("check plan: %s and %s both move a directory to %s", other, s.ID, a.To)
 		}
 		to[key] = s.ID
 	}
 	if p.Source.Kind == diagnose.FromSnapshot && p.Loss.None() && !p.Source.Loss.None() {
-		return i18n.Errorf("check plan: the plan hides the loss of its source %s", p.Source.ID)
+		return i18n.Errorf("check plan: the plan does not declare the data loss of its source %s", p.Source.ID)
 	}
 	return nil
 }

@@ -6,9 +6,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// checkDisabled demands that an etcd that is replaced as a whole is touched only
-// after every API server that the plan can reach was held back, and that what
-// works through them is gone before an API server returns.
+// checkDisabled applies to a plan that replaces all of etcd. Every API server on the plan's hosts
+// must be disabled before etcd is touched, and the other components before an API server is enabled.
 func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 	if !p.replacesAll() {
 		return nil
@@ -30,10 +29,10 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 			}
 			fence, ok := fences[string(r)+"@"+n.Host]
 			if !ok {
-				return i18n.Errorf("check plan: the %s on %s runs on while etcd is replaced", r, n.Host)
+				return i18n.Errorf("check plan: the %s on %s keeps running while etcd is replaced", r, n.Host)
 			}
 			for _, s := range p.Steps {
-				if r == cluster.RoleAPIServer && onEtcd(s.Action) && !before[s.ID][fence] {
+				if r == cluster.RoleAPIServer && affectsMember(s.Action) && !before[s.ID][fence] {
 					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, fence)
 				}
 				if a, ok := s.Action.(action.EnableComponent); ok && a.Role == cluster.RoleAPIServer && !before[s.ID][fence] {
@@ -45,7 +44,7 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 	return nil
 }
 
-// replacesAll tells whether the plan puts another etcd in the old one's place.
+// replacesAll reports whether the plan installs new data dirs in place of the old ones.
 func (p Plan) replacesAll() bool {
 	for _, s := range p.Steps {
 		if _, ok := s.Action.(action.PutInPlace); ok {
@@ -55,8 +54,8 @@ func (p Plan) replacesAll() bool {
 	return false
 }
 
-// onEtcd tells whether an action stops, moves or starts a member.
-func onEtcd(a action.Action) bool {
+// affectsMember reports whether an action stops or starts a member, or moves its files.
+func affectsMember(a action.Action) bool {
 	switch a.Kind() {
 	case action.KindStopMember, action.KindSetAside, action.KindPutInPlace, action.KindStartMember:
 		return true
@@ -65,27 +64,26 @@ func onEtcd(a action.Action) bool {
 	}
 }
 
-// checkReleased demands that what is held back is let go again, the API servers
-// of a rebuilt etcd only after it was proven, and everything else after an API
-// server is ready.
-func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
+// checkEnabled requires every disabled component to be enabled again: API servers only after etcd is
+// verified, and the other components only after an API server is ready.
+func (p Plan) checkEnabled(before map[StepID]map[StepID]bool) error {
 	if p.Task == TaskFence || p.Task == TaskUnfence || p.Task == TaskHoldBack {
-		return nil // each is one half
+		return nil // these tasks only disable or only enable
 	}
 	for _, s := range p.Steps {
 		switch a := s.Action.(type) {
 		case action.DisableComponent:
-			if !p.releases(s.Host, a.Role) {
-				return i18n.Errorf("check plan: %s is never undone", s.ID)
+			if !p.enables(s.Host, a.Role) {
+				return i18n.Errorf("check plan: the component disabled by %s is never enabled again", s.ID)
 			}
 		case action.EnableComponent:
 			want := action.KindCanary
 			if a.Role != cluster.RoleAPIServer {
 				want = action.KindAwaitAPI
 			}
-			// A rollback and a node's repair bring no new data that would have to be verified first.
-			if p.Undoes == "" && p.Task != TaskRepairNode && !p.after(before[s.ID], want) {
-				return i18n.Errorf("check plan: %s comes before any %s", s.ID, want)
+			// A rollback or a node repair installs no new data that must be verified first.
+			if p.Undoes == "" && p.Task != TaskRepairNode && !p.containsKind(before[s.ID], want) {
+				return i18n.Errorf("check plan: %s does not wait for any %s step", s.ID, want)
 			}
 		default:
 		}
@@ -93,7 +91,7 @@ func (p Plan) checkReleased(before map[StepID]map[StepID]bool) error {
 	return nil
 }
 
-func (p Plan) releases(host string, r cluster.Role) bool {
+func (p Plan) enables(host string, r cluster.Role) bool {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.EnableComponent); ok && s.Host == host && a.Role == r {
 			return true
@@ -102,8 +100,8 @@ func (p Plan) releases(host string, r cluster.Role) bool {
 	return false
 }
 
-// after tells whether a step of this kind is among those that come before.
-func (p Plan) after(before map[StepID]bool, k action.Kind) bool {
+// containsKind reports whether any of the steps in before has the given kind.
+func (p Plan) containsKind(before map[StepID]bool, k action.Kind) bool {
 	for id := range before {
 		if s, ok := p.Step(id); ok && s.Action.Kind() == k {
 			return true

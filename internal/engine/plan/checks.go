@@ -7,12 +7,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Check names one thing that a verdict holds the result of a plan against; the names are
-// stable.
+// Check is the name of one verification of a plan's result. The names are stable.
 type Check string
 
-// What can be held against a plan, each with all that belongs to it. What it looks at is
-// verify's; which of them a plan needs is the planner's.
+// The checks that a plan can request. Package verify implements them, and each can produce several
+// results in the verdict.
 const (
 	CheckLeader    Check = "one-leader"
 	CheckMembers   Check = "members"
@@ -23,37 +22,37 @@ const (
 	CheckContent   Check = "content"
 	CheckCanary    Check = "canary"
 	CheckOldWatch  Check = "old-watch"
-	// CheckAPI is everything that stands on etcd, from the API servers to their pods.
+	// CheckAPI covers Kubernetes, from the API servers to the pods.
 	CheckAPI       Check = "api"
 	CheckNextStart Check = "next-start"
-	// CheckLasting asks each step whose effect has to last whether it is there still.
+	// CheckLasting checks that the effects that must persist are still present.
 	CheckLasting Check = "lasting"
-	// CheckSteps demands that no step was given up; it believes what was found before it.
+	// CheckSteps requires that no step was skipped. It relies on the results of the checks before it.
 	CheckSteps  Check = "steps"
 	CheckSource Check = "source"
-	// CheckDataPlane tells how far a canary's pods have come.
+	// CheckDataPlane reports how far the canary pods got.
 	CheckDataPlane Check = "data-plane"
-	// CheckHooks demands that the operator's commands have succeeded.
+	// CheckHooks requires the operator's hooks to have succeeded.
 	CheckHooks Check = "hooks"
-	// CheckFinished demands that all steps were done: each has waited for its own effect.
+	// CheckFinished requires all steps to have finished. Each has already waited for its own effect.
 	CheckFinished Check = "finished"
-	// CheckApplications asks those of salvor.yaml.
+	// CheckApplications runs the application checks in salvor.yaml.
 	CheckApplications Check = "applications"
-	// CheckVelero only names its newest backups.
+	// CheckVelero only lists Velero's newest backups.
 	CheckVelero Check = "velero"
 )
 
-// recoveryChecks are those of a recovery of etcd.
+// recoveryChecks returns the checks for a recovery of etcd.
 func recoveryChecks() []Check {
 	return []Check{CheckLeader, CheckMembers, CheckClusterID, CheckAlarms, CheckRevision, CheckHash, CheckContent, CheckCanary, CheckOldWatch,
 		CheckAPI, CheckNextStart, CheckSteps, CheckSource}
 }
 
-// taskChecks are those of a task that names no others.
+// taskChecks returns the default checks for a task.
 func taskChecks() []Check { return []Check{CheckLasting, CheckSteps} }
 
-// Checks are what the verdict of this plan consists of. A plan that names none, as those
-// of earlier versions do, has those of its kind.
+// Checks returns the checks that make up the plan's verdict. A plan that lists none, such as one from
+// an earlier version, gets the defaults for a task or a recovery.
 func (p Plan) Checks() []Check {
 	switch {
 	case len(p.Expect.Checks) > 0:
@@ -64,8 +63,8 @@ func (p Plan) Checks() []Check {
 	return recoveryChecks()
 }
 
-// moreChecks are those that follow from a plan's steps and configuration.
-func (p Plan) moreChecks() (out []Check) {
+// extraChecks returns the additional checks that the plan's steps and configuration call for.
+func (p Plan) extraChecks() (out []Check) {
 	has := func(k action.Kind) bool {
 		return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == k })
 	}
@@ -75,7 +74,7 @@ func (p Plan) moreChecks() (out []Check) {
 	if has(action.KindRunHook) {
 		out = append(out, CheckHooks)
 	}
-	if p.Task.WayBack() != "" || p.Task == TaskPool {
+	if !p.Task.Advice().IsZero() || p.Task == TaskPool {
 		out = append(out, CheckFinished)
 	}
 	if has(action.KindWalkCanary) {
@@ -90,7 +89,7 @@ func (p Plan) moreChecks() (out []Check) {
 	return out
 }
 
-// Living is a plan without steps, which expects all of a configuration to be well.
+// HealthCheck returns a plan without steps that expects everything in cfg to be healthy.
 func Living(cfg cluster.Config) Plan {
 	p := Plan{Config: cfg}
 	for _, m := range cfg.Members {
@@ -102,6 +101,6 @@ func Living(cfg cluster.Config) Plan {
 	for _, n := range cfg.APIServers() {
 		p.Expect.APIServers = append(p.Expect.APIServers, n.API)
 	}
-	p.Expect.Checks = append(p.moreChecks(), CheckLeader, CheckMembers, CheckAlarms, CheckHash, CheckAPI)
+	p.Expect.Checks = append(p.extraChecks(), CheckLeader, CheckMembers, CheckAlarms, CheckHash, CheckAPI)
 	return p
 }

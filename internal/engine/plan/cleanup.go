@@ -11,29 +11,29 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// brought tells a file that was fetched for the case from one that was there.
-func brought(path, caseName string) bool {
+// wasFetched reports whether path is a file that was fetched for the case, and not an existing one.
+func wasFetched(path, caseName string) bool {
 	dir := filepath.Dir(path)
 	return caseName != "" && filepath.Base(dir) == caseName && filepath.Base(filepath.Dir(dir)) == cluster.FetchedDir
 }
 
-// Cleanup makes the plan that removes what p has left behind: the folders that
-// were set aside, and the images in the case folders. DANGER: afterwards there
-// is no way back; only a case with a passed verdict may come here.
+// Cleanup returns a plan that deletes what p left behind: the directories that it moved aside and
+// the images in its case directories. This makes a rollback impossible, so the caller must make sure
+// that the case has passed verification.
 func Cleanup(p Plan, c Choices) (Plan, error) {
 	b := &builder{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case},
 		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: lossless()}}
 	for _, s := range p.Steps {
 		b.discardLeftovers(s)
 	}
-	if base := p.Source.Base; base != nil && brought(base.Path, p.Case) { // a WAL was replayed onto it
+	if base := p.Source.Base; base != nil && wasFetched(base.Path, p.Case) { // a WAL was replayed onto it
 		b.add(base.Host, "base", action.Discard{Path: filepath.Dir(base.Path), Case: p.Case})
 	}
-	sealed, err := b.plan.seal()
+	cleanup, err := b.plan.withID()
 	if err != nil {
 		return Plan{}, err
 	}
-	return sealed, sealed.Check()
+	return cleanup, cleanup.Check()
 }
 
 // discardLeftovers adds the steps that delete what one step of the case has left behind.
@@ -48,7 +48,7 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("", a.Out)
 		discard("-report", a.Out+".json") // written by datadir.Salvage
 	case action.CheckImage:
-		if brought(a.Path, b.plan.Undoes) {
+		if wasFetched(a.Path, b.plan.Undoes) {
 			discard("", filepath.Dir(a.Path))
 		}
 	case action.CopyFiles:
@@ -86,22 +86,21 @@ func (b *builder) discardLeftovers(s Step) {
 	}
 }
 
-// Forget makes the plan that removes what was fetched for a case that has done
-// nothing: at names the folder on each host. The backup itself lies in the vault.
-// Unlike all others such a plan has no basis.
+// DiscardFetched returns a plan that deletes the files fetched for a case that changed nothing. at
+// maps each host to its directory. The backup itself stays in the vault. The plan has no Basis.
 func Forget(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
 	b := &builder{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName},
 		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
 			Loss: lossless()}}
 	for _, host := range slices.Sorted(maps.Keys(at)) {
-		if !brought(filepath.Join(at[host], "file"), caseName) {
-			return Plan{}, i18n.Errorf("forget what was fetched: %s on %s was not fetched for case %s", at[host], host, caseName)
+		if !wasFetched(filepath.Join(at[host], "file"), caseName) {
+			return Plan{}, i18n.Errorf("delete fetched files: %s on %s was not fetched for case %s", at[host], host, caseName)
 		}
 		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
 	}
-	sealed, err := b.plan.seal()
+	p, err := b.plan.withID()
 	if err != nil {
 		return Plan{}, err
 	}
-	return sealed, sealed.Check()
+	return p, p.Check()
 }

@@ -70,10 +70,10 @@ func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.M(member).Disk.Value.State = cluster.DirForeign
-		if err := p.foreign(w.Facts); (err != nil) != refused {
+		if err := p.checkMovedDirs(w.Facts); (err != nil) != refused {
 			t.Errorf("the data dir of %s holds other files: %v", member, err)
 		}
-		if err := p.unwritable(diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.DiskFull, Subject: member}}}); (err != nil) != refused {
+		if err := p.checkWritable(diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.DiskFull, Subject: member}}}); (err != nil) != refused {
 			t.Errorf("the disk of %s is full: %v", member, err)
 		}
 	}
@@ -85,7 +85,7 @@ func TestWhatKeepsAMemberFromJoiningLetsItStart(t *testing.T) {
 		w.M("m1").Start = cluster.Is(start)
 		for _, clients := range [][]string{nil, {"https://m2:2379"}} {
 			p := Plan{Steps: []Step{{Action: action.StartMember{Member: "m1", Clients: clients}}}}
-			if err := p.unstartable(w.Facts); (err != nil) != (clients != nil) {
+			if err := p.checkStartup(w.Facts); (err != nil) != (clients != nil) {
 				t.Errorf("%+v, joining %v: %v", start, clients, err)
 			}
 		}

@@ -7,11 +7,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// furthestFirst orders members that are started together by how far their logs go, as
-// raft compares them. The first quorum then has the furthest among it and takes over
-// all that it holds, also where the disk of another was put back in time: that one
-// would help somebody who has less to win an election.
-func (b *builder) furthestFirst(members []cluster.Member) {
+// sortByLogPosition sorts members so that the most up-to-date raft log, by term and then by index,
+// comes first. That member is then part of the first quorum, which adopts all of its entries. In
+// another order, a member whose disk was reverted could help a member with fewer entries get elected.
+func (b *builder) sortByLogPosition(members []cluster.Member) {
 	end := func(m cluster.Member) cluster.Log {
 		f, _ := b.facts.Member(m.Name)
 		return f.Disk.Value.Log.Value

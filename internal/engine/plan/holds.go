@@ -9,11 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Holds reports whether a plan that was made for earlier facts may still run.
+// StillValid reports whether a plan that was built from earlier facts may still run.
 //
-// Most plans need the same diagnosis. Two kinds are made while it keeps changing: a rebuild,
-// while members crash and restart, and a change of addresses, while the connections to the old
-// ones time out. They hold as long as the new facts lead to the same steps and lose no more.
+// Most plans require an unchanged diagnosis. Two kinds are built while it keeps changing: a rebuild,
+// while members crash and restart, and an address change, while connections to the old addresses time
+// out. They stay valid as long as the new facts lead to the same steps and no greater loss.
 func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if d.Fingerprint() == p.Basis {
 		return true
@@ -27,16 +27,16 @@ func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	}
 	earlier := diagnose.Diagnose(before)
 	// A quorum or a disk that has come back may change the operator's mind about the source.
-	dataIsBack := !alive(earlier) && (alive(d) || d.HighestRevision.Value > earlier.HighestRevision.Value)
+	dataIsBack := !hasQuorum(earlier) && (hasQuorum(d) || d.HighestRevision.Value > earlier.HighestRevision.Value)
 	if earlier.Fingerprint() != p.Basis || dataIsBack {
 		return false
 	}
 	was, errBefore := Build(before, earlier, c)
 	is, errNow := Build(now, d, c)
-	return errBefore == nil && errNow == nil && sameSteps(was, is) && keepsAsMuch(was, is)
+	return errBefore == nil && errNow == nil && sameSteps(was, is) && losesNoMore(was, is)
 }
 
-// Rewinds reports whether the operator has asked for the plan's source in place of the cluster's data.
+// Rewinds reports whether the operator asked to replace the cluster's data with the plan's source.
 func (p Plan) Rewinds() bool {
 	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return t.Key == "warning.rewind" })
 }
@@ -45,8 +45,8 @@ func sameSteps(a, b Plan) bool {
 	return slices.EqualFunc(a.Steps, b.Steps, func(x, y Step) bool { return x.ID == y.ID && reflect.DeepEqual(x.Action, y.Action) })
 }
 
-// keepsAsMuch reports whether the source is no older and the loss no larger than was shown.
-func keepsAsMuch(was, is Plan) bool {
+// losesNoMore reports whether the source is no older, and the loss no larger, than was approved.
+func losesNoMore(was, is Plan) bool {
 	if is.Loss.Forked && !was.Loss.Forked {
 		return false
 	}

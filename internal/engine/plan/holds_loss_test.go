@@ -22,7 +22,7 @@ func TestApprovalDoesNotCoverALargerLoss(t *testing.T) {
 	} {
 		now := shown
 		tc.change(&now)
-		if got := keepsAsMuch(shown, now); got != tc.want {
+		if got := losesNoMore(shown, now); got != tc.want {
 			t.Errorf("%s: keepsAsMuch = %t, want %t", name, got, tc.want)
 		}
 	}

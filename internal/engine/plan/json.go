@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// stepJSON is a Step on paper: the action's kind stands beside its data.
+// stepJSON is the JSON form of a Step, with the action's kind next to its parameters.
 type stepJSON struct {
 	ID    StepID          `json:"id"`
 	Host  string          `json:"host"`
@@ -25,24 +25,24 @@ type stepJSON struct {
 func (s Step) MarshalJSON() ([]byte, error) {
 	do, err := json.Marshal(s.Action)
 	if err != nil {
-		return nil, i18n.Errorf("write step %s: %w", s.ID, err)
+		return nil, i18n.Errorf("encode step %s: %w", s.ID, err)
 	}
 	text, err := json.Marshal(s.Action.Text())
 	if err != nil {
-		return nil, i18n.Errorf("write step %s: %w", s.ID, err)
+		return nil, i18n.Errorf("encode step %s: %w", s.ID, err)
 	}
 	return json.Marshal(stepJSON{s.ID, s.Host, s.Action.Kind(), do, text, s.Action.Risk(), s.Needs, s.Spare, s.Why})
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote; an unknown kind is an error.
+// UnmarshalJSON decodes the output of MarshalJSON. An unknown action kind is an error.
 func (s *Step) UnmarshalJSON(b []byte) error {
 	var w stepJSON
 	if err := json.Unmarshal(b, &w); err != nil {
-		return i18n.Errorf("read step: %w", err)
+		return i18n.Errorf("decode step: %w", err)
 	}
 	a, err := action.Decode(w.Kind, w.Do)
 	if err != nil {
-		return i18n.Errorf("read step %s: %w", w.ID, err)
+		return i18n.Errorf("decode step %s: %w", w.ID, err)
 	}
 	*s = Step{ID: w.ID, Host: w.Host, Action: a, Needs: w.Needs, Spare: w.Spare, Why: w.Why}
 	return nil

@@ -28,7 +28,7 @@ func TestAQuotaIsKnownOnlyWhereAllSettingsAreSeen(t *testing.T) {
 		{cluster.Supervisor{StaticPod: "/etcd.yaml"}, 5},
 		{cluster.Supervisor{Systemd: "etcd"}, 0},
 		{process("--config-file=/etcd.conf"), 0},
-		{process("--quota-backend-bytes=0"), etcdQuota},
+		{process("--quota-backend-bytes=0"), defaultQuota},
 		{process("--name=m1", "OTHER=1", "ETCD_QUOTA_BACKEND_BYTES=7"), 7},
 	} {
 		if got := b.quota(cluster.Member{Name: "m1", Host: "hm1", Run: x.run}); got != x.want {
@@ -55,7 +55,7 @@ func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
 		want     bool
 	}{{"server", past, past, true}, {"server", future, future, true}, {"server", past, future, false}, {"client", past, past, false}} {
 		m := cluster.MemberFacts{Certificates: []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Use: x.use, NotBefore: x.from, NotAfter: x.to})}}
-		if got := outdated(m, h); got != x.want {
+		if got := hasInvalidCertificate(m, h); got != x.want {
 			t.Errorf("%+v: got %v", x, got)
 		}
 	}
@@ -63,7 +63,7 @@ func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
 
 func TestASnapshotIsRelatedByAnIDOnADisk(t *testing.T) {
 	f := stories.Serving().Facts
-	if !related(f, []cluster.MemberEntry{{ID: '1'}}) || related(f, []cluster.MemberEntry{{ID: 9}}) {
+	if !sharesMember(f, []cluster.MemberEntry{{ID: '1'}}) || sharesMember(f, []cluster.MemberEntry{{ID: 9}}) {
 		t.Error("m1's ID has to count, and a stranger's must not")
 	}
 }
@@ -75,7 +75,7 @@ func TestChoicesThatMakeNoPlan(t *testing.T) {
 			t.Errorf("%+v are enough", c)
 		}
 	}
-	if err := refusal(cluster.Facts{}, diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
+	if err := checkScenario(cluster.Facts{}, diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
 		t.Errorf("the quorum is named where no member has strayed: %v", err)
 	}
 	for path, fetched := range map[string]bool{"/state/" + cluster.FetchedDir + "/c": true, "/backups/c": false} {
@@ -93,8 +93,8 @@ func TestTheVersionIsTheSourcesOwn(t *testing.T) {
 	h.Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ClusterVersion: "3.7.0"})})}}
 	b := builderOf(w)
 	for want, source := range map[string]diagnose.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}} {
-		if b.plan.Source = source; b.recordedBy() != want {
-			t.Errorf("%s was written by %s, want %s", source.Path, b.recordedBy(), want)
+		if b.plan.Source = source; b.recordedVersion() != want {
+			t.Errorf("%s was written by %s, want %s", source.Path, b.recordedVersion(), want)
 		}
 	}
 }

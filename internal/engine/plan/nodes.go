@@ -12,31 +12,31 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-// The tasks on nodes.
+// The tasks that operate on nodes.
 const (
-	// TaskRelease takes pods and volumes from a node that is off.
+	// TaskRelease releases the pods and volumes of a node that is powered off.
 	TaskRelease Task = "release-node"
-	// TaskReturn takes it into service again.
+	// TaskReturn puts a released node back into service.
 	TaskReturn Task = "return-node"
-	// TaskReplace orders another machine for it.
+	// TaskReplace requests a replacement host for a released node.
 	TaskReplace Task = "replace-node"
-	// TaskHold holds evictions.
+	// TaskHold suspends evictions.
 	TaskHold Task = "hold-evictions"
 )
 
-// Down is a node that a task is about.
+// FailedNode is the node that a task operates on.
 type Down struct {
 	nodehealth.Machine
-	// Host is its machine, if salvor.yaml has it; Through is one whose API server answers.
+	// Host is the node's host, if salvor.yaml lists it. Through is a host with a working API server.
 	Host, Through string
-	// Kubelet and SSH are addresses at which it answers while it runs.
+	// Kubelet and SSH are addresses at which the node responds while it is running.
 	Kubelet, SSH string
-	// Gone is the operator's word that it is off.
+	// Gone is true if the operator has confirmed that the node is powered off.
 	Gone bool
 }
 
-// Release makes the plan that frees what a node holds, after the proof that nothing runs
-// there. Hold are edits to make first.
+// Release returns a plan that releases a node's pods and volumes once it is certain that nothing runs
+// there. The edits in hold, which suspend evictions, are applied first.
 func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, notes []i18n.Text) (Plan, error) {
 	var s sequence
 	if len(hold) > 0 {
@@ -45,7 +45,7 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 	release := action.ReleaseNode{Node: n.Name, Silent: []string{n.Kubelet, n.SSH}}
 	switch quiet := n.State == nodehealth.Silent || n.State == nodehealth.Dead; {
 	case n.State == nodehealth.Ready:
-		return Plan{}, i18n.Errorf("%w: node %s is Ready; `kubectl drain` empties a node that lives", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is Ready; use `kubectl drain` to empty a running node", ErrRefused, n.Name)
 	case n.Gone && quiet:
 		notes = append(notes, i18n.New("warning.node-gone", n.Name))
 	case len(cfg.Hooks.Fence) > 0:
@@ -59,23 +59,23 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 		s.then(n.Host, n.Name, action.ProveIdle{})
 		release.Silent = nil
 	case quiet:
-		return Plan{}, i18n.Errorf("%w: node %s is silent, which does not prove that it is off. Set hooks.fence in salvor.yaml, or switch it off and add --gone", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s does not respond, but may still be running; set hooks.fence in salvor.yaml, or power it off and pass --gone", ErrRefused, n.Name)
 	default:
-		return Plan{}, i18n.Errorf("%w: node %s still runs, and its pods may write. Switch it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is still running, and its pods may be writing data; power it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
 	}
 	s.then(n.Through, n.Name, release)
 	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, i18n.New("warning.release", n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
 }
 
-// Return makes the plan that takes the taint from a node that is back and clean.
+// Return returns a plan that untaints a released node once it is Ready and its old pods are gone.
 func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	switch {
 	case !n.Released:
 		return Plan{}, i18n.Errorf("node %s is in service: %w", n.Name, ErrNothingToDo)
 	case n.State != nodehealth.Ready:
-		return Plan{}, i18n.Errorf("%w: node %s is %s, not ready", ErrRefused, n.Name, n.State)
+		return Plan{}, i18n.Errorf("%w: node %s is %s, not Ready", ErrRefused, n.Name, n.State)
 	case len(n.Strays) > 0:
-		return Plan{}, i18n.Errorf("%w: node %s still runs pods from before: %s", ErrRefused, n.Name, strings.Join(n.Strays, ", "))
+		return Plan{}, i18n.Errorf("%w: node %s is still running pods from before its release: %s", ErrRefused, n.Name, strings.Join(n.Strays, ", "))
 	}
 	var notes []i18n.Text
 	if !n.Asked {
@@ -84,13 +84,13 @@ func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	return Compose(TaskReturn, cfg, caseName, []Step{step(n.Through, n.Name, action.EditObjects{Edits: []edit.Edit{nodehealth.Taint(n.Name, false)}})}, notes...)
 }
 
-// Replace makes the plan that orders another machine for a node that was released.
+// Replace returns a plan that requests a replacement host for a released node.
 func Replace(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	switch {
 	case len(cfg.Hooks.Replace) == 0:
-		return Plan{}, i18n.Errorf("salvor.yaml has no hooks.replace (docs/CONFIG.md)")
+		return Plan{}, i18n.Errorf("hooks.replace is not set in salvor.yaml (see docs/CONFIG.md)")
 	case !n.Released || n.State == nodehealth.Ready:
-		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; `salvor nodes release %[2]s` comes first", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; run `salvor nodes release %[2]s` first", ErrRefused, n.Name)
 	}
 	command, err := n.Fill(cfg.Hooks.Replace)
 	if err != nil {
@@ -99,7 +99,7 @@ func Replace(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, i18n.New("warning.replace", n.Name))
 }
 
-// Hold makes the plan that holds evictions.
+// SuspendEvictions returns a plan that suspends evictions.
 func Hold(cfg cluster.Config, through string, edits []edit.Edit, caseName string) (Plan, error) {
 	var s sequence
 	s.then(through, "evictions", action.EditObjects{Edits: edits})

@@ -8,40 +8,41 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// move is one folder of a member that is swapped: where it is, where it is set
-// aside, where its successor is built and what of that is put in place.
-type move struct {
+// dirSwap has the paths for replacing one directory of a member: live is its location, aside is where
+// it is moved, build is where the replacement is built, and built is the part that is renamed to live.
+type dirSwap struct {
 	live, aside, build, built string
-	// logFiles tells that the folder stays and the files of the log in it move.
+	// logFiles is true if the directory stays, and only the WAL files in it are moved.
 	logFiles bool
 }
 
-// moves gives the folders that a member's swap has to rename. A data dir that
-// is a mount point cannot be renamed, and one that is a symbolic link would
-// move to another disk; then its member folder is, as in one in which somebody keeps
-// other data. In such a WAL dir the files are.
-func (b *builder) moves(m cluster.Member) (data move, wal *move) {
+// dirSwaps returns the directories to rename for a member. wal is nil without a separate WAL dir.
+//
+// A data dir that is a mount point cannot be renamed, and replacing a symbolic link would move the
+// data to another disk. In both cases, and if the data dir holds other files, its member subdirectory
+// is swapped instead. In a WAL dir that cannot be renamed, the files are moved.
+func (b *builder) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 	tag := ".salvor-" + b.choices.Case
-	data = move{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
-	if f, ok := b.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || b.shelters(m)) {
+	data = dirSwap{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
+	if f, ok := b.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || b.holdsOtherFiles(m)) {
 		data.live = filepath.Join(m.DataDir, "member")
 		data.aside = filepath.Join(m.DataDir, "member"+tag)
 		data.build = filepath.Join(m.DataDir, tag+".new")
 		data.built = filepath.Join(data.build, "member")
 	}
 	if m.WALDir != "" {
-		wal = &move{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
+		wal = &dirSwap{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
 	}
 	if b.memberFacts(m.Name).Disk.Value.WALFixed {
 		inside := filepath.Join(m.WALDir, "wal"+tag)
-		wal = &move{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
+		wal = &dirSwap{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
 	}
 	return data, wal
 }
 
-// shelters tells that a snapshot, a moved member folder or something that its start needs
-// lies in a member's data dir.
-func (b *builder) shelters(m cluster.Member) bool {
+// holdsOtherFiles reports whether a member's data dir contains a snapshot, a copy of a member
+// directory, or a file that the member needs to start.
+func (b *builder) holdsOtherFiles(m cluster.Member) bool {
 	if f := b.memberFacts(m.Name); len(f.Start.Value.Uses) > 0 && f.Disk.Value.State != cluster.DirAbsent {
 		return true
 	}
@@ -53,7 +54,7 @@ func (b *builder) shelters(m cluster.Member) bool {
 		slices.ContainsFunc(h.Snapshots, func(s cluster.SnapshotFacts) bool { return s.DB.OK && inside(s.Path) })
 }
 
-// caseFile is a file in the case's folder on a host.
+// caseFile returns the path of a file in the case directory on a host.
 func (b *builder) caseFile(host, name string) string {
 	h, _ := b.facts.Config.Host(host)
 	return filepath.Join(h.State(), "cases", b.choices.Case, name)

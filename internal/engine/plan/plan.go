@@ -14,30 +14,30 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-// Plan is an ordered set of steps that answers one diagnosis, or carries out a task.
+// Plan is an ordered set of steps that repairs a diagnosed failure or carries out a task.
 type Plan struct {
-	// ID is the hash of everything else: what was reviewed is what runs.
+	// ID is a hash of all other fields, so the plan that runs is the one that was reviewed.
 	ID string `json:"id"`
-	// Basis is the fingerprint of the diagnosis, or the ID of the plan, that the plan
-	// answers.
+	// Basis is the fingerprint of the diagnosis that the plan was built from or, for a rollback or
+	// cleanup, the ID of the original plan.
 	Basis string `json:"basis"`
-	// Case is the name of its own case.
+	// Case is the name of the plan's case.
 	Case     string            `json:"case"`
 	Scenario diagnose.Scenario `json:"scenario"`
-	// Task is what it does instead of recovering etcd; empty for that.
+	// Task identifies a plan that does not recover etcd. It is absent for a recovery.
 	Task Task `json:"task,omitempty"`
 	// Undoes names the case that this plan rolls back or cleans up.
 	Undoes string `json:"undoes,omitempty"`
-	// Source is the candidate from which the data comes.
+	// Source is the candidate that provides the data.
 	Source diagnose.Candidate `json:"source"`
-	// Loss is what carrying the plan out will lose.
+	// Loss is the data that running the plan will lose.
 	Loss diagnose.Loss `json:"loss"`
-	// Config is the control plane as it was described when the plan was made.
+	// Config is the configuration of the control plane when the plan was built.
 	Config cluster.Config `json:"config"`
 	Steps  []Step         `json:"steps"`
-	// Expect is what must be true afterwards.
+	// Expect describes the state that verification requires afterwards.
 	Expect Expect `json:"expect"`
-	// Warnings are what the operator has to know before he agrees.
+	// Warnings are what the operator must know before approving the plan.
 	Warnings []i18n.Text `json:"warnings,omitempty"`
 }
 
@@ -48,118 +48,115 @@ type Step struct {
 	Host   string        `json:"host"`
 	Action action.Action `json:"-"`
 	Needs  []StepID      `json:"needs,omitempty"`
-	// Spare tells that the plan can do without the step: when it fails, the run
-	// goes on and verification tells what is missing. Of steps that start
-	// members, only as many as leave a quorum.
+	// Optional is true if the run continues when the step fails. Verification then reports what is
+	// missing. Steps that start members may fail only as long as a quorum remains.
 	Spare bool            `json:"spare,omitempty"`
 	Why   []diagnose.Code `json:"why,omitempty"`
 }
 
-// StepID is stable within a plan and readable: "set-aside@cp-2".
+// StepID identifies a step within a plan, for example "set-aside@cp-2".
 type StepID string
 
-// Expect is what verification holds the result against.
+// Expect is the state that verification compares the result with.
 type Expect struct {
-	// Members are the voters that the cluster must have, by name.
+	// Members are the names of the voters that the cluster must have.
 	Members []string `json:"members"`
-	// ClusterID is the identity that must be found; 0 when BuiltBy tells.
+	// ClusterID is the expected etcd cluster ID. It is 0 for a rebuild; see BuiltBy.
 	ClusterID cluster.ID `json:"clusterID"`
-	// BuiltBy is the step whose result holds the identity of a rebuilt
-	// cluster; empty when the cluster keeps its own.
+	// BuiltBy is the step whose result has the ID of the rebuilt cluster. It is absent if the
+	// cluster keeps its ID.
 	BuiltBy StepID `json:"builtBy,omitempty"`
-	// MinRevision is the highest revision that anybody has ever seen.
+	// MinRevision is the lowest acceptable revision, usually the highest one that was ever observed.
 	MinRevision int64 `json:"minRevision"`
-	// ContentFrom is the step whose result holds the content fingerprint of
-	// the source; empty when the source is the living quorum.
+	// ContentFrom is the step whose result has the content fingerprint of the source. It is absent
+	// if the source is the live quorum.
 	ContentFrom StepID `json:"contentFrom,omitempty"`
-	// WatchRefusedFrom is a revision from which a watch must be refused as
-	// compacted; 0 when watches from before may go on.
+	// WatchRefusedFrom is a revision from which a watch must fail as compacted. It is absent if
+	// existing watches may continue.
 	WatchRefusedFrom int64 `json:"watchRefusedFrom,omitempty"`
-	// APIServers are the URLs of the API servers that must be ready, and Nodes
-	// the nodes that must be; empty when nothing stands on etcd.
+	// APIServers are the URLs of the API servers that must be ready, and Nodes are the nodes that
+	// must be Ready. Both are absent for etcd without Kubernetes.
 	APIServers []string `json:"apiServers,omitempty"`
 	Nodes      []string `json:"nodes,omitempty"`
-	// Excused are pods that need not be ready: a quarantine holds them.
+	// Excused are the pods that need not be ready, because a quarantine suspends them.
 	Excused []string `json:"excused,omitempty"`
-	// Checks are what the verdict consists of, in their order.
+	// Checks are the checks that make up the verdict, in order.
 	Checks []Check `json:"checks,omitempty"`
 }
 
-// Choices are the operator's decisions and everything a pure function must be
-// given from outside.
+// Choices holds the operator's decisions, and the inputs that a pure function cannot generate.
 type Choices struct {
-	// Case is the name of the case folder.
+	// Case is the name of the case directory.
 	Case string
-	// Token is the fresh random cluster token, used if a cluster is rebuilt.
+	// Token is a new random cluster token, used if the cluster is rebuilt.
 	Token string
-	// Source is the ID of the candidate that the operator wants instead of
-	// the one that the diagnosis recommends; empty follows the diagnosis.
+	// Source is the ID of the candidate that the operator chose. If it is empty, the one that the
+	// diagnosis recommends is used.
 	Source string
 	// SourceTime is when the data was saved, if Source is a copy that Salvor has just made.
 	SourceTime time.Time
-	// Rewind says that Source is an earlier moment, wanted even though the data is intact.
+	// Rewind requests a restore to the earlier state in Source, even though the data is intact.
 	Rewind bool
-	// Takeover tells that Source is the data of the control plane whose standby this is.
+	// Takeover is set if this is a standby and Source is the primary's data.
 	Takeover *Takeover
 	// Bump is added to the source's revision when a cluster is rebuilt;
 	// DefaultBump when 0.
 	Bump int64
-	// Quarantine is what is held if a cluster is rebuilt.
+	// Quarantine describes what to suspend if the cluster is rebuilt.
 	Quarantine quarantine.Proposal
-	// NoCanary leaves its pods out.
+	// NoCanary omits the canary pods after a restore.
 	NoCanary bool
 }
 
-// DefaultBump is the number of revisions by which a rebuilt cluster is moved
-// ahead, so that no client has seen a higher one: etcd's own documentation
-// advises one billion.
+// DefaultBump is added to the revision of a rebuilt cluster, so that no client has seen a higher one.
+// etcd's documentation recommends one billion.
 const DefaultBump = 1_000_000_000
 
-// seal computes the plan's ID.
-func (p Plan) seal() (Plan, error) {
+// withID returns the plan with its ID computed.
+func (p Plan) withID() (Plan, error) {
 	p.ID = ""
 	b, err := json.Marshal(p)
 	if err != nil {
-		return Plan{}, i18n.Errorf("seal plan: %w", err)
+		return Plan{}, i18n.Errorf("compute plan ID: %w", err)
 	}
-	if b, err = wordless(b); err != nil {
-		return Plan{}, i18n.Errorf("seal plan: %w", err)
+	if b, err = withoutRenderedText(b); err != nil {
+		return Plan{}, i18n.Errorf("compute plan ID: %w", err)
 	}
 	sum := sha256.Sum256(b)
 	p.ID = hex.EncodeToString(sum[:8])
 	return p, nil
 }
 
-// wordless takes the rendered sentences out of a document and leaves their
-// keys and arguments: a plan stays the same when a sentence is worded anew.
-func wordless(b []byte) ([]byte, error) {
+// withoutRenderedText removes the English rendering of each message from a JSON document, and keeps
+// its key and arguments. A plan therefore keeps its ID when a message is reworded.
+func withoutRenderedText(b []byte) ([]byte, error) {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	var doc any
 	if err := d.Decode(&doc); err != nil {
 		return nil, err
 	}
-	strip(doc)
+	stripRenderedText(doc)
 	return json.Marshal(doc)
 }
 
-func strip(v any) {
+func stripRenderedText(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		if _, ok := v["key"]; ok {
 			delete(v, "en")
 		}
 		for _, x := range v {
-			strip(x)
+			stripRenderedText(x)
 		}
 	case []any:
 		for _, x := range v {
-			strip(x)
+			stripRenderedText(x)
 		}
 	}
 }
 
-// Step finds a step by its ID.
+// Step returns the step with the given ID.
 func (p Plan) Step(id StepID) (Step, bool) {
 	for _, s := range p.Steps {
 		if s.ID == id {
@@ -186,14 +183,14 @@ func (p Plan) Hosts() []string {
 	return out
 }
 
-// Intact tells whether the plan is still what its ID was computed from.
+// VerifyID returns an error if the plan's content no longer matches its ID.
 func (p Plan) Intact() error {
-	sealed, err := p.seal()
+	rehashed, err := p.withID()
 	if err != nil {
 		return err
 	}
-	if sealed.ID != p.ID {
-		return i18n.Errorf("plan %s was changed after it was made (its content now hashes to %s): what was reviewed is not what would run", p.ID, sealed.ID)
+	if rehashed.ID != p.ID {
+		return i18n.Errorf("plan %s was modified after it was created (its hash is now %s), so it is not the plan that was reviewed", p.ID, rehashed.ID)
 	}
 	return nil
 }

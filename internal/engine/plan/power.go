@@ -11,53 +11,53 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// The tasks of power.
+// The tasks of `salvor power`.
 const (
-	// TaskPowerOff stops the cluster and its machines.
+	// TaskPowerOff stops the cluster and powers off its hosts.
 	TaskPowerOff Task = "power-off"
-	// TaskPowerOn starts whatever of it is stopped.
+	// TaskPowerOn starts every part of the cluster that is stopped.
 	TaskPowerOn Task = "power-on"
-	// TaskReboot does both to some machines, one after another.
+	// TaskReboot reboots hosts one at a time.
 	TaskReboot Task = "reboot"
 )
 
-// Stop is what a stop goes by.
+// Shutdown holds the inputs for planning a shutdown or reboot.
 type Stop struct {
-	// Lives are the machines that answer.
+	// Boots identifies the current boot of each host that responded.
 	Lives map[string]action.Life
 	// Stateful and System are the UIDs of the pods that stop second and last, by node.
 	Stateful, System map[string][]string
-	// Ready are those that were so At the time of the look.
+	// Ready lists, by node, the UIDs of the pods that were ready at the observation time At.
 	Ready map[string][]string
 	At    time.Time
 	Grace cluster.Duration
-	// Through is a machine whose API server answers; may be empty.
+	// Through is a host with a working API server. It may be empty.
 	Through string
-	// Force goes on after steps that fail.
+	// Force continues the shutdown after a step fails.
 	Force bool
 	Notes []i18n.Text
 }
 
-// PowerOff makes the plan that stops all machines that answer.
+// PowerOff returns a plan that shuts down all hosts that responded.
 func PowerOff(cfg cluster.Config, o Stop, caseName string) (Plan, error) {
 	var s sequence
 	if s.halt(cfg, o, slices.Sorted(maps.Keys(o.Lives)), false); o.Force {
-		s.spare(0)
+		s.markOptional(0)
 	}
 	return Compose(TaskPowerOff, cfg, caseName, s.steps, o.Notes...)
 }
 
-// Reboot makes the plan in which each machine is back before the next one goes.
+// Reboot returns a plan that reboots hosts, each once the previous one is back.
 func Reboot(cfg cluster.Config, o Stop, hosts []string, caseName string) (Plan, error) {
 	var s sequence
 	for _, h := range hosts {
-		if cfg.HasMember(h) { // another may have failed meanwhile
+		if cfg.HasMember(h) { // another member may have failed in the meantime
 			s.awaitMembers(cfg, cfg.Machines(), "before."+h)
 		}
 		s.halt(cfg, o, []string{h}, true)
 		s.then(h, h, action.AwaitBoot{Life: o.Lives[h]})
 		s.then(h, h, action.Wake{})
-		s.serveAgain(cfg, []string{h}, o.Through)
+		s.resumeService(cfg, []string{h}, o.Through)
 		if n, is := cfg.Node(h); is && o.Through != "" {
 			s.then(o.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: o.Ready[n.NodeName()], Since: o.At})
 		}
@@ -65,8 +65,8 @@ func Reboot(cfg cluster.Config, o Stop, hosts []string, caseName string) (Plan, 
 	return Compose(TaskReboot, cfg, caseName, s.steps, o.Notes...)
 }
 
-// PowerOn makes the plan that starts a cluster from any point of a stop. Hooks are those of
-// the machines that do not answer. One that stays away keeps no other from starting.
+// PowerOn returns a plan that starts a cluster, however far its shutdown got. hooks has an entry for
+// each host that does not respond. A host that stays down does not keep the others from starting.
 func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, caseName string) (Plan, error) {
 	var s sequence
 	var notes []i18n.Text
@@ -93,15 +93,15 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 			through = cmp.Or(through, n.Host)
 		}
 	}
-	s.serveAgain(cfg, hosts, through, workers...)
+	s.resumeService(cfg, hosts, through, workers...)
 	for i, x := range s.steps {
 		s.steps[i].Spare = x.Action.Traits().Spare == action.Dispensable
 	}
 	return Compose(TaskPowerOn, cfg, caseName, s.steps, notes...)
 }
 
-// halt stops the kubelets first, which would start again what is stopped, and then the
-// controllers, which would evict from silent nodes.
+// halt shuts hosts down. It stops the kubelets first, because they would restart whatever is stopped.
+// The controllers are next, because they would evict pods from nodes that stop reporting.
 func (s *sequence) halt(cfg cluster.Config, o Stop, hosts []string, reboot bool) {
 	if nodes := nodesOn(cfg, hosts); o.Through != "" && len(nodes) > 0 {
 		s.then(o.Through, hosts[0], action.Cordon{Nodes: nodes})
@@ -141,9 +141,9 @@ func (s *sequence) haltRoles(cfg cluster.Config, o Stop, hosts []string, roles .
 	s.together(all)
 }
 
-// serveAgain waits for the API servers and nodes of some machines, and uncordons these,
-// which does not wait for the late steps.
-func (s *sequence) serveAgain(cfg cluster.Config, hosts []string, through string, late ...StepID) {
+// resumeService waits for the API servers on hosts, uncordons their nodes, and waits for those nodes.
+// Only the wait for the nodes depends on the late steps; the uncordon does not.
+func (s *sequence) resumeService(cfg cluster.Config, hosts []string, through string, late ...StepID) {
 	var apis []Step
 	var urls []string
 	for _, n := range cfg.APIServers() {
@@ -160,10 +160,10 @@ func (s *sequence) serveAgain(cfg cluster.Config, hosts []string, through string
 		s.last = append(s.last, late...)
 		s.then(through, hosts[0], action.AwaitNodes{Nodes: nodes, APIServers: len(urls), URLs: urls, All: true})
 	}
-	s.awaitMembers(cfg, hosts, "after") // last, since no run goes on without it
+	s.awaitMembers(cfg, hosts, "after") // last, because the run stops if this fails
 }
 
-// awaitMembers has those of some machines answer with a quorum behind them.
+// awaitMembers waits until the members on hosts respond and have a quorum.
 func (s *sequence) awaitMembers(cfg cluster.Config, hosts []string, when string) {
 	all := eachMember(cfg, hosts, func(m string) action.Action { return action.AwaitQuorum{Member: m, Voters: len(cfg.Members)/2 + 1} })
 	for i := range all {
@@ -181,9 +181,10 @@ func nodesOn(cfg cluster.Config, hosts []string) (names []string) {
 	return names
 }
 
-// Forced tells a stop that nothing may hold up, not even a machine without room for a journal.
+// Forced reports whether the plan is a forced shutdown. Nothing may block one, not even a host
+// without free space for the journal.
 func (p Plan) Forced() bool { return p.Task == TaskPowerOff && p.Steps[0].Spare }
 
-// DespiteFullDisks tells such a stop, and the start that has to follow it: neither is resumed, so
-// they do without mirrors, and without a lock that cannot be written.
+// ToleratesFullDisks reports whether the plan is a forced shutdown or a power-on. Neither can be
+// resumed, so they run without journal mirrors, and without any lock that cannot be written.
 func (p Plan) DespiteFullDisks() bool { return p.Forced() || p.Task == TaskPowerOn }

@@ -10,18 +10,18 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
-// Refill is a machine that gets files back.
+// HostFiles lists the files to restore on one host.
 type Refill struct {
 	Host  string
 	Files []hostfiles.Entry
-	// Kubelet tells that one runs there: it would start an etcd without data as soon as
-	// it finds its manifest.
+	// Kubelet is true if a kubelet runs on the host. It would start etcd without data as soon as
+	// it found the manifest.
 	Kubelet bool
-	// Units tells that its members' units are there, and would start as soon as they have their files.
+	// Units is true if the members' systemd units exist. They would start once their files are back.
 	Units bool
 }
 
-// PutBack makes the plan that writes files onto machines.
+// PutBack returns a plan that restores files on hosts.
 func PutBack(cfg cluster.Config, all []Refill, caseName string) (Plan, error) {
 	var steps []Step
 	for _, r := range all {
@@ -37,7 +37,7 @@ func PutBack(cfg cluster.Config, all []Refill, caseName string) (Plan, error) {
 			do = slices.Insert(do, 0, action.Action(action.StopMember{Member: cfg.Members[i].Name}))
 		}
 		own := OneAfterAnother(r.Host, do...)
-		if len(steps) > 0 { // what goes wrong on one machine is seen before the next
+		if len(steps) > 0 { // one host at a time, so that a failure shows before the next
 			own[0].Needs = []StepID{steps[len(steps)-1].ID}
 		}
 		steps = append(steps, own...)
@@ -45,15 +45,15 @@ func PutBack(cfg cluster.Config, all []Refill, caseName string) (Plan, error) {
 	return Compose(TaskPutBack, cfg, caseName, steps)
 }
 
-// TaskHoldBack keeps the control plane of a machine from starting, until `salvor recover` joins it.
+// TaskHoldBack disables the control plane on a host until `salvor recover` joins it to the cluster.
 const TaskHoldBack Task = "hold-back"
 
-// HoldBack makes that plan.
+// HoldBack returns the plan for TaskHoldBack.
 func HoldBack(cfg cluster.Config, host, caseName string) (Plan, error) {
 	return Compose(TaskHoldBack, cfg, caseName, disableAll(cfg, []string{host}))
 }
 
-// BroughtTo is the folder on a host with what was brought there for a case.
+// FetchedDir returns the directory on a host with the files that were copied there for a case.
 func BroughtTo(h cluster.Host, caseName string) string {
 	return filepath.Join(h.Fetched(), caseName)
 }

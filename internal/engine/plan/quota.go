@@ -7,14 +7,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// etcdQuota is the quota of a member that is told none (server/storage/quota.go,
-// DefaultQuotaBytes).
-const etcdQuota = 2 << 30
+// defaultQuota is etcd's default backend quota (server/storage/quota.go, DefaultQuotaBytes).
+const defaultQuota = 2 << 30
 
-// quotas warns where the data may not fit a member's quota: etcd would raise
-// NOSPACE with the first write. Only what is live is written, so that it may
-// fit all the same.
-func (b *builder) quotas(members []cluster.Member) {
+// warnOfQuotas warns if the data may exceed a member's quota, in which case etcd raises NOSPACE on the
+// first write. It does not refuse, because only live data is written and that may still fit.
+func (b *builder) warnOfQuotas(members []cluster.Member) {
 	size := b.sourceBytes()
 	for _, m := range members {
 		if quota := b.quota(m); quota > 0 && size > quota {
@@ -23,7 +21,7 @@ func (b *builder) quotas(members []cluster.Member) {
 	}
 }
 
-// sourceBytes is how much of the source is in use; 0 when it is not known.
+// sourceBytes returns the size in use of the source db, or 0 if it is unknown.
 func (b *builder) sourceBytes() int64 {
 	db := sourceDB(b.facts, b.diag, b.plan.Source)
 	if db.InUse > 0 {
@@ -32,8 +30,7 @@ func (b *builder) sourceBytes() int64 {
 	return db.Size
 }
 
-// quota is what a member is told, or tells; 0 when that is not known, or when
-// it has none.
+// quota returns a member's configured or reported quota, or 0 if it is unknown or disabled.
 func (b *builder) quota(m cluster.Member) int64 {
 	facts := b.memberFacts(m.Name)
 	command := facts.Process.Value.Command
@@ -49,23 +46,23 @@ func (b *builder) quota(m cluster.Member) int64 {
 			}
 		}
 	}
-	text, told := cluster.StaticPod{Command: command}.Flag("quota-backend-bytes")
+	text, isSet := cluster.StaticPod{Command: command}.Flag("quota-backend-bytes")
 	for _, e := range env {
-		if v, ok := strings.CutPrefix(e, "ETCD_QUOTA_BACKEND_BYTES="); ok && !told {
-			text, told = v, true
+		if v, ok := strings.CutPrefix(e, "ETCD_QUOTA_BACKEND_BYTES="); ok && !isSet {
+			text, isSet = v, true
 		}
 	}
-	_, elsewhere := cluster.StaticPod{Command: command}.Flag("config-file")
+	_, hasConfigFile := cluster.StaticPod{Command: command}.Flag("config-file")
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
-	case told && err == nil && n < 0:
+	case isSet && err == nil && n < 0:
 		return 0
-	case told && err == nil && n > 0:
+	case isSet && err == nil && n > 0:
 		return n
 	case facts.Live.Value.DBQuota > 0:
 		return facts.Live.Value.DBQuota
-	case len(command) == 0 || elsewhere || m.Run.Systemd != "" || err != nil && told:
-		return 0 // not all that it is told is seen here
+	case len(command) == 0 || hasConfigFile || m.Run.Systemd != "" || err != nil && isSet:
+		return 0 // part of the member's configuration is not visible here
 	}
-	return etcdQuota
+	return defaultQuota
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// outdated returns the files of a host that lack its new address or name.
-func (b *builder) outdated(host string) []string {
+// outdatedFiles returns the files on a host that lack its new address or name.
+func (b *builder) outdatedFiles(host string) []string {
 	if h, ok := b.facts.Host(host); ok && h.Reached.OK {
 		return h.Node.AddressUse.Value.Outdated
 	}
 	return nil
 }
 
-// oldPeerURLs returns what the member list has for a member that has moved.
+// oldPeerURLs returns the peer URLs that the member list still has for a member that has moved.
 func (b *builder) oldPeerURLs(m cluster.Member) []string {
 	for _, s := range b.diag.Members {
 		if s.Name == m.Name {
@@ -29,20 +29,22 @@ func (b *builder) oldPeerURLs(m cluster.Member) []string {
 	return nil
 }
 
-// startsElsewhere reports whether the files that start a member change. It must not run then.
-func (b *builder) startsElsewhere(m cluster.Member) bool {
+// startupChanges reports whether the plan edits a member's startup files, which requires stopping it.
+func (b *builder) startupChanges(m cluster.Member) bool {
 	start := b.memberFacts(m.Name).Start.Value
 	urls := strings.Join(slices.Concat(start.PeerURLs, start.ListenURLs), " ")
-	return b.facts.Config.Moves.Mentioned(urls) || slices.Contains(b.outdated(m.Host), m.Run.StaticPod)
+	return b.facts.Config.Moves.Mentioned(urls) || slices.Contains(b.outdatedFiles(m.Host), m.Run.StaticPod)
 }
 
 // startsLater reports whether a member must be replaced or moved before it is started.
-func (b *builder) startsLater(m cluster.Member) bool { return b.isCondemned(m) || b.startsElsewhere(m) }
+func (b *builder) startsLater(m cluster.Member) bool {
+	return b.isKnownCorrupt(m) || b.startupChanges(m)
+}
 
-// readdressHost updates the files of a host, if any are outdated. It returns what the next
-// step needs.
+// readdressHost updates the outdated files of a host, if any. It returns the dependencies for the
+// next step.
 func (b *builder) readdressHost(host string, needs []StepID) []StepID {
-	files := b.outdated(host)
+	files := b.outdatedFiles(host)
 	if len(files) == 0 {
 		return needs
 	}
@@ -54,29 +56,29 @@ func (b *builder) readdressHost(host string, needs []StepID) []StepID {
 // readdressAll updates the files of all hosts while the control plane is stopped.
 func (b *builder) readdressAll(stops []StepID) (out []StepID) {
 	for _, h := range b.facts.Config.Hosts {
-		if len(b.outdated(h.Name)) > 0 {
-			out = append(out, b.readdressHost(h.Name, slices.Concat(stops, b.disabledRest))...)
+		if len(b.outdatedFiles(h.Name)) > 0 {
+			out = append(out, b.readdressHost(h.Name, slices.Concat(stops, b.beforeAPIServers))...)
 		}
 	}
 	return out
 }
 
-// readdressLiving moves the hosts of a cluster that keeps its identity, one at a time.
-func (b *builder) readdressLiving(needs []StepID) []StepID {
+// readdressLive changes the addresses in a cluster that keeps its identity, one host at a time.
+func (b *builder) readdressLive(needs []StepID) []StepID {
 	for _, h := range b.facts.Config.Hosts {
 		members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool { return m.Host != h.Name })
-		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startsElsewhere(m) })
+		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startupChanges(m) })
 		for _, m := range stopped {
-			needs = []StepID{b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.quiet(m, needs)...)}
+			needs = []StepID{b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)}
 		}
 		needs = b.readdressHost(h.Name, b.disableOutdated(h.Name, needs))
-		if _, isNode := b.facts.Config.Node(h.Name); isNode && anyContains(b.outdated(h.Name), "kubelet") {
-			needs = []StepID{b.addSpare(h.Name, h.Name, action.RestartKubelet{}, needs...)}
+		if _, isNode := b.facts.Config.Node(h.Name); isNode && anyContains(b.outdatedFiles(h.Name), "kubelet") {
+			needs = []StepID{b.addOptional(h.Name, h.Name, action.RestartKubelet{}, needs...)}
 		}
 		for _, m := range slices.DeleteFunc(stopped, b.isReplaced) {
 			needs = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, needs...)}
-			if !b.answers(b.memberFacts(m.Name)) && b.state(m.Name) != diagnose.StateNoQuorum {
-				b.answering++
+			if !b.isServingVoter(b.memberFacts(m.Name)) && b.state(m.Name) != diagnose.StateNoQuorum {
+				b.votersUp++
 			}
 		}
 		for _, m := range slices.DeleteFunc(members, b.isReplaced) {
@@ -88,10 +90,10 @@ func (b *builder) readdressLiving(needs []StepID) []StepID {
 
 // isReplaced reports whether a member joins again with an empty data dir.
 func (b *builder) isReplaced(m cluster.Member) bool {
-	return slices.ContainsFunc(append(b.within(bad()...), b.condemned()...), func(r cluster.Member) bool { return r.Name == m.Name })
+	return slices.ContainsFunc(append(b.membersIn(statesToReplace()...), b.divergedMembers()...), func(r cluster.Member) bool { return r.Name == m.Name })
 }
 
-// updateMember gives a member that has moved its new peer URLs in the member list.
+// updateMember sets the new peer URLs of a moved member in the member list.
 func (b *builder) updateMember(m cluster.Member, needs []StepID) []StepID {
 	old := b.oldPeerURLs(m)
 	i := slices.IndexFunc(b.memberList(), func(e cluster.MemberEntry) bool { return cluster.SharesURL(e.PeerURLs, old) })
@@ -102,12 +104,12 @@ func (b *builder) updateMember(m cluster.Member, needs []StepID) []StepID {
 }
 
 // disableOutdated stops the controller manager and scheduler of a host if their kubeconfigs
-// change, because they read them only at startup. release starts them again.
+// change, because they read them only at startup. enableControlPlane starts them again.
 func (b *builder) disableOutdated(host string, needs []StepID) []StepID {
 	n, _ := b.facts.Config.Node(host)
 	out := slices.Clone(needs)
 	for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
-		if n.Component(r) != (cluster.Component{}) && anyContains(b.outdated(host), strings.TrimPrefix(string(r), "kube-")) {
+		if n.Component(r) != (cluster.Component{}) && anyContains(b.outdatedFiles(host), strings.TrimPrefix(string(r), "kube-")) {
 			out = append(out, b.add(host, string(r)+"."+host, action.DisableComponent{Role: r}, needs...))
 		}
 	}
@@ -121,13 +123,13 @@ func anyContains(files []string, word string) bool {
 // readdressObjects updates the ConfigMaps that hold the API endpoint, once an API server is ready.
 func (b *builder) readdressObjects(host string, ready StepID) StepID {
 	if moves := b.facts.Config.Moves; len(moves) > 0 {
-		return b.addSpare(host, host, action.ReaddressObjects{Moves: moves}, ready)
+		return b.addOptional(host, host, action.ReaddressObjects{Moves: moves}, ready)
 	}
 	return ready
 }
 
-// checkAddresses refuses a plan whose members could not start at their addresses, and warns
-// of what the plan leaves to the operator.
+// checkAddresses refuses a plan whose members could not start at their addresses, and warns about
+// what the operator has to change manually.
 func (b *builder) checkAddresses() error {
 	moves := b.facts.Config.Moves
 	starts := slices.ContainsFunc(b.plan.Steps, func(s Step) bool {
@@ -135,7 +137,7 @@ func (b *builder) checkAddresses() error {
 		return start && slices.ContainsFunc(b.diag.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.AddressNotHere && f.Subject == s.Host })
 	})
 	if len(b.diag.Moves) > 0 && (starts || len(moves) > 0) {
-		return i18n.Errorf("%w: a host does not have the address that its files name; if the addresses have changed, add `--readdress %s`", ErrRefused, b.diag.Moves)
+		return i18n.Errorf("%w: a host does not have the address in its configuration files; if the addresses have changed, pass `--readdress %s`", ErrRefused, b.diag.Moves)
 	}
 	for _, h := range b.facts.Hosts {
 		use := h.Node.AddressUse
@@ -145,7 +147,7 @@ func (b *builder) checkAddresses() error {
 		case len(moves) > 0 && use.Why != "":
 			return i18n.Errorf("%w: %s: %s", ErrUnseen, h.Name, use.Explain())
 		case len(use.Value.Unsignable) > 0:
-			return i18n.Errorf("%w: %s on %s lacks the new address, and its CA's key is not there: copy the key next to the CA, or have the certificate issued again, and repeat this command",
+			return i18n.Errorf("%w: %s on %s lacks the new address, and the CA key is not on that host; copy the key next to the CA certificate or reissue the certificate, then run this command again",
 				ErrRefused, use.Value.Unsignable[0], h.Name)
 		}
 		if len(use.Value.Unmanaged) > 0 {
@@ -155,7 +157,7 @@ func (b *builder) checkAddresses() error {
 			b.warn("readdress-name", h.Reached.Value.Hostname, use.Value.NodeName)
 		}
 	}
-	if len(moves) > 0 && len(b.serving()) > 0 {
+	if len(moves) > 0 && len(b.apiServerNodes()) > 0 {
 		b.warn("readdress-outside", moves)
 	}
 	return nil

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// undoInCluster restores the old addresses in the member list and in the ConfigMaps, while
-// the cluster still runs. After a rebuild, the old data dirs have them.
+// undoInCluster restores the old addresses in the member list and the ConfigMaps, while the cluster is
+// still running. A rebuild does not need this, because the old data dirs have the old addresses.
 func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
 	for _, s := range slices.Backward(p.Steps) {
 		if effects[s.ID] == EffectNone || p.replacesAll() || !b.reached(s.Host) {
@@ -16,7 +16,7 @@ func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []Step
 		}
 		switch a := s.Action.(type) {
 		case action.ReaddressObjects:
-			needs = []StepID{b.addSpare(s.Host, s.Host, action.ReaddressObjects{Moves: a.Moves.Reverse()}, needs...)}
+			needs = []StepID{b.addOptional(s.Host, s.Host, action.ReaddressObjects{Moves: a.Moves.Reverse()}, needs...)}
 		case action.UpdateMember:
 			needs = []StepID{b.add(s.Host, a.Name, action.Undo(a)[0], needs...)}
 		default:
@@ -32,9 +32,9 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 		if !ok || effects[s.ID] == EffectNone || !b.reached(s.Host) {
 			continue
 		}
-		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.disabledRest)...)
+		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.beforeAPIServers)...)
 		if anyContains(a.Files, "kubelet") {
-			last = b.addSpare(s.Host, s.Host, action.RestartKubelet{}, last)
+			last = b.addOptional(s.Host, s.Host, action.RestartKubelet{}, last)
 		}
 		out = append(out, last)
 	}
@@ -46,20 +46,20 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 func (b *builder) enableRestoredManifests(needs []StepID) {
 	for _, s := range b.plan.Steps {
 		a, ok := s.Action.(action.RestoreAddresses)
-		if !ok || b.only[s.Host] {
+		if !ok || b.onlyHosts[s.Host] {
 			continue
 		}
 		n, _ := b.facts.Config.Node(s.Host)
 		for _, r := range cluster.Roles() {
 			if slices.Contains(a.Files, n.Component(r).StaticPod) {
-				b.addSpare(s.Host, string(r)+"."+s.Host, action.EnableComponent{Role: r}, needs...)
+				b.addOptional(s.Host, string(r)+"."+s.Host, action.EnableComponent{Role: r}, needs...)
 			}
 		}
 	}
 }
 
-// startAtOldAddresses makes a rollback expect its members at their old addresses. Its
-// configuration has the new ones, at which the hosts are reached.
+// startAtOldAddresses makes a rollback wait for its members at their old addresses. The rollback's
+// configuration has the new ones, because Salvor needs those to reach the hosts.
 func (b *builder) startAtOldAddresses(p Plan) {
 	for i, s := range b.plan.Steps {
 		if a, ok := s.Action.(action.StartMember); ok {

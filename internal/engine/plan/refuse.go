@@ -10,25 +10,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// blind refuses to act on members that may be serving although Salvor got no
-// answer: because of its own certificate, or of theirs. Stopping those would
-// make the outage that Salvor is to end.
-func blind(f cluster.Facts) error {
+// checkMembersQueried refuses to act if a member may be serving but Salvor could not query it, for
+// example because of a certificate or credentials. Stopping such a member could cause an outage.
+func checkMembersQueried(f cluster.Facts) error {
 	for _, h := range f.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" {
-			return i18n.Errorf("%w: the members on %s cannot be asked: %s: mend `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
+			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
 		}
 		for _, m := range h.Members {
 			if as := f.Config.On(h.Name).Client; diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
-				return i18n.Errorf("%w: %s runs and may be serving, and its etcd refuses the user %s: check that name, its role, and what %s holds on %s",
+				return i18n.Errorf("%w: %s is running and may be serving, but rejects the etcd user %s; check the user name, its role, and the password in %s on %s",
 					ErrUnseen, m.Name, as.User, as.PasswordFile, h.Name)
 			}
 			if diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin {
-				return i18n.Errorf("%w: %s runs and may be serving, and its etcd wants a user: %s: give salvor.yaml one with the role root (`client.user`, `client.passwordFile`)",
+				return i18n.Errorf("%w: %s is running and may be serving, but requires authentication: %s; set `client.user` and `client.passwordFile` in salvor.yaml to a user with the root role",
 					ErrUnseen, m.Name, m.Live.Explain())
 			}
-			if diagnose.Unasked(m) && !outdated(m, h) {
-				return i18n.Errorf("%w: %s runs and may be serving, but it could not be asked: %s: mend `client` in salvor.yaml, or stop %s yourself",
+			if diagnose.Unasked(m) && !hasInvalidCertificate(m, h) {
+				return i18n.Errorf("%w: %s is running and may be serving, but could not be queried: %s; fix `client` in salvor.yaml, or stop %s yourself",
 					ErrUnseen, m.Name, m.Live.Explain(), m.Name)
 			}
 		}
@@ -36,9 +35,9 @@ func blind(f cluster.Facts) error {
 	return nil
 }
 
-// outdated tells that the member's own certificates explain why nobody can
-// talk to it.
-func outdated(m cluster.MemberFacts, h cluster.HostFacts) bool {
+// hasInvalidCertificate reports whether one of the member's own certificates has expired or is not
+// valid yet, which explains why no client can connect.
+func hasInvalidCertificate(m cluster.MemberFacts, h cluster.HostFacts) bool {
 	now := h.Reached.Value.Clock
 	for _, c := range m.Certificates {
 		if c.OK && c.Value.Use != "client" && (now.After(c.Value.NotAfter) || now.Before(c.Value.NotBefore)) {
@@ -48,10 +47,10 @@ func outdated(m cluster.MemberFacts, h cluster.HostFacts) bool {
 	return false
 }
 
-// foreign refuses a plan that would move a folder which is not etcd's (the
-// path is wrong, or the right volume is not mounted there) or have a member
-// join whose WAL dir etcd cannot replace (etcd: server/storage/wal, renameWAL).
-func (p Plan) foreign(f cluster.Facts) error {
+// checkMovedDirs refuses a plan that would move a directory that is not etcd's, which means that the
+// path is wrong or its volume is not mounted. It also refuses to join a member whose WAL dir etcd
+// cannot replace (server/storage/wal, renameWAL).
+func (p Plan) checkMovedDirs(f cluster.Facts) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
 		if !ok {
@@ -60,11 +59,11 @@ func (p Plan) foreign(f cluster.Facts) error {
 		for _, m := range p.Config.Members {
 			mf, seen := f.Member(m.Name)
 			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.WALFixed && a.From == m.WALDir && !a.LogFiles {
-				return i18n.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, and etcd deletes that folder when it joins a cluster: mount it one level higher, so that the WAL dir is a folder in it",
+				return i18n.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, but etcd deletes that directory when it joins a cluster; mount the volume one level higher, so that the WAL dir is a subdirectory of it",
 					ErrRefused, m.WALDir, m.Name)
 			}
-			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || namedTooHigh(f, m)) {
-				return i18n.Errorf("%w: %s, the data dir of %s, holds files that are not etcd's: correct dataDir in salvor.yaml, mount the volume that belongs there, or move the files away yourself",
+			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || hasNestedDataDir(f, m)) {
+				return i18n.Errorf("%w: %s, the data dir of %s, contains files that do not belong to etcd; correct dataDir in salvor.yaml, mount the right volume there, or move the files away",
 					ErrRefused, m.DataDir, m.Name)
 			}
 		}
@@ -72,8 +71,9 @@ func (p Plan) foreign(f cluster.Facts) error {
 	return nil
 }
 
-// namedTooHigh tells that a whole data dir lies in a member's, and nothing says that etcd uses the outer one.
-func namedTooHigh(f cluster.Facts, m cluster.Member) bool {
+// hasNestedDataDir reports whether a member's configured data dir contains a complete data dir, and
+// its startup configuration does not confirm that etcd uses the outer one.
+func hasNestedDataDir(f cluster.Facts, m cluster.Member) bool {
 	h, _ := f.Host(m.Host)
 	mf, _ := f.Member(m.Name)
 	return mf.Start.Value.DataDir != m.DataDir && slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool {
@@ -81,11 +81,10 @@ func namedTooHigh(f cluster.Facts, m cluster.Member) bool {
 	})
 }
 
-// unwritable refuses a plan that would build a data dir or defragment on a file
-// system which is full or read-only: it would stop half way, with the control plane
-// held back, or take an etcd's last room. A snapshot goes to a folder of its own,
-// which is asked for its room.
-func (p Plan) unwritable(d diagnose.Diagnosis) error {
+// checkWritable refuses a plan that would build, move or defragment a data dir on a full or read-only
+// file system. It would fail halfway with the control plane disabled, or use up etcd's last free
+// space. Snapshots are written to another directory, whose free space is checked separately.
+func (p Plan) checkWritable(d diagnose.Diagnosis) error {
 	for _, s := range p.Steps {
 		switch s.Action.(type) {
 		case action.BuildMember, action.SetAside, action.Defragment:
@@ -102,19 +101,18 @@ func (p Plan) unwritable(d diagnose.Diagnosis) error {
 	return nil
 }
 
-// lossOf gives what a plan loses. A snapshot of members of which none is one
-// of ours tells nothing about what is missing from it: it may be that of
-// another cluster.
+// lossOf returns the data loss of recovering from s. The loss is unknown for a snapshot that shares no
+// member with this cluster, because it may be from another cluster.
 func lossOf(f cluster.Facts, s diagnose.Candidate) diagnose.Loss {
 	if s.Kind != diagnose.FromSnapshot {
 		return s.Loss
 	}
 	for _, h := range f.Hosts {
 		for _, snap := range h.Snapshots {
-			if h.Name == s.Host && snap.Path == s.Path && snap.DB.OK && len(snap.DB.Value.Members) > 0 && !related(f, snap.DB.Value.Members) {
+			if h.Name == s.Host && snap.Path == s.Path && snap.DB.OK && len(snap.DB.Value.Members) > 0 && !sharesMember(f, snap.DB.Value.Members) {
 				l := s.Loss
-				l.Revisions = cluster.Unknown[int64]("the snapshot's members (%s) share neither an ID nor a peer URL with this cluster: it may be another cluster's", listed(snap.DB.Value.Members))
-				l.Objects, l.Proven = cluster.Unknown[int64]("see the revisions"), false
+				l.Revisions = cluster.Unknown[int64]("the snapshot's members (%s) share neither an ID nor a peer URL with this cluster: it may be from another cluster", formatMembers(snap.DB.Value.Members))
+				l.Objects, l.Proven = cluster.Unknown[int64]("the number of lost revisions is unknown"), false
 				return l
 			}
 		}
@@ -122,9 +120,9 @@ func lossOf(f cluster.Facts, s diagnose.Candidate) diagnose.Loss {
 	return s.Loss
 }
 
-// related tells whether any of the members is configured, or known to a member
-// that is left.
-func related(f cluster.Facts, list []cluster.MemberEntry) bool {
+// sharesMember reports whether any member in list has a known peer URL, or is in the db of a surviving
+// member.
+func sharesMember(f cluster.Facts, list []cluster.MemberEntry) bool {
 	for _, e := range list {
 		if cluster.SharesURL(e.PeerURLs, f.Config.KnownPeerURLs()) {
 			return true
@@ -144,7 +142,7 @@ func related(f cluster.Facts, list []cluster.MemberEntry) bool {
 	return false
 }
 
-func listed(list []cluster.MemberEntry) string {
+func formatMembers(list []cluster.MemberEntry) string {
 	var out []string
 	for _, e := range list {
 		out = append(out, e.Name+" "+strings.Join(e.PeerURLs, ","))

@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// lockedOut refuses a plan that would start an etcd which then wants a user that Salvor
-// has not: it would stop with the control plane held back. Authentication is part of the
-// data, so the source decides.
-func (p Plan) lockedOut(f cluster.Facts, d diagnose.Diagnosis) error {
+// checkAuth refuses a plan that would start an etcd for which Salvor has no credentials. The run would
+// then fail with the control plane disabled. Whether authentication is enabled is stored in the data,
+// so the source decides.
+func (p Plan) checkAuth(f cluster.Facts, d diagnose.Diagnosis) error {
 	db := sourceDB(f, d, p.Source)
 	if !db.AuthEnabled {
 		return nil
@@ -20,16 +20,16 @@ func (p Plan) lockedOut(f cluster.Facts, d diagnose.Diagnosis) error {
 	for _, m := range f.Config.Members {
 		h, _ := f.Host(m.Host)
 		mf, _ := f.Member(m.Name)
-		if h.Reached.OK && f.Config.On(m.Host).Client.User == "" && !certified(mf, db) {
-			return i18n.Errorf("%w: etcd's authentication is enabled in %s, and would refuse Salvor: give salvor.yaml a user with the role root (`client.user`, `client.passwordFile`)",
+		if h.Reached.OK && f.Config.On(m.Host).Client.User == "" && !hasRootCertificate(mf, db) {
+			return i18n.Errorf("%w: etcd authentication is enabled in %s, and Salvor has no credentials; set `client.user` and `client.passwordFile` in salvor.yaml to a user with the root role",
 				ErrRefused, p.Source.ID)
 		}
 	}
 	return nil
 }
 
-// sourceDB is the db that the cluster would go on from, as far as it was read. A living
-// quorum has let Salvor in already.
+// sourceDB returns what is known about the db that the cluster would continue from. It returns the
+// zero DB for a live quorum, which has already accepted Salvor's credentials.
 func sourceDB(f cluster.Facts, d diagnose.Diagnosis, s diagnose.Candidate) (db cluster.DB) {
 	host, path := s.Host, s.Path
 	if s.Base != nil {
@@ -45,16 +45,18 @@ func sourceDB(f cluster.Facts, d diagnose.Diagnosis, s diagnose.Candidate) (db c
 	for _, m := range d.Members {
 		mf, _ := f.Member(m.Name)
 		own := mf.Disk.Value.DB.Value
-		if m.Name == s.DB || s.Kind == diagnose.FromDisks && m.State == diagnose.StateStopped && own.ConsistentIndex > db.ConsistentIndex {
+		// When stopped members restart from their own disks, the newest db prevails.
+		newestDisk := s.Kind == diagnose.FromDisks && m.State == diagnose.StateStopped && own.ConsistentIndex > db.ConsistentIndex
+		if m.Name == s.DB || newestDisk {
 			db = own
 		}
 	}
 	return db
 }
 
-// certified tells that Salvor's client certificate names a user with the role root: etcd
-// takes its common name for the user (server/auth/store.go, AuthInfoFromTLS).
-func certified(m cluster.MemberFacts, db cluster.DB) bool {
+// hasRootCertificate reports whether Salvor's client certificate identifies a user with the root role.
+// etcd uses the common name as the user name (server/auth/store.go, AuthInfoFromTLS).
+func hasRootCertificate(m cluster.MemberFacts, db cluster.DB) bool {
 	for _, c := range m.Certificates {
 		for _, user := range db.RootUsers {
 			if c.Value.Use == "client" && slices.Contains(strings.Split(c.Value.Subject, ","), "CN="+user) {

@@ -15,65 +15,67 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// The tasks on CAs and keys.
+// The tasks that change CAs and keys.
 const (
-	// TaskRotateCA prepares or completes the change to another CA while all runs.
+	// TaskRotateCA prepares or completes a CA rotation without downtime.
 	TaskRotateCA Task = "rotate-ca"
-	// TaskRotateSAKey does so for the key of service accounts' tokens.
+	// TaskRotateSAKey does the same for the service account signing key.
 	TaskRotateSAKey Task = "rotate-sa-key"
 	// TaskNewCA replaces CAs that are lost or have expired.
 	TaskNewCA Task = "new-ca"
 )
 
-// Rekeying is a change of CAs or keys, to be planned.
+// Rekeying holds the inputs for planning a change of CAs or keys.
 type Rekeying struct {
 	rotate.Change
 	Config cluster.Config
 	Case   string
-	// Edits go through the API server of the host Through.
+	// Edits are applied through the API server on the host Through.
 	Edits   []edit.Edit
 	Through string
-	// Completes tells the second half of a rotation.
+	// Completes is true for the second half of a rotation.
 	Completes bool
-	// ChecksKubelets tells API servers that do, by CAs which they read at their start.
+	// ChecksKubelets is true if API servers verify kubelet certificates. They read the CAs for
+	// that only at startup.
 	ChecksKubelets bool
-	// Bare are control planes that get all their files, and no data yet.
+	// Bare lists control plane hosts that get all their files but have no etcd data yet.
 	Bare []string
-	// Restarts is what may be started after CAs were replaced.
+	// Restarts selects what is restarted after CAs are replaced.
 	Restarts Restarts
 
 	sequence
 }
 
-// Brought names the contents of a stage's files on a host.
+// StageDir returns the name of the directory on each host that receives the files of a stage.
 func (r Rekeying) Brought(stage int) string { return fmt.Sprint(r.Case, "-", stage+1) }
 
-func (r *Rekeying) files(stage int) {
+// writeFiles adds the steps that write one stage of files on all hosts in parallel.
+func (r *Rekeying) writeFiles(stage int) {
 	var all []Step
 	for _, h := range r.Config.Hosts {
 		put := action.PutFiles{From: BroughtTo(h, r.Brought(stage)), Aside: filepath.Join(h.State(), "replaced", r.Case, fmt.Sprint(stage+1))}
-		passing := false
+		intermediate := false
 		for _, f := range r.Stages[stage][h.Name] {
-			passing = passing || stage+1 < len(r.Stages) && slices.ContainsFunc(r.Stages[stage+1][h.Name], func(x bundle.File) bool { return x.Path == f.Path })
+			intermediate = intermediate || stage+1 < len(r.Stages) && slices.ContainsFunc(r.Stages[stage+1][h.Name], func(x bundle.File) bool { return x.Path == f.Path })
 			e := hostfiles.EntryOf(f)
 			e.Replace = true
 			put.Files = append(put.Files, e)
 		}
 		switch subject := fmt.Sprint(h.Name, "-", stage+1); {
-		case slices.Contains(r.Bare, h.Name): // which stops its kubelet
+		case slices.Contains(r.Bare, h.Name): // its kubelet has been stopped
 			all = append(all, step(h.Name, subject, put))
 		case len(put.Files) > 0:
-			all = append(all, step(h.Name, subject, action.ReplaceFiles{PutFiles: put, Passing: passing}))
+			all = append(all, step(h.Name, subject, action.ReplaceFiles{PutFiles: put, Passing: intermediate}))
 		}
 	}
 	r.together(all)
 }
 
-func (r *Rekeying) nodes() []cluster.Node { return present(r.Config) }
+func (r *Rekeying) nodes() []cluster.Node { return presentNodes(r.Config) }
 
-// onNodes does the same on some nodes, in waves.
+// onNodes runs the same action on each of the nodes, in batches.
 func (s *sequence) onNodes(nodes []cluster.Node, subject string, a action.Action) {
-	for some := range slices.Chunk(nodes, wave) {
+	for some := range slices.Chunk(nodes, batchSize) {
 		var all []Step
 		for _, n := range some {
 			all = append(all, step(n.Host, n.Host+subject, a))
@@ -82,19 +84,19 @@ func (s *sequence) onNodes(nodes []cluster.Node, subject string, a action.Action
 	}
 }
 
-func (r *Rekeying) with(role cluster.Role) []cluster.Node {
+func (r *Rekeying) nodesWith(role cluster.Role) []cluster.Node {
 	return slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return n.Component(role) == cluster.Component{} })
 }
 
 func (r *Rekeying) restart(roles ...cluster.Role) {
 	for _, role := range roles {
-		r.onNodes(r.with(role), "."+string(role), action.RestartComponent{Role: role})
+		r.onNodes(r.nodesWith(role), "."+string(role), action.RestartComponent{Role: role})
 	}
 }
 
-// restartServers restarts each once the one before is ready.
-func (r *Rekeying) restartServers(stage int) {
-	servers := r.with(cluster.RoleAPIServer)
+// restartAPIServers restarts the API servers, each once the previous one is ready.
+func (r *Rekeying) restartAPIServers(stage int) {
+	servers := r.nodesWith(cluster.RoleAPIServer)
 	if len(servers) < 2 && stage == 0 {
 		r.Warnings = append(r.Warnings, i18n.New("warning.one-api-server"))
 	}
@@ -104,8 +106,9 @@ func (r *Rekeying) restartServers(stage int) {
 	}
 }
 
-// end proves that the API takes a write, and that all nodes are heard.
-func (r *Rekeying) end(t Task) (Plan, error) {
+// finish checks that the API accepts a write, applies the edits, waits for all nodes, and returns
+// the plan.
+func (r *Rekeying) finish(t Task) (Plan, error) {
 	r.then(r.Through, r.Through, action.AwaitAPI{Canary: r.Case})
 	if len(r.Edits) > 0 {
 		r.then(r.Through, "trust", action.EditObjects{Edits: r.Edits})
@@ -114,28 +117,28 @@ func (r *Rekeying) end(t Task) (Plan, error) {
 	for _, n := range r.nodes() {
 		await.Nodes = append(await.Nodes, n.NodeName())
 	}
-	for _, n := range r.with(cluster.RoleAPIServer) {
+	for _, n := range r.nodesWith(cluster.RoleAPIServer) {
 		await.URLs, await.APIServers = append(await.URLs, n.API), await.APIServers+1
 	}
 	r.then(r.Through, r.Through, await)
 	return Compose(t, r.Config, r.Case, r.steps, r.Warnings...)
 }
 
-// RotateCA makes either plan of a CA's rotation. API servers read their certificates and
-// those of their clients' CAs again by themselves.
+// RotateCA returns the plan for either half of a CA rotation. API servers reload their own
+// certificates and their client CAs without a restart.
 func RotateCA(r Rekeying) (Plan, error) {
-	r.files(0)
+	r.writeFiles(0)
 	if r.Completes {
-		r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { // kubelets that serve with a certificate of the cluster
+		r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { // only kubelets whose serving certificate changes
 			return !slices.ContainsFunc(r.Stages[0][n.Host], func(f bundle.File) bool { return strings.Contains(f.Path, "kubelet") })
 		}), "", action.RestartKubelet{})
-		r.onNodes(r.with(cluster.RoleAPIServer), "", action.AwaitCertificates{})
+		r.onNodes(r.nodesWith(cluster.RoleAPIServer), "", action.AwaitCertificates{})
 	}
 	if !r.Completes && r.ChecksKubelets {
-		r.restartServers(0)
+		r.restartAPIServers(0)
 	}
-	r.files(1)
-	r.onNodes(r.with(cluster.RoleAPIServer), "-trusts", action.AwaitAPI{})
+	r.writeFiles(1)
+	r.onNodes(r.nodesWith(cluster.RoleAPIServer), "-trusts", action.AwaitAPI{})
 	if !r.Completes {
 		r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	}
@@ -143,27 +146,27 @@ func RotateCA(r Rekeying) (Plan, error) {
 	if r.Completes {
 		r.onNodes(r.nodes(), "-trusts", action.RestartKubelet{})
 	}
-	return r.end(TaskRotateCA)
+	return r.finish(TaskRotateCA)
 }
 
-// RotateSAKey makes either plan of that key's rotation. API servers read it at their start
-// only.
+// RotateSAKey returns the plan for either half of a service account key rotation. API servers read
+// the key only at startup.
 func RotateSAKey(r Rekeying) (Plan, error) {
 	for stage := range r.Stages {
-		r.files(stage)
-		r.restartServers(stage)
+		r.writeFiles(stage)
+		r.restartAPIServers(stage)
 	}
-	if !r.Completes { // a kubelet that starts gets new tokens for its pods
+	if !r.Completes { // a restarted kubelet requests new tokens for its pods
 		r.restart(cluster.RoleControllerManager)
 		r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	}
-	return r.end(TaskRotateSAKey)
+	return r.finish(TaskRotateSAKey)
 }
 
-// NewCA makes the plan that replaces CAs on all machines at once.
+// NewCA returns a plan that replaces CAs on all hosts at once.
 func NewCA(r Rekeying) (Plan, error) {
 	r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.Bare, n.Host) }), "", action.StopKubelet{})
-	if r.files(0); r.Restarts == None {
+	if r.writeFiles(0); r.Restarts == None {
 		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, i18n.New("warning.certificates-only"))...)
 	}
 	var stop, start []Step
@@ -180,19 +183,19 @@ func NewCA(r Rekeying) (Plan, error) {
 		m := r.Config.Members[i]
 		r.then(m.Host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
 	}
-	servers := r.with(cluster.RoleAPIServer)
+	servers := r.nodesWith(cluster.RoleAPIServer)
 	if len(servers) == 0 {
 		return Compose(TaskNewCA, r.Config, r.Case, r.steps, r.Warnings...)
 	}
 	r.restart(cluster.Roles()...)
 	r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	r.Through, r.Warnings = servers[0].Host, append(r.Warnings, i18n.New("warning.ca-pods"))
-	return r.end(TaskNewCA)
+	return r.finish(TaskNewCA)
 }
 
-// unrotate gives the steps that take a rotation back: stage by stage on all machines, each in
-// force before the next.
-func unrotate(p Plan, effects map[StepID]Effect) []Step {
+// undoRotation returns the steps that roll back a rotation. Each stage is undone on all hosts, and
+// takes effect, before the next.
+func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 	r := Rekeying{Config: p.Config}
 	for stage := 1; stage >= 0; stage-- {
 		subject := fmt.Sprint("-", stage+1)
@@ -206,7 +209,7 @@ func unrotate(p Plan, effects map[StepID]Effect) []Step {
 			continue
 		}
 		if r.together(back); p.Task == TaskRotateSAKey {
-			r.restartServers(stage)
+			r.restartAPIServers(stage)
 		}
 		r.onNodes(r.nodes(), subject, action.RestartKubelet{})
 	}

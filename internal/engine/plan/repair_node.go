@@ -14,14 +14,14 @@ import (
 // TaskRepairNode restores the files that a control plane node has lost.
 const TaskRepairNode Task = "repair-node"
 
-// RepairNode makes the plan that writes one stage of files, derived from those of source, to
+// RepairNode returns a plan that writes one stage of files, derived from those of source, to
 // a host. It restarts the static pods there, because a container keeps seeing the deleted
 // file or directory that was mounted into it.
 func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source string) (Plan, error) {
-	if r.files(0); len(r.steps) == 0 {
+	if r.writeFiles(0); len(r.steps) == 0 {
 		return Compose(TaskRepairNode, r.Config, r.Case, nil)
 	}
-	// A kubelet starts nothing while its API server hangs, so that stops first and starts last.
+	// A kubelet starts nothing while its API server hangs, so the API server stops first and starts last.
 	n, _ := r.Config.Node(host)
 	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})
@@ -34,7 +34,7 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 			if stopped := r.startRepaired(f, m); stopped && diagnose.QuorumNeeds(f, m.Name) {
 				warnings = append(warnings, i18n.New("warning.repair-node-quorum", m.Name))
 			}
-			if serves = alive(d); serves {
+			if serves = hasQuorum(d); serves {
 				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
 			}
 		}
@@ -51,8 +51,8 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, warnings...)
 }
 
-// undo returns the actions that take one back. An interrupted repair may have left static
-// pods stopped, so its rollback starts them.
+// undo returns the actions that undo a. An interrupted node repair may have left static pods stopped,
+// so its rollback starts them.
 func (t Task) undo(a action.Action) []action.Action {
 	if t == TaskRepairNode {
 		switch a := a.(type) {
@@ -65,13 +65,13 @@ func (t Task) undo(a action.Action) []action.Action {
 	return action.Undo(a)
 }
 
-// KeepsDown reports whether a node repair should change a member's manifest so that it cannot
-// start empty. The change stops a running member, whose deleted files may be the only copy of
-// the data, so that requires a quorum of the others.
+// PreventsEmptyStart reports whether a node repair should edit a member's manifest so that it cannot
+// start without data. The edit stops a running member, whose deleted files may be the only copy of
+// the data, so a running member is edited only if the others have a quorum.
 func KeepsDown(f cluster.Facts, d diagnose.Diagnosis, member string) bool {
 	facts, _ := f.Member(member)
 	stopped := facts.Process.OK && !facts.Process.Value.Running
-	dispensable := alive(d) && !diagnose.QuorumNeeds(f, member)
+	dispensable := hasQuorum(d) && !diagnose.QuorumNeeds(f, member)
 	return !hasWAL(f, member) && (stopped || dispensable)
 }
 
@@ -80,7 +80,8 @@ func hasWAL(f cluster.Facts, member string) bool {
 	return facts.Disk.Value.Log.OK
 }
 
-// emptyMemberWarning says whether a member without a WAL can start once files are written.
+// emptyMemberWarning returns the warning for a member without a WAL, which depends on whether the
+// repair writes its manifest.
 func emptyMemberWarning(m cluster.Member, files []bundle.File) i18n.Text {
 	if slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == m.Run.StaticPod && f.Link == "" }) {
 		return i18n.New("warning.repair-node-down", m.Name)
@@ -92,7 +93,9 @@ func emptyMemberWarning(m cluster.Member, files []bundle.File) i18n.Text {
 // must not be stopped here: it may have the only copy of the data.
 func keepsData(f cluster.Facts, d diagnose.Diagnosis, m cluster.Member) bool {
 	facts, _ := f.Member(m.Name)
-	isBad := slices.ContainsFunc(d.Members, func(s diagnose.MemberState) bool { return s.Name == m.Name && slices.Contains(bad(), s.State) })
+	isBad := slices.ContainsFunc(d.Members, func(s diagnose.MemberState) bool {
+		return s.Name == m.Name && slices.Contains(statesToReplace(), s.State)
+	})
 	return !isBad && facts.Disk.Value.Log.OK && facts.Disk.Value.DB.OK
 }
 

@@ -9,22 +9,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// withoutReset gives the facts as if the machines could not be reached that were rid of
-// all that a member needs: nothing can be done there, and the others do without.
+// withoutReset returns the facts with every reset host marked as unreachable, and the set of those
+// hosts. A reset host lacks what a member needs to run, so the plan proceeds without it.
 func withoutReset(f cluster.Facts) (cluster.Facts, map[string]bool) {
 	reset := map[string]bool{}
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
 		if h.Reached.OK && len(h.Reset()) > 0 {
 			reset[h.Name] = true
-			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("its keys and manifests are gone")
+			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("its keys and manifests are missing")
 		}
 	}
 	return f, reset
 }
 
-// leaveOut says why a member takes no part.
-func (b *builder) leaveOut(m cluster.Member) {
+// warnLeftOut adds a warning that explains why a member is not part of the plan.
+func (b *builder) warnLeftOut(m cluster.Member) {
 	if b.reset[m.Host] {
 		b.warn("reset", m.Name, m.Host)
 	} else {
@@ -32,26 +32,26 @@ func (b *builder) leaveOut(m cluster.Member) {
 	}
 }
 
-// parted tells the members that can be replaced from those whose machine was reset and
-// that the cluster still lists.
-func (b *builder) parted(all []cluster.Member) (here, unlisted []cluster.Member) {
+// partitionByReset splits members into those that can be replaced, and those on reset hosts that are
+// still in the member list.
+func (b *builder) partitionByReset(all []cluster.Member) (replaceable, toRemove []cluster.Member) {
 	for _, m := range all {
 		f, _ := b.facts.Member(m.Name)
 		if _, listed := b.entryOf(m, f); !b.reset[m.Host] {
-			here = append(here, m)
+			replaceable = append(replaceable, m)
 		} else if listed {
-			unlisted = append(unlisted, m)
+			toRemove = append(toRemove, m)
 		}
 	}
-	return here, unlisted
+	return replaceable, toRemove
 }
 
-// unlist takes members out of the cluster's list whose machines were reset. They count
-// as voters that are away, and under its old entry a machine that joins anew would vote
-// as one that knew more.
-func (b *builder) unlist(members []cluster.Member, needs []StepID) []StepID {
+// removeResetMembers removes the members on reset hosts from the member list. They count as absent
+// voters, and a host that rejoined under its old entry would vote without the log that it had
+// acknowledged.
+func (b *builder) removeResetMembers(members []cluster.Member, needs []StepID) []StepID {
 	for _, m := range members {
-		through := b.voice()
+		through := b.contactMember()
 		if b.err != nil {
 			return nil
 		}
@@ -65,11 +65,11 @@ func (b *builder) unlist(members []cluster.Member, needs []StepID) []StepID {
 	return needs
 }
 
-// refuseReset says what has to be done by others before there is a plan again.
+// refuseReset returns an error that points the operator to what a reset host needs first.
 func (b *builder) refuseReset() error {
 	for _, f := range b.diag.Findings {
 		if f.Code == diagnose.NodeReset {
-			return i18n.Errorf("%w: %s Nothing is left to do here: `salvor explain %s`", ErrRefused, f.Text, f.Code)
+			return i18n.Errorf("%w: %s There is nothing else for Salvor to repair; see `salvor explain %s`", ErrRefused, f.Text, f.Code)
 		}
 	}
 	return ErrHealthy

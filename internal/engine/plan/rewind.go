@@ -14,18 +14,22 @@ import (
 // the diagnosis recommends. On a healthy cluster, naming a source is not enough for that.
 func (c Choices) overrides(d diagnose.Diagnosis) bool {
 	named := cluster.ParseSource(c.Source).ReplacesAll()
-	return c.Rewind || c.Takeover != nil || named && d.Scenario != diagnose.Healthy
+	namedAfterFailure := named && d.Scenario != diagnose.Healthy
+	return c.Rewind || c.Takeover != nil || namedAfterFailure
 }
 
-// goesBack reports whether the plan discards writes that the cluster still has.
-func (c Choices) goesBack(d diagnose.Diagnosis) bool {
-	return c.Rewind || c.Takeover == nil && c.overrides(d) && alive(d)
+// discardsWrites reports whether the plan discards writes that the cluster still has.
+func (c Choices) discardsWrites(d diagnose.Diagnosis) bool {
+	// A takeover does not count, because the standby's own data is disposable.
+	replacesLiveData := c.Takeover == nil && c.overrides(d) && hasQuorum(d)
+	return c.Rewind || replacesLiveData
 }
 
-// restoreRefusal returns why the members cannot be rebuilt from a named source: some could
-// go on serving the old data, or the new data dirs would not start either.
-func restoreRefusal(f cluster.Facts, d diagnose.Diagnosis) error {
-	if d.Scenario == diagnose.CertsExpired || d.Scenario == diagnose.Blocked && !curedByRestore(d) {
+// checkRestorable returns an error if the members cannot be rebuilt from a named source: either some
+// could keep serving the old data, or etcd would not start on the new data dirs either.
+func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
+	blockedByHost := d.Scenario == diagnose.Blocked && !curedByRestore(d)
+	if d.Scenario == diagnose.CertsExpired || blockedByHost {
 		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	}
 	if noQuorumLeft(d) {
@@ -33,44 +37,46 @@ func restoreRefusal(f cluster.Facts, d diagnose.Diagnosis) error {
 	}
 	for _, m := range d.Members {
 		if m.State == diagnose.StateUnknown && !f.GivenUp(m.Host) {
-			return i18n.Errorf("%w: member %s cannot be seen, and would keep today's data: reach %s, or switch it off and name it with --gone", ErrUnseen, m.Name, m.Host)
+			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrUnseen, m.Name, m.Host)
 		}
 	}
 	unlisted := slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.VoterNotConfigured })
-	if unlisted || d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !alive(d) {
+	// A quorum that Salvor cannot see would keep serving the old data.
+	hiddenQuorumPossible := d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !hasQuorum(d)
+	if unlisted || hiddenQuorumPossible {
 		return i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
 	}
 	return nil
 }
 
-// noQuorumLeft reports whether the members that cannot be seen are too few to form a quorum,
-// and the others do not serve.
+// noQuorumLeft reports whether the unreachable members are too few to form a quorum, and the others
+// are not serving.
 func noQuorumLeft(d diagnose.Diagnosis) bool {
 	if d.Scenario == diagnose.Rewound {
-		return !alive(d) && d.Level.Availability != diagnose.TUnknown
+		return !hasQuorum(d) && d.Level.Availability != diagnose.TUnknown
 	}
 	return d.Scenario == diagnose.MajorityLost || d.Scenario == diagnose.DataDamaged || d.Scenario == diagnose.AllLost
 }
 
-// curedByRestore reports whether what blocks etcd lies in its data dirs, and not on its hosts.
+// curedByRestore reports whether etcd is blocked by its data dirs, and not by its hosts.
 func curedByRestore(d diagnose.Diagnosis) bool {
 	inData := []diagnose.Code{diagnose.PeerURLDrift, diagnose.WipedRejoin, diagnose.LogLostEntries, diagnose.AlreadyBootstrapped, diagnose.EtcdOldStore}
 	return d.Cause != nil && slices.Contains(inData, d.Cause.Code)
 }
 
-// rewind says what going back to a moment costs. A cluster that serves goes on writing
-// until it is stopped: no number would hold.
-func (b *builder) rewind() {
+// warnOfRewind adds the warning for restoring an earlier state. It marks the loss as unknown if the
+// cluster is serving, because writes continue until the cluster is stopped.
+func (b *builder) warnOfRewind() {
 	b.warn("rewind", b.plan.Source.At.UTC().Format(time.RFC3339))
-	if l := &b.plan.Loss; alive(b.diag) {
+	if l := &b.plan.Loss; hasQuorum(b.diag) {
 		if l.Revisions.OK {
-			l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster still takes writes", l.Revisions.Value)
+			l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster is still accepting writes", l.Revisions.Value)
 		}
-		l.Objects, l.Proven = cluster.Unknown[int64]("the cluster still takes writes"), false
+		l.Objects, l.Proven = cluster.Unknown[int64]("the cluster is still accepting writes"), false
 	}
 }
 
-// warnOfOtherIdentity warns if the source is a snapshot of another cluster than the expected one.
+// warnOfOtherIdentity warns if the source is a snapshot of a different cluster.
 func (b *builder) warnOfOtherIdentity() {
 	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, diagnose.FoundIdentity(b.facts).KubeSystemUID)
 	h, _ := b.facts.Host(b.plan.Source.Host)
@@ -81,7 +87,7 @@ func (b *builder) warnOfOtherIdentity() {
 	}
 }
 
-// RestoresOtherCluster reports whether the plan's source has another kube-system UID than the cluster.
+// RestoresOtherCluster reports whether the plan's source has a different kube-system UID.
 func (p Plan) RestoresOtherCluster() bool {
 	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return t.Key == "warning.other-identity" })
 }

@@ -8,12 +8,12 @@ type sequence struct {
 	last  []StepID
 }
 
-// then adds a step after all that were added last.
+// then adds a step that depends on the most recently added group of steps.
 func (s *sequence) then(host, subject string, a action.Action) {
 	s.together([]Step{step(host, subject, a)})
 }
 
-// together adds steps that run side by side.
+// together adds a group of steps that run in parallel, after the previous group.
 func (s *sequence) together(all []Step) {
 	needs := s.last
 	for i, x := range all {
@@ -29,8 +29,8 @@ func step(host, subject string, a action.Action) Step {
 	return Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: host, Action: a}
 }
 
-// spare lets the run go on without any of the steps from one on.
-func (s *sequence) spare(from int) {
+// markOptional marks the steps from index from onward as optional.
+func (s *sequence) markOptional(from int) {
 	for i := from; i < len(s.steps); i++ {
 		s.steps[i].Spare = true
 	}

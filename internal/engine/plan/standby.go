@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// The tasks around a standby.
+// The tasks for failover to a standby.
 const (
-	// TaskFence disables a control plane whose standby takes over.
+	// TaskFence disables the primary control plane, so that its standby can take over.
 	TaskFence Task = "fence-control-plane"
-	// TaskUnfence lets it run again.
+	// TaskUnfence enables a fenced control plane again.
 	TaskUnfence Task = "unfence-control-plane"
 	// TaskPool changes the servers of the load balancer.
 	TaskPool Task = "set-pool"
 )
 
-// Fence makes the plan that disables the control plane on the machines that are up, for all
-// their later starts too. The hooks switch the others off.
+// Fence returns a plan that disables the control plane on the hosts in up, so that it stays down
+// after a reboot too. The hooks power off the other hosts.
 func Fence(cfg cluster.Config, up []string, hooks map[string]action.RunHook, hookHost, caseName string, notes ...i18n.Text) (Plan, error) {
 	var s sequence
 	var off []Step
@@ -34,14 +34,14 @@ func Fence(cfg cluster.Config, up []string, hooks map[string]action.RunHook, hoo
 	return Compose(TaskFence, cfg, caseName, s.steps, notes...)
 }
 
-// disableAll are the steps after which nothing of the control plane starts on some machines.
+// disableAll returns the steps that disable every control plane component and member on hosts.
 func disableAll(cfg cluster.Config, hosts []string) []Step {
 	return slices.Concat(
 		eachComponent(cfg, hosts, func(r cluster.Role) action.Action { return action.DisableComponent{Role: r} }),
 		eachMember(cfg, hosts, func(m string) action.Action { return action.StopMember{Member: m} }))
 }
 
-// Unfence makes the plan that takes Fence back.
+// Unfence returns a plan that undoes Fence.
 func Unfence(cfg cluster.Config, caseName string) (Plan, error) {
 	var s sequence
 	s.together(eachMember(cfg, cfg.Machines(), func(m string) action.Action { return action.StartMember{Member: m} }))
@@ -74,10 +74,10 @@ func eachMember(cfg cluster.Config, hosts []string, do func(string) action.Actio
 	return out
 }
 
-// Pools are the changes of the load balancer, by host.
+// Pools holds the load balancer changes, by host.
 type Pools map[string]action.SetPool
 
-// Plan makes them one after another.
+// Plan returns a plan that applies the changes one host at a time.
 func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
 	var s sequence
 	for _, h := range slices.Sorted(maps.Keys(p)) {
@@ -86,40 +86,42 @@ func (p Pools) Plan(cfg cluster.Config, caseName string) (Plan, error) {
 	return Compose(TaskPool, cfg, caseName, s.steps)
 }
 
-// SwitchServer makes the plan that enables or disables one server of a load balancer.
+// SwitchServer returns a plan that enables or disables one server of a load balancer.
 func SwitchServer(cfg cluster.Config, host string, a action.SwitchServer, caseName string) (Plan, error) {
 	return Compose(TaskPool, cfg, caseName, []Step{step(host, host, a)})
 }
 
-// Takeover has a control plane rebuilt from the data of another.
+// Takeover describes the rebuild of a standby from the primary's data.
 type Takeover struct {
-	// At is the moment that the data shows.
+	// At is the point in time that the data reflects.
 	At    time.Time
 	Pools Pools
-	// Nodes are those of the first control plane.
+	// Nodes are the primary's control plane nodes.
 	Nodes []string
 }
 
-// standbyCopy is why a takeover has chosen its source. Stored plans are known by it.
+// standbyCopy is the message ID of a takeover's reason for its source. It identifies stored takeover
+// plans, so it must not change.
 const standbyCopy = "standby.copy"
 
-// TakesOver tells the plan of one.
+// TakesOver reports whether the plan is a takeover by a standby.
 func (p Plan) TakesOver() bool {
 	return p.Source.Why.Key == standbyCopy && p.Expect.BuiltBy != "" && p.Undoes == ""
 }
 
-// adopt gives the copy its loss: what the first one wrote afterwards, nobody here can count.
+// adopt marks c as the source of a takeover. Its loss is unknown, because the standby cannot tell what
+// the primary wrote after the copy was taken.
 func (t Takeover) adopt(c diagnose.Candidate) diagnose.Candidate {
 	if c.Integrity != diagnose.Unusable {
 		c.Why = i18n.New(standbyCopy)
 	}
-	unknown := cluster.Unknown[int64]("the first control plane may have written more")
+	unknown := cluster.Unknown[int64]("the primary may have newer writes")
 	c.At, c.Loss = t.At, diagnose.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
 	return c
 }
 
-// redirect sends the nodes here, but only once the standby's own data is gone: a kubelet ends
-// every pod that its API server does not know.
+// redirect points the load balancer at the standby. It must wait until the standby's own data is
+// replaced, because a kubelet terminates every pod that its API server does not know.
 func (b *builder) redirect(after StepID) StepID {
 	if t := b.choices.Takeover; t != nil {
 		for _, h := range slices.Sorted(maps.Keys(t.Pools)) {

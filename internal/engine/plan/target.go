@@ -5,12 +5,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// target is the minor version of etcd that a rebuilt cluster is written for:
-// the oldest of the programs that will run it. Where one of them is not known,
-// what the source's db was written by counts as well, so that a member that
-// could not be looked at is not shut out by a version that it cannot join.
-// Empty when nothing is known.
-func (b *builder) target() string {
+// targetVersion returns the etcd minor version to write the rebuilt data for: the oldest among the
+// members' binaries, or "" if none is known. If any member's version is unknown, the version that
+// wrote the source counts too, so that this member is not locked out by a newer cluster version.
+func (b *builder) targetVersion() string {
 	oldest, all := "", true
 	for _, m := range b.facts.Config.Members {
 		f := b.memberFacts(m.Name)
@@ -20,12 +18,12 @@ func (b *builder) target() string {
 	if all && oldest != "" {
 		return oldest
 	}
-	return cluster.OldestMinor(oldest, b.recordedBy())
+	return cluster.OldestMinor(oldest, b.recordedVersion())
 }
 
-// recordedBy is the version that the source names; where the source's own db
-// says nothing, that of any member.
-func (b *builder) recordedBy() string {
+// recordedVersion returns the etcd version recorded in the source's db. If it has none, and the source
+// is not a snapshot or a copy, it returns the oldest version in any member's db.
+func (b *builder) recordedVersion() string {
 	src := b.plan.Source
 	v := sourceDB(b.facts, b.diag, src).RecordedBy()
 	if v != "" || src.Kind == diagnose.FromSnapshot || src.Kind == diagnose.FromCopy {
@@ -38,8 +36,7 @@ func (b *builder) recordedBy() string {
 	return oldest
 }
 
-// memberFacts gives what was found about a member; nothing is known of one
-// that could not be looked at.
+// memberFacts returns the facts about a member, or the zero value if it was not observed.
 func (b *builder) memberFacts(name string) cluster.MemberFacts {
 	f, _ := b.facts.Member(name)
 	return f

@@ -11,46 +11,49 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Task is what a plan does where it is not the recovery of etcd: no diagnosis stands
-// behind it, no data is lost by it, and its steps themselves say what must hold afterwards.
+// Task identifies a plan that does not recover etcd. A task has no diagnosis and loses no data, and
+// its steps define what is verified afterwards.
 type Task string
 
-// The tasks; they are stable.
+// Task names are stable.
 const (
-	// TaskPutBack puts files of a backup onto machines that were installed anew.
+	// TaskPutBack restores files from a backup onto reinstalled hosts.
 	TaskPutBack Task = "put-back"
 )
 
-// WayBack says what to do with a task that is neither resumed nor rolled back, since it has
-// to look anew each time; mostly empty.
-func (t Task) WayBack() string {
+// WayBack returns Advice in English.
+func (t Task) WayBack() string { return t.Advice().String() }
+
+// Advice returns what to run instead of a resume or rollback, for tasks that support neither because
+// they need a fresh observation each time. It returns the zero Text for all other tasks.
+func (t Task) Advice() i18n.Text {
 	switch t {
 	case TaskPowerOff, TaskPowerOn, TaskReboot:
-		return "`salvor power on` starts whatever is stopped, `salvor power off --force` stops the rest"
+		return i18n.Textf("run `salvor power on` to start whatever is stopped, or `salvor power off --force` to stop the rest")
 	case TaskFence, TaskUnfence:
-		return "`salvor standby unfence` lets the first control plane run, `salvor standby takeover` the standby"
+		return i18n.Textf("run `salvor standby unfence` to start the primary, or `salvor standby takeover` to start the standby")
 	case TaskHoldBack:
-		return "mend what the healer has named; `salvor recover` then joins the machine"
+		return i18n.Textf("fix the problem that the healer reported, then run `salvor recover` to join the host")
 	default:
-		return ""
+		return i18n.Text{}
 	}
 }
 
-// ErrNothingToDo is returned for a task without a step.
+// ErrNothingToDo is returned for a task that has no steps.
 var ErrNothingToDo = i18n.Errorf("there is nothing to do")
 
-// Compose makes the plan of a task from its steps, in their order.
-// The warnings are what the operator has to know before he agrees.
+// Compose returns the plan for a task with the given steps. The warnings are shown to the operator
+// before approval.
 func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings ...i18n.Text) (Plan, error) {
 	if len(steps) == 0 {
 		return Plan{}, i18n.Errorf("%s: %w", t, ErrNothingToDo)
 	}
 	p := Plan{Task: t, Case: caseName, Config: cfg, Steps: steps, Loss: lossless(), Warnings: warnings}
 	for _, m := range cfg.Members {
-		p.Expect.Members = append(p.Expect.Members, m.Name) // a quorum of them is never given up
+		p.Expect.Members = append(p.Expect.Members, m.Name) // the run never continues without a quorum of these
 	}
-	p.Expect.Checks = append(taskChecks(), p.moreChecks()...)
-	p, err := p.seal()
+	p.Expect.Checks = append(taskChecks(), p.extraChecks()...)
+	p, err := p.withID()
 	if err != nil {
 		return Plan{}, err
 	}
@@ -61,8 +64,7 @@ func lossless() diagnose.Loss {
 	return diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 }
 
-// OneAfterAnother gives the steps of one host, each after the one before it; the run can
-// do without them.
+// OneAfterAnother returns optional steps that run the actions in order on one host.
 func OneAfterAnother(host string, all ...action.Action) []Step {
 	var out []Step
 	for _, a := range all {
@@ -75,13 +77,13 @@ func OneAfterAnother(host string, all ...action.Action) []Step {
 	return out
 }
 
-// reversed takes a task back: on each machine what had an effect, the last first, and then
-// once more what was only started anew. After a renewal nothing is: the old certificates may
-// have ended, and a program that starts with one does not come up.
-func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
+// rollbackTask returns the rollback plan for a task. On each host it undoes the steps that took effect,
+// last first, and then repeats the restarts. Nothing is restarted after undoing a renewal or a new CA,
+// because the old certificates may have expired and the components would fail to start.
+func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	var steps []Step
 	last := map[string]StepID{}
-	take := func(s Step, a action.Action) {
+	add := func(s Step, a action.Action) {
 		_, subject, _ := strings.Cut(string(s.ID), "@")
 		n := Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: s.Host, Action: a, Spare: true}
 		if before, ok := last[s.Host]; ok {
@@ -90,7 +92,7 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		last[s.Host] = n.ID
 		steps = append(steps, n)
 	}
-	var again []func()
+	var restarts []func()
 	for _, s := range slices.Backward(p.Steps) {
 		if effects[s.ID] != EffectHad {
 			continue
@@ -99,20 +101,20 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 			if same := reflect.DeepEqual(a, s.Action); same && (p.Task == TaskCertificates || p.Task == TaskNewCA) {
 				continue
 			} else if same {
-				again = append(again, func() { take(s, a) })
+				restarts = append(restarts, func() { add(s, a) })
 			} else {
-				take(s, a)
+				add(s, a)
 			}
 		}
 	}
 	var warnings []i18n.Text
 	if p.Task == TaskRotateCA || p.Task == TaskRotateSAKey {
-		steps, again, warnings = unrotate(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate")}
+		steps, restarts, warnings = undoRotation(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate")}
 	}
 	if len(steps) == 0 {
-		return Plan{}, i18n.Errorf("case %s %w: it has changed nothing", p.Case, ErrNoWayBack)
+		return Plan{}, i18n.Errorf("case %s %w: it made no changes", p.Case, ErrNoWayBack)
 	}
-	for _, do := range slices.Backward(again) {
+	for _, do := range slices.Backward(restarts) {
 		do()
 	}
 	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless(), Warnings: warnings}
@@ -120,7 +122,7 @@ func reversed(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)
-	out, err := out.seal()
+	out, err := out.withID()
 	if err != nil {
 		return Plan{}, err
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// TaskUndelete makes deleted Kubernetes objects again.
+// TaskUndelete recreates deleted Kubernetes objects.
 const TaskUndelete Task = "undelete"
 
-// Manager is the name in which a case writes objects: by it an API server tells which it
-// has made.
+// FieldManager returns the field manager name under which a case writes objects. It identifies the
+// objects that the case created.
 func Manager(caseName string) string { return "salvor-" + caseName }
 
-// Undelete makes the plan that makes objects again, through the API server of a host. They
-// are in the order in which that is done, and their contents are brought there for it.
-// omitted are the requested objects that cannot be restored.
+// Undelete returns a plan that recreates objects, in the given order, through the API server on host.
+// Their contents must be copied to that host first. omitted lists the requested objects that cannot
+// be restored.
 func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName string, omitted ...string) (Plan, error) {
 	if len(objects) == 0 {
 		return Compose(TaskUndelete, cfg, caseName, nil)
@@ -55,8 +55,8 @@ func (p Plan) Omitted() (warning i18n.Text, found bool) {
 	return p.Warnings[i], true
 }
 
-// operatorWarnings names the kinds of custom resources that steps remove: what their
-// operators do then, nobody here can hold back.
+// operatorWarnings lists the kinds of custom resources that steps delete, because Salvor cannot
+// control how their operators react.
 func operatorWarnings(steps []Step) []i18n.Text {
 	var kinds []string
 	for _, s := range steps {

@@ -11,23 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// ErrNoWayBack is returned when a plan has changed a living cluster: its
-// members have agreed on that, and putting files back would not undo it.
+// ErrIrreversible is returned for a case that cannot be rolled back, usually because it changed a live
+// cluster. The members have committed that change, so restoring files would not undo it.
 var ErrNoWayBack = i18n.Errorf("cannot be rolled back")
 
-// Effect is what a step of a case has brought about.
+// Effect is what a step of a case changed.
 type Effect string
 
-// The effects; a step that a map of effects does not name had none.
+// A step that is missing from a map of effects has EffectNone.
 const (
-	// EffectNone: the step has changed nothing.
+	// EffectNone means that the step changed nothing.
 	EffectNone Effect = ""
-	// EffectHad: the step has happened.
+	// EffectApplied means that the step took effect.
 	EffectHad Effect = "had"
-	// EffectNothingThere: the step was to set a folder aside that did not
-	// exist, so that there is nothing to put back; or to stop what did not run.
+	// EffectNothingThere means that the directory to move aside did not exist, or that the process
+	// to stop was not running. There is nothing to restore.
 	EffectNothingThere Effect = "nothing-there"
-	// EffectEmpty: the step has set a folder aside in which there is no file.
+	// EffectEmpty means that the step moved aside a directory without files.
 	EffectEmpty Effect = "empty"
 )
 
@@ -38,58 +38,57 @@ const (
 func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, s := range p.Steps {
 		if effects[s.ID] != EffectNone && s.Action.Risk() == action.RiskHigh {
-			return Plan{}, i18n.Errorf("case %s %w: step %s has changed the living cluster", p.Case, ErrNoWayBack, s.ID)
+			return Plan{}, i18n.Errorf("case %s %w: step %s changed the live cluster", p.Case, ErrNoWayBack, s.ID)
 		}
 	}
 	if p.Task != "" {
-		return reversed(p, effects, c)
+		return rollbackTask(p, effects, c)
 	}
 	b := &builder{facts: f, choices: c, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
-		Loss: diagnose.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are set aside with the data dirs that hold them")}}}
-	if !anyStarted(p, effects) {
+		Loss: diagnose.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}
+	if !installedData(p, effects) {
 		b.plan.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
-	if b.only = p.disturbed(); len(b.only) == 0 && !p.readdresses() {
-		return Plan{}, i18n.Errorf("case %s %w: it stops, moves and holds back nothing", p.Case, ErrNoWayBack)
+	if b.onlyHosts = p.affectedHosts(); len(b.onlyHosts) == 0 && !p.readdresses() {
+		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrNoWayBack)
 	}
-	members := b.undoable(p)
-	if len(members) == 0 && len(b.only) > 0 {
-		return Plan{}, i18n.Errorf("roll %s back: none of the machines that it has worked on can be reached", p.Case)
+	members := b.undoableMembers(p)
+	if len(members) == 0 && len(b.onlyHosts) > 0 {
+		return Plan{}, i18n.Errorf("roll back %s: none of the hosts that it changed is reachable", p.Case)
 	}
-	stops := b.stopAll(members, b.fence(b.undoInCluster(p, effects)...)...)
+	stops := b.stopAll(members, b.disableControlPlane(b.undoInCluster(p, effects)...)...)
 	back := slices.Concat(stops, b.undoFiles(p, effects, stops))
 	for i := len(p.Steps) - 1; i >= 0; i-- {
 		s := p.Steps[i]
 		if a, ok := s.Action.(action.SetAside); ok && effects[s.ID] != EffectNone && b.reached(s.Host) {
-			back = append(back, b.putBack(s, a, effects[s.ID], stops))
+			back = append(back, b.restoreDir(s, a, effects[s.ID], stops))
 		}
 	}
-	returning := b.returning(p, members, effects)
-	tried := slices.Concat(back, b.disabledRest, b.startInTurn(returning, back, ""))
+	returning := b.membersToRestart(p, members, effects)
+	tried := slices.Concat(back, b.beforeAPIServers, b.startSequentially(returning, back, ""))
 	b.restoreManifests(p, effects)
 	b.startAtOldAddresses(p)
 	b.enableOthers(members, returning, tried)
-	// What the old files can do is not known: nobody waits for an API that they
-	// may be unable to serve, and none stays held back for a member that does
-	// not start.
-	for _, n := range b.nodes() {
+	// The old files may be unable to serve, so the rollback does not wait for the API. It enables
+	// every component even if a member fails to start.
+	for _, n := range b.reachableNodes() {
 		for _, r := range cluster.Roles() {
 			if n.Component(r) != (cluster.Component{}) {
-				b.addSpare(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, tried...)
+				b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, tried...)
 			}
 		}
 	}
 	b.enableRestoredManifests(tried)
-	sealed, err := b.plan.seal()
+	rollback, err := b.plan.withID()
 	if err != nil {
 		return Plan{}, err
 	}
-	return sealed, sealed.Check()
+	return rollback, rollback.Check()
 }
 
-// disturbed are the hosts where a plan stops, moves or starts anything of etcd,
-// or holds anything back.
-func (p Plan) disturbed() map[string]bool {
+// affectedHosts returns the hosts where the plan stops or starts a member, moves its files, or
+// disables a component.
+func (p Plan) affectedHosts() map[string]bool {
 	out := map[string]bool{}
 	for _, s := range p.Steps {
 		switch s.Action.Kind() {
@@ -101,33 +100,33 @@ func (p Plan) disturbed() map[string]bool {
 	return out
 }
 
-// restoreManifests has the members start with the manifests that they had before
-// the undone case. Where that has taken --force-new-cluster out of a member's files it
-// does not return: the member's next start would throw all others out.
+// restoreManifests makes the members start with the manifests that they had before the undone case.
+// A manifest from which that case removed --force-new-cluster is not restored, because the member
+// would remove all the others on its next start.
 func (b *builder) restoreManifests(p Plan, effects map[StepID]Effect) {
-	mended := map[string]bool{}
+	corrected := map[string]bool{}
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && effects[s.ID] != EffectNone {
-			mended[a.Member] = true
+			corrected[a.Member] = true
 			b.warn("undo-forced", a.Member, strings.Join(a.Files, ", "))
 		}
 	}
 	for i, s := range b.plan.Steps {
 		a, ok := s.Action.(action.StartMember)
-		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !mended[m.Name] && !p.readdressesFile(m.Host, m.Run.StaticPod) {
+		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !corrected[m.Name] && !p.readdressesFile(m.Host, m.Run.StaticPod) {
 			a.Original = p.Case
 			b.plan.Steps[i].Action = a
 		}
 	}
 }
 
-// enableOthers holds units back no longer whose members are not started again: who
-// looks after the machine decides. A static pod stays out of the kubelet's
-// folder: the kubelet would start it at once.
+// enableOthers enables the systemd units of the members that are not restarted, and leaves it to the
+// operator to start them. Static pod manifests stay disabled, because the kubelet would start them
+// immediately.
 func (b *builder) enableOthers(members, returning []cluster.Member, needs []StepID) {
 	for _, m := range members {
 		if m.Run.Systemd != "" && !slices.ContainsFunc(returning, func(r cluster.Member) bool { return r.Name == m.Name }) {
-			b.addSpare(m.Host, m.Name+"-loose", action.StopMember{Member: m.Name, Enabled: true}, needs...)
+			b.addOptional(m.Host, m.Name+"-loose", action.StopMember{Member: m.Name, Enabled: true}, needs...)
 		}
 	}
 }
@@ -137,13 +136,13 @@ func (b *builder) reached(host string) bool {
 	return ok && h.Reached.OK
 }
 
-// undoable gives the members whose machine the undone plan touches and that can
-// be reached; those of its machines that cannot stay as they are.
-func (b *builder) undoable(p Plan) []cluster.Member {
+// undoableMembers returns the members on reachable hosts that the undone plan affected. Those on
+// unreachable hosts are left as they are, with a warning.
+func (b *builder) undoableMembers(p Plan) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range p.Config.Members {
 		switch {
-		case !b.only[m.Host]:
+		case !b.onlyHosts[m.Host]:
 		case b.reached(m.Host):
 			out = append(out, m)
 		default:
@@ -153,11 +152,10 @@ func (b *builder) undoable(p Plan) []cluster.Member {
 	return out
 }
 
-// returning gives the members that are started again: that ran, or that
-// something would have started again had the undone plan not stopped it, as the
-// kubelet does a static pod between two crashes. One whose data was gone stays
-// stopped: it would make itself an empty cluster.
-func (b *builder) returning(p Plan, members []cluster.Member, effects map[StepID]Effect) []cluster.Member {
+// membersToRestart returns the members that a rollback starts: those that were running, or that would
+// have been restarted had the undone plan not stopped them, such as a static pod in crash backoff. A
+// member that had no data stays stopped, because it would bootstrap an empty cluster.
+func (b *builder) membersToRestart(p Plan, members []cluster.Member, effects map[StepID]Effect) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range members {
 		process := b.memberFacts(m.Name).Process.Value
@@ -165,7 +163,7 @@ func (b *builder) returning(p Plan, members []cluster.Member, effects map[StepID
 		ran := process.Running
 		switch {
 		case m.Run.StaticPod != "":
-			// Without an effect the rollback itself is what stops it.
+			// If the undone plan did not stop it, the rollback does, and so has to start it again.
 			ran = ran || had != EffectNothingThere
 		case m.Run.Systemd != "":
 			ran = ran || had == EffectHad || process.Unit == "activating"
@@ -182,21 +180,23 @@ func (b *builder) returning(p Plan, members []cluster.Member, effects map[StepID
 	return out
 }
 
-// lostData tells whether the undone plan has found no data dir of a member, or
-// an empty one; or no log in a WAL dir that stays, which etcd would empty of all that
-// is set aside there.
+// lostData reports whether the undone plan found a member's data dir missing or empty. It is also true
+// if a WAL dir that cannot be renamed had no WAL: etcd would then clear that directory, including the
+// files that were moved aside inside it.
 func lostData(p Plan, m cluster.Member, effects map[StepID]Effect) bool {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
-		its := a.From == m.DataDir || a.From == filepath.Join(m.DataDir, "member") || a.LogFiles && a.From == m.WALDir
-		if ok && s.Host == m.Host && its && (effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty) {
+		walInPlace := a.LogFiles && a.From == m.WALDir
+		holdsData := a.From == m.DataDir || a.From == filepath.Join(m.DataDir, "member") || walInPlace
+		if ok && s.Host == m.Host && holdsData && (effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty) {
 			return true
 		}
 	}
 	return false
 }
 
-func anyStarted(p Plan, effects map[StepID]Effect) bool {
+// installedData reports whether p renamed any new directory into place.
+func installedData(p Plan, effects map[StepID]Effect) bool {
 	for _, s := range p.Steps {
 		if s.Action.Kind() == action.KindPutInPlace && effects[s.ID] != EffectNone {
 			return true
@@ -205,12 +205,13 @@ func anyStarted(p Plan, effects map[StepID]Effect) bool {
 	return false
 }
 
-// putBack moves what stands in a folder's place aside and the folder, if there
-// was one, back.
-func (b *builder) putBack(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
+// restoreDir undoes a SetAside. It moves the current directory aside, and then moves the original
+// back if there was one.
+func (b *builder) restoreDir(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
 	subject := string(s.ID)[len(action.KindSetAside)+1:]
 	away := b.add(s.Host, subject, action.SetAside{From: a.From, To: a.To + ".undone", LogFiles: a.LogFiles}, stops...)
-	if e == EffectNothingThere || a.LogFiles && e == EffectEmpty {
+	nothingToRestore := e == EffectNothingThere || a.LogFiles && e == EffectEmpty
+	if nothingToRestore {
 		return away
 	}
 	return b.add(s.Host, subject, action.PutInPlace{From: a.To, To: a.From, LogFiles: a.LogFiles}, away)

@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// unnameable refuses a source whose path is not UTF-8. A plan is JSON: its steps would
-// look for another file, some of them after the members were stopped.
-func unnameable(f cluster.Facts, source diagnose.Candidate) error {
+// checkSourcePath refuses a source whose path is not valid UTF-8. JSON cannot represent that path, so
+// the steps would look for a different file, in some cases after the members were stopped.
+func checkSourcePath(f cluster.Facts, source diagnose.Candidate) error {
 	path := pathBytes(f, source)
 	if path == nil {
 		return nil
@@ -23,14 +23,14 @@ func unnameable(f cluster.Facts, source diagnose.Candidate) error {
 	for !utf8.ValidString(dir) {
 		dir = filepath.Dir(dir)
 	}
-	// The name begins as before: what lies beside a data dir is found by that.
+	// Keep the start of the name, because copies next to a data dir are found by their prefix.
 	name := strings.ToValidUTF8(filepath.Base(string(path)), "_")
 	to := filepath.Join(dir, fmt.Sprintf("%s-%.4x", name, sha256.Sum256(path)))
-	return i18n.Errorf("%w: the path of the source is not UTF-8: rename it on %s with `mv -n %s %s` and try again",
+	return i18n.Errorf("%w: the path of the source is not valid UTF-8; rename it on %s with `mv -n %s %s` and try again",
 		ErrRefused, source.Host, cluster.ShellBytes(string(path)), cluster.ShellBytes(to))
 }
 
-// pathBytes is the path of a snapshot or of a copied data dir where it is not UTF-8.
+// pathBytes returns the raw path of a snapshot or copied data dir if it is not valid UTF-8, or nil.
 func pathBytes(f cluster.Facts, source diagnose.Candidate) []byte {
 	h, _ := f.Host(source.Host)
 	for _, s := range h.Snapshots {

@@ -7,15 +7,16 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// The tasks on volumes.
+// The tasks that restore volumes.
 const (
-	// TaskRebind puts a claim on another disk.
+	// TaskRebind binds a PVC to a different volume.
 	TaskRebind Task = "rebind"
-	// TaskVelero has Velero restore.
+	// TaskVelero runs Velero restores.
 	TaskVelero Task = "velero-restore"
 )
 
-// Rebind makes the plan of edits the last of which makes a claim.
+// Rebind returns a plan that applies edits, the last of which creates a PVC, and waits until that PVC
+// is bound.
 func Rebind(cfg cluster.Config, through string, edits []edit.Edit, caseName string) (Plan, error) {
 	var s sequence
 	s.then(through, "claim", action.EditObjects{Edits: edits})
@@ -23,7 +24,8 @@ func Rebind(cfg cluster.Config, through string, edits []edit.Edit, caseName stri
 	return Compose(TaskRebind, cfg, caseName, s.steps, i18n.New("warning.rebind"))
 }
 
-// VeleroRestore makes the plan of Restores, each after the one before is complete.
+// VeleroRestore returns a plan that creates Velero Restore objects, each once the previous one has
+// completed.
 func VeleroRestore(cfg cluster.Config, through string, restores []edit.Edit, caseName string, notes []i18n.Text) (Plan, error) {
 	var s sequence
 	for _, e := range restores {

@@ -16,7 +16,7 @@ import (
 // builderOf is a builder that has diagnosed a world and counted its voters.
 func builderOf(w *stories.World) *builder {
 	b := &builder{facts: w.Facts, diag: diagnose.Diagnose(w.Facts), choices: Choices{Case: "c", Token: "t"}}
-	b.count()
+	b.countVoters()
 	return b
 }
 
@@ -36,7 +36,7 @@ func TestOnlyAVoterOfThisClusterWithALeaderAnswers(t *testing.T) {
 	b := builderOf(stories.Serving())
 	home := b.diag.ClusterID.Value
 	for i, live := range []cluster.LiveMember{{ClusterID: home, Leader: 1}, {ClusterID: home}, {ClusterID: home, Leader: 1, Learner: true}, {ClusterID: 9, Leader: 1}} {
-		if got := b.answers(cluster.MemberFacts{Live: cluster.Is(live)}); got != (i == 0) {
+		if got := b.isServingVoter(cluster.MemberFacts{Live: cluster.Is(live)}); got != (i == 0) {
 			t.Errorf("%+v answers: %v", live, got)
 		}
 	}
@@ -77,15 +77,15 @@ func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
 		{stories.Serving().Gone("m1"), 3, 2, ""},
 	} {
 		b := builderOf(forcedPod(x.w))
-		b.voters, b.answering = x.voters, x.answering
+		b.voters, b.votersUp = x.voters, x.answering
 		b.correctStartups()
 		if got := stepsOf(b.plan); b.err == nil && got != x.want || b.err != nil && !strings.Contains(b.err.Error(), "would "+x.want+" voters") {
 			t.Errorf("%d of %d answer: %q, %v; want %q", x.answering, x.voters, got, b.err, x.want)
 		}
 	}
 	b := builderOf(forcedPod(stories.Named("no-space").World.Dead("m3")))
-	b.voters, b.answering = 0, 0
-	if b.makeRoom(); b.err == nil {
+	b.voters, b.votersUp = 0, 0
+	if b.clearQuotaAlarm(); b.err == nil {
 		t.Errorf("a plan against the quota stops one of the last two voters: %s", stepsOf(b.plan))
 	}
 }
@@ -100,12 +100,12 @@ func TestAHangingMemberIsBackInAQuorumBeforeAnotherIsReplaced(t *testing.T) {
 	b := builderOf(stories.Serving().Dead("m2").Gone("m3").Alone("m1"))
 	b.diag.Members[1].State = diagnose.StateStuck
 	b.diag.Findings = []diagnose.Finding{{Code: diagnose.MemberStuck, Subject: "m2", Confidence: diagnose.Certain}}
-	b.secure(b.startAll(nil))
+	b.snapshotFirst(b.startAll(nil))
 	s, _ := b.plan.Step("await-quorum@m2-quorum")
-	if s.Action != (action.AwaitQuorum{Member: "m2", Voters: 2}) || b.answering != 2 {
-		t.Errorf("it awaits %+v, and %d answer then (%v)", s.Action, b.answering, b.err)
+	if s.Action != (action.AwaitQuorum{Member: "m2", Voters: 2}) || b.votersUp != 2 {
+		t.Errorf("it awaits %+v, and %d answer then (%v)", s.Action, b.votersUp, b.err)
 	}
-	if b.unlist(b.facts.Config.Members[2:], nil); b.voters != 2 {
+	if b.removeResetMembers(b.facts.Config.Members[2:], nil); b.voters != 2 {
 		t.Errorf("%d voters are left after one of three was removed", b.voters)
 	}
 	if got := builderOf(stories.Serving()).startAll([]StepID{"before"}); !slices.Equal(got, []StepID{"before"}) {
@@ -117,7 +117,7 @@ func TestOnlyItsOwnLogCondemnsAMember(t *testing.T) {
 	for who, want := range map[[2]string]bool{{"etcd", "m1"}: true, {"etcd", ""}: true, {"etcd", "events"}: false, {"kubelet", ""}: false} {
 		b := builderOf(stories.Serving().Dead("m1"))
 		b.facts.Hosts[0].Node.Logs = []cluster.LogFacts{{Component: who[0], Member: who[1], Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
-		if got := b.isCondemned(b.facts.Config.Members[0]); got != want {
+		if got := b.isKnownCorrupt(b.facts.Config.Members[0]); got != want {
 			t.Errorf("the log of %v: %v", who, got)
 		}
 	}
@@ -130,10 +130,10 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 		{Code: "warning", Subject: "m1", Severity: diagnose.Warning},
 		{Code: "effect", Subject: "m1", Severity: diagnose.Critical, CausedBy: []diagnose.Code{diagnose.ForceLeft}},
 	}
-	if !forceLeft(b.diag) {
+	if !onlyForceFlagLeft(b.diag) {
 		t.Error("a warning or an effect keeps the flag from being removed")
 	}
-	if b.diag.Candidates[0].Kind = diagnose.FromDisks; forceLeft(b.diag) {
+	if b.diag.Candidates[0].Kind = diagnose.FromDisks; onlyForceFlagLeft(b.diag) {
 		t.Error("the flag is all that is wrong with a cluster that does not serve")
 	}
 	b.diag.Findings = append(b.diag.Findings, diagnose.Finding{Code: diagnose.SameIDOtherHistory, Subject: "m2", Severity: diagnose.Critical})
@@ -142,7 +142,7 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 			t.Errorf("a step on %s answers %v, want %v", subject, got, want)
 		}
 	}
-	if got := fmt.Sprint(strays(b.diag)); got != "[m2]" {
+	if got := fmt.Sprint(membersWithExtraWrites(b.diag)); got != "[m2]" {
 		t.Errorf("%s have another history", got)
 	}
 }
@@ -183,7 +183,7 @@ func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
 	} {
 		w := stories.Serving()
 		w.Facts.Hosts[0].Snapshots, w.Facts.Hosts[0].Copies = c.there.Snapshots, c.there.Copies
-		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != c.moves {
+		if got, _ := builderOf(w).dirSwaps(w.Facts.Config.Members[0]); got.live != c.moves {
 			t.Errorf("%s: %s moves", name, got.live)
 		}
 	}
@@ -193,7 +193,7 @@ func TestQuotaFromTheEnvironment(t *testing.T) {
 	for _, c := range []struct {
 		flag, env string
 		want      int64
-	}{{"--name=x", "ETCD_QUOTA_BACKEND_BYTES=5", 5}, {"--quota-backend-bytes=7", "ETCD_QUOTA_BACKEND_BYTES=5", 7}, {"--name=x", "5", etcdQuota}} {
+	}{{"--name=x", "ETCD_QUOTA_BACKEND_BYTES=5", 5}, {"--quota-backend-bytes=7", "ETCD_QUOTA_BACKEND_BYTES=5", 7}, {"--name=x", "5", defaultQuota}} {
 		m := cluster.Member{Name: "m1", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", c.flag}, Env: []string{c.env}}}}
 		if got := builderOf(stories.Serving()).quota(m); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
@@ -204,7 +204,7 @@ func TestQuotaFromTheEnvironment(t *testing.T) {
 func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
 	for want, w := range map[string]*stories.World{"/d/m1/member": stories.Serving(), "/d/m1": stories.Serving().Gone("m1")} {
 		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
-		if got, _ := builderOf(w).moves(w.Facts.Config.Members[0]); got.live != want {
+		if got, _ := builderOf(w).dirSwaps(w.Facts.Config.Members[0]); got.live != want {
 			t.Errorf("%s moves, want %s", got.live, want)
 		}
 	}
@@ -221,7 +221,7 @@ func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
 		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrUnseen},
 		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrUnseen},
 	} {
-		if err := restoreRefusal(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
+		if err := checkRestorable(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -26,18 +26,20 @@ const (
 	methodListen      = "outage.listen"
 )
 
-// about is a question with one subject.
-type about[T any] struct {
-	question
+// subjectRequest is a request with a single parameter.
+type subjectRequest[T any] struct {
+	request
 	Subject T `json:"subject"`
 }
 
-func ask[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method string, subject T) (answer A, err error) {
-	err = h.call(ctx, method, about[T]{h.question(cfg), subject}, &answer, nil)
+// callWith calls a method that takes a subjectRequest, and returns its result.
+func callWith[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method string, subject T) (answer A, err error) {
+	err = h.call(ctx, method, subjectRequest[T]{h.request(cfg), subject}, &answer, nil)
 	return answer, err
 }
 
-func (q question) api() (*kube.Client, error) {
+// api returns a client for the API server on the requested host.
+func (q request) api() (*kube.Client, error) {
 	n, ok := q.Config.Node(q.Host)
 	if !ok || n.API == "" || n.Kubeconfig == "" {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server with a kubeconfig in the configuration", q.Host)}
@@ -45,7 +47,7 @@ func (q question) api() (*kube.Client, error) {
 	return kube.Open(n.Kubeconfig, n.API)
 }
 
-// API finds the host whose API server answers first.
+// API returns the first host whose API server responds, skipping the nodes named in except.
 func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -64,7 +66,7 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 			found <- h
 		}()
 	}
-	err := i18n.Errorf("none of the %d API servers of salvor.yaml answers; `salvor diagnose` says why", len(servers))
+	err := i18n.Errorf("none of the %d API servers in salvor.yaml responds; run `salvor diagnose` to find out why", len(servers))
 	for range servers {
 		select {
 		case h := <-found:
@@ -76,12 +78,12 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 	return nil, err
 }
 
-// Get reads an object or a list through the host's API server; nil where there is none.
+// Get reads an object or a list through the host's API server. It returns nil if it does not exist.
 func (h *Host) Get(ctx context.Context, cfg cluster.Config, path string) (map[string]any, error) {
-	return ask[map[string]any](ctx, h, cfg, methodGet, path)
+	return callWith[map[string]any](ctx, h, cfg, methodGet, path)
 }
 
-func get(ctx context.Context, p about[string], _ func(transport.Progress)) (any, error) {
+func get(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err
@@ -93,28 +95,28 @@ func get(ctx context.Context, p about[string], _ func(transport.Progress)) (any,
 	return o, err
 }
 
-// Velero gives its newest backups; none where it is not installed.
+// Velero returns the newest Velero backups, or none if Velero is not installed.
 func (f *Fleet) Velero(ctx context.Context) ([]volumes.VeleroBackup, error) {
 	h, err := f.API(ctx)
 	if err != nil {
 		return nil, err
 	}
-	list, err := ask[struct{ Items []map[string]any }](ctx, h, f.Config, methodGet, volumes.BackupsPath)
+	list, err := callWith[struct{ Items []map[string]any }](ctx, h, f.Config, methodGet, volumes.BackupsPath)
 	return volumes.Newest(list.Items), err
 }
 
-// Applications checks some, in their order.
+// Applications runs the checks of the given applications, in order.
 func (f *Fleet) Applications(ctx context.Context, all []cluster.Application) (out []appcheck.Result, err error) {
 	h, err := f.API(ctx)
 	for i := 0; i < len(all) && err == nil; i++ {
 		var r appcheck.Result
-		r, err = ask[appcheck.Result](ctx, h, f.Config, methodApplication, all[i])
+		r, err = callWith[appcheck.Result](ctx, h, f.Config, methodApplication, all[i])
 		out = append(out, r)
 	}
 	return out, err
 }
 
-func application(ctx context.Context, p about[cluster.Application], _ func(transport.Progress)) (any, error) {
+func application(ctx context.Context, p subjectRequest[cluster.Application], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err
@@ -123,45 +125,45 @@ func application(ctx context.Context, p about[cluster.Application], _ func(trans
 	return appcheck.Check(ctx, c, p.Subject), nil
 }
 
-// Quarantine has the host propose one for data that lies there.
+// Quarantine asks the host to propose a quarantine for data that is stored there.
 func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q quarantine.Question) (quarantine.Proposal, error) {
-	return ask[quarantine.Proposal](ctx, h, cfg, methodQuarantine, q)
+	return callWith[quarantine.Proposal](ctx, h, cfg, methodQuarantine, q)
 }
 
-func propose(ctx context.Context, p about[quarantine.Question], _ func(transport.Progress)) (any, error) {
+func propose(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
 	n, _ := p.Config.Node(p.Host)
 	return quarantine.Survey(ctx, p.Subject, n.API != "")
 }
 
-// Own asks a node's machine what runs there.
+// LocalNodeStatus asks a node's host what is running on it.
 func (h *Host) Own(ctx context.Context, cfg cluster.Config, n cluster.Node) (nodehealth.Own, error) {
-	return ask[nodehealth.Own](ctx, h, cfg, methodOwn, n)
+	return callWith[nodehealth.Own](ctx, h, cfg, methodOwn, n)
 }
 
-func own(ctx context.Context, p about[cluster.Node], _ func(transport.Progress)) (any, error) {
+func localNodeStatus(ctx context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
 	return nodehealth.Look(ctx, p.Config, p.Subject), nil
 }
 
-// Listen tells which addresses the host can connect to.
+// Reachable reports which of the addresses the host can connect to.
 func (h *Host) Listen(ctx context.Context, cfg cluster.Config, addresses map[string]string) (map[string]bool, error) {
-	return ask[map[string]bool](ctx, h, cfg, methodListen, addresses)
+	return callWith[map[string]bool](ctx, h, cfg, methodListen, addresses)
 }
 
-func listen(ctx context.Context, p about[map[string]string], _ func(transport.Progress)) (any, error) {
+func reachable(ctx context.Context, p subjectRequest[map[string]string], _ func(transport.Progress)) (any, error) {
 	return nodehealth.Listen(ctx, p.Subject), nil
 }
 
-// Token has an API server sign one that is good for an hour, and only for an audience.
-// Nothing is stored by it.
+// Token requests a service account token that is valid for one hour and only for audience. Nothing
+// is stored in the cluster.
 func (f *Fleet) Token(ctx context.Context, audience string) (string, error) {
 	h, err := f.API(ctx)
 	if err != nil {
 		return "", err
 	}
-	return ask[string](ctx, h, f.Config, methodToken, audience)
+	return callWith[string](ctx, h, f.Config, methodToken, audience)
 }
 
-func token(ctx context.Context, p about[string], _ func(transport.Progress)) (any, error) {
+func token(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err

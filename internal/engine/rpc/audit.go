@@ -16,14 +16,14 @@ const (
 	goldenSource = "golden"
 )
 
-// Audit asks all machines that are not gone.
+// Audit collects the audit facts of all hosts that are not marked as gone.
 func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.Machine] {
 	out := map[string]cluster.Known[audit.Machine]{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, h := range slices.DeleteFunc(slices.Clone(f.hosts), func(h *Host) bool { return h.Gone }) {
 		wg.Go(func() {
-			m := cluster.From(ask[audit.Machine](ctx, h, f.Config, methodAudit, ""))
+			m := cluster.From(callWith[audit.Machine](ctx, h, f.Config, methodAudit, ""))
 			mu.Lock()
 			defer mu.Unlock()
 			out[h.Name] = m
@@ -33,15 +33,15 @@ func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.Machin
 	return out
 }
 
-func auditHere(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+func auditHere(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return audit.Look(ctx, q.Config, q.Host)
 }
 
-// Golden pours a file of the host's offline set; its result is an audit.Stock.
+// Golden streams a file from the host's offline recovery set. The stream's result is an audit.Stock.
 func (h *Host) Golden(ctx context.Context, cfg cluster.Config, file string) (Source, error) {
-	return h.pour(ctx, goldenSource, about[string]{h.question(cfg), file})
+	return h.stream(ctx, goldenSource, subjectRequest[string]{h.request(cfg), file})
 }
 
-func golden(ctx context.Context, p about[string], w io.Writer) (audit.Stock, error) {
+func golden(ctx context.Context, p subjectRequest[string], w io.Writer) (audit.Stock, error) {
 	return audit.Export(ctx, p.Config, p.Host, p.Subject, w)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
-// What a backup asks of a host. All of it only reads.
+// The methods and streams that a backup uses. All of them are read-only.
 const (
 	methodMembers = "backup.members"
 	methodDisks   = "backup.disks"
@@ -29,24 +29,24 @@ const (
 	storedSource   = "stored-records"
 )
 
-// askLimit is how long a member may take to say how it is.
-const askLimit = 6 * time.Second
+// statusTimeout is how long a member may take to report its status.
+const statusTimeout = 6 * time.Second
 
-// Standing is how a member is: alive, and what it says.
+// MemberStatus is the status that a running member reports.
 type Standing struct {
 	Member string                            `json:"member"`
 	Live   cluster.Known[cluster.LiveMember] `json:"live"`
 }
 
-// Members asks the host's members how they are.
+// Members returns the status of the host's members.
 func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]Standing, error) {
 	var out []Standing
-	err := h.call(ctx, methodMembers, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodMembers, h.request(cfg), &out, nil)
 	return out, err
 }
 
-func members(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+func members(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	here := q.members()
 	out := make([]Standing, len(here))
@@ -58,7 +58,7 @@ func members(ctx context.Context, q question, _ func(transport.Progress)) (any, 
 	return out, nil
 }
 
-// Disk is what a stopped member's files hold.
+// Disk describes the data dir of a stopped member.
 type Disk struct {
 	Member string                         `json:"member"`
 	Data   cluster.Known[cluster.DataDir] `json:"data"`
@@ -67,11 +67,11 @@ type Disk struct {
 // Disks inspects the data dirs of the host's members.
 func (h *Host) Disks(ctx context.Context, cfg cluster.Config) ([]Disk, error) {
 	var out []Disk
-	err := h.call(ctx, methodDisks, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodDisks, h.request(cfg), &out, nil)
 	return out, err
 }
 
-func disks(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+func disks(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	out := []Disk{}
 	for _, m := range q.members() {
 		out = append(out, Disk{m.Name, cluster.From(datadir.Inspect(ctx, m.DataDir, m.WALDir))})
@@ -79,41 +79,40 @@ func disks(ctx context.Context, q question, _ func(transport.Progress)) (any, er
 	return out, nil
 }
 
-// Bundle collects what belongs to the control plane on the host. It holds
-// secrets.
+// Bundle collects the control plane's files on the host. The result contains secrets.
 func (h *Host) Bundle(ctx context.Context, cfg cluster.Config) (bundle.Host, error) {
 	var out bundle.Host
-	err := h.call(ctx, methodBundle, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodBundle, h.request(cfg), &out, nil)
 	return out, err
 }
 
-func files(_ context.Context, q question, _ func(transport.Progress)) (any, error) {
+func collectBundle(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return collect.Bundle(q.Config, q.Host), nil
 }
 
-// Describe gives what the host's API server says of itself, as api.Describe packs it.
+// Describe returns the discovery data of the host's API server, in the format of api.Describe.
 func (h *Host) Describe(ctx context.Context, cfg cluster.Config) ([]byte, error) {
 	var out []byte
-	err := h.call(ctx, methodAPI, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodAPI, h.request(cfg), &out, nil)
 	return out, err
 }
 
-func describe(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+func describe(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return collect.Describe(ctx, q.Config, q.Host)
 }
 
 type dataParams struct {
-	question
+	request
 	Member string `json:"member"`
-	// All reads every key, not only those that tell whose data it is.
+	// All reads every key, and not only those that identify the cluster.
 	All bool `json:"all,omitempty"`
 }
 
-// Data asks a living member what its data says of the control plane. It holds
+// Data reads what a running member's data records about the control plane. The result contains
 // secrets.
 func (h *Host) Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
 	var out bundle.Data
-	err := h.call(ctx, methodData, dataParams{h.question(cfg), member, all}, &out, nil)
+	err := h.call(ctx, methodData, dataParams{h.request(cfg), member, all}, &out, nil)
 	return out, err
 }
 
@@ -122,50 +121,48 @@ func data(ctx context.Context, p dataParams, _ func(transport.Progress)) (any, e
 }
 
 type sourceParams struct {
-	question
+	request
 	Member string `json:"member"`
-	// WAL is the log to be replayed on the member's db, in the place of its own.
+	// WAL is a WAL dir to replay on the member's db instead of its own.
 	WAL string `json:"wal,omitempty"`
 }
 
-// Source is a snapshot as it streams from a host. It is whole when it was read
-// to io.EOF.
+// Source is a stream from a host, such as a snapshot. It is complete only once it returns io.EOF.
 type Source struct{ *transport.Poured }
 
-// Snapshot streams the db of a living member.
+// Snapshot streams the db of a running member.
 func (h *Host) Snapshot(ctx context.Context, cfg cluster.Config, member string) (Source, error) {
-	return h.pour(ctx, snapshotSource, sourceParams{question: h.question(cfg), Member: member})
+	return h.stream(ctx, snapshotSource, sourceParams{request: h.request(cfg), Member: member})
 }
 
-// Salvaged makes a snapshot of a stopped member's files, in the host's state
-// folder, and streams it. The files themselves are only read. Wal, unless
-// empty, is a folder of the host with another member's log, in the place of its
-// own; what Lend has made is removed in the end.
+// Salvaged builds a snapshot from a stopped member's files in the host's state directory, and streams
+// it. The member's files are only read. If wal is not empty, it is a directory on the host with another
+// member's WAL to use instead. A copy made by CopyWAL is deleted afterwards.
 func (h *Host) Salvaged(ctx context.Context, cfg cluster.Config, member, wal string) (Source, error) {
-	return h.pour(ctx, salvageSource, sourceParams{h.question(cfg), member, wal})
+	return h.stream(ctx, salvageSource, sourceParams{h.request(cfg), member, wal})
 }
 
 type recordsParams struct {
-	question
+	request
 	Member   string `json:"member"`
 	Revision int64  `json:"revision,omitempty"`
 }
 
-// Records streams what Kubernetes keeps in a living member, as machine.WriteRecords
-// writes it; the stream's result is a machine.Records.
+// Records streams the Kubernetes objects in a running member, in the format of collect.WriteRecords.
+// The stream's result is a collect.Records.
 func (h *Host) Records(ctx context.Context, cfg cluster.Config, member string, revision int64) (Source, error) {
-	return h.pour(ctx, recordsSource, recordsParams{h.question(cfg), member, revision})
+	return h.stream(ctx, recordsSource, recordsParams{h.request(cfg), member, revision})
 }
 
 type storedParams struct {
-	question
+	request
 	Source   string `json:"source"`
 	Revision int64  `json:"revision,omitempty"`
 }
 
 // StoredRecords is Records for a snapshot, a copied data dir or a stopped member on the host.
 func (h *Host) StoredRecords(ctx context.Context, cfg cluster.Config, source cluster.Source, revision int64) (Source, error) {
-	return h.pour(ctx, storedSource, storedParams{h.question(cfg), source.String(), revision})
+	return h.stream(ctx, storedSource, storedParams{h.request(cfg), source.String(), revision})
 }
 
 func storedRecords(ctx context.Context, p storedParams, w io.Writer) (collect.Records, error) {
@@ -176,7 +173,7 @@ func storedRecords(ctx context.Context, p storedParams, w io.Writer) (collect.Re
 	return collect.WriteStoredRecords(ctx, p.Config, h.State(), cluster.ParseSource(p.Source), p.Revision, w)
 }
 
-func (h *Host) pour(ctx context.Context, source string, params any) (Source, error) {
+func (h *Host) stream(ctx context.Context, source string, params any) (Source, error) {
 	c, err := h.Client(ctx)
 	if err != nil {
 		return Source{}, err
@@ -185,9 +182,9 @@ func (h *Host) pour(ctx context.Context, source string, params any) (Source, err
 	return Source{p}, err
 }
 
-// Lend copies the files of a folder to another host for its next salvage, and
-// gives the new folder.
-func (h *Host) Lend(ctx context.Context, folder string, to *Host) (string, error) {
+// CopyWAL copies the files in a directory to another host for its next salvage, and returns their
+// directory on that host.
+func (h *Host) Lend(ctx context.Context, dir string, to *Host) (string, error) {
 	src, err := h.Client(ctx)
 	if err != nil {
 		return "", err
@@ -197,11 +194,11 @@ func (h *Host) Lend(ctx context.Context, folder string, to *Host) (string, error
 		return "", err
 	}
 	path := collect.Lent(to.State())
-	_, _, err = transport.Relay(ctx, src, folder, dst, path, nil)
+	_, _, err = transport.Relay(ctx, src, dir, dst, path, nil)
 	return path, err
 }
 
-// Sources are the streams that a host makes, for host.Command.
+// Sources returns the streams that a host can serve.
 func Sources() transport.Sources {
 	return transport.Sources{
 		snapshotSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.Made, error) {

@@ -15,15 +15,15 @@ const (
 	methodValidity     = "certificates.validity"
 )
 
-// Certificates lists the host's certificates; it only reads. Behind is how much the
-// host's clock is behind this machine's, as far as the way there lets it be known.
+// Certificates lists the host's certificates. behind is how far the host's clock lags the local one,
+// to within the round-trip time.
 func (h *Host) Certificates(ctx context.Context, cfg cluster.Config) (list certs.List, behind time.Duration, err error) {
 	if _, err := h.Client(ctx); err != nil {
 		return list, 0, err
 	}
 	asked := time.Now()
-	err = h.call(ctx, methodCertificates, h.question(cfg), &list, nil)
-	// It looked at its clock between the question and the answer.
+	err = h.call(ctx, methodCertificates, h.request(cfg), &list, nil)
+	// The host read its clock between the request and the response.
 	switch answered := time.Now(); {
 	case err != nil:
 	case list.At.Before(asked):
@@ -34,14 +34,14 @@ func (h *Host) Certificates(ctx context.Context, cfg cluster.Config) (list certs
 	return list, behind, err
 }
 
-func certificates(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+func certificates(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return certs.Read(ctx, q.Config, q.Host, ""), nil
 }
 
-// Certificates asks all hosts at once, within the budget. One that does not answer
-// is in the list with the reason.
-func (f *Fleet) Certificates(ctx context.Context, budget time.Duration) []certs.Machine {
-	ctx, cancel := context.WithTimeout(ctx, budget)
+// Certificates lists the certificates of all hosts in parallel. A host that does not respond within
+// the timeout is listed with the reason.
+func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs.Machine {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	out := make([]certs.Machine, len(f.hosts))
 	var wg sync.WaitGroup
@@ -60,13 +60,12 @@ func (f *Fleet) Certificates(ctx context.Context, budget time.Duration) []certs.
 	return out
 }
 
-func validity(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+func validity(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return certs.StoredValidity(ctx, q.Config, q.Host), nil
 }
 
-// Validity completes a list for a renewal: where no file says how long kubeadm lets
-// certificates live, the cluster's data may. It asks one host after the other, and may
-// take seconds where a large db has to be read.
+// Validity fills in kubeadm's certificate validity period from the cluster's data, if no host has it
+// in a file. It queries one host at a time, and can take seconds if a large db has to be read.
 func (f *Fleet) Validity(ctx context.Context, machines []certs.Machine) {
 	for _, m := range machines {
 		if m.List != nil && m.Validity > 0 {
@@ -79,8 +78,8 @@ func (f *Fleet) Validity(ctx context.Context, machines []certs.Machine) {
 			continue
 		}
 		var v cluster.Known[cluster.Duration]
-		if err := h.call(ctx, methodValidity, h.question(f.Config), &v, nil); err == nil && v.OK {
-			m.Validity = v.Value // of all: Decide takes it from any
+		if err := h.call(ctx, methodValidity, h.request(f.Config), &v, nil); err == nil && v.OK {
+			m.Validity = v.Value // certs.Decide uses the value from any host for all of them
 			return
 		}
 	}

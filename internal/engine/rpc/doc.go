@@ -1,4 +1,3 @@
-// Package rpc is what a coordinator can ask of a machine and have done
-// there: the typed methods that travel over a host connection, seen from both
-// sides. Asking never changes the machine; only Do does, and only run calls it.
+// Package rpc defines the typed methods that a coordinator calls on a host, with both their client and
+// their server side. None of them changes the control plane. The methods that do are in package run.
 package rpc

@@ -18,15 +18,14 @@ const (
 	methodLand    = "fetched.land"
 )
 
-// Fetched lists the backups that were fetched to the host, in order of their
-// cases' names.
+// Fetched lists the backups that were fetched to the host, sorted by case name.
 func (h *Host) Fetched(ctx context.Context, cfg cluster.Config) ([]collect.Fetched, error) {
 	var out []collect.Fetched
-	err := h.call(ctx, methodFetched, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodFetched, h.request(cfg), &out, nil)
 	return out, err
 }
 
-func fetched(_ context.Context, q question, _ func(transport.Progress)) (any, error) {
+func fetched(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	h, err := q.host()
 	if err != nil {
 		return nil, err
@@ -36,25 +35,24 @@ func fetched(_ context.Context, q question, _ func(transport.Progress)) (any, er
 }
 
 type landParams struct {
-	question
+	request
 	Path    string          `json:"path"`
 	Arrived datadir.Arrived `json:"arrived"`
 }
 
-// Land has the host check a snapshot that was just put there, and keep what it
-// found beside it. The error is for what is wrong with it, too: whoever looks at
-// it later says that again.
+// InspectFetched makes the host check a snapshot that was just copied there, and store the result next
+// to it. It also returns an error if the snapshot is damaged; later observations report that again.
 func (h *Host) Land(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
-	return h.call(ctx, methodLand, landParams{h.question(cfg), path, datadir.Arrived(s)}, nil, nil)
+	return h.call(ctx, methodLand, landParams{h.request(cfg), path, datadir.Arrived(s)}, nil, nil)
 }
 
-func land(ctx context.Context, p landParams, _ func(transport.Progress)) (any, error) {
+func inspectFetched(ctx context.Context, p landParams, _ func(transport.Progress)) (any, error) {
 	h, err := p.host()
 	if err != nil {
 		return nil, err
 	}
 	if in, err := filepath.Rel(h.Fetched(), p.Path); err != nil || !filepath.IsLocal(in) {
-		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is not where backups are fetched to on host %q", p.Path, p.Host)}
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is outside the directory for fetched backups on host %q", p.Path, p.Host)}
 	}
 	return nil, observe.Land(ctx, p.Config, p.Host, p.Path, p.Arrived)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Fleet is all machines of a configuration.
+// Fleet is the set of all hosts in a configuration.
 type Fleet struct {
 	Config cluster.Config
 	hosts  []*Host
@@ -20,7 +20,7 @@ type Fleet struct {
 	locked bool
 }
 
-// NewFleet prepares every host with the transport that dial gives for it.
+// NewFleet returns a Fleet whose hosts use the transports that dial returns.
 func NewFleet(cfg cluster.Config, version string, dial func(cluster.Host) (transport.Transport, error)) (*Fleet, error) {
 	f := &Fleet{Config: cfg, byName: map[string]*Host{}}
 	for _, h := range cfg.Hosts {
@@ -35,7 +35,7 @@ func NewFleet(cfg cluster.Config, version string, dial func(cluster.Host) (trans
 	return f, nil
 }
 
-// Host finds a host by name.
+// Host returns the host with the given name.
 func (f *Fleet) Host(name string) (*Host, error) {
 	if h, ok := f.byName[name]; ok {
 		return h, nil
@@ -43,22 +43,22 @@ func (f *Fleet) Host(name string) (*Host, error) {
 	return nil, i18n.Errorf("host %q is not in the configuration", name)
 }
 
-// Hosts gives all hosts in the configuration's order.
+// Hosts returns all hosts in configuration order.
 func (f *Fleet) Hosts() []*Host { return f.hosts }
 
-// Observe gathers the facts of all hosts, in parallel, within the budget, with
-// the hashes that are wanted.
-func (f *Fleet) Observe(ctx context.Context, now time.Time, budget time.Duration, hashes observe.Hashes) cluster.Facts {
+// Observe gathers the facts of all hosts in parallel, within the timeout. hashes selects the hashes
+// to compute.
+func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duration, hashes observe.Hashes) cluster.Facts {
 	var all []observe.Reached
 	for _, h := range f.hosts {
 		all = append(all, observe.Reached{Host: h.Host, Asker: h})
 	}
-	end, cancel := context.WithTimeout(ctx, budget)
+	end, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var outside []cluster.APIServer
 	var wg sync.WaitGroup
 	wg.Go(func() { outside = observe.Outside(end, f.Config) })
-	facts := observe.Gather(ctx, f.Config, all, now, budget, hashes)
+	facts := observe.Gather(ctx, f.Config, all, now, timeout, hashes)
 	wg.Wait()
 	facts.Outside = outside
 	facts.Outside = append(facts.Outside, observe.OutsideNamed(end, facts)...)
@@ -66,9 +66,9 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, budget time.Duration
 	return facts
 }
 
-// Lock takes the locks of all hosts that can be reached, so that nobody acts
-// between a look and what follows from it. A lock that somebody else holds is
-// an error; a host that cannot be reached is not: it will be an unknown fact.
+// Lock locks all reachable hosts, so that no other Salvor process acts between an observation and the
+// plan that is based on it. It fails if another process holds a lock. An unreachable host is not an
+// error; its facts will be unknown.
 func (f *Fleet) Lock(ctx context.Context, owner transport.Owner) error {
 	errs := make([]error, len(f.hosts))
 	var wg sync.WaitGroup
@@ -85,10 +85,10 @@ func (f *Fleet) Lock(ctx context.Context, owner transport.Owner) error {
 	return err
 }
 
-// Locked tells whether Lock has taken the locks of all hosts that could be reached.
+// Locked reports whether Lock has locked all reachable hosts.
 func (f *Fleet) Locked() bool { return f.locked }
 
-// Close ends all connections.
+// Close closes all connections.
 func (f *Fleet) Close() error {
 	var err error
 	for _, h := range f.hosts {

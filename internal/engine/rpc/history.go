@@ -15,25 +15,25 @@ const (
 )
 
 type historyParams struct {
-	question
+	request
 	Member string `json:"member,omitempty"`
 	Since  int64  `json:"since,omitempty"`
-	// From is a time by the machine's clock.
+	// From is a time on the host's clock.
 	From time.Time `json:"from,omitzero"`
 }
 
-// Deleted asks a member of the host what was deleted since a revision, a page at a time.
-// It may hold secrets.
+// Deleted returns one page of the objects that were deleted since a revision, according to a member
+// on the host. The result may contain secrets.
 func (h *Host) Deleted(ctx context.Context, cfg cluster.Config, member string, since int64) (deletions.Page, error) {
 	var p deletions.Page
-	err := h.call(ctx, methodDeleted, historyParams{question: h.question(cfg), Member: member, Since: since}, &p, nil)
+	err := h.call(ctx, methodDeleted, historyParams{request: h.request(cfg), Member: member, Since: since}, &p, nil)
 	return p, err
 }
 
-// Audited asks for the deletions that the host's API server has written down since a time.
+// Audited returns the deletions in the audit log of the host's API server since the given time.
 func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) (deletions.Requests, error) {
 	var r deletions.Requests
-	err := h.call(ctx, methodAudited, historyParams{question: h.question(cfg), From: from}, &r, nil)
+	err := h.call(ctx, methodAudited, historyParams{request: h.request(cfg), From: from}, &r, nil)
 	return r, err
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Host is one machine of the configuration. Its connection is made on first
-// use and made anew after it broke.
+// Host is the client for one host in the configuration. It connects on first use, and reconnects if
+// the connection breaks.
 type Host struct {
 	cluster.Host
 	transport transport.Transport
@@ -26,17 +26,16 @@ type Host struct {
 	owner  *transport.Owner
 }
 
-// New prepares a host; nothing is dialled yet.
+// New returns a Host without connecting to it.
 func New(h cluster.Host, t transport.Transport, version string) *Host {
 	return &Host{Host: h, transport: t, options: transport.DialOptions{Host: h.Name, Version: version, StateDir: h.State()}}
 }
 
-// Distant tells whether the host is reached over a network, which can vanish
-// without a word.
+// IsRemote reports whether the host is reached over a network, which can fail silently.
 func (h *Host) Distant() bool { return h.Via == cluster.ViaSSH }
 
-// Client gives the connection, dialling if there is none or it broke. A lock
-// that was held is taken again on a new connection.
+// Client returns the connection, and dials if there is none or it is broken. If the host was locked,
+// it is locked again on the new connection.
 func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -63,8 +62,8 @@ func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
 	return c, nil
 }
 
-// relock takes a lock again on a new connection. The host's side of the broken
-// one may hold it until it notices that nobody is there any more.
+// relock takes a lock again on a new connection. It retries because the server of the broken
+// connection holds the lock until it notices that its client is gone.
 func relock(ctx context.Context, c *transport.Client, owner transport.Owner) error {
 	for end := time.Now().Add(transport.Vanished); ; {
 		err := c.Lock(ctx, owner)
@@ -95,7 +94,7 @@ func (h *Host) Lock(ctx context.Context, owner transport.Owner) error {
 	return nil
 }
 
-// Close ends the connection and frees the lock.
+// Close closes the connection and releases the lock.
 func (h *Host) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -116,7 +115,7 @@ func (h *Host) call(ctx context.Context, method string, params, result any, prog
 	return c.Call(ctx, method, params, result, progress)
 }
 
-func (h *Host) question(cfg cluster.Config) question { return question{Config: cfg, Host: h.Name} }
+func (h *Host) request(cfg cluster.Config) request { return request{Config: cfg, Host: h.Name} }
 
 // Reach connects to the host.
 func (h *Host) Reach(ctx context.Context) error {
@@ -124,16 +123,14 @@ func (h *Host) Reach(ctx context.Context) error {
 	return err
 }
 
-// Spoke tells whether the host's machine has ever sent anything: one that hangs
-// after it has accepted a connection has not. Of a host that is this machine it
-// is always true.
+// Spoke reports whether the host has ever sent any data. A host that accepts connections and then
+// hangs has not. It is always true for the local host.
 func (h *Host) Spoke() bool {
 	t, ok := h.transport.(interface{ Spoke() bool })
 	return !ok || t.Spoke()
 }
 
-// Travels tells whether salvor itself is on its way to the host's machine, and how far
-// it has come.
+// Travels reports whether the Salvor binary is being uploaded to the host, and the progress so far.
 func (h *Host) Travels() (moved int64, travels bool) {
 	t, ok := h.transport.(interface{ Travels() (int64, bool) })
 	if !ok {
@@ -145,10 +142,10 @@ func (h *Host) Travels() (moved int64, travels bool) {
 // Observe gathers the host's facts.
 func (h *Host) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
 	var f cluster.HostFacts
-	if _, err := h.Client(ctx); err != nil { // the way there takes of the time, too
+	if _, err := h.Client(ctx); err != nil { // connecting counts against the deadline too
 		return f, err
 	}
-	q := h.question(cfg)
+	q := h.request(cfg)
 	if end, ok := ctx.Deadline(); ok {
 		q.Within = max(time.Until(end), time.Millisecond)
 	}
@@ -156,10 +153,10 @@ func (h *Host) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFac
 	return f, err
 }
 
-// Changes counts what each member of the host holds above each revision.
+// Changes counts the changes that each member on the host has after each of the revisions.
 func (h *Host) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
 	var out map[string][]cluster.Changes
-	err := h.call(ctx, methodChanges, changesParams{h.question(cfg), since}, &out, nil)
+	err := h.call(ctx, methodChanges, changesParams{h.request(cfg), since}, &out, nil)
 	return out, err
 }
 
@@ -181,33 +178,33 @@ func (h *Host) HashAt(ctx context.Context, cfg cluster.Config, member string, re
 	return a.Hash.Value, nil
 }
 
-// Live asks a member of the host what it says of itself now.
+// Live returns the current status of a running member on the host.
 func (h *Host) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
 	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, Live: true})
 	return a.Live, err
 }
 
-// Glance looks at the files of a member of the host.
+// Glance does a quick inspection of the data dir of a member on the host.
 func (h *Host) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
 	a, err := h.Probe(ctx, cfg, ProbeRequest{Member: member, Files: true})
 	return a.Files, err
 }
 
-// Evidence collects what is to be preserved of the host.
+// Evidence collects the files from the host that are preserved with a case.
 func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]observe.EvidenceFile, error) {
 	var out []observe.EvidenceFile
-	err := h.call(ctx, methodEvidence, h.question(cfg), &out, nil)
+	err := h.call(ctx, methodEvidence, h.request(cfg), &out, nil)
 	return out, err
 }
 
-// Probe asks a live member of the host for fingerprints.
+// Probe runs the requested checks on a member on the host.
 func (h *Host) Probe(ctx context.Context, cfg cluster.Config, r ProbeRequest) (ProbeAnswer, error) {
 	var a ProbeAnswer
-	err := h.call(ctx, methodProbe, probeParams{h.question(cfg), r}, &a, nil)
+	err := h.call(ctx, methodProbe, probeParams{h.request(cfg), r}, &a, nil)
 	return a, err
 }
 
-// Done asks whether an action's effect is there already; it changes nothing.
+// Done checks whether an action has already taken effect. It changes nothing.
 func (h *Host) Done(ctx context.Context, cfg cluster.Config, caseName string, a action.Action) (action.State, json.RawMessage, error) {
 	p, err := NewActionParams(cfg, h.Name, caseName, a)
 	if err != nil {
@@ -220,11 +217,11 @@ func (h *Host) Done(ctx context.Context, cfg cluster.Config, caseName string, a 
 	return r.State, r.Result, nil
 }
 
-// NewActionParams asks a host about an action.
+// NewActionParams returns the request parameters for an action on a host.
 func NewActionParams(cfg cluster.Config, hostName, caseName string, a action.Action) (ActionParams, error) {
 	b, err := json.Marshal(a)
 	if err != nil {
 		return ActionParams{}, i18n.Errorf("encode action %s: %w", a.Kind(), err)
 	}
-	return ActionParams{question{Config: cfg, Host: hostName}, caseName, a.Kind(), b}, nil
+	return ActionParams{request{Config: cfg, Host: hostName}, caseName, a.Kind(), b}, nil
 }

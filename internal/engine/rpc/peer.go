@@ -17,7 +17,7 @@ import (
 
 const methodHealer = "heal.status"
 
-// Healers asks all machines for theirs.
+// Healers returns the status of the healer on every host.
 func (f *Fleet) Healers(ctx context.Context) map[string]cluster.Known[heal.Status] {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -26,7 +26,7 @@ func (f *Fleet) Healers(ctx context.Context) map[string]cluster.Known[heal.Statu
 	var wg sync.WaitGroup
 	for _, h := range f.hosts {
 		wg.Go(func() {
-			s, err := ask[heal.Status](ctx, h, f.Config, methodHealer, "")
+			s, err := callWith[heal.Status](ctx, h, f.Config, methodHealer, "")
 			mu.Lock()
 			defer mu.Unlock()
 			all[h.Name] = cluster.From(s, err)
@@ -36,7 +36,7 @@ func (f *Fleet) Healers(ctx context.Context) map[string]cluster.Known[heal.Statu
 	return all
 }
 
-func healer(_ context.Context, q question, _ func(transport.Progress)) (any, error) {
+func healer(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	h, err := q.host()
 	if err != nil {
 		return nil, err
@@ -44,16 +44,16 @@ func healer(_ context.Context, q question, _ func(transport.Progress)) (any, err
 	return heal.FolderOf(h).Status()
 }
 
-// ForPeers gives what a machine answers to the healer of another. It goes by its own
-// configuration, whichever the question brings: that names files to read and commands to run.
-// do is the method that carries actions out.
+// ForPeers returns the subset of methods that a host serves to the healers of other hosts. They use
+// the host's own configuration and ignore the one in the request, because a configuration names files
+// to read and commands to run. do is the name of the method that runs actions.
 func ForPeers(all transport.Methods, do string, cfg cluster.Config, me string) transport.Methods {
 	some := transport.Methods{}
 	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity, methodService, methodProof, methodHealer, methodDone, do} {
 		some[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
-			raw, err := asOwn(raw, cfg, me)
+			raw, err := withOwnConfig(raw, cfg, me)
 			if err == nil && (name == do || name == methodDone) {
-				err = allowed(raw, name == do)
+				err = checkPeerAction(raw, name == do)
 			}
 			if err != nil {
 				return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
@@ -64,13 +64,14 @@ func ForPeers(all transport.Methods, do string, cfg cluster.Config, me string) t
 	return some
 }
 
-func asOwn(raw json.RawMessage, cfg cluster.Config, me string) (json.RawMessage, error) {
+// withOwnConfig replaces the configuration and host name in a request with the local ones.
+func withOwnConfig(raw json.RawMessage, cfg cluster.Config, me string) (json.RawMessage, error) {
 	var given map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &given); err != nil {
 		return nil, err
 	}
 	own := map[string]any{"config": cfg, "host": me}
-	for key, value := range given { // JSON's names are matched in any case
+	for key, value := range given { // encoding/json matches field names case-insensitively
 		if !strings.EqualFold(key, "config") && !strings.EqualFold(key, "host") {
 			own[key] = value
 		}
@@ -78,7 +79,9 @@ func asOwn(raw json.RawMessage, cfg cluster.Config, me string) (json.RawMessage,
 	return json.Marshal(own)
 }
 
-func allowed(raw json.RawMessage, acts bool) error {
+// checkPeerAction returns an error unless a peer may request the action. acts is true if the action
+// is to be run, and false if only its state is queried.
+func checkPeerAction(raw json.RawMessage, acts bool) error {
 	p, err := transport.Params[ActionParams](raw)
 	if err != nil {
 		return err
@@ -88,9 +91,12 @@ func allowed(raw json.RawMessage, acts bool) error {
 		return err
 	}
 	save, saves := a.(action.SaveSnapshot)
-	if !filepath.IsLocal(p.Case) || saves && save.Out != filepath.Join(env.CaseDir, "before.db") ||
-		!action.ForPeers(a, p.Config.Heal.May) && (acts || a.Kind() != action.KindEnableComponent) {
-		return i18n.Errorf("%s does not do this %s for a healer", p.Host, a.Kind())
+	// A peer must not be able to write outside the case directory.
+	badPath := !filepath.IsLocal(p.Case) || saves && save.Out != filepath.Join(env.CaseDir, "before.db")
+	// A peer may check whether a component is enabled, but may not enable it.
+	onlyQueries := !acts && a.Kind() == action.KindEnableComponent
+	if badPath || !action.ForPeers(a, p.Config.Heal.May) && !onlyQueries {
+		return i18n.Errorf("%s does not accept this %s action from a healer", p.Host, a.Kind())
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 // TestTimesOfAnotherClock: the asker's is an hour ahead.
 func TestTimesOfAnotherClock(t *testing.T) {
 	ahead := time.Now().Add(time.Hour)
-	if got := time.Until(byThisClock(ahead.Add(-time.Minute), ahead)); got > -50*time.Second || got < -70*time.Second {
+	if got := time.Until(toLocalClock(ahead.Add(-time.Minute), ahead)); got > -50*time.Second || got < -70*time.Second {
 		t.Errorf("a minute ago is %s", got)
 	}
-	if !byThisClock(time.Time{}, ahead).IsZero() {
+	if !toLocalClock(time.Time{}, ahead).IsZero() {
 		t.Error("no time is one")
 	}
 }

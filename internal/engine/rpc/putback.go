@@ -12,13 +12,13 @@ import (
 const methodBare = "bare"
 
 type bareParams struct {
-	question
+	request
 	Files []hostfiles.Entry `json:"files"`
 }
 
-// LookBare tells how files stand to the host, and whether it is bare enough for them.
+// CompareFiles compares files with those on the host, and reports whether it is safe to write them.
 func (h *Host) LookBare(ctx context.Context, cfg cluster.Config, files []bundle.File) (hostfiles.Bare, error) {
-	p := bareParams{question: h.question(cfg)}
+	p := bareParams{request: h.request(cfg)}
 	for _, f := range files {
 		p.Files = append(p.Files, hostfiles.EntryOf(f))
 	}
@@ -27,6 +27,6 @@ func (h *Host) LookBare(ctx context.Context, cfg cluster.Config, files []bundle.
 	return out, err
 }
 
-func lookBare(ctx context.Context, p bareParams, _ func(transport.Progress)) (any, error) {
+func compareFiles(ctx context.Context, p bareParams, _ func(transport.Progress)) (any, error) {
 	return hostfiles.Look(ctx, p.Config, p.Host, p.Files)
 }

@@ -14,24 +14,24 @@ const (
 	methodTrusted = "rekey.trusted"
 )
 
-// Keys gives a host's certificates with their private keys. With a configuration for
-// kubeadm they are made anew, and written nowhere.
+// Keys returns a host's certificates with their private keys. If kubeadm is a kubeadm configuration,
+// new ones are generated from it instead, without being installed.
 func (h *Host) Keys(ctx context.Context, cfg cluster.Config, kubeadm string) (*rotate.Machine, error) {
-	return ask[*rotate.Machine](ctx, h, cfg, methodKeys, kubeadm)
+	return callWith[*rotate.Machine](ctx, h, cfg, methodKeys, kubeadm)
 }
 
-func keys(ctx context.Context, p about[string], _ func(transport.Progress)) (any, error) {
+func keys(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	if p.Subject != "" {
 		return rotate.Generate(ctx, p.Config, p.Host, p.Subject)
 	}
 	return rotate.Collect(ctx, p.Config, p.Host)
 }
 
-// Trusted gives the CAs by which a node knows its API server.
+// Trusted returns the CAs that a node trusts for its API server.
 func (h *Host) Trusted(ctx context.Context, cfg cluster.Config, n cluster.Node) ([]byte, error) {
-	return ask[[]byte](ctx, h, cfg, methodTrusted, n)
+	return callWith[[]byte](ctx, h, cfg, methodTrusted, n)
 }
 
-func trusted(_ context.Context, p about[cluster.Node], _ func(transport.Progress)) (any, error) {
+func trusted(_ context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
 	return kube.Trusted(p.Subject.Kubeconfig)
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Methods are those that a host answers without being changed, for host.Serve.
+// Methods returns the read-only methods that a host serves.
 func Methods(version string) transport.Methods {
 	return transport.Methods{
-		methodObserve: method(func(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+		methodObserve: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 			if q.Within > 0 {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, q.Within)
@@ -29,7 +29,7 @@ func Methods(version string) transport.Methods {
 		methodChanges: method(func(ctx context.Context, p changesParams, _ func(transport.Progress)) (any, error) {
 			return observe.Changes(ctx, p.Config, p.Host, p.Since), nil
 		}),
-		methodEvidence: method(func(ctx context.Context, q question, _ func(transport.Progress)) (any, error) {
+		methodEvidence: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 			return observe.Evidence(ctx, q.Config, q.Host), nil
 		}),
 		methodProbe: method(probe),
@@ -38,16 +38,16 @@ func Methods(version string) transport.Methods {
 		methodSurvey:       method(survey),
 		methodCertificates: method(certificates),
 		methodValidity:     method(validity),
-		methodProof:        method(proofs),
+		methodProof:        method(probeAPI),
 		methodService:      method(service),
 		methodMembers:      method(members),
 		methodDisks:        method(disks),
-		methodBundle:       method(files),
+		methodBundle:       method(collectBundle),
 		methodData:         method(data),
 		methodAPI:          method(describe),
 		methodFetched:      method(fetched),
-		methodBare:         method(lookBare),
-		methodLand:         method(land),
+		methodBare:         method(compareFiles),
+		methodLand:         method(inspectFetched),
 		methodDeleted:      method(deleted),
 		methodAudited:      method(audited),
 		methodTry:          method(try),
@@ -56,15 +56,15 @@ func Methods(version string) transport.Methods {
 		methodGet:          method(get),
 		methodApplication:  method(application),
 		methodQuarantine:   method(propose),
-		methodOwn:          method(own),
-		methodListen:       method(listen),
+		methodOwn:          method(localNodeStatus),
+		methodListen:       method(reachable),
 		methodAudit:        method(auditHere),
 		methodKeys:         method(keys),
 		methodTrusted:      method(trusted),
 	}
 }
 
-// method decodes the parameters of a typed function.
+// method adapts a function with typed parameters to a transport.Method.
 func method[P any](f func(context.Context, P, func(transport.Progress)) (any, error)) transport.Method {
 	return func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 		var p P
@@ -75,7 +75,7 @@ func method[P any](f func(context.Context, P, func(transport.Progress)) (any, er
 	}
 }
 
-// Env reads the action, and says where it is on.
+// Env decodes the action, and returns it with the environment that it runs in.
 func (p ActionParams) Env() (action.Env, action.Action, error) {
 	a, err := action.Decode(p.Kind, p.Do)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 const methodSurvey = "survey"
 
-// Survey finds what there is of a control plane on this host; it only reads.
+// Survey discovers the control plane components on the host. It changes nothing.
 func (h *Host) Survey(ctx context.Context, o config.Options) (config.Found, error) {
 	var f config.Found
 	err := h.call(ctx, methodSurvey, o, &f, nil)

@@ -13,31 +13,31 @@ import (
 const methodTry = "objects.try"
 
 type tryParams struct {
-	question
+	request
 	recreate.Question
 }
 
-// trySize is how much one question may hold, in bytes: it travels as a single message.
-const trySize = 2 << 20
+// maxTryBytes limits the size of the objects in one request, which is sent as a single message.
+const maxTryBytes = 2 << 20
 
-// Try asks the host's API server what would become of objects; it writes nothing. They may
-// be secrets.
+// Try checks with the host's API server what recreating the objects would do. It writes nothing. The
+// objects may contain secrets.
 func (h *Host) Try(ctx context.Context, cfg cluster.Config, q recreate.Question) (recreate.Answer, error) {
 	all := q.Objects
 	var out recreate.Answer
 	for first := true; first || len(all) > 0; first = false {
 		n, size := 0, 0
-		for n < len(all) && (n == 0 || size < trySize) {
+		for n < len(all) && (n == 0 || size < maxTryBytes) {
 			b, err := json.Marshal(all[n].Body)
 			if err != nil {
-				return out, i18n.Errorf("try %s: %w", all[n].Ref, err)
+				return out, i18n.Errorf("encode %s: %w", all[n].Ref, err)
 			}
 			size += len(b)
 			n++
 		}
 		var part recreate.Answer
 		q.Objects = all[:n]
-		if err := h.call(ctx, methodTry, tryParams{h.question(cfg), q}, &part, nil); err != nil {
+		if err := h.call(ctx, methodTry, tryParams{h.request(cfg), q}, &part, nil); err != nil {
 			return out, err
 		}
 		all, q.Gone, out.System = all[n:], part.Gone, part.System

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// The methods beside those that package host builds in.
+// The core methods, in addition to those that are built into package transport.
 const (
 	methodObserve = "observe"
 	methodChanges = "changes"
@@ -21,17 +21,17 @@ const (
 	methodEvidence = "evidence"
 )
 
-// question is the common part: which control plane, and which of its hosts the
-// asked machine is.
-type question struct {
+// request is the common part of all parameters: the configuration, and the name of the called host
+// in it.
+type request struct {
 	Config cluster.Config `json:"config"`
 	Host   string         `json:"host"`
-	// Within is how long the asker waits for the answer; 0 sets no limit.
+	// Within is how long the caller waits for the response. 0 means no limit.
 	Within time.Duration `json:"within,omitempty"`
 }
 
-// host finds the asked machine in the configuration.
-func (q question) host() (cluster.Host, error) {
+// host returns the configuration of the called host.
+func (q request) host() (cluster.Host, error) {
 	h, ok := q.Config.Host(q.Host)
 	if !ok {
 		return h, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %q is not in the configuration", q.Host)}
@@ -39,19 +39,19 @@ func (q question) host() (cluster.Host, error) {
 	return h, nil
 }
 
-// members are those of the asked machine.
-func (q question) members() []cluster.Member {
+// members returns the members on the called host.
+func (q request) members() []cluster.Member {
 	return slices.DeleteFunc(slices.Clone(q.Config.Members), func(m cluster.Member) bool { return m.Host != q.Host })
 }
 
 type changesParams struct {
-	question
+	request
 	Since []int64 `json:"since"`
 }
 
-// ActionParams name an action of a case on a host.
+// ActionParams identifies an action of a case on a host.
 type ActionParams struct {
-	question
+	request
 	Case string          `json:"case"`
 	Kind action.Kind     `json:"kind"`
 	Do   json.RawMessage `json:"do"`
@@ -62,39 +62,38 @@ type doneResult struct {
 	Result json.RawMessage `json:"result,omitempty"`
 }
 
-// ProbeRequest asks a live member for fingerprints.
+// ProbeRequest selects the checks to run on a member.
 type ProbeRequest struct {
 	Member string `json:"member"`
-	// HashAt is the revision of the HashKV wanted; 0 asks for none.
+	// HashAt requests the HashKV at this revision, unless it is 0.
 	HashAt int64 `json:"hashAt,omitempty"`
 	// HashDB asks for the hash of a stopped member's db.
 	HashDB bool `json:"hashDB,omitempty"`
-	// ContentAt is the revision of the content wanted; 0 asks for none.
+	// ContentAt requests the content fingerprint at this revision, unless it is 0.
 	ContentAt int64 `json:"contentAt,omitempty"`
-	// WatchFrom is a revision from which a watch is tried; 0 tries none.
+	// WatchFrom requests a test watch from this revision, unless it is 0.
 	WatchFrom int64 `json:"watchFrom,omitempty"`
-	// Live asks what the member says of itself.
+	// Live requests the member's status.
 	Live bool `json:"live,omitempty"`
-	// Files asks for a glance at the member's files.
+	// Files requests a quick inspection of the member's data dir.
 	Files bool `json:"files,omitempty"`
 }
 
-// ProbeAnswer holds what was asked for.
+// ProbeAnswer holds the results for a ProbeRequest.
 type ProbeAnswer struct {
 	Hash    cluster.Known[cluster.HashKV]  `json:"hash"`
 	Content cluster.Known[cluster.Content] `json:"content"`
-	// ContentCompacted tells that the content is unknown because the cluster
-	// has given up that revision since.
+	// ContentCompacted is true if Content is unknown because its revision has been compacted.
 	ContentCompacted bool `json:"contentCompacted,omitempty"`
-	// Compacted tells whether the watch was refused as compacted.
+	// Compacted reports whether the watch was rejected as compacted.
 	Compacted cluster.Known[bool] `json:"compacted"`
-	// Live is what the member says of itself.
+	// Live is the member's status.
 	Live cluster.Known[cluster.LiveMember] `json:"live,omitzero"`
-	// Files is what a glance at its files told.
+	// Files is the result of inspecting the data dir.
 	Files cluster.Known[cluster.DataDir] `json:"files,omitzero"`
 }
 
 type probeParams struct {
-	question
+	request
 	ProbeRequest
 }

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -11,71 +10,71 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// errRanAgain is returned on a resume that finds a member running whose files
-// were read already: an older image must not replace what it has taken since.
-var errRanAgain = i18n.Errorf("the member ran again after its files were read, and may have taken writes that the image lacks")
+// errRanAgain is returned when a resume finds a member running whose files were already read. The image
+// is then older than the member's data, and must not replace it.
+var errRanAgain = i18n.Errorf("the member ran again after its files were read, and may have accepted writes that the image lacks")
 
-// stopAgain asks again whether what was stopped or held back is so still: a machine
-// that was started anew since may have brought it back. What came back is
-// stopped again, unless its files were read and might be replaced by less than
-// what they hold now. What the plan has itself begun to start is left alone.
-func (r *Runner) stopAgain(ctx context.Context, begun, done map[plan.StepID]bool) error {
-	var back, risky []plan.Step
+// recheckDoneSteps checks that the processes that were stopped or disabled are still down, because a
+// reboot may have brought them back. It removes those steps from done, so that they run again. It fails
+// instead if a member's files were already read and may now hold newer data. Processes that the plan
+// itself has begun to start are left alone.
+func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.StepID]bool) error {
+	var restarted, risky []plan.Step
 	for _, s := range r.plan.Steps {
-		if _, away := r.away[s.Host]; !done[s.ID] || away || r.over(s, begun, done) {
+		if _, away := r.unreachable[s.Host]; !done[s.ID] || away || r.needNotStayDown(s, begun, done) {
 			continue
 		}
 		state, _, err := r.done(ctx, s)
 		switch {
 		case err != nil:
-			return r.stopped(s, i18n.Errorf("ask whether %s still holds: %w", s.ID, err))
+			return r.stopped(s, i18n.Errorf("check whether %s is still in effect: %w", s.ID, err))
 		case state == action.Yes:
 			continue
 		}
-		back = append(back, s)
+		restarted = append(restarted, s)
 		if s.Action.Traits().Stops.Member != "" && r.readAfter(s.ID, done) != "" && !r.moved(s, done, emptied) {
 			risky = append(risky, s)
 		}
 	}
-	// Beside a rebuilt cluster that was started, old members can have taken
-	// writes only as a quorum.
-	if len(risky) > 0 && (!r.started(begun) || len(risky) > len(r.plan.Config.Members)/2) {
+	// Once the rebuilt cluster has been started, old members can have accepted writes only if they
+	// form a quorum of their own.
+	mayHaveWrites := !r.anyMemberStarted(begun) || len(risky) > len(r.plan.Config.Members)/2
+	if len(risky) > 0 && mayHaveWrites {
 		s := risky[0]
 		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, Undo: r.plan.Undoes != "",
-			Err: i18n.Errorf("%w (%s has read them)", errRanAgain, r.readAfter(s.ID, done)),
-			advice: fmt.Sprintf("its files were not replaced: `salvor rollback %s` goes back to what there was, then `salvor recover` looks again at what there is now",
+			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readAfter(s.ID, done)),
+			advice: i18n.Textf("the member's files were not replaced: run `salvor rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
 				r.Case.Dir)}
 	}
-	for _, s := range back {
+	for _, s := range restarted {
 		delete(done, s.ID)
 	}
-	r.startAgain(ctx, begun, done)
-	r.wholeAgain(done)
+	r.recheckStarted(ctx, begun, done)
+	r.repeatIncompleteGroups(done)
 	return nil
 }
 
-// wholeAgain forgets the steps that count only together with one that is missing.
-func (r *Runner) wholeAgain(done map[plan.StepID]bool) {
-	broken := map[string]bool{}
+// repeatIncompleteGroups removes all steps of a Traits.Group from done, unless all of them are done.
+func (r *Runner) repeatIncompleteGroups(done map[plan.StepID]bool) {
+	incomplete := map[string]bool{}
 	for _, s := range r.plan.Steps {
-		if whole := s.Action.Traits().Whole; whole != "" && !done[s.ID] {
-			broken[whole] = true
+		if group := s.Action.Traits().Whole; group != "" && !done[s.ID] {
+			incomplete[group] = true
 		}
 	}
 	for _, s := range r.plan.Steps {
-		if broken[s.Action.Traits().Whole] {
+		if incomplete[s.Action.Traits().Whole] {
 			delete(done, s.ID)
 		}
 	}
 }
 
-// startAgain asks again whether what the plan has started still runs: a member may
-// have died since, or its machine been started anew. What does not is started
-// again, and waited for. What cannot be told is asked once more by the step
-// itself, which knows whether the plan can do without the answer.
-func (r *Runner) startAgain(ctx context.Context, begun, done map[plan.StepID]bool) {
+// recheckStarted checks that the processes that the plan has started are still running, because one may
+// have crashed or its host rebooted. If not, the start and the steps that wait for it run again. If the
+// check fails, the step also runs again, and the usual rules decide whether the run can do without it.
+func (r *Runner) recheckStarted(ctx context.Context, begun, done map[plan.StepID]bool) {
 	for _, s := range r.plan.Steps {
-		if _, away := r.away[s.Host]; !done[s.ID] || away || r.endedLater(s, begun) {
+		if _, away := r.unreachable[s.Host]; !done[s.ID] || away || r.stoppedLater(s, begun) {
 			continue
 		}
 		if !s.Action.Traits().Starts {
@@ -113,16 +112,15 @@ func (r *Runner) exitedOnOwnData(ctx context.Context, done map[plan.StepID]bool)
 	})
 }
 
-// waitsFor tells whether a step only waits for what another one starts: members of etcd
-// wherever they are, and what stands on it on its own machine.
+// waitsFor reports whether step x waits for the process that start starts: an etcd member on any host,
+// or a Kubernetes component on the same host.
 func waitsFor(x, start plan.Step) bool {
 	role := start.Action.Traits().Frees.Role
 	return role != "" && x.Action.Traits().Awaits == role && (role == action.RoleEtcd || x.Host == start.Host)
 }
 
-// endedLater tells whether the plan itself has begun to stop what a step has
-// started.
-func (r *Runner) endedLater(start plan.Step, begun map[plan.StepID]bool) bool {
+// stoppedLater reports whether a later step has begun to stop the process that start started.
+func (r *Runner) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bool {
 	later := false
 	for _, x := range r.plan.Steps {
 		switch {
@@ -135,12 +133,12 @@ func (r *Runner) endedLater(start plan.Step, begun map[plan.StepID]bool) bool {
 	return false
 }
 
-// started tells whether the plan has begun to start any member.
-func (r *Runner) started(begun map[plan.StepID]bool) bool {
+// anyMemberStarted reports whether the plan has begun to start any member.
+func (r *Runner) anyMemberStarted(begun map[plan.StepID]bool) bool {
 	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool { return begun[s.ID] && startsMember(s.Action) != "" })
 }
 
-// startsMember gives the member that an action starts; empty when it starts none.
+// startsMember returns the member that an action starts, or "".
 func startsMember(a action.Action) string {
 	if t := a.Traits(); t.Starts {
 		return t.Frees.Member
@@ -148,10 +146,9 @@ func startsMember(a action.Action) string {
 	return ""
 }
 
-// over tells that a step has not to hold any more, or is none that must hold:
-// what it stopped is let go by the plan since, or runs on what was put in its
-// place.
-func (r *Runner) over(s plan.Step, begun, done map[plan.StepID]bool) bool {
+// needNotStayDown reports whether a step needs no recheck: it stops nothing, the plan has since enabled
+// the process again, or the member's new directories are already in place.
+func (r *Runner) needNotStayDown(s plan.Step, begun, done map[plan.StepID]bool) bool {
 	stopped := s.Action.Traits().Stops
 	if stopped == (action.Process{}) {
 		return true
@@ -167,13 +164,13 @@ func (r *Runner) over(s plan.Step, begun, done map[plan.StepID]bool) bool {
 func emptied(t action.Traits) string { return t.Empties }
 func filled(t action.Traits) string  { return t.Fills }
 
-// moved tells whether all folders of the member that a step stops have been moved out of
-// their place, or into it, if any is to be.
-func (r *Runner) moved(stop plan.Step, done map[plan.StepID]bool, folder func(action.Traits) string) bool {
+// moved reports whether the plan moves any directory of the member that stop stops, and all of those
+// moves are done. dirOf selects the moves out of place or the moves into place.
+func (r *Runner) moved(stop plan.Step, done map[plan.StepID]bool, dirOf func(action.Traits) string) bool {
 	m, ok := r.plan.Config.Member(stop.Action.Traits().Stops.Member)
 	some, all := false, ok
 	for _, x := range r.plan.Steps {
-		f := folder(x.Action.Traits())
+		f := dirOf(x.Action.Traits())
 		if f != "" && x.Host == m.Host && slices.Contains([]string{m.DataDir, filepath.Join(m.DataDir, "member"), m.WALDir}, f) {
 			some, all = true, all && done[x.ID]
 		}
@@ -181,8 +178,7 @@ func (r *Runner) moved(stop plan.Step, done map[plan.StepID]bool, folder func(ac
 	return some && all
 }
 
-// readAfter gives a step that is done and has read what a member's stop made
-// safe to read; empty when there is none.
+// readAfter returns a completed step that depends on stop and has read a member's files, or "".
 func (r *Runner) readAfter(stop plan.StepID, done map[plan.StepID]bool) plan.StepID {
 	after := map[plan.StepID]bool{stop: true}
 	for _, s := range r.plan.Steps {

@@ -3,8 +3,6 @@ package run
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -14,18 +12,19 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// boots tells whether the plan waits for a machine to start.
+// boots reports whether the plan waits for the host to boot.
 func (r *Runner) boots(host string) bool {
 	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool { return s.Host == host && s.Action.Traits().Boots })
 }
 
-// awaitBoot does the waiting of such a step, which its machine cannot do, and locks that.
+// awaitBoot waits for the host of a step with Traits.Boots, and then locks it. The coordinator has to
+// do the waiting, because the host is down.
 func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 	h, err := r.Fleet.Host(s.Host)
 	if err != nil || !s.Action.Traits().Boots {
 		return err
 	}
-	r.tell(Update{Step: s, Event: casefile.EventStarted})
+	r.notify(Update{Step: s, Event: casefile.EventStarted})
 	for end := time.Now().Add(action.BootLimit); time.Now().Before(end); {
 		var state action.State
 		if state, _, err = r.done(ctx, s); state == action.Yes {
@@ -35,5 +34,7 @@ func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 			return err
 		}
 	}
-	return errors.New(fmt.Sprint("the machine has not started within ", action.BootLimit, ": ", cmp.Or(err, i18n.Errorf("it never went down")))) // not wrapped: no broken connection to try again
+	// The cause is not wrapped, so that the caller does not retry it as a broken connection.
+	cause := cmp.Or(err, i18n.Errorf("it never went down"))
+	return i18n.Errorf("the host did not boot within %s: %s", action.BootLimit, i18n.ErrorText(cause))
 }

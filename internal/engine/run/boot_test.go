@@ -86,7 +86,7 @@ func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		begin := time.Now()
-		if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || time.Since(begin) >= orphanLimit {
+		if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || time.Since(begin) >= orphanTimeout {
 			t.Errorf("another case's lock is refused at once: %v after %s", err, time.Since(begin))
 		}
 	})

@@ -15,8 +15,8 @@ import (
 
 const methodBring = "bring"
 
-// batch is how many bytes of files travel in one request.
-const batch = 4 << 20
+// maxBatchBytes limits the size of the files in one request.
+const maxBatchBytes = 4 << 20
 
 type bringParams struct {
 	Host  cluster.Host  `json:"host"`
@@ -24,15 +24,15 @@ type bringParams struct {
 	Files []bundle.File `json:"files"`
 }
 
-// Bring keeps the contents of files in a host's own state folder, for the plan of a case to
-// put them in their place.
+// StageFiles copies the contents of files to a host's state directory, from which the case's plan
+// installs them.
 func Bring(ctx context.Context, h *rpc.Host, caseName string, files []bundle.File) error {
 	c, err := h.Client(ctx)
 	if err != nil {
 		return err
 	}
 	for len(files) > 0 {
-		n := together(files)
+		n := batchLen(files)
 		if err := c.Call(ctx, methodBring, bringParams{h.Host, caseName, files[:n]}, nil, nil); err != nil {
 			return err
 		}
@@ -41,17 +41,17 @@ func Bring(ctx context.Context, h *rpc.Host, caseName string, files []bundle.Fil
 	return nil
 }
 
-// together counts the files that travel in the next request: one at least.
-func together(files []bundle.File) int {
+// batchLen returns the number of files that fit into the next request, which is at least one.
+func batchLen(files []bundle.File) int {
 	n, bytes := 0, 0
-	for n < len(files) && (n == 0 || bytes+len(files[n].Data) <= batch) {
+	for n < len(files) && (n == 0 || bytes+len(files[n].Data) <= maxBatchBytes) {
 		bytes += len(files[n].Data)
 		n++
 	}
 	return n
 }
 
-func bring(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
+func stageFiles(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
 	p, err := transport.Params[bringParams](raw)
 	if err == nil {
 		err = transport.ValidName(p.Case)

@@ -1,6 +1,5 @@
-// Package run carries a plan out. It is the only package that changes
-// machines: one typed action at a time, each written to the journal (fsynced,
-// and mirrored to every host that the plan touches) before and after, each
-// asked first whether its effect is already there. That is why a run can be
-// killed anywhere and resumed, also from a mirror.
+// Package run executes a plan. It is the only package that changes hosts. Before each action, it checks
+// whether the action has already taken effect. It writes to the journal before and after the action,
+// fsyncs it, and mirrors it to every host that the plan touches. A run can therefore be killed at any
+// point and resumed, even from a mirror.
 package run

@@ -24,7 +24,7 @@ func TestFilesOfAnySizeAreAllBrought(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := []bundle.File{{Data: []byte("a")}, {Data: make([]byte, batch+1)}, {Data: []byte("b")}, {Data: []byte("c")}}
+	files := []bundle.File{{Data: []byte("a")}, {Data: make([]byte, maxBatchBytes+1)}, {Data: []byte("b")}, {Data: []byte("c")}}
 	if err := Bring(t.Context(), h, "not/a-name", files[:1]); err == nil {
 		t.Fatal("a path passes for the name of a case")
 	}
@@ -35,9 +35,9 @@ func TestFilesOfAnySizeAreAllBrought(t *testing.T) {
 }
 
 func TestAsManyFilesTravelTogetherAsFit(t *testing.T) {
-	one, most, all := bundle.File{Data: []byte("a")}, bundle.File{Data: make([]byte, batch-1)}, bundle.File{Data: make([]byte, batch+1)}
+	one, most, all := bundle.File{Data: []byte("a")}, bundle.File{Data: make([]byte, maxBatchBytes-1)}, bundle.File{Data: make([]byte, maxBatchBytes+1)}
 	for want, files := range map[int][]bundle.File{1: {all, one}, 2: {most, one, one}, 3: {one, one, one}} {
-		if got := together(files); got != want {
+		if got := batchLen(files); got != want {
 			t.Errorf("%d travel together, want %d", got, want)
 		}
 	}
@@ -77,7 +77,7 @@ func TestEveryHostGetsThePlan(t *testing.T) {
 		}
 	}
 	x.dead["b"] = true
-	if errs := x.runner().reach(t.Context(), []string{"a", "b"}); errs[0] != nil || errs[1] == nil {
+	if errs := x.runner().connectAll(t.Context(), []string{"a", "b"}); errs[0] != nil || errs[1] == nil {
 		t.Errorf("b is off: %v", errs)
 	}
 }
@@ -116,7 +116,7 @@ func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 		r.plan = plan.Plan{Case: "case-1", Config: x.cfg, Steps: append(steps,
 			plan.Step{ID: "read", Host: "a", Action: action.Salvage{}, Needs: []plan.StepID{"m1", "m2"}},
 			plan.Step{ID: "start", Host: "a", Action: action.StartMember{Member: "m3"}})}
-		err := r.stopAgain(t.Context(), begun, done)
+		err := r.recheckDoneSteps(t.Context(), begun, done)
 		if errors.Is(err, errRanAgain) != c.refused || done["m1"] != c.refused || done["read"] != c.read {
 			t.Errorf("%+v: %v, done are %v", c, err, done)
 		}
@@ -125,16 +125,16 @@ func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 
 func TestOneMissingThingIsEnoughToAdaptAStep(t *testing.T) {
 	away, failed := rebuild(t), rebuild(t)
-	away.away["hm1"], failed.gone["await-api@hm1"] = errTest, errTest
+	away.unreachable["hm1"], failed.skipped["await-api@hm1"] = errTest, errTest
 	for _, r := range []*Runner{away, failed} {
-		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Spare || r.left().First != "hm2" {
-			t.Errorf("nodes are awaited by %+v, the first API server is %s", s, r.left().First)
+		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Spare || r.remaining().First != "hm2" {
+			t.Errorf("nodes are awaited by %+v, the first API server is %s", s, r.remaining().First)
 		}
 	}
 	if s := failed.adapted(plan.Step{Action: action.AwaitQuorum{Member: "m1", Voters: 3}}); s.Spare || s.Action != (action.AwaitQuorum{Member: "m1", Voters: 3}) {
 		t.Errorf("no member is missing, and the quorum is awaited by %+v", s)
 	}
-	away.startAgain(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // without a fleet: nobody may be asked
+	away.recheckStarted(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // without a fleet: nobody may be asked
 }
 
 // TestAStepOutlivesABrokenConnection: it is tried again, with the lock taken anew.

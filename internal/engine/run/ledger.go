@@ -15,39 +15,39 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// mirrorLimit is how long a host may take to store one line. A host that does
-// not manage keeps a mirror that ends earlier, which a resume can live with.
-const mirrorLimit = 5 * time.Second
+// mirrorTimeout is how long a host may take to store one line. After a timeout its mirror lacks the last
+// lines, which a resume tolerates.
+const mirrorTimeout = 5 * time.Second
 
-// ledger is the journal with its mirrors on the hosts.
-type ledger struct {
+// mirroredJournal is the local journal together with its mirrors on the hosts.
+type mirroredJournal struct {
 	mu      sync.Mutex // keeps the mirrors in the journal's order
-	folder  casefile.Folder
+	caseDir casefile.Folder
 	journal *casefile.Journal
 	mirrors []*mirror
-	// touched tells that a step with any risk was begun before.
+	// touched is true if an earlier run began a step whose risk is not RiskNone.
 	touched bool
 }
 
 // mirror is the journal on one host.
 type mirror struct {
 	*rpc.Host
-	// behind says that it lacks a line: a mirror with a hole would tell a
-	// resume that a step's successors are done and the step itself is not.
+	// behind is true if the mirror lacks a line, so the whole journal must be sent again. A mirror with
+	// a gap would show a step as not done although its successors are.
 	behind bool
 }
 
-// openLedger opens the journal and tells which steps it shows as done, and which
-// as begun. Hosts that are away keep no mirror.
-func (r *Runner) openLedger() (l *ledger, done, begun map[plan.StepID]bool, err error) {
-	folder, p := r.Case, r.plan
-	j, entries, err := casefile.OpenJournal(folder.Path(casefile.JournalFile))
+// openJournal opens the journal, and returns the steps that it shows as done and as begun. Unreachable
+// hosts get no mirror.
+func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]bool, err error) {
+	caseDir, p := r.Case, r.plan
+	j, entries, err := casefile.OpenJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	l = &ledger{folder: folder, journal: j}
+	l = &mirroredJournal{caseDir: caseDir, journal: j}
 	for _, name := range p.Hosts() {
-		if _, away := r.away[name]; away || r.boots(name) || p.DespiteFullDisks() {
+		if _, away := r.unreachable[name]; away || r.boots(name) || p.DespiteFullDisks() {
 			continue
 		}
 		h, err := r.Fleet.Host(name)
@@ -59,7 +59,7 @@ func (r *Runner) openLedger() (l *ledger, done, begun map[plan.StepID]bool, err 
 	done, begun = map[plan.StepID]bool{}, map[plan.StepID]bool{}
 	for _, e := range entries {
 		if e.Plan != p.ID {
-			return nil, nil, nil, errors.Join(i18n.Errorf("the journal of case %s belongs to plan %s, not to %s: it was mixed up", folder.Name(), e.Plan, p.ID), j.Close())
+			return nil, nil, nil, errors.Join(i18n.Errorf("the journal of case %s belongs to plan %s, not to plan %s", caseDir.Name(), e.Plan, p.ID), j.Close())
 		}
 		switch e.Event {
 		case casefile.EventStarted:
@@ -75,11 +75,11 @@ func (r *Runner) openLedger() (l *ledger, done, begun map[plan.StepID]bool, err 
 	return l, done, begun, nil
 }
 
-// mirrorDocuments gives every host what a resume needs. The journal goes whole:
-// a mirror may lack lines, or hold some of a run that this one does not know.
-func (l *ledger) mirrorDocuments(ctx context.Context) error {
+// mirrorDocuments sends every host the files that a resume needs. It sends the whole journal, because a
+// mirror may lack lines, or have lines from a run that this journal does not know.
+func (l *mirroredJournal) mirrorDocuments(ctx context.Context) error {
 	for _, name := range []string{casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile, casefile.PlanFile, casefile.JournalFile} {
-		b, err := os.ReadFile(l.folder.Path(name))
+		b, err := os.ReadFile(l.caseDir.Path(name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -91,7 +91,7 @@ func (l *ledger) mirrorDocuments(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			return c.PutCase(ctx, l.folder.Name(), name, b)
+			return c.PutCase(ctx, l.caseDir.Name(), name, b)
 		}); err != nil {
 			return i18n.Errorf("mirror the case: %w", err)
 		}
@@ -99,10 +99,9 @@ func (l *ledger) mirrorDocuments(ctx context.Context) error {
 	return nil
 }
 
-// write appends an entry here and on every host. Only the journal of this
-// machine decides: a mirror that fails is reported by the next step that needs
-// its host.
-func (l *ledger) write(ctx context.Context, e casefile.Entry) error {
+// write appends an entry to the local journal and to every mirror. Only the local write can fail it. A
+// host whose mirror fails is reported by the next step that needs that host.
+func (l *mirroredJournal) write(ctx context.Context, e casefile.Entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e.At = time.Now()
@@ -114,8 +113,8 @@ func (l *ledger) write(ctx context.Context, e casefile.Entry) error {
 	return nil
 }
 
-// mirror appends a line on every host; one that missed a line gets all.
-func (l *ledger) mirror(ctx context.Context, line []byte, seq int64) error {
+// mirror appends a line on every host. A host that has missed a line gets the whole journal.
+func (l *mirroredJournal) mirror(ctx context.Context, line []byte, seq int64) error {
 	return l.each(ctx, func(ctx context.Context, m *mirror) error {
 		behind := m.behind
 		m.behind = true
@@ -124,22 +123,22 @@ func (l *ledger) mirror(ctx context.Context, line []byte, seq int64) error {
 			return err
 		}
 		if behind {
-			b, err := os.ReadFile(l.folder.Path(casefile.JournalFile))
+			b, err := os.ReadFile(l.caseDir.Path(casefile.JournalFile))
 			if err != nil {
 				return err
 			}
-			err = c.PutCase(ctx, l.folder.Name(), casefile.JournalFile, b)
+			err = c.PutCase(ctx, l.caseDir.Name(), casefile.JournalFile, b)
 			m.behind = err != nil
 			return err
 		}
-		err = c.AppendCase(ctx, l.folder.Name(), casefile.JournalFile, line, seq)
+		err = c.AppendCase(ctx, l.caseDir.Name(), casefile.JournalFile, line, seq)
 		m.behind = err != nil
 		return err
 	})
 }
 
-func (l *ledger) each(ctx context.Context, do func(context.Context, *mirror) error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mirrorLimit)
+func (l *mirroredJournal) each(ctx context.Context, do func(context.Context, *mirror) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mirrorTimeout)
 	defer cancel()
 	errs := make([]error, len(l.mirrors))
 	var wg sync.WaitGroup
@@ -150,4 +149,4 @@ func (l *ledger) each(ctx context.Context, do func(context.Context, *mirror) err
 	return errors.Join(errs...)
 }
 
-func (l *ledger) close() { _ = l.journal.Close() }
+func (l *mirroredJournal) close() { _ = l.journal.Close() }

@@ -11,14 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// lock takes every host's lock, always in the plan's order. A host that cannot
-// be reached ends a run before it began, unless only kubelets are started anew
-// there; a resume goes on without it, as far as the plan can: the machine may
-// have died in the middle of the first run. A lock that somebody else holds is
-// an error always.
+// lock locks every host, always in the plan's order. An unreachable host prevents a new run, unless it has
+// only minor steps such as a kubelet restart. A resume continues without it as far as the plan allows,
+// because the host may have died during the first run. A lock held by another process is always an error.
 func (r *Runner) lock(ctx context.Context) error {
 	names := r.plan.Hosts()
-	reached := r.reach(ctx, names)
+	reached := r.connectAll(ctx, names)
 	for i, name := range names {
 		h, err := r.Fleet.Host(name)
 		if err != nil {
@@ -29,12 +27,13 @@ func (r *Runner) lock(ctx context.Context) error {
 		}
 		switch {
 		case err == nil:
-		case Unreachable(err) && r.boots(name):
-		case ctx.Err() == nil && Unreachable(err) && (r.Accepted == "" || r.onlyKubelet(name)):
-			r.away[name] = err
+		case Unreachable(err) && r.boots(name): // awaitBoot locks it later
+		case ctx.Err() == nil && Unreachable(err) && (r.Accepted == "" || r.hasOnlyMinorSteps(name)):
+			r.unreachable[name] = err
 		case r.plan.Forced() && Unreachable(err):
-			r.away[name] = err
+			r.unreachable[name] = err
 		case r.plan.DespiteFullDisks() && !Unreachable(err) && !errors.Is(err, transport.ErrLocked):
+			// The lock file could not be written, which this plan tolerates.
 		default:
 			return i18n.Errorf("lock %s: %w", name, err)
 		}
@@ -42,9 +41,8 @@ func (r *Runner) lock(ctx context.Context) error {
 	return nil
 }
 
-// reach connects to all hosts at the same time: many may be dead, and each
-// takes a while to show it.
-func (r *Runner) reach(ctx context.Context, names []string) []error {
+// connectAll connects to all hosts in parallel, because many may be down and each takes a while to time out.
+func (r *Runner) connectAll(ctx context.Context, names []string) []error {
 	errs := make([]error, len(names))
 	var wg sync.WaitGroup
 	for i, name := range names {
@@ -60,16 +58,16 @@ func (r *Runner) reach(ctx context.Context, names []string) []error {
 	return errs
 }
 
-// Unreachable tells a host that could not be spoken to from one that answered
-// and refused.
+// Unreachable reports whether err means that a host could not be reached, as opposed to an error that the
+// host returned.
 func Unreachable(err error) bool {
 	var answered *transport.RemoteError
 	return !errors.As(err, &answered) && !errors.Is(err, transport.ErrLocked) && !errors.Is(err, transport.ErrVersion)
 }
 
-// onlyKubelet tells whether all that the plan does on a host is to start its
-// kubelet anew: that of a worker.
-func (r *Runner) onlyKubelet(name string) bool {
+// hasOnlyMinorSteps reports whether all steps on a host are optional and minor, as on a worker whose
+// kubelet is only restarted.
+func (r *Runner) hasOnlyMinorSteps(name string) bool {
 	for _, s := range r.plan.Steps {
 		t := s.Action.Traits()
 		if (s.Host == name && !(s.Spare && t.Minor)) || t.From == name {
@@ -79,16 +77,15 @@ func (r *Runner) onlyKubelet(name string) bool {
 	return true
 }
 
-// orphanLimit is how long the host side of a run that was killed may hold its
-// lock on this machine: until it has noticed and stopped what it was doing. On
-// another machine it may have to notice a silence first (host.Vanished).
-const orphanLimit = 10 * time.Second
+// orphanTimeout is how long the server of a killed run may hold its lock on the local host, until it has
+// noticed and stopped its work. A remote host first has to detect the lost connection (transport.Vanished).
+const orphanTimeout = 10 * time.Second
 
-// lockOne waits a while for a lock that this very case holds, or somebody who
-// has not signed yet: most likely that is what is left of the run that is being
-// resumed. Any other is refused at once.
+// lockOne locks one host. It waits for a while if the lock is held by this same case, or by a process that
+// has not recorded its identity yet, because that is probably a leftover of the run being resumed. It
+// fails immediately for any other holder.
 func (r *Runner) lockOne(ctx context.Context, h *rpc.Host) error {
-	limit := orphanLimit
+	limit := orphanTimeout
 	if h.Distant() {
 		limit = transport.Vanished
 	}

@@ -3,7 +3,6 @@ package run
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,76 +12,80 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// awayError says that a machine cannot be reached.
-type awayError struct {
+// unreachableError reports that a host cannot be reached.
+type unreachableError struct {
 	host string
 	err  error
 }
 
-func (e awayError) Error() string { return fmt.Sprintf("host away: %s: %v", e.host, e.err) }
-func (e awayError) Unwrap() error { return e.err }
+func (e unreachableError) Text() i18n.Text {
+	return i18n.Textf("host %s is unreachable: %v", e.host, e.err)
+}
+func (e unreachableError) Error() string { return e.Text().String() }
+func (e unreachableError) Unwrap() error { return e.err }
 
-// blocked tells what keeps a step from being tried at all: its machine cannot
-// be reached, or what it only completes did not succeed. nil when nothing does.
+// blocked returns why a step cannot be attempted, or nil. Its host may be unreachable, or something that it
+// relies on may have failed.
 func (r *Runner) blocked(s plan.Step) error {
-	if err, away := r.away[s.Host]; away {
-		return awayError{s.Host, err}
+	if err, away := r.unreachable[s.Host]; away {
+		return unreachableError{s.Host, err}
 	}
 	t := s.Action.Traits()
-	if err, away := r.away[t.From]; away {
-		return awayError{t.From, err}
+	if err, away := r.unreachable[t.From]; away {
+		return unreachableError{t.From, err}
 	}
-	if t.Asks != "" && !r.any(t.Asks) {
-		return i18n.Errorf("no %s is ready, so that there is nobody to ask", t.Asks)
+	if t.Asks != "" && !r.anyAvailable(t.Asks) {
+		return i18n.Errorf("no %s is ready to be queried", t.Asks)
 	}
 	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Spare {
-		return i18n.Errorf("member %s on its machine was not started", name)
+		return i18n.Errorf("member %s on the same host was not started", name)
 	}
 	for _, id := range s.Needs {
 		n, ok := r.plan.Step(id)
-		if why := r.gone[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
-			return i18n.Errorf("step %s was not carried out: %w", id, why)
+		if why := r.skipped[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
+			return i18n.Errorf("step %s did not complete: %w", id, why)
 		}
 	}
 	return nil
 }
 
-// unstarted names the static pod of a host whose start has failed: with kubeadm the API server
-// beside it knows no other member.
+// unstarted returns the static pod member on a host whose start failed, or "". With kubeadm, the API server
+// on that host connects to no other member.
 func (r *Runner) unstarted(host string) string {
 	for _, s := range r.plan.Steps {
-		if m, ok := r.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && r.gone[s.ID] != nil {
+		if m, ok := r.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && r.skipped[s.ID] != nil {
 			return m.Name
 		}
 	}
 	return ""
 }
 
-// any tells whether one of a role is left that came up, or that is still to.
-func (r *Runner) any(role cluster.Role) bool {
+// anyAvailable reports whether a process with the role is up or still to be started. It is also true if
+// the plan does not wait for any.
+func (r *Runner) anyAvailable(role cluster.Role) bool {
 	some := false
 	for _, x := range r.plan.Steps {
 		if x.Action.Traits().Awaits != role {
 			continue
 		}
 		some = true
-		if _, away := r.away[x.Host]; !away && r.gone[x.ID] == nil {
+		if _, away := r.unreachable[x.Host]; !away && r.skipped[x.ID] == nil {
 			return true
 		}
 	}
 	return !some
 }
 
-// mayGoOnWithout tells whether the run may go on without a step, and if not, why.
+// mayGoOnWithout returns nil if the run may continue without a step, and otherwise an error that says why not.
 func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
-	var away awayError
+	var away unreachableError
 	switch {
 	case !errors.As(why, &away):
 		if !s.Spare {
 			return why
 		}
 	case away.host != s.Host:
-		return i18n.Errorf("%w; what it holds is needed", why)
+		return i18n.Errorf("%w; the plan needs data from that host", why)
 	}
 	switch s.Action.Traits().Spare {
 	case action.Dispensable:
@@ -91,31 +94,30 @@ func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why erro
 		return i18n.Errorf("%w; the plan cannot do without this step", why)
 	case action.NeededForQuorum:
 		if t := s.Action.Traits(); r.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
-			return nil // a task changes each machine for itself
+			return nil // a task changes each host independently
 		}
 	}
 	if once := s.Action.Traits().Once; once != (action.Process{}) && !r.stoppedBefore(s.Host, once, done) {
-		return i18n.Errorf("%w; %s may start there by itself, and has to be seen to first", why, cmp.Or(once.Member, string(once.Role)))
+		return i18n.Errorf("%w; %s could start there on its own, so it must be stopped first", why, cmp.Or(once.Member, string(once.Role)))
 	}
 	if r.plan.Undoes != "" {
 		return nil
 	}
 	if r.plan.Expect.BuiltBy == "" && !s.Spare {
-		return i18n.Errorf("%w; replacing a member needs its machine", why)
+		return i18n.Errorf("%w; replacing a member requires its host", why)
 	}
 	return r.quorumWithout(s, done, why)
 }
 
-// stoppedBefore tells whether the plan has stopped a process.
+// stoppedBefore reports whether the plan has stopped a process.
 func (r *Runner) stoppedBefore(host string, p action.Process, done map[plan.StepID]bool) bool {
 	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool {
 		return s.Host == host && done[s.ID] && s.Action.Traits().Stops == p
 	})
 }
 
-// quorumWithout demands that enough members remain without the one that a step
-// is about, and that those which nobody saw stop are too few to go on by
-// themselves with the old data.
+// quorumWithout checks that a quorum remains without the step's member. It also checks that the members that
+// were not seen to stop are too few to keep serving the old data as a quorum.
 func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
 	voters := len(r.plan.Expect.Members)
 	if r.plan.Expect.BuiltBy == "" {
@@ -123,7 +125,7 @@ func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error
 	}
 	missing := r.missing(s)
 	if left := len(r.plan.Expect.Members) - len(missing); left < voters/2+1 {
-		return i18n.Errorf("%w; without %s only %d of %d members would be left, which is no quorum", why, strings.Join(missing, ", "), left, voters)
+		return i18n.Errorf("%w; without %s, only %d of %d members would remain, so there would be no quorum", why, strings.Join(missing, ", "), left, voters)
 	}
 	if s.Action.Traits().Stops.Member == "" {
 		return nil
@@ -131,12 +133,12 @@ func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error
 	var unseen []string
 	for _, m := range r.plan.Config.Members {
 		stop, planned := r.stopOf(m.Name)
-		if _, away := r.away[m.Host]; !planned || (away && !done[stop]) {
+		if _, away := r.unreachable[m.Host]; !planned || (away && !done[stop]) {
 			unseen = append(unseen, m.Name)
 		}
 	}
 	if all := len(r.plan.Config.Members); len(unseen) >= all/2+1 {
-		return i18n.Errorf("%w; nobody saw %s stop, and %d of %d members could serve the old data on", why, strings.Join(unseen, ", "), len(unseen), all)
+		return i18n.Errorf("%w; %s may still be running, so %d of %d members could keep serving the old data", why, strings.Join(unseen, ", "), len(unseen), all)
 	}
 	return nil
 }
@@ -150,16 +152,15 @@ func (r *Runner) stopOf(member string) (plan.StepID, bool) {
 	return "", false
 }
 
-// missing are the expected members that the run goes on without: their machine
-// is away, or their start did not succeed; also counts a step that is about to
-// be given up, may be empty.
+// missing returns the expected members that the run continues without, because their host is unreachable or
+// their start failed. also is a step that is about to be skipped, or the zero Step.
 func (r *Runner) missing(also plan.Step) []string {
 	var out []string
 	for _, name := range r.plan.Expect.Members {
 		m, _ := r.plan.Config.Member(name)
-		_, lost := r.away[m.Host]
+		_, lost := r.unreachable[m.Host]
 		for _, s := range r.plan.Steps {
-			lost = lost || startsMember(s.Action) == name && (r.gone[s.ID] != nil || s.ID == also.ID)
+			lost = lost || startsMember(s.Action) == name && (r.skipped[s.ID] != nil || s.ID == also.ID)
 		}
 		if lost {
 			out = append(out, name)
@@ -168,21 +169,20 @@ func (r *Runner) missing(also plan.Step) []string {
 	return out
 }
 
-// adapted gives a step as it is without what the run goes on without: what
-// waits for all members, API servers or nodes waits for those that are left,
-// through one of them. What asks any API server is spare then, whatever the plan says:
-// who is missing may come back meanwhile and be counted.
+// adapted returns a step adjusted for the hosts and steps that were skipped. A step that waits for all
+// members, API servers or nodes then waits for the remaining ones, through one of them. A step that queries
+// any API server becomes optional, because a missing host may come back and upset its counts.
 func (r *Runner) adapted(s plan.Step) plan.Step {
-	if len(r.away) == 0 && len(r.gone) == 0 {
+	if len(r.unreachable) == 0 && len(r.skipped) == 0 {
 		return s
 	}
-	s.Action, s.Host = action.With(s.Action, s.Host, r.left())
+	s.Action, s.Host = action.With(s.Action, s.Host, r.remaining())
 	s.Spare = s.Spare || s.Action.Traits().Asks != ""
 	return s
 }
 
-// left is who the run goes on with.
-func (r *Runner) left() action.Left {
+// remaining returns the members, API servers and nodes that the run continues with.
+func (r *Runner) remaining() action.Left {
 	l := action.Left{Case: r.plan.Case, Quorum: len(r.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
 	if missing := r.missing(plan.Step{}); len(missing) > 0 {
 		for _, name := range r.plan.Expect.Members {
@@ -193,16 +193,16 @@ func (r *Runner) left() action.Left {
 	}
 	for _, x := range r.plan.Steps {
 		t := x.Action.Traits()
-		_, away := r.away[x.Host]
-		if t.Awaits == cluster.RoleAPIServer && l.First == "" && r.blocked(x) == nil && r.gone[x.ID] == nil {
+		_, away := r.unreachable[x.Host]
+		if t.Awaits == cluster.RoleAPIServer && l.First == "" && r.blocked(x) == nil && r.skipped[x.ID] == nil {
 			l.First = x.Host
 		}
 		n, ok := r.plan.Config.Node(x.Host)
 		switch {
 		case !ok:
 		case t.Awaits != cluster.RoleAPIServer:
-			l.Lost[n.NodeName()] = l.Lost[n.NodeName()] || away || t.Minor && r.gone[x.ID] != nil
-		case !away && r.gone[x.ID] == nil:
+			l.Lost[n.NodeName()] = l.Lost[n.NodeName()] || away || t.Minor && r.skipped[x.ID] != nil
+		case !away && r.skipped[x.ID] == nil:
 			l.APIServers = append(l.APIServers, n)
 		}
 	}

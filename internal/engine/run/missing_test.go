@@ -34,7 +34,7 @@ func rebuild(t *testing.T) *Runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Runner{plan: p, away: map[string]error{}, gone: map[plan.StepID]error{}}
+	return &Runner{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
 }
 
 func (r *Runner) get(t *testing.T, id plan.StepID) plan.Step {
@@ -53,7 +53,7 @@ var errTest = errors.New("no route to host")
 func TestWhereOnlyAKubeletIsRestarted(t *testing.T) {
 	r := rebuild(t)
 	for host, want := range map[string]bool{"w1": true, "w2": true, "hm1": false, "hm3": false} {
-		if got := r.onlyKubelet(host); got != want {
+		if got := r.hasOnlyMinorSteps(host); got != want {
 			t.Errorf("%s: got %v", host, got)
 		}
 	}
@@ -68,8 +68,8 @@ func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
 			t.Errorf("%s is changed although nothing is missing", id)
 		}
 	}
-	r.away["hm1"], r.away["w1"] = errTest, errTest
-	r.gone["await-api@hm3"] = errTest
+	r.unreachable["hm1"], r.unreachable["w1"] = errTest, errTest
+	r.skipped["await-api@hm3"] = errTest
 	if s := r.adapted(r.get(t, "await-quorum@m1")); s.Host != "hm2" || s.Action != action.Action(action.AwaitQuorum{Member: "m2", Voters: 2}) {
 		t.Errorf("quorum: %+v", s)
 	}
@@ -111,7 +111,7 @@ func TestWhatTheRunMayDoWithout(t *testing.T) {
 		r := rebuild(t)
 		s := r.get(t, id)
 		failed := r.mayGoOnWithout(s, all, errors.New("failed"))
-		r.away[s.Host] = errTest
+		r.unreachable[s.Host] = errTest
 		for i, err := range []error{r.mayGoOnWithout(s, all, r.blocked(s)), failed} {
 			if (err == nil) != (want[i] == "") || (err != nil && !strings.Contains(err.Error(), want[i])) {
 				t.Errorf("%s, case %d: got %v, want %q", id, i, err, want[i])
@@ -119,12 +119,12 @@ func TestWhatTheRunMayDoWithout(t *testing.T) {
 		}
 	}
 	r := rebuild(t)
-	r.gone["start-member@m3"] = errTest
+	r.skipped["start-member@m3"] = errTest
 	if err := r.mayGoOnWithout(r.get(t, "start-member@m2"), all, errTest); err == nil || !strings.Contains(err.Error(), "only 1 of 3") {
 		t.Errorf("a quorum is given up: %v", err)
 	}
 	r = rebuild(t)
-	r.away["hm1"] = errTest
+	r.unreachable["hm1"] = errTest
 	if s := r.get(t, "copy-files@hm2-image"); r.mayGoOnWithout(s, all, r.blocked(s)) == nil {
 		t.Error("a copy from a machine that is away is taken for granted")
 	}
@@ -140,7 +140,7 @@ func TestNobodyIsWaitedForWithoutAnAPI(t *testing.T) {
 				t.Errorf("with %d API servers missing: %v", i, err)
 			}
 		}
-		r.gone[id] = errTest
+		r.skipped[id] = errTest
 	}
 	for _, wait := range []plan.StepID{"await-nodes@hm1", "await-balancer@load-balancer"} {
 		if s := r.adapted(r.get(t, wait)); r.blocked(s) == nil || r.mayGoOnWithout(s, nil, r.blocked(s)) != nil {
@@ -151,11 +151,11 @@ func TestNobodyIsWaitedForWithoutAnAPI(t *testing.T) {
 
 func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 	r := rebuild(t)
-	r.gone[r.get(t, "start-member@m1").ID] = errTest
+	r.skipped[r.get(t, "start-member@m1").ID] = errTest
 	if own, other := r.blocked(r.get(t, "await-api@hm1")), r.blocked(r.get(t, "await-api@hm2")); own == nil || other != nil {
 		t.Errorf("beside that member: %v; beside another: %v", own, other)
 	}
-	if first := r.left().First; first != "hm2" {
+	if first := r.remaining().First; first != "hm2" {
 		t.Errorf("the write is tried on %q", first)
 	}
 }
@@ -164,7 +164,7 @@ func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 // a quorum of the old cluster.
 func TestNobodyServesTheOldDataOn(t *testing.T) {
 	r := rebuild(t)
-	r.away["hm3"] = errTest
+	r.unreachable["hm3"] = errTest
 	r.plan.Config.Members = append(slices.Clone(r.plan.Config.Members), cluster.Member{Name: "m4", Host: "hm4"})
 	s := r.get(t, "stop-member@m3")
 	if err := r.mayGoOnWithout(s, nil, r.blocked(s)); err != nil {
@@ -183,22 +183,22 @@ func TestWhatHasToHoldOn(t *testing.T) {
 	stop, fence := r.get(t, "stop-member@m1"), r.get(t, "fence-component@kube-apiserver.hm1")
 	none := map[plan.StepID]bool{}
 	for _, s := range []plan.Step{stop, fence} {
-		if r.over(s, none, none) {
+		if r.needNotStayDown(s, none, none) {
 			t.Errorf("%s is not asked again", s.ID)
 		}
 	}
 	for id, of := range map[plan.StepID]plan.Step{"start-member@m1": stop, "release-component@kube-apiserver.hm1": fence} {
-		if !r.over(of, map[plan.StepID]bool{id: true}, none) {
+		if !r.needNotStayDown(of, map[plan.StepID]bool{id: true}, none) {
 			t.Errorf("%s is asked again although %s began", of.ID, id)
 		}
 	}
-	if r.over(stop, map[plan.StepID]bool{"start-member@m2": true}, none) || r.over(fence, map[plan.StepID]bool{"release-component@kube-apiserver.hm2": true}, none) {
+	if r.needNotStayDown(stop, map[plan.StepID]bool{"start-member@m2": true}, none) || r.needNotStayDown(fence, map[plan.StepID]bool{"release-component@kube-apiserver.hm2": true}, none) {
 		t.Error("what began elsewhere counts")
 	}
-	if !r.over(stop, none, map[plan.StepID]bool{"put-in-place@m1": true}) {
+	if !r.needNotStayDown(stop, none, map[plan.StepID]bool{"put-in-place@m1": true}) {
 		t.Error("a member that runs on its new files is stopped again")
 	}
-	if !r.over(r.get(t, "salvage@m1"), none, none) {
+	if !r.needNotStayDown(r.get(t, "salvage@m1"), none, none) {
 		t.Error("a salvage is asked again")
 	}
 	if got := r.readAfter(stop.ID, map[plan.StepID]bool{"salvage@m1": true}); got != "salvage@m1" {
@@ -228,10 +228,10 @@ func TestWhatIsWaitedForAgain(t *testing.T) {
 	start := r.get(t, "start-member@m2")
 	stop := plan.Step{ID: "stop-member@m2-again", Host: "hm2", Action: action.StopMember{Member: "m2"}}
 	r.plan.Steps = append(slices.Clone(r.plan.Steps), stop)
-	if begun := map[plan.StepID]bool{"stop-member@m2": true}; r.endedLater(start, begun) {
+	if begun := map[plan.StepID]bool{"stop-member@m2": true}; r.stoppedLater(start, begun) {
 		t.Error("the stop before the start counts")
 	}
-	if begun := map[plan.StepID]bool{stop.ID: true}; !r.endedLater(start, begun) {
+	if begun := map[plan.StepID]bool{stop.ID: true}; !r.stoppedLater(start, begun) {
 		t.Error("what the plan stops later is started again")
 	}
 }
@@ -245,7 +245,7 @@ func TestACompletionNeedsItsBeginning(t *testing.T) {
 		r := rebuild(t)
 		s := r.get(t, "await-api@hm2")
 		s.Needs = []plan.StepID{"release-component@kube-apiserver.hm2", "release-component@kube-apiserver.hm3", "fence-component@kube-apiserver.hm2"}
-		if r.gone[gone] = errTest; (r.blocked(s) != nil) != want {
+		if r.skipped[gone] = errTest; (r.blocked(s) != nil) != want {
 			t.Errorf("without %s: blocked %v, want %v", gone, r.blocked(s), want)
 		}
 	}

@@ -3,7 +3,6 @@ package run
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -14,37 +13,35 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Runner carries out one plan.
+// Runner executes one plan.
 type Runner struct {
 	Fleet *rpc.Fleet
 	Case  casefile.Folder
-	// By is who runs: user@machine.
+	// By identifies the operator, as user@host.
 	By string
-	// Accepted is what the operator agreed to; it is journaled once the locks
-	// are held. Empty on a resume, whose journal has it already.
+	// Accepted is what the operator approved. It is journaled once the locks are held. It is empty for
+	// a resume, whose journal already has it.
 	Accepted string
-	// Recheck looks again and refuses a plan that no longer holds. It is asked
-	// with the locks held, as long as no step has touched anything; may be nil.
+	// Recheck, if not nil, observes the cluster again and returns an error if the plan is stale. It is
+	// called with the locks held, and only if no step has changed anything yet.
 	Recheck func(context.Context) error
-	// Watch is told what happens, for a person to see; may be nil. It is
-	// called from several goroutines.
+	// Watch, if not nil, receives progress updates. It is called from several goroutines.
 	Watch func(Update)
-	// At is called at every boundary of a step; tests use it to kill the
-	// process there. May be nil.
+	// At, if not nil, is called at every Point of a step. Tests use it to kill the process there.
 	At func(Point, plan.StepID)
 
 	plan    plan.Plan
-	journal *ledger
-	// away are the hosts that cannot be reached and that the run goes on
-	// without, gone the steps, each with the reason.
-	away map[string]error
-	gone map[plan.StepID]error
+	journal *mirroredJournal
+	// unreachable and skipped are the hosts and steps that the run continues without, each with the
+	// reason.
+	unreachable map[string]error
+	skipped     map[plan.StepID]error
 }
 
-// Point is a boundary within a step.
+// Point is a position within a step, relative to its journal entries.
 type Point string
 
-// The boundaries, in order.
+// The points, in order.
 const (
 	BeforeStarted Point = "before-started"
 	AfterStarted  Point = "after-started"
@@ -52,7 +49,7 @@ const (
 	AfterDone     Point = "after-done"
 )
 
-// Update is one thing that happened.
+// Update reports the progress of a step.
 type Update struct {
 	Step     plan.Step
 	Event    casefile.Event
@@ -62,60 +59,61 @@ type Update struct {
 	Err      error
 }
 
-// Stopped is returned when a run ended before its plan did. Nothing is lost by
-// it: the case can be resumed.
+// Stopped is the error for a run that ended before its plan was complete. Nothing is lost, and the case
+// can be resumed.
 type Stopped struct {
-	// Case is the case folder's path.
+	// Case is the path of the case directory.
 	Case string
-	// Undo tells that the plan was itself a rollback or a clean-up.
+	// Undo is true if the plan was itself a rollback or a cleanup.
 	Undo bool
 	Step plan.StepID
 	Host string
 	Err  error
-	// advice stands in the place of the usual hint; may be empty.
-	advice string
+	// advice, if not zero, replaces the default hint.
+	advice i18n.Text
 }
 
-// Error names the step and the host.
-func (s *Stopped) Error() string {
-	return fmt.Sprintf("stopped at step %s on %s: %v", s.Step, s.Host, s.Err)
+// Text returns the message, which names the step and the host.
+func (s *Stopped) Text() i18n.Text {
+	return i18n.Textf("stopped at step %s on %s: %v", s.Step, s.Host, s.Err)
 }
 
-// Unwrap gives the cause.
+// Error implements error.
+func (s *Stopped) Error() string { return s.Text().String() }
+
+// Unwrap returns the cause.
 func (s *Stopped) Unwrap() error { return s.Err }
 
-// Hint is the command that goes on.
+// Hint returns the command to run next.
 func (s *Stopped) Hint() i18n.Text {
-	if s.advice != "" {
-		return i18n.Verbatim(s.advice)
+	if !s.advice.IsZero() {
+		return s.advice
 	}
 	if s.Undo {
-		return i18n.Textf("nothing is lost: mend the cause, then `salvor resume %s`", s.Case)
+		return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s`", s.Case)
 	}
-	return i18n.Textf("nothing is lost: mend the cause, then `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
+	return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
 }
 
-// ErrUnsure is returned when a step's state cannot be told without a person.
-var ErrUnsure = i18n.Errorf("cannot tell whether this step was done; look at the host before you go on")
+// ErrUnsure is returned when only the operator can determine whether a step took effect.
+var ErrUnsure = i18n.Errorf("cannot tell whether this step was done; inspect the host before you continue")
 
-// ErrNotAccepted is returned for a plan that no operator has agreed to.
-var ErrNotAccepted = i18n.Errorf("nobody has agreed to this plan")
+// ErrNotAccepted is returned for a plan that no operator has approved.
+var ErrNotAccepted = i18n.Errorf("this plan has not been approved")
 
-// Run locks the plan's hosts, mirrors the case to them, and carries out every
-// step that the journal does not show as done, independent steps at the same
-// time. A step that the journal shows as done is skipped; every other one is
-// first asked whether its effect is already there.
+// Run locks the plan's hosts, mirrors the case to them, and runs every step that the journal does not show
+// as done. Independent steps run in parallel. Each step first checks whether it has already taken effect.
 func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	if r.Accepted == "" { // a resume
 		if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || !casefile.Accepted(entries) {
 			return errors.Join(ErrNotAccepted, err)
 		}
 	}
-	r.plan, r.away, r.gone = p, map[string]error{}, map[plan.StepID]error{}
+	r.plan, r.unreachable, r.skipped = p, map[string]error{}, map[plan.StepID]error{}
 	if err := r.lock(ctx); err != nil {
 		return err
 	}
-	l, done, begun, err := r.openLedger()
+	l, done, begun, err := r.openJournal()
 	if err != nil {
 		return err
 	}
@@ -137,8 +135,8 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	if err := l.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventBegan, By: r.By}); err != nil {
 		return err
 	}
-	if err = r.stopAgain(ctx, begun, done); err == nil {
-		err = r.steps(ctx, done)
+	if err = r.recheckDoneSteps(ctx, begun, done); err == nil {
+		err = r.runSteps(ctx, done)
 	}
 	end := casefile.Entry{Plan: p.ID, Event: casefile.EventEnded}
 	if err != nil {
@@ -147,16 +145,16 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	return errors.Join(err, l.write(context.WithoutCancel(ctx), end))
 }
 
-// finished is what a step's goroutine reports.
-type finished struct {
+// stepResult is what a step's goroutine reports.
+type stepResult struct {
 	step plan.Step
 	err  error
 }
 
-// steps runs the plan as far as its needs allow. After a failure that the plan
-// cannot do without nothing new begins, and what runs is waited for.
-func (r *Runner) steps(ctx context.Context, done map[plan.StepID]bool) error {
-	results := make(chan finished)
+// runSteps runs the steps as their dependencies allow. After a failure that the plan cannot tolerate, it
+// starts no new step and waits for the running ones.
+func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error {
+	results := make(chan stepResult)
 	begun := map[plan.StepID]bool{}
 	running := 0
 	var failure error
@@ -168,14 +166,14 @@ func (r *Runner) steps(ctx context.Context, done map[plan.StepID]bool) error {
 			next, failure = r.next(ctx, done, begun)
 			for _, s := range next {
 				running++
-				wg.Go(func() { results <- finished{s, r.step(ctx, s)} })
+				wg.Go(func() { results <- stepResult{s, r.step(ctx, s)} })
 			}
 		}
 		if running == 0 {
 			if failure == nil && ctx.Err() != nil {
 				failure = i18n.Errorf("interrupted: %w", ctx.Err())
 			}
-			return errors.Join(failure, r.undone(failure))
+			return errors.Join(failure, r.checkUndoComplete(failure))
 		}
 		f := <-results
 		running--
@@ -184,18 +182,18 @@ func (r *Runner) steps(ctx context.Context, done map[plan.StepID]bool) error {
 			done[f.step.ID] = true
 		case failure != nil:
 		case ctx.Err() == nil && r.mayGoOnWithout(f.step, done, f.err) == nil:
-			r.gone[f.step.ID] = f.err
+			r.skipped[f.step.ID] = f.err
 		case ctx.Err() == nil && r.exitedOnOwnData(ctx, done):
 			failure = &Stopped{Case: r.Case.Dir, Step: f.step.ID, Host: f.step.Host, Err: f.err,
-				advice: "a member exited after it was started: run `salvor recover` to diagnose it again, and to replace it if its data is at fault"}
+				advice: i18n.Textf("a member exited after it was started: run `salvor recover` to diagnose it again, and to replace it if its data is at fault")}
 		default:
 			failure = r.stopped(f.step, f.err)
 		}
 	}
 }
 
-// next gives the steps that are to begin now. Those that cannot be tried, and
-// without which the plan can do, are given up on the way.
+// next returns the steps to start now. It skips those that cannot be attempted, if the plan can do without
+// them.
 func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]plan.Step, error) {
 	var out []plan.Step
 	for again := true; again; {
@@ -212,8 +210,8 @@ func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]
 			if err := r.mayGoOnWithout(s, done, why); err != nil {
 				return nil, r.stopped(s, err)
 			}
-			r.gone[s.ID] = why
-			r.tell(Update{Step: s, Event: casefile.EventSkipped, Err: why})
+			r.skipped[s.ID] = why
+			r.notify(Update{Step: s, Event: casefile.EventSkipped, Err: why})
 			if err := r.journal.write(ctx, casefile.Entry{Plan: r.plan.ID, Event: casefile.EventSkipped, Step: s.ID, Host: s.Host, Note: why.Error()}); err != nil {
 				return nil, err
 			}
@@ -224,39 +222,38 @@ func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]
 
 func (r *Runner) stopped(s plan.Step, err error) error {
 	at := s.Host
-	var away awayError
+	var away unreachableError
 	if errors.As(err, &away) {
 		at = away.host
 	}
-	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err, advice: r.plan.Task.WayBack()}
+	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err, advice: r.plan.Task.Advice()}
 }
 
-// undone tells of a rollback or clean-up that came to its end without some of
-// its steps: nothing verifies it afterwards.
-func (r *Runner) undone(failure error) error {
+// checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps, because no
+// verification follows that would report them.
+func (r *Runner) checkUndoComplete(failure error) error {
 	if r.plan.Undoes == "" || failure != nil {
 		return nil
 	}
 	for _, s := range r.plan.Steps {
-		if why := r.gone[s.ID]; why != nil {
-			return r.stopped(s, i18n.Errorf("everything else was done, but not this: %w", why))
+		if why := r.skipped[s.ID]; why != nil {
+			return r.stopped(s, i18n.Errorf("all other steps are done, but this one is not: %w", why))
 		}
 	}
 	return nil
 }
 
-// ready gives the steps whose needs are done, or given up, in the plan's order,
-// and the needs of those: on a resume a step that was done may have to be done
-// again.
+// ready returns, in plan order, the steps whose dependencies are all done or skipped. It checks indirect
+// dependencies too, because a resume may have to repeat a step whose successors are done.
 func (r *Runner) ready(done, begun map[plan.StepID]bool) []plan.Step {
 	var out []plan.Step
 	settled := map[plan.StepID]bool{}
-	for _, s := range r.plan.Steps { // needs come before what needs them
+	for _, s := range r.plan.Steps { // a step comes after its dependencies
 		ok := true
 		for _, n := range s.Needs {
 			ok = ok && settled[n]
 		}
-		settled[s.ID] = ok && (done[s.ID] || r.gone[s.ID] != nil)
+		settled[s.ID] = ok && (done[s.ID] || r.skipped[s.ID] != nil)
 		if ok && !done[s.ID] && !begun[s.ID] {
 			out = append(out, s)
 		}
@@ -264,7 +261,7 @@ func (r *Runner) ready(done, begun map[plan.StepID]bool) []plan.Step {
 	return out
 }
 
-func (r *Runner) tell(u Update) {
+func (r *Runner) notify(u Update) {
 	if r.Watch != nil {
 		r.Watch(u)
 	}

@@ -257,8 +257,8 @@ func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 func TestAMirrorHasNoHole(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
-	r.plan, r.away = x.p, map[string]error{}
-	l, _, _, err := r.openLedger()
+	r.plan, r.unreachable = x.p, map[string]error{}
+	l, _, _, err := r.openJournal()
 	if err != nil {
 		t.Fatal(err)
 	}

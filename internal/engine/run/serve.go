@@ -14,11 +14,11 @@ import (
 
 const methodDo = "do"
 
-// Methods are all that a host answers: what package remote asks of it, which changes
-// nothing, and what carries out a plan.
+// Methods returns all methods that a host serves: the read-only ones of package rpc, and those that
+// execute a plan.
 func Methods(version string) transport.Methods {
 	all := rpc.Methods(version)
-	all[methodDo], all[methodBring] = do, bring
+	all[methodDo], all[methodBring] = do, stageFiles
 	return all
 }
 
@@ -36,7 +36,7 @@ func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progre
 	})
 }
 
-// act has the step's host carry its action out, after the step was journaled.
+// act makes the step's host perform its action. The step must already be journaled.
 func (r *Runner) act(ctx context.Context, s plan.Step, progress func(transport.Progress)) (json.RawMessage, error) {
 	h, err := r.Fleet.Host(s.Host)
 	if err != nil {
@@ -54,7 +54,7 @@ func (r *Runner) act(ctx context.Context, s plan.Step, progress func(transport.P
 	return result, c.Call(ctx, methodDo, params, &result, progress)
 }
 
-// PeerMethods are those for the healers of other machines.
+// PeerMethods returns the methods that a host serves to the healers of other hosts.
 func PeerMethods(version string, cfg cluster.Config, me string) transport.Methods {
 	return rpc.ForPeers(Methods(version), methodDo, cfg, me)
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// attempts is how often a step is tried when the connection to its host
-// breaks. Every new attempt first asks what the broken one achieved.
-const attempts = 4
+// maxAttempts is how often a step is tried if the connection to its host breaks. Each attempt first checks
+// whether the previous one took effect.
+const maxAttempts = 4
 
-// step brings one step to its end.
+// step runs one step, and journals its failure.
 func (r *Runner) step(ctx context.Context, s plan.Step) error {
 	begin := time.Now()
 	var err error
-	for n := range attempts {
+	for n := range maxAttempts {
 		if n > 0 {
 			if err := pause(ctx, time.Duration(n)*500*time.Millisecond); err != nil {
 				return err
@@ -32,10 +32,10 @@ func (r *Runner) step(ctx context.Context, s plan.Step) error {
 		}
 	}
 	if err != nil && ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = i18n.Errorf("interrupted: %w", ctx.Err()) // nothing is wrong with the step
+		err = i18n.Errorf("interrupted: %w", ctx.Err()) // the step itself did not fail
 	}
 	if err != nil {
-		r.tell(Update{Step: s, Event: casefile.EventFailed, Elapsed: time.Since(begin), Err: err})
+		r.notify(Update{Step: s, Event: casefile.EventFailed, Elapsed: time.Since(begin), Err: err})
 		note := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventFailed, Step: s.ID, Host: s.Host, Error: err.Error()}
 		return errors.Join(err, r.journal.write(context.WithoutCancel(ctx), note))
 	}
@@ -61,7 +61,7 @@ func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) erro
 		return err
 	}
 	r.at(AfterStarted, s.ID)
-	r.tell(Update{Step: s, Event: casefile.EventStarted})
+	r.notify(Update{Step: s, Event: casefile.EventStarted})
 	result, err = r.do(ctx, s)
 	if err != nil {
 		return err
@@ -69,15 +69,19 @@ func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) erro
 	return r.finish(ctx, s, result, false, begin)
 }
 
-// unsure is ErrUnsure with what the host says about it.
+// unsure returns ErrUnsure with the host's explanation.
 func unsure(result json.RawMessage) error {
 	var n struct {
-		Note string `json:"note"`
+		Note     string    `json:"note"`
+		NoteText i18n.Text `json:"noteText"`
 	}
 	if err := json.Unmarshal(result, &n); err != nil || n.Note == "" {
 		return ErrUnsure
 	}
-	return i18n.Errorf("%w: %s", ErrUnsure, n.Note)
+	if n.NoteText.IsZero() {
+		n.NoteText = i18n.Verbatim(n.Note)
+	}
+	return i18n.Errorf("%w: %s", ErrUnsure, n.NoteText)
 }
 
 func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage, found bool, begin time.Time) error {
@@ -87,7 +91,7 @@ func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage
 		return err
 	}
 	r.at(AfterDone, s.ID)
-	r.tell(Update{Step: s, Event: casefile.EventDone, Found: found, Elapsed: time.Since(begin)})
+	r.notify(Update{Step: s, Event: casefile.EventDone, Found: found, Elapsed: time.Since(begin)})
 	return nil
 }
 
@@ -103,7 +107,7 @@ func (r *Runner) done(ctx context.Context, s plan.Step) (action.State, json.RawM
 }
 
 func (r *Runner) do(ctx context.Context, s plan.Step) (json.RawMessage, error) {
-	progress := func(p transport.Progress) { r.tell(Update{Step: s, Event: casefile.EventStarted, Progress: &p}) }
+	progress := func(p transport.Progress) { r.notify(Update{Step: s, Event: casefile.EventStarted, Progress: &p}) }
 	if c, ok := s.Action.(action.CopyFiles); ok {
 		return r.copy(ctx, s.Host, c, progress)
 	}

@@ -25,7 +25,7 @@ func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Runner{plan: p, away: map[string]error{}, gone: map[plan.StepID]error{}}
+	r := &Runner{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
 	full := errors.New("no space left on device")
 	if err := r.mayGoOnWithout(r.get(t, "renew-certificates@a"), nil, full); err != nil {
 		t.Errorf("one machine stops all: %v", err)
@@ -33,7 +33,7 @@ func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 	if err := r.mayGoOnWithout(r.get(t, "start-member@a"), nil, full); err != nil {
 		t.Errorf("two of three are a quorum: %v", err)
 	}
-	r.gone["start-member@a"] = full
+	r.skipped["start-member@a"] = full
 	if err := r.mayGoOnWithout(r.get(t, "start-member@b"), nil, full); err == nil {
 		t.Error("a quorum is given up")
 	}

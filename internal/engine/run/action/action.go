@@ -11,25 +11,25 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 )
 
-// Action is what one step does. It knows how that is done; its fields are plain data,
-// which a plan holds as JSON.
+// Action is the operation that one step performs. Its fields are plain data, which a plan stores as
+// JSON. They are part of the plan's ID, so their JSON form must not change.
 type Action interface {
 	// Kind is the action's stable name, also in JSON.
 	Kind() Kind
-	// Risk grades what it takes to undo the action.
+	// Risk classifies how hard the action is to undo.
 	Risk() Risk
-	// Traits are what its order, a resume and a run without some machines go by.
+	// Traits describes the action for the code that orders, resumes and skips steps.
 	Traits() Traits
 	// Text describes the action for people.
 	Text() i18n.Text
 
-	// done looks whether the action has happened, and changes nothing.
+	// done checks whether the action has taken effect. It changes nothing.
 	done(context.Context, Env) (State, any, error)
-	// do makes it happen; repeating it is harmless.
+	// do performs the action. It is idempotent.
 	do(context.Context, Env, Progress) (any, error)
 }
 
-// all has one of every action.
+// all returns the zero value of every action type.
 func all() []Action {
 	return []Action{
 		StopMember{}, StartMember{}, CorrectStartup{}, SetAside{}, PutInPlace{}, Discard{},
@@ -46,55 +46,54 @@ func all() []Action {
 	}
 }
 
-// Each gives one of every action, without its data: for who describes them all.
+// Each returns the zero value of every action type, for example to document them.
 func Each() []Action { return all() }
 
-// Kind names an action.
+// Kind is the stable name of an action type.
 type Kind string
 
-// Risk grades an action by what it takes to undo it.
+// Risk classifies an action by how hard it is to undo.
 type Risk string
 
-// The risks, in rising order.
+// The risks, in increasing order.
 const (
 	// RiskNone changes nothing that a cluster uses.
 	RiskNone Risk = "none"
-	// RiskLow is undone by its opposite: start, stop, rename back.
+	// RiskLow can be undone by the opposite action, such as a start, a stop or a rename.
 	RiskLow Risk = "low"
-	// RiskHigh changes a living cluster's membership or data and cannot be
-	// undone by Salvor.
+	// RiskHigh cannot be undone by Salvor, such as a change to a live cluster's membership or data.
 	RiskHigh Risk = "high"
 )
 
-// State tells whether an action has been carried out.
+// State says whether an action has taken effect.
 type State string
 
 // The states.
 const (
-	// No: Do has to be called.
+	// No means that Do must be called.
 	No State = "no"
-	// Yes: there is nothing left to do.
+	// Yes means that there is nothing left to do.
 	Yes State = "yes"
-	// Unsure: what was found fits neither; a person has to look. The error or
-	// the note in the result says at what.
+	// Unsure means that the host's state matches neither, so the operator has to inspect it. The
+	// error, or the note in the result, has the details.
 	Unsure State = "unsure"
 )
 
-// Env is what an action needs to know of its surroundings.
+// Env is the environment that an action runs in.
 type Env struct {
 	Config cluster.Config
-	// Host is the name of this machine in Config.
+	// Host is the name of this host in Config.
 	Host string
-	// CaseDir is the case's folder on this machine.
+	// CaseDir is the case directory on this host.
 	CaseDir string
 }
 
-// Progress is told how far a long action is; unit is "bytes" or "entries".
+// Progress receives the progress of a long action, in a unit such as "bytes" or "entries".
 type Progress func(done, total int64, unit string)
 
 func (p Progress) bytes(done, total int64) { p(done, total, "bytes") }
 
-// Decode reads an action's data by its kind.
+// Decode decodes the JSON of an action of the given kind.
 func Decode(kind Kind, data []byte) (Action, error) {
 	for _, a := range all() {
 		if a.Kind() != kind {
@@ -102,7 +101,7 @@ func Decode(kind Kind, data []byte) (Action, error) {
 		}
 		v := reflect.New(reflect.TypeOf(a))
 		if err := json.Unmarshal(data, v.Interface()); err != nil {
-			return nil, i18n.Errorf("read action %s: %w", kind, err)
+			return nil, i18n.Errorf("decode action %s: %w", kind, err)
 		}
 		a, ok := v.Elem().Interface().(Action)
 		if !ok {
@@ -110,27 +109,25 @@ func Decode(kind Kind, data []byte) (Action, error) {
 		}
 		return a, nil
 	}
-	return nil, i18n.Errorf("action %q is not known to this version of salvor", kind)
+	return nil, i18n.Errorf("this version of Salvor does not support action %q", kind)
 }
 
-// Done looks whether an action has happened, without changing anything. With
-// Yes comes the result that Do would have given, as far as it can still be
-// known; with Unsure a note, or the error that stood in the way.
+// Done checks whether an action has taken effect, without changing anything. With Yes, it returns as
+// much of Do's result as can still be determined. With Unsure, it returns a note or an error.
 func Done(ctx context.Context, env Env, a Action) (State, json.RawMessage, error) {
 	state, result, err := a.done(ctx, env)
 	if err != nil {
-		return Unsure, nil, i18n.Errorf("look whether %s is done: %w", a.Kind(), err)
+		return Unsure, nil, i18n.Errorf("check whether %s is done: %w", a.Kind(), err)
 	}
 	raw, err := encode(result)
 	return state, raw, err
 }
 
-// Do carries an action out and gives its result as JSON. Repeating it is
-// harmless. progress may be nil. DANGER: it changes the machine; the step has to be
-// journaled before.
+// Do performs an action and returns its result as JSON. It is idempotent, and progress may be nil.
+// Do changes the host, so the caller must journal the step first.
 func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progress) (json.RawMessage, error) {
 	if !by.Given() {
-		return nil, i18n.Errorf("only a run carries actions out")
+		return nil, i18n.Errorf("actions can only be performed by a plan runner")
 	}
 	if progress == nil {
 		progress = func(int64, int64, string) {}
@@ -142,27 +139,37 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 	return encode(result)
 }
 
-// errTwoHosts is the answer of a host that is asked to do what takes two.
-var errTwoHosts = i18n.Errorf("copy files: two machines take part in it, so that the coordinator does it, not one of them")
+// errTwoHosts is returned when a single host is asked to run CopyFiles.
+var errTwoHosts = i18n.Errorf("copy files: this action involves two hosts, so the coordinator must run it")
 
-// note is the result of an action that had nothing, or nothing more, to do.
+// note is the result of an action that has nothing else to report. It appears only in the journal.
 type note struct {
 	Note string `json:"note"`
 }
 
+// unsureNote is the result that explains an Unsure state to the operator.
+type unsureNote struct {
+	Note     string    `json:"note"`
+	NoteText i18n.Text `json:"noteText,omitzero"`
+}
+
+func unsuref(format string, args ...any) unsureNote {
+	t := i18n.Textf(format, args...)
+	return unsureNote{Note: t.String(), NoteText: t}
+}
 func encode(result any) (json.RawMessage, error) {
 	if result == nil {
 		return nil, nil
 	}
 	b, err := json.Marshal(result)
 	if err != nil {
-		return nil, i18n.Errorf("write result: %w", err)
+		return nil, i18n.Errorf("encode result: %w", err)
 	}
 	return b, nil
 }
 
-// member finds a configured member. One that Salvor starts and that names no
-// log gets one below the host's state folder.
+// member returns a configured member. If Salvor starts its process and no log file is configured, it
+// gets one in the host's state directory.
 func (env Env) member(name string) (cluster.Member, error) {
 	m, ok := env.Config.Member(name)
 	if !ok {
@@ -177,11 +184,11 @@ func (env Env) member(name string) (cluster.Member, error) {
 	return m, nil
 }
 
-// here finds a configured member of this host.
-func (env Env) here(name string) (cluster.Member, error) {
+// localMember returns a configured member, or an error if it is on another host.
+func (env Env) localMember(name string) (cluster.Member, error) {
 	m, err := env.member(name)
 	if err == nil && m.Host != env.Host {
-		return m, i18n.Errorf("member %s lives on host %s, this is %s", name, m.Host, env.Host)
+		return m, i18n.Errorf("member %s is on host %s, not on %s", name, m.Host, env.Host)
 	}
 	return m, err
 }

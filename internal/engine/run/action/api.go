@@ -13,52 +13,49 @@ import (
 )
 
 const (
-	// apiLimit is how long an API server may take until it is ready: it reads
-	// all of its caches from etcd.
-	apiLimit = 120 * time.Second
-	apiLook  = 200 * time.Millisecond
+	// apiTimeout is how long an API server may take to fill its caches from etcd and become ready.
+	apiTimeout    = 120 * time.Second
+	retryInterval = 200 * time.Millisecond
 )
 
-// api opens this machine's own API server.
+// api returns a client for this host's own API server.
 func (env Env) api() (*kube.Client, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
 	if n.API == "" || n.Kubeconfig == "" {
-		return nil, i18n.Errorf("salvor.yaml names no API server of host %s, or no kubeconfig for it", env.Host)
+		return nil, i18n.Errorf("salvor.yaml has no API server or no kubeconfig for host %s", env.Host)
 	}
 	return kube.Open(n.Kubeconfig, n.API)
 }
 
-// askAPI tries something with it until that succeeds; once, where the limit is 0.
-func (env Env) askAPI(ctx context.Context, limit time.Duration, try func(context.Context, *kube.Client) error) error {
+// retryAPI retries a call to this host's API server until it succeeds. If limit is 0, it tries once.
+func (env Env) retryAPI(ctx context.Context, limit time.Duration, try func(context.Context, *kube.Client) error) error {
 	c, err := env.api()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	return until(ctx, limit, func(ctx context.Context) error { return try(ctx, c) })
+	return retry(ctx, limit, func(ctx context.Context) error { return try(ctx, c) })
 }
 
-// APIServed is the result of AwaitAPI.
+// APIReady is the result of AwaitAPI.
 type APIServed struct {
 	URL string `json:"url"`
-	// Written is when the API took a write; zero when none was tried.
+	// Written is when the API server accepted the test write. It is absent if there was none.
 	Written time.Time `json:"written,omitzero"`
-	// Note says why a ready API server took no write.
+	// Note explains why a ready API server rejected the test write.
 	Note string `json:"note,omitempty"`
 }
 
-// KindAwaitAPI names AwaitAPI.
+// KindAwaitAPI is the Kind of AwaitAPI.
 const KindAwaitAPI Kind = "await-api"
 
-// AwaitAPI waits until the API server of the step's host says that it is
-// ready.
+// AwaitAPI waits until the API server on the step's host is ready.
 type AwaitAPI struct {
-	// Canary, when set, is the case whose name a small ConfigMap in kube-system
-	// carries that is written through this API server, read back and removed
-	// again: the proof that the API accepts writes.
+	// Canary, if set, requests a test write: a small ConfigMap in kube-system is created, read back
+	// and deleted through this API server. The value is the case name, used in the ConfigMap's name.
 	Canary string `json:"canary,omitempty"`
 }
 
@@ -81,16 +78,15 @@ func (a AwaitAPI) Text() i18n.Text {
 	return i18n.New("action.await-api")
 }
 
-// with the first API server that is left a write is proven, in place of the one that
-// was to take it.
-func (a AwaitAPI) with(host string, l Left) (Action, string) {
+// adapt moves the test write to the first remaining API server, in case the planned one has failed.
+func (a AwaitAPI) adapt(host string, l Left) (Action, string) {
 	if host == l.First {
 		a.Canary = l.Case
 	}
 	return a, host
 }
 
-// done: what it waits for is true only at the time.
+// done always returns No, because an earlier result says nothing about the present.
 func (AwaitAPI) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -104,7 +100,7 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	defer c.Close()
 	out := APIServed{URL: n.API}
-	err = until(ctx, apiLimit, func(ctx context.Context) error {
+	err = retry(ctx, apiTimeout, func(ctx context.Context) error {
 		if err := c.Ready(ctx); err != nil {
 			return err
 		}
@@ -123,16 +119,14 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, i18n.Errorf("await API server %s: %w", n.API, err)
+		return nil, i18n.Errorf("wait for API server %s: %w", n.API, err)
 	}
 	return out, nil
 }
 
-// refusedByPolicy tells the answers of an API server that works and does not
-// want this write: who asks, what may be written and which webhooks are asked
-// is the cluster's business, and a webhook's pods may be waiting for the
-// controller manager that is let go only after this. That etcd takes writes was
-// proven before.
+// refusedByPolicy reports whether err comes from a working API server that rejects the write through
+// authentication, authorization or admission. That is not a failure of the recovery: etcd has already
+// accepted a write, and a webhook's pods may be waiting for the controller manager, which starts later.
 func refusedByPolicy(err error) bool {
 	var status *kube.StatusError
 	if !errors.As(err, &status) {
@@ -147,24 +141,23 @@ func refusedByPolicy(err error) bool {
 	return false
 }
 
-// tryLimit is how long one try may take; a webhook that hangs takes 10 s by
-// default (admissionregistration.k8s.io/v1, timeoutSeconds).
-const tryLimit = 15 * time.Second
+// attemptTimeout limits a single attempt. It exceeds the 10s that a hanging webhook takes by default
+// (admissionregistration.k8s.io/v1, timeoutSeconds).
+const attemptTimeout = 15 * time.Second
 
-// until tries again until there is no error any more, or until the limit; then
-// the last error is told.
-func until(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+// retry calls try until it succeeds or limit has passed, and then returns the last error.
+func retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
 	for end := time.Now().Add(limit); ; {
-		one, cancel := context.WithTimeout(ctx, tryLimit)
+		one, cancel := context.WithTimeout(ctx, attemptTimeout)
 		err := try(one)
 		cancel()
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
 		if time.Now().After(end) {
-			return i18n.Errorf("not after %s: %w", limit, err)
+			return i18n.Errorf("timed out after %s: %w", limit, err)
 		}
-		if serr := sleep(ctx, apiLook); serr != nil {
+		if serr := sleep(ctx, retryInterval); serr != nil {
 			return err
 		}
 	}

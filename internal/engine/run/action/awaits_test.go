@@ -50,7 +50,7 @@ func TestAnAPIServerNeedsItsAddressAndAKubeconfig(t *testing.T) {
 func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
 	for limit, want := range map[time.Duration]int{time.Hour: 2, -time.Second: 1} {
 		tries := 0
-		err := until(t.Context(), limit, func(context.Context) error {
+		err := retry(t.Context(), limit, func(context.Context) error {
 			if tries++; tries > 2 {
 				t.Fatal("it goes on after a success")
 			} else if tries == 1 {
@@ -67,7 +67,7 @@ func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
 func TestWhatIsWrongWithEndpointsAndPods(t *testing.T) {
 	one := []string{"a"}
 	for _, e := range []JudgedEndpoints{{Addresses: one}, {Missing: one}, {Stale: one}} {
-		if err := e.wrong(); (err == nil) != (e.Addresses != nil) {
+		if err := e.err(); (err == nil) != (e.Addresses != nil) {
 			t.Errorf("%+v: %v", e, err)
 		}
 	}

@@ -18,28 +18,26 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// balancerLimit is how long a load balancer may take to count all API servers
-// as alive.
-const balancerLimit = 60 * time.Second
+// balancerTimeout is how long a load balancer may take to mark all API servers as healthy.
+const balancerTimeout = 60 * time.Second
 
-// Balanced is the result of AwaitBalancer.
+// BalancerStatus is the result of AwaitBalancer.
 type Balanced struct {
-	// Seen counts the API servers that connections to the load balancer led to.
+	// Seen is the number of API servers that were reached through the load balancer.
 	Seen int `json:"seen"`
 	Of   int `json:"of"`
-	// EndsTLS tells that the load balancer shows a certificate of its own, so
-	// that nobody can tell which API server is behind it.
+	// EndsTLS is true if the load balancer terminates TLS, so the API server behind it cannot be
+	// identified.
 	EndsTLS bool   `json:"endsTLS,omitempty"`
 	Note    string `json:"note,omitempty"`
 }
 
-// KindAwaitBalancer names AwaitBalancer.
+// KindAwaitBalancer is the Kind of AwaitBalancer.
 const KindAwaitBalancer Kind = "await-balancer"
 
-// AwaitBalancer waits, from the step's host, until the load balancer answers
-// and has led to every one of these API servers, which it is told by the
-// certificates that they serve. Of one that ends TLS itself only the answer is
-// wanted.
+// AwaitBalancer waits, on the step's host, until the load balancer responds and has routed to each of
+// the API servers, which are identified by their certificates. A load balancer that terminates TLS only
+// has to respond.
 type AwaitBalancer struct {
 	URL        string   `json:"url"`
 	APIServers []string `json:"apiServers"`
@@ -59,26 +57,26 @@ func (a AwaitBalancer) Text() i18n.Text {
 	return i18n.New("action.await-balancer", a.URL, len(a.APIServers))
 }
 
-func (a AwaitBalancer) with(host string, l Left) (Action, string) {
+func (a AwaitBalancer) adapt(host string, l Left) (Action, string) {
 	a.APIServers, host = l.urls(host)
 	return a, host
 }
 
-// done: what it waits for is true only at the time.
+// done always returns No, because an earlier result says nothing about the present.
 func (AwaitBalancer) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitBalancer) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	out, err := env.balance(ctx, a, balancerLimit)
+	out, err := env.checkBalancer(ctx, a, balancerTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return out, nil
 }
 
-// balance opens connections until every API server was met. One that sends this
-// machine always to the same one cannot be tested so, nor one that ends TLS
-// itself: that is said, and is no failure while the API answers through it.
-func (env Env) balance(ctx context.Context, a AwaitBalancer, limit time.Duration) (Balanced, error) {
+// checkBalancer opens connections until it has reached every API server. That is impossible if the
+// load balancer uses source affinity or terminates TLS. The result then has a note, and the check
+// passes as long as the API responds through the load balancer.
+func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Duration) (Balanced, error) {
 	n, err := env.node()
 	if err != nil {
 		return Balanced{}, err
@@ -90,19 +88,19 @@ func (env Env) balance(ctx context.Context, a AwaitBalancer, limit time.Duration
 	defer c.Close()
 	want, seen := map[string]bool{}, map[string]bool{}
 	var out Balanced
-	err = until(ctx, limit, func(ctx context.Context) error {
+	err = retry(ctx, limit, func(ctx context.Context) error {
 		for _, u := range a.APIServers {
-			// One that does not answer is its own matter.
-			if digest, err := shown(ctx, u); err == nil {
+			// An API server that does not respond is reported by other checks.
+			if digest, err := certificateDigest(ctx, u); err == nil {
 				want[digest] = true
 			}
 		}
 		if strings.HasPrefix(a.URL, "http://") {
 			out.EndsTLS, out.Of = true, len(want)
-			return anonymous(ctx, a.URL)
+			return checkReadyAnonymously(ctx, a.URL)
 		}
 		for range 2 * len(a.APIServers) {
-			digest, err := shown(ctx, a.URL)
+			digest, err := certificateDigest(ctx, a.URL)
 			switch {
 			case err != nil:
 				return err
@@ -113,24 +111,24 @@ func (env Env) balance(ctx context.Context, a AwaitBalancer, limit time.Duration
 			}
 		}
 		if out.Seen, out.Of = len(seen), len(want); out.Seen < out.Of && !out.EndsTLS {
-			return i18n.Errorf("it has led to %d of %d API servers", out.Seen, out.Of)
+			return i18n.Errorf("reached only %d of %d API servers", out.Seen, out.Of)
 		}
-		return through(ctx, c, a.URL)
+		return checkReadyVia(ctx, c, a.URL)
 	})
 	switch {
-	case err != nil && len(seen) > 0 && through(ctx, c, a.URL) == nil:
-		out.Note = "it answers, and leads this machine always to the same API servers"
+	case err != nil && len(seen) > 0 && checkReadyVia(ctx, c, a.URL) == nil:
+		out.Note = "the load balancer responds, but always routes this host to the same API servers"
 	case err != nil:
-		return out, i18n.Errorf("await load balancer %s: %w", a.URL, err)
+		return out, i18n.Errorf("wait for load balancer %s: %w", a.URL, err)
 	case out.EndsTLS:
-		out.Note = "it answers with a certificate that is none of the API servers': which of them it leads to cannot be told"
+		out.Note = "the load balancer terminates TLS, so the API servers behind it cannot be identified"
 	}
 	return out, nil
 }
 
-// through asks whether the API is ready behind a load balancer. One whose
-// certificate is of another authority is asked without credentials.
-func through(ctx context.Context, c *kube.Client, address string) error {
+// checkReadyVia checks that the API is ready behind a load balancer. If the load balancer's certificate
+// cannot be verified, the check is repeated without credentials.
+func checkReadyVia(ctx context.Context, c *kube.Client, address string) error {
 	err := c.Ready(ctx)
 	var authority x509.UnknownAuthorityError
 	var name x509.HostnameError
@@ -138,23 +136,22 @@ func through(ctx context.Context, c *kube.Client, address string) error {
 	var status *kube.StatusError
 	switch {
 	case errors.As(err, &authority), errors.As(err, &name), errors.As(err, &invalid):
-		return anonymous(ctx, address)
+		return checkReadyAnonymously(ctx, address)
 	case errors.As(err, &status) && (status.Code == http.StatusUnauthorized || status.Code == http.StatusForbidden):
-		return nil // the client's certificate ends where TLS does
+		return nil // the client certificate does not get past TLS termination
 	}
 	return err
 }
 
-// anonymous asks for readiness without credentials and without belief in the
-// certificate: an answer is all that is wanted. API servers give one to
-// everybody unless told not to, and refuse by 401 or 403 then.
-func anonymous(ctx context.Context, address string) error {
+// checkReadyAnonymously requests /readyz without credentials and without verifying the certificate.
+// API servers allow that by default, and otherwise return 401 or 403, which also counts as a response.
+func checkReadyAnonymously(ctx context.Context, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)
 	if err != nil {
 		return err
 	}
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}} //nolint:gosec // nothing secret is sent, nothing is believed
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}} //nolint:gosec // no secrets are sent, and the response is not trusted
 	res, err := client.Do(req)
 	if err != nil {
 		return err
@@ -166,18 +163,18 @@ func anonymous(ctx context.Context, address string) error {
 	case http.StatusOK, http.StatusUnauthorized, http.StatusForbidden:
 		return nil
 	}
-	return &kube.StatusError{Code: res.StatusCode, Message: "the load balancer answers /readyz with " + res.Status}
+	return &kube.StatusError{Code: res.StatusCode, Message: "GET /readyz: " + res.Status}
 }
 
-// shown gives the digest of the certificate that an address serves. Nothing is
-// sent, so nothing is verified.
-func shown(ctx context.Context, raw string) (string, error) {
+// certificateDigest returns the digest of the certificate that an address serves. No data is sent, so
+// the certificate is not verified.
+func certificateDigest(ctx context.Context, raw string) (string, error) {
 	e, err := endpoint.Parse(raw)
 	if err != nil {
 		return "", err
 	}
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 3 * time.Second},
-		Config: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12, ServerName: e.Host}} //nolint:gosec // only looks
+		Config: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12, ServerName: e.Host}} //nolint:gosec // only reads the certificate
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	conn, err := dialer.DialContext(ctx, e.Network, e.Address)
@@ -187,7 +184,7 @@ func shown(ctx context.Context, raw string) (string, error) {
 	defer conn.Close()
 	t, ok := conn.(*tls.Conn)
 	if !ok || len(t.ConnectionState().PeerCertificates) == 0 {
-		return "", i18n.Errorf("it shows no certificate")
+		return "", i18n.Errorf("the server presented no certificate")
 	}
 	sum := sha256.Sum256(t.ConnectionState().PeerCertificates[0].Raw)
 	return hex.EncodeToString(sum[:]), nil

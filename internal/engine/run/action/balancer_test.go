@@ -78,17 +78,17 @@ func (r realAPI) aBalancerLeadsToAll() {
 		"it ends TLS":        {AwaitBalancer{second, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
 		"it has no TLS":      {AwaitBalancer{plain, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
 	} {
-		got, err := r.env.balance(r.Context(), x.a, -time.Second)
+		got, err := r.env.checkBalancer(r.Context(), x.a, -time.Second)
 		r.must(err)
 		r.same(name, got, x.want)
 	}
 	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), Balanced{Seen: 1, Of: 1})
 	r.waitsFor(AwaitBalancer{dead, []string{api}}, "connection refused")
-	if got, err := r.env.balance(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
+	if got, err := r.env.checkBalancer(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
 		r.Errorf("one that has led to no API server, and answers afterwards: %+v", got)
 	}
 	for _, a := range []AwaitBalancer{{empty, []string{api}}, {r.relay(empty), []string{empty}}} {
-		if got, err := r.env.balance(r.Context(), a, -time.Second); err == nil || !strings.Contains(err.Error(), "503") {
+		if got, err := r.env.checkBalancer(r.Context(), a, -time.Second); err == nil || !strings.Contains(err.Error(), "503") {
 			r.Errorf("with nothing that is ready behind it: %+v, %v", got, err)
 		}
 	}
@@ -107,7 +107,7 @@ clusters: [{name: c, cluster: {server: %q, certificate-authority-data: %s}}]
 users: [{name: u, user: {token: none}}]
 `, s.URL, authority)), "")
 		m.must(err)
-		trusted, untrusted := through(t.Context(), c, s.URL), anonymous(t.Context(), s.URL)
+		trusted, untrusted := checkReadyVia(t.Context(), c, s.URL), checkReadyAnonymously(t.Context(), s.URL)
 		if c.Close(); (trusted == nil) != want || (untrusted == nil) != want {
 			t.Errorf("status %d: %v, and without credentials %v; want it to be enough: %v", status, trusted, untrusted, want)
 		}

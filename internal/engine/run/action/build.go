@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -23,18 +22,17 @@ type Built struct {
 	Dir       string     `json:"dir"`
 	ClusterID cluster.ID `json:"clusterID"`
 	MemberID  cluster.ID `json:"memberID"`
-	// Revision is the newest revision after the bump; 0 when it was not read.
+	// Revision is the latest revision after the bump. It is absent if it could not be read.
 	Revision int64 `json:"revision,omitempty"`
 }
 
-// KindBuildMember names BuildMember.
+// KindBuildMember is the Kind of BuildMember.
 const KindBuildMember Kind = "build-member"
 
-// BuildMember writes a member's new data dir from an image, beside the old
-// one.
+// BuildMember builds a member's new data dir from an image, next to the old one.
 type BuildMember struct {
 	Member string `json:"member"`
-	// Image is the snapshot file, Dir the data dir that is written.
+	// Image is the snapshot file to read, and Dir is the data dir to write.
 	Image          string   `json:"image"`
 	Dir            string   `json:"dir"`
 	WALDir         string   `json:"walDir,omitempty"`
@@ -43,14 +41,14 @@ type BuildMember struct {
 	InitialCluster string   `json:"initialCluster"`
 	// Token is the cluster token.
 	Token string `json:"token"`
-	// Bump is by how many revisions the new data is ahead of the image.
+	// Bump is the number added to the image's revision.
 	Bump int64 `json:"bump"`
-	// Like is the folder whose owner and mode the new one takes.
+	// Like is the directory whose owner and mode the new data dir gets.
 	Like string `json:"like,omitempty"`
-	// Target is the minor version of etcd to write for, as "3.5"; empty keeps
-	// the versions that the image names.
+	// Target is the etcd minor version to write the data for, such as "3.5". If it is absent, the
+	// versions recorded in the image are kept.
 	Target string `json:"target,omitempty"`
-	// Edits are made on top of the image, each as a revision of its own.
+	// Edits are applied on top of the image, one revision each.
 	Edits []edit.Edit `json:"edits,omitempty"`
 }
 
@@ -66,11 +64,11 @@ func (BuildMember) Traits() Traits { return Traits{Reads: true, Spare: NeededFor
 // Text implements Action.
 func (a BuildMember) Text() i18n.Text { return i18n.New("action.build-member", a.Member, a.Dir) }
 
-// done: the identity that follows from the fresh token is found in the
-// built folder, or, once that has been put in place, in the member's own. A
-// folder that holds something else is for a person.
+// done looks for the cluster and member IDs that the new token produces: in the built directory or,
+// once that has been renamed into place, in the member's data dir. If the built directory holds
+// anything else, the state is Unsure.
 func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -91,25 +89,26 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 			}
 			if d.ClusterID.OK && d.ClusterID.Value == want.ClusterID && d.MemberID.Value == want.MemberID && d.DB.OK {
 				want.Dir, want.Revision = dir, d.DB.Value.Revision
-				if i > 0 || len(a.Edits) > 0 { // it may have grown since
+				if i > 0 || len(a.Edits) > 0 { // the db's revision may be higher by now
 					want.Revision = builtRevision(want, a)
 				}
-				if i == 0 && !owned(ctx, m, a) {
+				if i == 0 && !hasOwner(ctx, m, a) {
 					return No, nil, nil
 				}
 				return Yes, want, nil
 			}
-			foreign = foreign || i == 0 && (d.State == cluster.DirData || d.State == cluster.DirForeign)
+			hasData := d.State == cluster.DirData || d.State == cluster.DirForeign
+			foreign = foreign || i == 0 && hasData
 		}
 	}
 	if foreign {
-		return Unsure, note{fmt.Sprintf("%s exists and is not what was to be built: look what it is and move it away", a.Dir)}, nil
+		return Unsure, unsuref("%s already exists with unexpected contents; inspect it and move it away", a.Dir), nil
 	}
 	return No, nil, nil
 }
 
-// builtRevision reads the revision that a member was built with from the note
-// that datadir.BuildMember leaves beside; 0 when there is none.
+// builtRevision returns the revision that a member was built with, from the file that
+// datadir.BuildMember writes next to the data dir. It returns 0 if there is no such file.
 func builtRevision(want Built, a BuildMember) int64 {
 	raw, err := os.ReadFile(filepath.Clean(a.Dir) + ".salvor.json")
 	var b datadir.Built
@@ -119,10 +118,10 @@ func builtRevision(want Built, a BuildMember) int64 {
 	return b.Revision
 }
 
-// do writes beside and renames; datadir.BuildMember finishes or repeats what
-// was interrupted. Owner and mode are set last, and buildDone looks at them.
+// do relies on datadir.BuildMember to finish or repeat an interrupted build. Owner and mode are set
+// last, so done checks the owner too.
 func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil {
 		return nil, err
 	}
@@ -138,21 +137,21 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	if err != nil {
 		return nil, err
 	}
-	if err := own(ctx, m, a); err != nil {
+	if err := setOwner(ctx, m, a); err != nil {
 		return nil, i18n.Errorf("build %s: %w", a.Dir, err)
 	}
 	return Built{Dir: b.Dir, ClusterID: b.ClusterID, MemberID: b.MemberID, Revision: b.Revision}, nil
 }
 
-// owner is who a member's files belong to.
+// owner is the ownership of a member's files.
 type owner struct {
 	uid, gid int
-	mode     fs.FileMode // 0 leaves it
-	label    []byte      // the SELinux context; nil leaves it
+	mode     fs.FileMode // 0 leaves the mode unchanged
+	label    []byte      // the SELinux context; nil leaves it unchanged
 }
 
-// ownerOf takes owner, mode and SELinux context from the member's own folder or, where that is
-// lost, the owner from its systemd unit. Only root can give files away.
+// ownerOf returns the owner, mode and SELinux context of the member's existing directory. If that is
+// lost, it returns the user that the member runs as.
 func ownerOf(ctx context.Context, m cluster.Member, a BuildMember) (owner, bool) {
 	for _, path := range []string{a.Like, filepath.Join(m.DataDir, "member"), m.WALDir} {
 		if path == "" {
@@ -170,21 +169,23 @@ func ownerOf(ctx context.Context, m cluster.Member, a BuildMember) (owner, bool)
 	return owner{uid: uid, gid: gid}, ok
 }
 
-// built lists the folders that a build made.
-func built(a BuildMember) []string {
+// builtDirs returns the directories that a build creates.
+func builtDirs(a BuildMember) []string {
 	if a.WALDir != "" {
 		return []string{a.Dir, a.WALDir}
 	}
 	return []string{a.Dir}
 }
 
-func owned(ctx context.Context, m cluster.Member, a BuildMember) bool {
+// hasOwner reports whether the built files have the right owner and SELinux context. It is always true
+// without root, which alone can change them.
+func hasOwner(ctx context.Context, m cluster.Member, a BuildMember) bool {
 	o, ok := ownerOf(ctx, m, a)
 	if !ok || os.Geteuid() != 0 {
 		return true
 	}
 	same := true
-	for _, dir := range built(a) {
+	for _, dir := range builtDirs(a) {
 		err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 			if err != nil {
 				return err
@@ -202,12 +203,12 @@ func owned(ctx context.Context, m cluster.Member, a BuildMember) bool {
 	return same
 }
 
-func own(ctx context.Context, m cluster.Member, a BuildMember) error {
+func setOwner(ctx context.Context, m cluster.Member, a BuildMember) error {
 	o, ok := ownerOf(ctx, m, a)
 	if !ok {
 		return nil
 	}
-	for _, dir := range built(a) {
+	for _, dir := range builtDirs(a) {
 		if os.Geteuid() == 0 {
 			if err := chown(dir, o); err != nil {
 				return err
@@ -227,7 +228,7 @@ func chown(dir string, o owner) error {
 		return errors.Join(err, os.Lchown(path, o.uid, o.gid), setLabel(path, o.label))
 	})
 	if err != nil {
-		return i18n.Errorf("give %s to its owner: %w", dir, err)
+		return i18n.Errorf("set the owner of %s: %w", dir, err)
 	}
 	return nil
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/canary"
 )
 
-// KindStartCanary names StartCanary.
+// KindStartCanary is the Kind of StartCanary.
 const KindStartCanary Kind = "start-canary"
 
-// StartCanary makes a Deployment for each of some nodes in kube-system, a Service, and an
-// Ingress where the cluster has a controller.
+// StartCanary creates the canary in kube-system: a Deployment for each of the nodes, a Service and, if
+// the cluster has an ingress controller, an Ingress.
 type StartCanary struct {
 	Name string `json:"name"`
-	// Programs are where Salvor's own will lie, by node.
+	// Programs maps each node name to the path at which the Salvor binary will be placed.
 	Programs map[string]string `json:"programs"`
 }
 
@@ -45,15 +45,15 @@ func (a StartCanary) Text() i18n.Text {
 
 func (a StartCanary) undo() []Action { return []Action{EndCanary{a.Name}} }
 
-func (a StartCanary) with(host string, l Left) (Action, string) {
+func (a StartCanary) adapt(host string, l Left) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
 
 func (StartCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-// noteRefused on the canary's Service says why the cluster admits no such pod.
-const noteRefused = canary.Label + "/refused"
+// rejectedAnnotation on the canary's Service records why the cluster does not admit the canary pod.
+const rejectedAnnotation = canary.Label + "/refused"
 
 func (a StartCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	runtime, err := env.runtime(ctx)
@@ -65,22 +65,22 @@ func (a StartCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, env.askAPI(ctx, editLimit, func(ctx context.Context, c *kube.Client) error { return a.make(ctx, c, image) })
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) error { return a.create(ctx, c, image) })
 }
 
-func (a StartCanary) make(ctx context.Context, c *kube.Client, image string) error {
+func (a StartCanary) create(ctx context.Context, c *kube.Client, image string) error {
 	var made Edited
 	way := canary.Way{Name: a.Name}
 	service, pod := way.AddService(), way.AddPod("any", cluster.DefaultStateDir, image)
 	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, kube.Written{Manager: "salvor", Dry: true})
-	if refusedByPolicy(err) && !kube.Answered(err, http.StatusInternalServerError) { // a dead webhook is a fault
-		edit.Edit{Fields: []edit.Field{edit.Force(err.Error(), "metadata", "annotations", noteRefused)}}.Apply(service.Body)
-		return made.make(ctx, c, service)
+	if refusedByPolicy(err) && !kube.Answered(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
+		edit.Edit{Fields: []edit.Field{edit.Force(err.Error(), "metadata", "annotations", rejectedAnnotation)}}.Apply(service.Body)
+		return made.apply(ctx, c, service)
 	}
 	if err != nil {
 		return err
 	}
-	if err := made.make(ctx, c, service); err != nil {
+	if err := made.apply(ctx, c, service); err != nil {
 		return err
 	}
 	services, err := c.List(ctx, "/api/v1/services")
@@ -93,15 +93,15 @@ func (a StartCanary) make(ctx context.Context, c *kube.Client, image string) err
 		all = append(all, way.AddDeployment(i, way.AddPod(name, a.Programs[name], image)))
 	}
 	for _, e := range all {
-		err = errors.Join(err, made.make(ctx, c, e))
+		err = errors.Join(err, made.apply(ctx, c, e))
 	}
 	return err
 }
 
-// KindEndCanary names EndCanary.
+// KindEndCanary is the Kind of EndCanary.
 const KindEndCanary Kind = "end-canary"
 
-// EndCanary deletes all objects of a canary, each by itself: garbage collection may be held.
+// EndCanary deletes each object of a canary directly, because garbage collection may be suspended.
 type EndCanary struct {
 	Name string `json:"name"`
 }
@@ -120,7 +120,7 @@ func (a EndCanary) Traits() Traits {
 // Text implements Action.
 func (a EndCanary) Text() i18n.Text { return i18n.New("action.end-canary", a.Name) }
 
-func (a EndCanary) with(host string, l Left) (Action, string) {
+func (a EndCanary) adapt(host string, l Left) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
@@ -128,14 +128,14 @@ func (a EndCanary) with(host string, l Left) (Action, string) {
 func (EndCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a EndCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.askAPI(ctx, editLimit, func(ctx context.Context, c *kube.Client) (left error) {
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) (left error) {
 		for _, r := range canary.Resources() {
 			all, err := c.Metadata(ctx, r.Collection()+"?labelSelector="+url.QueryEscape(canary.Label+"="+a.Name))
 			left = errors.Join(left, err)
 			for _, o := range all {
 				r.Name = edit.Text(o, "metadata", "name")
 				_, err := c.Do(ctx, http.MethodDelete, r.Path()+"?propagationPolicy=Background&gracePeriodSeconds=0", nil, nil)
-				left = errors.Join(left, cmp.Or(err, i18n.Errorf("%s is still there", r)))
+				left = errors.Join(left, cmp.Or(err, i18n.Errorf("%s still exists", r)))
 			}
 		}
 		return left

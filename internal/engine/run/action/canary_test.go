@@ -153,7 +153,7 @@ func (r realAPI) aStuckLayerIsRestartedOnce() {
 	way := canary.Way{Name: r.name, Ingress: r.leg(func() bool { return asked.Add(1) > 18 }), IngressNamespace: "edge"} // in the fourth walk
 	runtime := r.runtime(sandbox{name: "edge/ingress-nginx"}, sandbox{name: "shop/ingress-nginx"}, sandbox{name: "edge/web"})
 	a := r.runningCanary("127.0.0.3", way)
-	a.Turn = -int(stuckLimit / turnGap)
+	a.Turn = -int(layerTimeout / restartStagger)
 	want := []string{"edge/ingress-nginx"}
 	r.same("result", r.do(a), CanaryWalked{Way: way, Restarted: want})
 	r.same("restarted", runtime.stopped(), want)
@@ -170,9 +170,9 @@ func (r realAPI) aLayerThatFailsNowAndThenIsRestarted() {
 	runtime.onStop = func() { mended.Store(true) }
 	runtime.mu.Unlock()
 	a, begin := r.runningCanary("127.0.0.4", way), time.Now()
-	a.Turn = 1 - int(stuckLimit/turnGap)
+	a.Turn = 1 - int(layerTimeout/restartStagger)
 	r.same("result", r.do(a), CanaryWalked{Way: way, Restarted: []string{"kube-system/coredns-x"}})
-	if took := time.Since(begin); took < turnGap {
+	if took := time.Since(begin); took < restartStagger {
 		r.Errorf("it was restarted after %s, before its turn", took)
 	}
 }
@@ -198,13 +198,13 @@ func TestWhichLayerIsSuspectedWhen(t *testing.T) {
 		long   time.Duration
 		want   kube.Layer
 	}{
-		{kube.LayerProxy, stuckLimit - 1, ""}, {kube.LayerProxy, stuckLimit, kube.LayerProxy},
-		{kube.LayerProxy, 2 * stuckLimit, kube.LayerProxy}, {kube.LayerProxy, 2*stuckLimit + 1, kube.LayerNetwork},
-		{kube.LayerNetwork, stuckLimit, kube.LayerNetwork},
-		{kube.LayerDNS, stuckLimit + turn*turnGap - 1, ""}, {kube.LayerDNS, stuckLimit + turn*turnGap, kube.LayerDNS}, {kube.LayerDNS, time.Hour, kube.LayerDNS},
-		{kube.LayerIngress, stuckLimit + turn*turnGap - 1, ""}, {kube.LayerIngress, stuckLimit + turn*turnGap, kube.LayerIngress},
+		{kube.LayerProxy, layerTimeout - 1, ""}, {kube.LayerProxy, layerTimeout, kube.LayerProxy},
+		{kube.LayerProxy, 2 * layerTimeout, kube.LayerProxy}, {kube.LayerProxy, 2*layerTimeout + 1, kube.LayerNetwork},
+		{kube.LayerNetwork, layerTimeout, kube.LayerNetwork},
+		{kube.LayerDNS, layerTimeout + turn*restartStagger - 1, ""}, {kube.LayerDNS, layerTimeout + turn*restartStagger, kube.LayerDNS}, {kube.LayerDNS, time.Hour, kube.LayerDNS},
+		{kube.LayerIngress, layerTimeout + turn*restartStagger - 1, ""}, {kube.LayerIngress, layerTimeout + turn*restartStagger, kube.LayerIngress},
 	} {
-		if got := (WalkCanary{Turn: turn}).suspect(x.broken, x.long); got != x.want {
+		if got := (WalkCanary{Turn: turn}).layerToRestart(x.broken, x.long); got != x.want {
 			t.Errorf("%s broken for %s: got %q, want %q", x.broken, x.long, got, x.want)
 		}
 	}
@@ -230,14 +230,14 @@ func (r realAPI) theProgramIsPlaced() {
 	r.must(err)
 	for _, dir := range []string{r.TempDir(), "/run"} {
 		path := filepath.Join(dir, "bin", "salvor")
-		r.must(placeProgram(path))
+		r.must(placeBinary(path))
 		r.shell("test -x " + path + "; cmp " + own + " " + path)
 		first, err := os.Stat(path)
-		r.must(errors.Join(err, placeProgram(path)))
+		r.must(errors.Join(err, placeBinary(path)))
 		if next, err := os.Stat(path); err != nil || !os.SameFile(first, next) {
 			r.Errorf("%s was replaced under its pod: %v", path, err)
 		}
-		if placeProgram(filepath.Join(path, "below")) == nil {
+		if placeBinary(filepath.Join(path, "below")) == nil {
 			r.Error("it was placed below a file")
 		}
 	}

@@ -26,17 +26,17 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/canary"
 )
 
-// KindWalkCanary names WalkCanary.
+// KindWalkCanary is the Kind of WalkCanary.
 const KindWalkCanary Kind = "walk-canary"
 
-// WalkCanary has the canary's pod on the step's host walk its way. Where it stays stuck, the
-// pods of that layer on this host are started anew, once, through the container runtime:
-// no object is deleted. So are pods that have lost their network.
+// WalkCanary tests each network layer from the canary pod on the step's host. If a layer stays broken,
+// its pods on this host are restarted once through the container runtime, without deleting any object.
+// Pods that have lost their network are restarted too.
 type WalkCanary struct {
 	Name string `json:"name"`
-	// Program is where Salvor's own is put for the pod meanwhile.
+	// Program is the path at which the Salvor binary is placed for the pod during the test.
 	Program string `json:"program"`
-	// Turn staggers the restarts of DNS and ingress, which serve all nodes.
+	// Turn staggers the restarts of DNS and ingress pods, which serve all nodes.
 	Turn int `json:"turn,omitempty"`
 }
 
@@ -44,8 +44,10 @@ type WalkCanary struct {
 type CanaryWalked struct {
 	canary.Way
 	Restarted []string `json:"restarted,omitempty"`
-	// Untried says why the canary could not be tried here.
+	// Untried explains why the canary could not run on this node.
 	Untried string `json:"untried,omitempty"`
+	// UntriedText is Untried as a translatable message.
+	UntriedText i18n.Text `json:"untriedText,omitzero"`
 }
 
 // Kind implements Action.
@@ -65,11 +67,11 @@ func (WalkCanary) Text() i18n.Text { return i18n.New("action.walk-canary") }
 func (WalkCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 const (
-	// stuckLimit is how long a layer may take by itself: a client that has lost its API
-	// server tries again after half a minute, and its predecessor may have been restarted.
-	stuckLimit = 35 * time.Second
-	turnGap    = 5 * time.Second
-	walkLimit  = 4 * time.Minute
+	// layerTimeout is how long a layer may take to recover on its own. A client that has lost its API
+	// server retries after 30s, and the layer before it may just have been restarted.
+	layerTimeout   = 35 * time.Second
+	restartStagger = 5 * time.Second
+	walkTimeout    = 4 * time.Minute
 )
 
 func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -83,29 +85,33 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	defer c.Close()
 	var out CanaryWalked
-	err = until(ctx, 10*time.Second, func(ctx context.Context) (err error) { out.Untried, err = a.untried(ctx, c, n); return err })
+	err = retry(ctx, 10*time.Second, func(ctx context.Context) (err error) {
+		out.UntriedText, err = a.skipReason(ctx, c, n)
+		out.Untried = out.UntriedText.String()
+		return err
+	})
 	if err != nil || out.Untried != "" {
 		return out, err
 	}
-	if err := placeProgram(a.Program); err != nil {
+	if err := placeBinary(a.Program); err != nil {
 		return nil, err
 	}
 	defer os.Remove(a.Program)
 	var reconnect sync.Once
 	stuck, restarted := map[kube.Layer]time.Time{}, map[kube.Layer]bool{}
-	err = until(ctx, walkLimit, func(try context.Context) error {
+	err = retry(ctx, walkTimeout, func(try context.Context) error {
 		w, err := a.walk(try, c, n)
-		if w.Name != "" { // this machine reaches a pod that is well
+		if w.Name != "" { // this host can reach a healthy pod
 			reconnect.Do(func() { out.Restarted = append(out.Restarted, env.reconnect(ctx, c, n)...) })
 		}
 		if out.Way = w.Way; err != nil || w.Broken == "" {
 			return err
 		}
-		if w.Partly && w.Broken == kube.LayerProxy { // this node's works: the fault lies with another
+		if w.Partly && w.Broken == kube.LayerProxy { // this node's proxy works, so the fault is on another node
 			delete(stuck, w.Broken)
 		}
 		stuck[w.Broken] = cmp.Or(stuck[w.Broken], time.Now())
-		if layer := a.suspect(w.Broken, time.Since(stuck[w.Broken])); layer != "" && !restarted[layer] {
+		if layer := a.layerToRestart(w.Broken, time.Since(stuck[w.Broken])); layer != "" && !restarted[layer] {
 			var pods []string
 			pods, err = env.restartLayer(ctx, layer, w.IngressNamespace)
 			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
@@ -115,64 +121,67 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return out, err
 }
 
-func (a WalkCanary) untried(ctx context.Context, c *kube.Client, n cluster.Node) (string, error) {
+// skipReason returns why the canary cannot run on this node, or the zero Text if it can.
+func (a WalkCanary) skipReason(ctx context.Context, c *kube.Client, n cluster.Node) (i18n.Text, error) {
 	var service edit.Object
 	if _, err := c.Do(ctx, http.MethodGet, canary.Way{Name: a.Name}.AddService().Object.Path(), nil, &service); err != nil {
-		return "", i18n.Errorf("the canary was not started: %w", err)
+		return i18n.Text{}, i18n.Errorf("the canary was not started: %w", err)
 	}
 	own, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
 	if edit.Text(own, "status", "conditions", "type=Ready", "status") != "True" {
-		return "the node is not Ready", err // which the check of nodes judges
+		return i18n.Textf("the node is not Ready"), err // the node check reports this
 	}
-	return edit.Text(service, "metadata", "annotations", noteRefused), nil
+	return i18n.Verbatim(edit.Text(service, "metadata", "annotations", rejectedAnnotation)), nil
 }
 
-// suspect is the layer to start anew when one has been broken for so long.
-func (a WalkCanary) suspect(broken kube.Layer, long time.Duration) kube.Layer {
+// layerToRestart returns the layer to restart once broken has failed for the given time, or "".
+func (a WalkCanary) layerToRestart(broken kube.Layer, brokenFor time.Duration) kube.Layer {
 	if broken == kube.LayerDNS || broken == kube.LayerIngress {
-		long -= time.Duration(a.Turn) * turnGap
+		brokenFor -= time.Duration(a.Turn) * restartStagger
 	}
 	switch {
-	case long < stuckLimit:
+	case brokenFor < layerTimeout:
 		return ""
-	case broken == kube.LayerProxy && long > 2*stuckLimit: // some networks do a proxy's work
+	case broken == kube.LayerProxy && brokenFor > 2*layerTimeout: // some network plugins replace kube-proxy
 		return kube.LayerNetwork
 	}
 	return broken
 }
 
-// walk asks this node's pod. An error is no layer's fault.
+// walk queries the canary pod on this node. An error is a failure that no layer is to blame for.
 func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (canary.Walked, error) {
 	pods, err := c.List(ctx, "/api/v1/pods?"+url.Values{"resourceVersion": {"0"}, "fieldSelector": {"spec.nodeName=" + n.NodeName()}, "labelSelector": {canary.Label + "=" + a.Name}}.Encode())
 	if len(pods) == 0 {
-		return canary.Walked{}, cmp.Or(err, i18n.Errorf("no pod of the canary's Deployment comes to this node: do the controller manager and the scheduler work?"))
+		return canary.Walked{}, cmp.Or(err, i18n.Errorf("no canary pod was scheduled on this node; check the controller manager and the scheduler"))
 	}
 	ip, state := edit.Text(pods[0], "status", "podIP"), edit.Get(pods[0], "status", "containerStatuses", "name=canary", "state")
 	switch {
 	case ip == "" && state != nil:
-		return canary.Walked{Broken: kube.LayerNetwork, Why: "its pod gets no address"}, nil
+		return canary.Walked{Broken: kube.LayerNetwork, Why: "the pod has no IP address"}, nil
 	case edit.Get(state, "running") == nil:
-		return canary.Walked{}, i18n.Errorf("the canary's pod does not run: %v", state)
+		return canary.Walked{}, i18n.Errorf("the canary pod is not running: %v", state)
 	}
 	return canary.Ask(ctx, net.JoinHostPort(ip, strconv.Itoa(canary.Port))), nil
 }
 
 func (env Env) restartLayer(ctx context.Context, layer kube.Layer, ingress string) ([]string, error) {
-	central := regexp.MustCompile("typha|central|master|operator|controller|apiserver|-db") // of a network: they serve all nodes
+	central := regexp.MustCompile("typha|central|master|operator|controller|apiserver|-db") // network pods that serve all nodes
 	return env.restartPods(ctx, func(p cri.Running) bool {
-		return (layer != kube.LayerNetwork || !central.MatchString(p.Name)) && kube.LayerOf(p.Namespace, p.Name) == layer && (layer != kube.LayerIngress || p.Namespace == ingress)
+		sharedByAllNodes := layer == kube.LayerNetwork && central.MatchString(p.Name)
+		otherIngress := layer == kube.LayerIngress && p.Namespace != ingress
+		return !sharedByAllNodes && kube.LayerOf(p.Namespace, p.Name) == layer && !otherIngress
 	})
 }
 
-// reconnect restarts the pods to which their own machine has no route, if a kubelet starts
-// them again. It does what it can: the canary and the verdict judge.
+// reconnect restarts the pods that their own host has no route to, if their restart policy is Always.
+// It is best effort, because the canary and the verdict check the result.
 func (env Env) reconnect(ctx context.Context, c *kube.Client, n cluster.Node) []string {
 	runtime, err := env.runtime(ctx)
 	if err != nil {
 		return nil
 	}
 	defer runtime.Close()
-	asking, cancel := context.WithTimeout(ctx, tryLimit)
+	asking, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	addresses, _ := runtime.Addresses(asking)
 	pods, _ := c.List(asking, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.restartPolicy=Always,spec.nodeName="+n.NodeName()))
@@ -193,7 +202,7 @@ func (env Env) reconnect(ctx context.Context, c *kube.Client, n cluster.Node) []
 	return names
 }
 
-// restartPods ends some of the API's pods on this host, which the kubelet starts again.
+// restartPods stops the matching pods on this host, except static pods, for the kubelet to restart.
 func (env Env) restartPods(ctx context.Context, which func(cri.Running) bool) (names []string, err error) {
 	c, err := env.runtime(ctx)
 	if err != nil {
@@ -209,7 +218,8 @@ func (env Env) restartPods(ctx context.Context, which func(cri.Running) bool) (n
 	return names, err
 }
 
-func placeProgram(path string) error {
+// placeBinary links or copies the running Salvor binary to path.
+func placeBinary(path string) error {
 	own, err := os.Executable()
 	if err = errors.Join(err, durable.MakeDir(filepath.Dir(path))); err != nil {
 		return err

@@ -20,21 +20,21 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// KindRenewCertificates names RenewCertificates.
+// KindRenewCertificates is the Kind of RenewCertificates.
 const KindRenewCertificates Kind = "renew-certificates"
 
-// RenewCertificates puts new certificates and keys into the files of the step's host, with
-// their owners and modes. The old files are copied aside first. Who uses them is restarted
-// by other steps.
+// RenewCertificates writes new certificates and keys on the step's host, and preserves the owners and
+// modes of the files. The old files are copied aside first. Other steps restart the components that
+// use them.
 type RenewCertificates struct {
 	Files []certs.Renewal `json:"files"`
-	// Made is the folder in which the new files are made; what is kept there afterwards
-	// says which they are, and holds no key.
+	// Made is the directory in which the new files are generated. Afterwards it holds only a list
+	// of them, and no keys.
 	Made string `json:"made"`
-	// Aside is the folder below which the old ones are kept, with their whole paths.
+	// Aside is the directory under which the old files are kept, with their full paths.
 	Aside string `json:"aside"`
-	// Issued is a folder with certificates that another machine has signed; empty where
-	// the CA's key is here. It goes when all are in their place.
+	// Issued is a directory with certificates that another host has signed. It is deleted once they
+	// are installed. It is absent if this host has the CA key.
 	Issued string `json:"issued,omitempty"`
 }
 
@@ -64,12 +64,12 @@ func (a RenewCertificates) Text() i18n.Text {
 	return i18n.New("action.renew-certificates", len(a.Files), a.Aside, strings.Join(names, ", "))
 }
 
-// undo brings the old files back, and keeps the new ones.
+// undo restores the old files, and keeps copies of the new ones.
 func (a RenewCertificates) undo() []Action {
 	return []Action{ReturnCertificates{Made: a.Made, Aside: a.Aside}}
 }
 
-// done: every file holds another certificate than it did, valid and with its key.
+// done checks that every file has a new, valid certificate with a matching key.
 func (a RenewCertificates) done(context.Context, Env) (State, any, error) {
 	all := true
 	for _, f := range a.Files {
@@ -82,29 +82,28 @@ func (a RenewCertificates) done(context.Context, Env) (State, any, error) {
 	if !all {
 		return No, nil, nil
 	}
-	return Yes, Renewed{Note: "every certificate is a new one"}, nil
+	return Yes, Renewed{Note: "all certificates are already renewed"}, nil
 }
 
-// list names the new files.
-func list(made string) string { return filepath.Join(made, "files.json") }
+// listPath returns the path of the file that lists the new files.
+func listPath(made string) string { return filepath.Join(made, "files.json") }
 
 func (a RenewCertificates) begun() bool {
-	is, err := exists(list(a.Made))
+	is, err := exists(listPath(a.Made))
 	return err == nil && is
 }
 
-// do makes all new files before it touches any that is there. When it is repeated it goes
-// on with the same ones.
+// do generates all new files before it replaces any. A repeated call continues with the same files.
 func (a RenewCertificates) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	if state, result, err := a.done(ctx, env); err != nil || state == Yes {
 		return result, err
 	}
 	if !a.begun() {
-		if err := a.make(progress); err != nil {
+		if err := a.generate(progress); err != nil {
 			return nil, err
 		}
 	}
-	files, err := entries(a.Made)
+	files, err := readList(a.Made)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +111,7 @@ func (a RenewCertificates) do(ctx context.Context, env Env, progress Progress) (
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range files { // on this machine keys lie only where they are used
+	for _, f := range files { // leave private keys only where they are used
 		if err := os.Remove(filepath.Join(a.Made, f.SHA256)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -123,13 +122,13 @@ func (a RenewCertificates) do(ctx context.Context, env Env, progress Progress) (
 	return Renewed{Files: out}, err
 }
 
-func (a RenewCertificates) make(progress Progress) error {
+func (a RenewCertificates) generate(progress Progress) error {
 	var files []bundle.File
 	for i, r := range a.Files {
 		if is, err := r.Done(time.Now()); err != nil {
 			return err
 		} else if is {
-			continue // somebody came first
+			continue // already renewed by something else
 		}
 		pair, err := a.pair(r)
 		if err != nil {
@@ -140,7 +139,7 @@ func (a RenewCertificates) make(progress Progress) error {
 			return err
 		}
 		for _, c := range contents {
-			f, err := like(c, r.Path)
+			f, err := withOwnerOfExisting(c, r.Path)
 			if err != nil {
 				return err
 			}
@@ -161,10 +160,10 @@ func (a RenewCertificates) make(progress Progress) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(list(a.Made), b, 0o600)
+	return durable.WriteFile(listPath(a.Made), b, 0o600)
 }
 
-// pair makes a new certificate, or takes the one that another machine has made.
+// pair issues a new certificate, or reads the one that another host has issued.
 func (a RenewCertificates) pair(r certs.Renewal) (pki.Pair, error) {
 	if a.Issued == "" || r.Own {
 		return r.Issue(time.Now())
@@ -176,9 +175,9 @@ func (a RenewCertificates) pair(r certs.Renewal) (pki.Pair, error) {
 	return certs.SplitPair(b)
 }
 
-// like gives a new content the owner and mode of the file in whose place it comes; a key
-// that was missing gets the owner of its certificate, and nobody else may read it.
-func like(c certs.File, certificate string) (bundle.File, error) {
+// withOwnerOfExisting returns the new file with the owner and mode of the one that it replaces. A key
+// that was missing gets the owner of its certificate, and mode 0600.
+func withOwnerOfExisting(c certs.File, certificate string) (bundle.File, error) {
 	f := bundle.File{Path: c.Path, Data: c.Data, Mode: 0o600}
 	info, err := os.Stat(c.Path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -195,24 +194,24 @@ func like(c certs.File, certificate string) (bundle.File, error) {
 	return f, nil
 }
 
-func entries(made string) ([]hostfiles.Entry, error) {
-	b, err := os.ReadFile(list(made))
+func readList(made string) ([]hostfiles.Entry, error) {
+	b, err := os.ReadFile(listPath(made))
 	if err != nil {
 		return nil, err
 	}
 	var all []hostfiles.Entry
 	if err := json.Unmarshal(b, &all); err != nil {
-		return nil, i18n.Errorf("read %s: %w", list(made), err)
+		return nil, i18n.Errorf("read %s: %w", listPath(made), err)
 	}
 	return all, nil
 }
 
-// KindReturnCertificates names ReturnCertificates.
+// KindReturnCertificates is the Kind of ReturnCertificates.
 const KindReturnCertificates Kind = "return-certificates"
 
 // ReturnCertificates undoes a renewal.
 type ReturnCertificates struct {
-	// Made and Aside are those of the renewal.
+	// Made and Aside are the directories of the renewal.
 	Made  string `json:"made"`
 	Aside string `json:"aside"`
 }
@@ -229,25 +228,25 @@ func (ReturnCertificates) Traits() Traits { return Traits{Spare: Dispensable} }
 // Text implements Action.
 func (a ReturnCertificates) Text() i18n.Text { return i18n.New("action.return-certificates", a.Aside) }
 
-// done: no new file is in its place, or none was ever made.
+// done checks that no new file is installed, or that none was ever generated.
 func (a ReturnCertificates) done(context.Context, Env) (State, any, error) {
-	files, err := entries(a.Made)
+	files, err := readList(a.Made)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Yes, note{"no new certificate was made"}, nil
+		return Yes, note{"no new certificate was generated"}, nil
 	case err != nil:
 		return Unsure, nil, err
 	case !hostfiles.TakenBack(files):
 		return No, nil, nil
 	}
-	return Yes, note{"the old certificates are in their places"}, nil
+	return Yes, note{"the old certificates are in place"}, nil
 }
 
 func (a ReturnCertificates) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if state, result, err := a.done(ctx, env); err != nil || state == Yes {
 		return result, err
 	}
-	files, err := entries(a.Made)
+	files, err := readList(a.Made)
 	if err != nil {
 		return nil, err
 	}

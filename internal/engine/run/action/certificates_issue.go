@@ -13,16 +13,16 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// KindIssueCertificates names IssueCertificates.
+// KindIssueCertificates is the Kind of IssueCertificates.
 const KindIssueCertificates Kind = "issue-certificates"
 
-// IssueCertificates makes certificates and keys for another host, which has no CA's key,
-// into a folder that only root can enter. From there they are copied.
+// IssueCertificates issues certificates and keys for another host that lacks the CA key. It writes them
+// to a directory that only root can read, and a later step copies them from there.
 type IssueCertificates struct {
-	// For is that host.
+	// For is the host that the certificates are for.
 	For   string          `json:"for"`
 	Files []certs.Renewal `json:"files"`
-	// To is that folder.
+	// To is the directory that they are written to.
 	To string `json:"to"`
 }
 
@@ -44,7 +44,7 @@ func (a IssueCertificates) path(r certs.Renewal) string {
 	return filepath.Join(a.To, certs.IssuedName(r.Path))
 }
 
-// done: all are there, each written whole.
+// done checks that all files exist and are complete.
 func (a IssueCertificates) done(context.Context, Env) (State, any, error) {
 	for _, r := range a.Files {
 		b, err := os.ReadFile(a.path(r))
@@ -58,7 +58,7 @@ func (a IssueCertificates) done(context.Context, Env) (State, any, error) {
 			return Unsure, nil, err
 		}
 	}
-	return Yes, note{"the certificates are made"}, nil
+	return Yes, note{"the certificates are issued"}, nil
 }
 
 func (a IssueCertificates) do(_ context.Context, _ Env, progress Progress) (any, error) {
@@ -81,5 +81,5 @@ func (a IssueCertificates) do(_ context.Context, _ Env, progress Progress) (any,
 		}
 		progress(int64(i+1), int64(len(a.Files)), "files")
 	}
-	return note{"the certificates are made"}, nil
+	return note{"the certificates are issued"}, nil
 }

@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -11,11 +10,11 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// KindAwaitCertificates names AwaitCertificates.
+// KindAwaitCertificates is the Kind of AwaitCertificates.
 const KindAwaitCertificates Kind = "await-certificates"
 
-// AwaitCertificates waits until every port of the step's host shows a valid certificate,
-// the one that lies on disk, and no program works with a former one.
+// AwaitCertificates waits until every port on the step's host serves the valid certificate that is on
+// disk, and no component still uses an old one.
 type AwaitCertificates struct{}
 
 // Kind implements Action.
@@ -30,44 +29,44 @@ func (AwaitCertificates) Traits() Traits { return Traits{Spare: Dispensable, Las
 // Text implements Action.
 func (AwaitCertificates) Text() i18n.Text { return i18n.New("action.await-certificates") }
 
-// Shown is the result of AwaitCertificates: what each port shows.
+// ServedCertificates is the result of AwaitCertificates: the certificate that each port serves.
 type Shown struct {
 	Ports []certs.Port `json:"ports"`
 }
 
 func (AwaitCertificates) done(ctx context.Context, env Env) (State, any, error) {
-	shown, err := env.shown(ctx)
+	shown, err := env.servedCertificates(ctx)
 	if err != nil {
-		return No, nil, nil //nolint:nilerr // waiting is what do is for
+		return No, nil, nil //nolint:nilerr // do waits and reports the error
 	}
 	return Yes, shown, nil
 }
 
-// shownLimit is how long programs may take: those of Kubernetes look once a minute for
-// new files.
-const shownLimit = 100 * time.Second
+// reloadTimeout is how long components may take to load new certificates. Kubernetes components check
+// for new files once a minute.
+const reloadTimeout = 100 * time.Second
 
 func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	var out Shown
-	err := until(ctx, shownLimit, func(ctx context.Context) (err error) {
-		out, err = env.shown(ctx)
+	err := retry(ctx, reloadTimeout, func(ctx context.Context) (err error) {
+		out, err = env.servedCertificates(ctx)
 		return err
 	})
 	if err != nil {
-		return nil, i18n.Errorf("await certificates: %w", err)
+		return nil, i18n.Errorf("wait for certificates: %w", err)
 	}
 	return out, nil
 }
 
-func (env Env) shown(ctx context.Context) (Shown, error) {
+func (env Env) servedCertificates(ctx context.Context) (Shown, error) {
 	list := certs.Read(ctx, env.Config, env.Host, "")
 	for _, p := range list.Ports {
 		if s := list.State(p.Certificate, 0); s == pki.Expired || s == pki.NotYetValid {
-			return Shown{}, i18n.Errorf("%s shows a certificate that is not valid at %s", p.Program, p.URL)
+			return Shown{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
 		}
 	}
 	if former := list.Restart(); len(former) > 0 {
-		return Shown{}, errors.New(strings.Join(former, ", ") + " still works with a former certificate")
+		return Shown{}, i18n.Errorf("still using an old certificate: %s", strings.Join(former, ", "))
 	}
 	return Shown{list.Ports}, nil
 }

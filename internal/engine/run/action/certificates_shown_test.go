@@ -50,7 +50,7 @@ func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
 // TestAKeyThatWasLostIsForItsOwnerAlone, whoever may read its certificate.
 func TestAKeyThatWasLostIsForItsOwnerAlone(t *testing.T) {
 	x := newExpired(t)
-	if f, err := like(certs.File{Path: x.at("pki/lost.key")}, x.at("pki/server.crt")); err != nil || f.Mode != 0o600 || f.UID != os.Getuid() {
+	if f, err := withOwnerOfExisting(certs.File{Path: x.at("pki/lost.key")}, x.at("pki/server.crt")); err != nil || f.Mode != 0o600 || f.UID != os.Getuid() {
 		t.Errorf("got %+v, %v", f, err)
 	}
 }

@@ -215,10 +215,10 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
 	cert, key := x.read("pki/server.crt"), x.read("pki/server.key")
-	if err := x.do.make(func(int64, int64, string) {}); err != nil {
+	if err := x.do.generate(func(int64, int64, string) {}); err != nil {
 		t.Fatal(err)
 	}
-	files, err := entries(x.do.Made)
+	files, err := readList(x.do.Made)
 	if err != nil {
 		t.Fatal(err)
 	}

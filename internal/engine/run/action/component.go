@@ -18,16 +18,16 @@ type Running struct {
 	Since time.Time `json:"since"`
 }
 
-// node finds this machine's node.
+// node returns the configuration of this host's node.
 func (env Env) node() (cluster.Node, error) {
 	n, ok := env.Config.Node(env.Host)
 	if !ok {
-		return n, i18n.Errorf("host %s is no node in salvor.yaml", env.Host)
+		return n, i18n.Errorf("host %s is not a node in salvor.yaml", env.Host)
 	}
 	return n, nil
 }
 
-// runtime connects to this machine's container runtime.
+// runtime connects to this host's container runtime.
 func (env Env) runtime(ctx context.Context) (*cri.Client, error) {
 	n, err := env.node()
 	if err != nil {
@@ -42,13 +42,12 @@ func (env Env) component(r cluster.Role) (node.Component, error) {
 		return node.Component{}, err
 	}
 	if n.Component(r) == (cluster.Component{}) {
-		return node.Component{}, i18n.Errorf("salvor.yaml names no %s on host %s", r, env.Host)
+		return node.Component{}, i18n.Errorf("salvor.yaml has no %s on host %s", r, env.Host)
 	}
 	return node.OfNode(n, r), nil
 }
 
-// pod gives the static pod of a member of this host; ok is false for a member
-// that is none.
+// pod returns the static pod of a member on this host. ok is false if the member is not a static pod.
 func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
 	if m.Run.StaticPod == "" {
 		return c, false, nil
@@ -60,7 +59,8 @@ func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
 	return node.OfMember(m, n), true, nil
 }
 
-func down(ctx context.Context, c node.Component) (State, any, error) {
+// disabledState returns Yes if the component is disabled and not running.
+func disabledState(ctx context.Context, c node.Component) (State, any, error) {
 	is, err := c.Down(ctx)
 	switch {
 	case err != nil:
@@ -68,16 +68,15 @@ func down(ctx context.Context, c node.Component) (State, any, error) {
 	case !is:
 		return No, nil, nil
 	}
-	return Yes, note{"held back"}, nil
+	return Yes, note{"disabled"}, nil
 }
 
-// KindDisableComponent names DisableComponent.
+// KindDisableComponent is the Kind of DisableComponent.
 const KindDisableComponent Kind = "fence-component"
 
-// DisableComponent stops a process of the control plane on the step's host and
-// makes sure that nothing starts it again, not even a restart of the machine. It
-// is done when process, port and sandbox are gone. Disabling what does not run is
-// a success.
+// DisableComponent stops a control plane component on the step's host and prevents it from starting,
+// even after a reboot. It is done once the process, port and sandbox are gone. It also succeeds if the
+// component is not running.
 type DisableComponent struct {
 	Role cluster.Role `json:"role"`
 }
@@ -101,7 +100,7 @@ func (a DisableComponent) done(ctx context.Context, env Env) (State, any, error)
 	if err != nil {
 		return Unsure, nil, err
 	}
-	return down(ctx, c)
+	return disabledState(ctx, c)
 }
 
 func (a DisableComponent) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -112,14 +111,14 @@ func (a DisableComponent) do(ctx context.Context, env Env, _ Progress) (any, err
 	if err := operate.Disable(ctx, c); err != nil {
 		return nil, err
 	}
-	return note{"held back"}, nil
+	return note{"disabled"}, nil
 }
 
-// KindEnableComponent names EnableComponent.
+// KindEnableComponent is the Kind of EnableComponent.
 const KindEnableComponent Kind = "release-component"
 
-// EnableComponent lets a process of the control plane on the step's host run
-// again and waits until it does. Enabling what runs is a success.
+// EnableComponent enables a control plane component on the step's host and waits until it is running.
+// It also succeeds if the component is already running.
 type EnableComponent struct {
 	Role cluster.Role `json:"role"`
 }
@@ -138,8 +137,8 @@ func (a EnableComponent) Traits() Traits {
 // Text implements Action.
 func (a EnableComponent) Text() i18n.Text { return i18n.New("action.release-component", a.Role) }
 
-// done: its manifest is in its place and its process has lived for a
-// while; one that has only just begun may be about to die.
+// done checks that the component is enabled and has been running for a few seconds, because a process
+// that has just started may be about to crash.
 func (a EnableComponent) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.component(a.Role)
 	if err != nil {
@@ -159,8 +158,8 @@ func (a EnableComponent) done(ctx context.Context, env Env) (State, any, error) 
 	return Yes, Running{t.Process.PID, t.Process.Since}, nil
 }
 
-// do lets a component run. One that had no manifest before has none now:
-// that is said, and is no failure of this step.
+// do enables the component. A missing manifest is only noted in the result, except for an API server,
+// because it was already missing before the plan.
 func (a EnableComponent) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, err := env.component(a.Role)
 	if err != nil {

@@ -6,10 +6,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// KindCopyFiles names CopyFiles.
+// KindCopyFiles is the Kind of CopyFiles.
 const KindCopyFiles Kind = "copy-files"
 
-// CopyFiles brings a file, or the files of a folder, from another host.
+// CopyFiles copies a file, or the files in a directory, from another host.
 type CopyFiles struct {
 	FromHost string `json:"fromHost"`
 	From     string `json:"from"`

@@ -15,13 +15,13 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// cordonMark is on the nodes that Salvor has cordoned, and on no others.
-const cordonMark = "salvor-power/cordoned"
+// cordonAnnotation marks the nodes that Salvor has cordoned, so that it uncordons no others.
+const cordonAnnotation = "salvor-power/cordoned"
 
-// KindCordon names Cordon.
+// KindCordon is the Kind of Cordon.
 const KindCordon Kind = "cordon"
 
-// Cordon keeps new pods from the nodes that take any, or lets just those take them again.
+// Cordon cordons the nodes that are schedulable. With Lift, it uncordons the nodes that it cordoned.
 type Cordon struct {
 	Nodes []string `json:"nodes"`
 	Lift  bool     `json:"lift,omitempty"`
@@ -44,7 +44,7 @@ func (a Cordon) Text() i18n.Text {
 	return i18n.New("action.cordon", strings.Join(a.Nodes, ", "))
 }
 
-func (a Cordon) with(host string, l Left) (Action, string) {
+func (a Cordon) adapt(host string, l Left) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
@@ -53,20 +53,20 @@ func (Cordon) done(context.Context, Env) (State, any, error) { return No, nil, n
 
 func (a Cordon) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	var mark any
-	limit := nodesLimit // a webhook for nodes may still be starting
+	limit := nodesTimeout // a webhook for nodes may still be starting
 	if !a.Lift {
 		mark, limit = filepath.Base(env.CaseDir), 5*time.Second
 	}
-	return nil, env.askAPI(ctx, limit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, limit, func(ctx context.Context, c *kube.Client) error {
 		all, err := c.List(ctx, "/api/v1/nodes")
 		for _, n := range all {
 			name, due := edit.Text(n, "metadata", "name"), edit.Get(n, "spec", "unschedulable") != true
 			if a.Lift {
-				due = edit.Get(n, "metadata", "annotations", cordonMark) != nil
+				due = edit.Get(n, "metadata", "annotations", cordonAnnotation) != nil
 			}
 			if due && slices.Contains(a.Nodes, name) {
 				_, failed := c.Do(ctx, http.MethodPatch, edit.Ref{Resource: "nodes", Name: name}.Path(),
-					edit.Object{"metadata": edit.Object{"annotations": edit.Object{cordonMark: mark}}, "spec": edit.Object{"unschedulable": !a.Lift}}, nil)
+					edit.Object{"metadata": edit.Object{"annotations": edit.Object{cordonAnnotation: mark}}, "spec": edit.Object{"unschedulable": !a.Lift}}, nil)
 				err = errors.Join(err, failed)
 			}
 		}

@@ -10,22 +10,22 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// Mended is the result of CorrectStartup.
+// StartupCorrected is the result of CorrectStartup.
 type Mended struct {
-	// Files were changed; those from before are kept beside them.
+	// Files are the files that were changed. The originals are kept next to them.
 	Files []string `json:"files"`
 }
 
-// KindCorrectStartup names CorrectStartup.
+// KindCorrectStartup is the Kind of CorrectStartup.
 const KindCorrectStartup Kind = "mend-start"
 
-// CorrectStartup takes out of the files from which a member is started what does harm
-// at its next start: --force-new-cluster. The files from before are kept.
+// CorrectStartup removes --force-new-cluster from a member's startup files, because the flag would
+// remove all other members at the next start. The original files are kept.
 type CorrectStartup struct {
 	Member string `json:"member"`
-	// Files are those that were found to say so.
+	// Files are the files in which the flag was found.
 	Files []string `json:"files"`
-	// Original is a case of which the files return, instead.
+	// Original, if set, is a case whose original files are restored instead.
 	Original string `json:"original,omitempty"`
 }
 
@@ -48,10 +48,10 @@ func (a CorrectStartup) Text() i18n.Text {
 	return i18n.New("action.mend-start", a.Member, strings.Join(a.Files, ", "))
 }
 
-// done: nothing that starts the member has --force-new-cluster any more. What
-// returns to an earlier case is cheap to repeat.
+// done checks that no startup file has --force-new-cluster. Restoring the original files is cheap, so
+// that is always repeated.
 func (a CorrectStartup) done(ctx context.Context, env Env) (State, any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil || a.Original != "" {
 		return No, nil, err
 	}
@@ -66,7 +66,7 @@ func (a CorrectStartup) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 func (a CorrectStartup) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil {
 		return nil, err
 	}

@@ -12,12 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// KindDiscard names Discard.
+// KindDiscard is the Kind of Discard.
 const KindDiscard Kind = "discard"
 
-// Discard removes a folder or file that a finished case has left behind. It
-// refuses any path that does not carry the case's name. DANGER: this is the
-// only action that deletes.
+// Discard deletes a directory or file that a finished case has left behind. It refuses any path that
+// does not contain the case name. It is the only action that deletes a data dir.
 type Discard struct {
 	Path string `json:"path"`
 	Case string `json:"case"`
@@ -35,7 +34,7 @@ func (Discard) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a Discard) Text() i18n.Text { return i18n.New("action.discard", a.Path) }
 
-// done: what is not there has been removed.
+// done checks that the path does not exist.
 func (a Discard) done(_ context.Context, _ Env) (State, any, error) {
 	_, err := os.Lstat(a.Path)
 	switch {
@@ -47,16 +46,15 @@ func (a Discard) done(_ context.Context, _ Env) (State, any, error) {
 	return No, nil, nil
 }
 
-// do removes what a finished case has left behind. A path that does not
-// carry the case's name was not made by it and is never touched. Repeating it
-// goes on where it stopped.
+// do deletes the path. One that does not contain the case name was not created by the case, and is
+// never touched. A repeated call deletes what remains.
 func (a Discard) do(_ context.Context, _ Env, _ Progress) (any, error) {
-	// A path that climbs may carry the name and lead elsewhere.
+	// Clean the path first: with "..", it could contain the name and still point elsewhere.
 	if a.Case == "" || !filepath.IsAbs(a.Path) || !strings.Contains(filepath.Clean(a.Path), a.Case) {
-		return nil, i18n.Errorf("remove %q: it does not carry the name of case %q, so it is left alone", a.Path, a.Case)
+		return nil, i18n.Errorf("refusing to delete %q: the path must be absolute and contain the case name %q", a.Path, a.Case)
 	}
 	if err := os.RemoveAll(a.Path); err != nil {
-		return nil, i18n.Errorf("remove what case %s has left behind: %w", a.Case, err)
+		return nil, i18n.Errorf("delete the leftovers of case %s: %w", a.Case, err)
 	}
 	return nil, durable.SyncDir(filepath.Dir(a.Path))
 }

@@ -1,5 +1,5 @@
-// Package action has everything that a step of a plan can do to a machine: one
-// type an action, with its data, its words, what it takes to undo it, whether it has
-// happened and how it is done. Looking changes nothing; doing may be repeated at any
-// point, also after a crash in its middle. Nothing here deletes what it did not make.
+// Package action defines the operations that a plan's steps can perform on a host. Each action is a
+// type with its parameters, its description, its risk, a check of whether it has taken effect, and its
+// implementation. The check changes nothing. The implementation is idempotent, so it can be repeated
+// even after a crash halfway through. Files are moved aside, not deleted, until Discard cleans up.
 package action

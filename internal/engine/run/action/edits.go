@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// KindEditObjects names EditObjects.
+// KindEditObjects is the Kind of EditObjects.
 const KindEditObjects Kind = "edit-objects"
 
-// EditObjects adds, parks and changes objects through the API server of the step's host,
-// in their order. A field that somebody has set otherwise since stays so.
+// EditObjects creates, parks and changes objects, in order, through the API server on the step's host.
+// A field that another client has changed since the plan was made is left as it is.
 type EditObjects struct {
 	Edits []edit.Edit `json:"edits"`
 }
 
 // Edited is the result of EditObjects.
 type Edited struct {
-	// Left are the fields that somebody else has set.
+	// Left lists the fields that were left as they are, because another client changed them.
 	Left []string `json:"left,omitempty"`
 }
 
@@ -53,21 +53,25 @@ func (a EditObjects) done(ctx context.Context, env Env) (State, any, error) {
 	defer c.Close()
 	var out Edited
 	for _, e := range a.Edits {
-		if _, due, err := out.look(ctx, c, e); err != nil || due {
+		if _, due, err := out.pending(ctx, c, e); err != nil || due {
 			return No, nil, err
 		}
 	}
 	return Yes, out, nil
 }
 
-// look tells whether an edit is still to be made, and gives the object, changed if it is to be.
-func (r *Edited) look(ctx context.Context, c *kube.Client, e edit.Edit) (o edit.Object, due bool, err error) {
+// pending reports whether an edit still has to be applied. It returns the current object, with the
+// edit applied if it is a Change.
+func (r *Edited) pending(ctx context.Context, c *kube.Client, e edit.Edit) (o edit.Object, due bool, err error) {
 	o, there, err := c.Object(ctx, e.Object.Path())
 	switch {
 	case err != nil || !there:
 		return nil, e.Op == edit.Add, err
 	case e.Op != edit.Change:
-		return o, e.Means(o) == (e.Op == edit.Park) || e.Op == edit.Add && edit.Get(o, "metadata", "deletionTimestamp") != nil, nil
+		// A Park is due while the object matches the edit, and an Add while it does not. An Add is
+		// also due if the existing object is being deleted.
+		beingDeleted := e.Op == edit.Add && edit.Get(o, "metadata", "deletionTimestamp") != nil
+		return o, e.Means(o) == (e.Op == edit.Park) || beingDeleted, nil
 	}
 	due, others := e.Apply(o)
 	for i := 0; i < len(others) && !due; i++ {
@@ -76,8 +80,8 @@ func (r *Edited) look(ctx context.Context, c *kube.Client, e edit.Edit) (o edit.
 	return o, due, nil
 }
 
-// editLimit is how long one edit may take: finalizers run, and others write too.
-const editLimit = 30 * time.Second
+// editTimeout is how long one edit may take, allowing for finalizers and conflicting writes.
+const editTimeout = 30 * time.Second
 
 func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	c, err := env.api()
@@ -87,10 +91,10 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 	defer c.Close()
 	var out Edited
 	for i, e := range a.Edits {
-		if err := unused(ctx, c, e); err != nil {
+		if err := checkPVCUnused(ctx, c, e); err != nil {
 			return nil, err
 		}
-		if err := until(ctx, editLimit, func(ctx context.Context) error { return out.make(ctx, c, e) }); err != nil {
+		if err := retry(ctx, editTimeout, func(ctx context.Context) error { return out.apply(ctx, c, e) }); err != nil {
 			return nil, i18n.Errorf("%s %s: %w", e.Op, e.Object, err)
 		}
 		progress(int64(i+1), int64(len(a.Edits)), "objects")
@@ -98,26 +102,26 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 	return out, nil
 }
 
-// unused refuses to park a claim that a pod has: it would be Terminating until that ends.
-// One that the edit leaves alone may be in use.
-func unused(ctx context.Context, c *kube.Client, e edit.Edit) error {
+// checkPVCUnused refuses to park a PVC that a pod uses, because it would stay Terminating until the pod
+// is gone. A PVC that the edit leaves alone may be in use.
+func checkPVCUnused(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	if e.Op != edit.Park || e.Object.Resource != "persistentvolumeclaims" {
 		return nil
 	}
-	if _, due, err := new(Edited).look(ctx, c, e); !due {
+	if _, due, err := new(Edited).pending(ctx, c, e); !due {
 		return err
 	}
 	pods, err := c.List(ctx, edit.Ref{Resource: "pods", Namespace: e.Object.Namespace}.Collection())
 	for _, p := range pods {
 		if slices.ContainsFunc(edit.List(p, "spec", "volumes"), func(v any) bool { return edit.Text(v, "persistentVolumeClaim", "claimName") == e.Object.Name }) {
-			return i18n.Errorf("pod %s has the claim %s: scale its workload to 0, or delete it", edit.Text(p, "metadata", "name"), e.Object.Name)
+			return i18n.Errorf("pod %s uses the PVC %s; scale its workload to 0, or delete the pod", edit.Text(p, "metadata", "name"), e.Object.Name)
 		}
 	}
 	return err
 }
 
-func (r *Edited) make(ctx context.Context, c *kube.Client, e edit.Edit) error {
-	o, due, err := r.look(ctx, c, e)
+func (r *Edited) apply(ctx context.Context, c *kube.Client, e edit.Edit) error {
+	o, due, err := r.pending(ctx, c, e)
 	if err != nil || !due {
 		return err
 	}
@@ -132,19 +136,19 @@ func (r *Edited) make(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	if err != nil {
 		return err
 	}
-	if o, due, err = r.look(ctx, c, e); due && err == nil {
-		err = i18n.Errorf("it is still as it was (finalizers: %v)", edit.Get(o, "metadata", "finalizers"))
+	if o, due, err = r.pending(ctx, c, e); due && err == nil {
+		err = i18n.Errorf("the edit has not taken effect (finalizers: %v)", edit.Get(o, "metadata", "finalizers"))
 	}
 	return err
 }
 
-// KindAwaitField names AwaitField.
+// KindAwaitField is the Kind of AwaitField.
 const KindAwaitField Kind = "await-field"
 
-// AwaitField waits until a field of an object has a value.
+// AwaitField waits until a field of an object has the given value.
 type AwaitField struct {
 	Object edit.Ref `json:"object"`
-	// Path leads to the field, Value is what it has to be.
+	// Path is the path of the field, and Value is the value to wait for.
 	Path  []string `json:"path"`
 	Value string   `json:"value"`
 }
@@ -163,7 +167,7 @@ func (a AwaitField) Text() i18n.Text {
 	return i18n.New("action.await-field", a.Object, strings.Join(a.Path, "."), a.Value)
 }
 
-func (a AwaitField) holds(ctx context.Context, c *kube.Client) error {
+func (a AwaitField) check(ctx context.Context, c *kube.Client) error {
 	o, _, err := c.Object(ctx, a.Object.Path())
 	if is := edit.Text(o, a.Path...); err == nil && is != a.Value {
 		return i18n.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)
@@ -172,11 +176,11 @@ func (a AwaitField) holds(ctx context.Context, c *kube.Client) error {
 }
 
 func (a AwaitField) done(ctx context.Context, env Env) (State, any, error) {
-	return stateOf(env.askAPI(ctx, 0, a.holds) == nil), nil, nil
+	return stateOf(env.retryAPI(ctx, 0, a.check) == nil), nil, nil
 }
 
 func (a AwaitField) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.askAPI(ctx, apiLimit, a.holds)
+	return nil, env.retryAPI(ctx, apiTimeout, a.check)
 }
 
 func stateOf(done bool) State {

@@ -18,17 +18,16 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// fencing is proven anew by a resume: the machine may be back.
+// fencing groups the steps that a resume repeats together, because the host may have come back.
 const fencing = "fencing"
 
-// KindRunHook names RunHook.
+// KindRunHook is the Kind of RunHook.
 const KindRunHook Kind = "run-hook"
 
-// RunHook runs a command of the operator's on the step's host, without a shell. A resume may
-// run it once more.
+// RunHook runs an operator's command on the step's host, without a shell. A resume may run it again.
 type RunHook struct {
 	Command []string `json:"command"`
-	// Silences are addresses that must not answer afterwards: it is a fence.
+	// Silences is set for a fencing hook, and lists addresses that must not respond afterwards.
 	Silences []string `json:"silences,omitempty"`
 }
 
@@ -47,28 +46,28 @@ func (a RunHook) Text() i18n.Text { return i18n.New("action.run-hook", strings.J
 func (RunHook) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a RunHook) do(ctx context.Context, _ Env, _ Progress) (any, error) {
-	said, err := operate.RunHook(ctx, a.Command)
+	output, err := operate.RunHook(ctx, a.Command)
 	if err != nil {
 		return nil, err
 	}
-	return note{said}, until(ctx, 10*time.Second, func(ctx context.Context) error { return silent(ctx, a.Silences) })
+	return note{output}, retry(ctx, 10*time.Second, func(ctx context.Context) error { return checkSilent(ctx, a.Silences) })
 }
 
-func silent(ctx context.Context, addresses []string) error {
+func checkSilent(ctx context.Context, addresses []string) error {
 	all := map[string]string{}
 	for _, a := range addresses {
 		all[a] = a
 	}
 	for address := range nodehealth.Listen(ctx, all) {
-		return i18n.Errorf("the machine is not off: %s answers", address)
+		return i18n.Errorf("the host is not powered off: %s still responds", address)
 	}
 	return ctx.Err()
 }
 
-// KindAwaitNotReady names AwaitNotReady.
+// KindAwaitNotReady is the Kind of AwaitNotReady.
 const KindAwaitNotReady Kind = "await-not-ready"
 
-// AwaitNotReady stands before a fence: a node that has come back is not switched off.
+// AwaitNotReady runs before a fencing hook, so that a node that has recovered is not powered off.
 type AwaitNotReady struct {
 	Node string `json:"node"`
 }
@@ -88,20 +87,19 @@ func (a AwaitNotReady) Text() i18n.Text { return i18n.New("action.await-not-read
 func (AwaitNotReady) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitNotReady) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.askAPI(ctx, nodesLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *kube.Client) error {
 		o, there, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: a.Node}.Path())
 		if !there || edit.Text(o, "status", "conditions", "type=Ready", "status") == "True" {
-			return cmp.Or(err, i18n.Errorf("node %s is Ready, or no node any more", a.Node))
+			return cmp.Or(err, i18n.Errorf("node %s is Ready, or no longer exists", a.Node))
 		}
 		return nil
 	})
 }
 
-// KindProveIdle names ProveIdle.
+// KindProveIdle is the Kind of ProveIdle.
 const KindProveIdle Kind = "prove-idle"
 
-// ProveIdle fails unless the step's host runs neither a kubelet nor a pod, and has no
-// volume mounted.
+// ProveIdle fails if the step's host runs a kubelet or a pod, or has a volume mounted.
 type ProveIdle struct{}
 
 // Kind implements Action.
@@ -126,15 +124,15 @@ func (ProveIdle) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, nodehealth.Look(ctx, cluster.Config{}, n).Idle()
 }
 
-// KindReleaseNode names ReleaseNode.
+// KindReleaseNode is the Kind of ReleaseNode.
 const KindReleaseNode Kind = "release-node"
 
-// ReleaseNode waits until a fenced node is not Ready, taints it as out of service, deletes
-// its pods by force and waits until its volumes are detached. It deletes them itself, since
-// Kubernetes takes up to 20 s longer and may be held.
+// ReleaseNode waits until a fenced node is not Ready, taints it as out of service, force-deletes its
+// pods, and waits until its volumes are detached. It deletes the pods itself, because Kubernetes takes
+// up to 20s longer and its controllers may be suspended.
 type ReleaseNode struct {
 	Node string `json:"node"`
-	// Silent are addresses of the machine that must not answer.
+	// Silent lists addresses of the host that must not respond.
 	Silent []string `json:"silent,omitempty"`
 }
 
@@ -158,40 +156,40 @@ func (a ReleaseNode) taint() EditObjects {
 
 func (a ReleaseNode) done(ctx context.Context, env Env) (State, any, error) {
 	state, _, err := a.taint().done(ctx, env)
-	return stateOf(state == Yes && env.askAPI(ctx, 0, a.free) == nil), nil, err
+	return stateOf(state == Yes && env.retryAPI(ctx, 0, a.checkReleased) == nil), nil, err
 }
 
 func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	if err := env.askAPI(ctx, nodesLimit, a.notReady); err != nil {
+	if err := env.retryAPI(ctx, nodesTimeout, a.notReady); err != nil {
 		return nil, err
 	}
-	if err := silent(ctx, a.Silent); err != nil {
+	if err := checkSilent(ctx, a.Silent); err != nil {
 		return nil, err
 	}
 	if _, err := a.taint().do(ctx, env, progress); err != nil {
 		return nil, err
 	}
-	return nil, env.askAPI(ctx, nodesLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *kube.Client) error {
 		pods, err := a.pods(ctx, c)
 		for _, p := range pods {
 			err = errors.Join(err, forceDelete(ctx, c, p))
 		}
-		return cmp.Or(err, a.free(ctx, c))
+		return cmp.Or(err, a.checkReleased(ctx, c))
 	})
 }
 
-// notReady demands that nobody hears of the kubelet; one that calls itself unwell lives.
+// notReady requires the kubelet to have stopped reporting. One that reports NotReady is still running.
 func (a ReleaseNode) notReady(ctx context.Context, c *kube.Client) error {
 	all, now, err := c.Nodes(ctx)
 	for _, n := range all {
-		if n.Name == a.Node && (n.Ready || now.Sub(n.Renewed) < leaseLimit/2) {
-			return i18n.Errorf("node %s is Ready, or renews its lease", a.Node)
+		if n.Name == a.Node && (n.Ready || now.Sub(n.Renewed) < leaseDuration/2) {
+			return i18n.Errorf("node %s is Ready, or is still renewing its lease", a.Node)
 		}
 	}
 	return err
 }
 
-// pods are those that the taint drives away.
+// pods returns the pods that the taint evicts.
 func (a ReleaseNode) pods(ctx context.Context, c *kube.Client) ([]edit.Object, error) {
 	all, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+a.Node))
 	return slices.DeleteFunc(all, func(p edit.Object) bool {
@@ -204,20 +202,21 @@ func (a ReleaseNode) pods(ctx context.Context, c *kube.Client) ([]edit.Object, e
 
 func forceDelete(ctx context.Context, c *kube.Client, pod edit.Object) error {
 	at := edit.Ref{Resource: "pods", Namespace: edit.Text(pod, "metadata", "namespace"), Name: edit.Text(pod, "metadata", "name")}
-	// By its uid: its successor has the same name.
+	// Match the UID, because the replacement pod may have the same name.
 	_, err := c.Do(ctx, http.MethodDelete, at.Path(), edit.Object{"gracePeriodSeconds": 0, "preconditions": edit.Object{"uid": edit.Text(pod, "metadata", "uid")}}, nil)
 	return err
 }
 
-func (a ReleaseNode) free(ctx context.Context, c *kube.Client) error {
+// checkReleased returns an error while the node has pods to evict or attached volumes.
+func (a ReleaseNode) checkReleased(ctx context.Context, c *kube.Client) error {
 	pods, err := a.pods(ctx, c)
 	if err != nil || len(pods) > 0 {
-		return cmp.Or(err, i18n.Errorf("%d pods are still there", len(pods)))
+		return cmp.Or(err, i18n.Errorf("pods still on the node: %d", len(pods)))
 	}
 	attached, err := c.List(ctx, "/apis/storage.k8s.io/v1/volumeattachments")
 	for _, v := range attached {
 		if edit.Text(v, "spec", "nodeName") == a.Node {
-			return i18n.Errorf("volume %s is still attached: does its driver run, is storage in quarantine?", edit.Text(v, "spec", "source", "persistentVolumeName"))
+			return i18n.Errorf("volume %s is still attached; check that its driver is running and that storage is not quarantined", edit.Text(v, "spec", "source", "persistentVolumeName"))
 		}
 	}
 	return err

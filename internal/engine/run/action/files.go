@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
-// KindPutFiles names PutFiles.
+// KindPutFiles is the Kind of PutFiles.
 const KindPutFiles Kind = "put-files"
 
-// PutFiles writes files whose contents were brought to the machine before. What stands
-// in their place is copied aside first; of every other file it keeps off.
+// PutFiles installs files whose contents were already copied to the host. A file that it replaces is
+// copied aside first. It touches no other files.
 type PutFiles struct {
-	// Files are those that it writes, as they are to be.
+	// Files describes the files to write.
 	Files []hostfiles.Entry `json:"files"`
-	// From is the folder with their contents, each named by its digest. It goes when all
-	// are in their place.
+	// From is the directory with the contents, each named by its digest. It is deleted once all
+	// files are installed.
 	From string `json:"from"`
-	// Aside is the folder below which what is replaced is kept, with its whole path.
+	// Aside is the directory under which replaced files are kept, with their full paths.
 	Aside string `json:"aside"`
 }
 
@@ -45,10 +45,10 @@ func (PutFiles) Traits() Traits {
 // Text implements Action.
 func (a PutFiles) Text() i18n.Text { return i18n.New("action.put-files", len(a.Files), a.Aside) }
 
-// undo brings back what was there, and keeps what was put.
+// undo restores the previous files, and keeps copies of the installed ones.
 func (a PutFiles) undo() []Action { return []Action{TakeFilesBack{Files: a.Files, Aside: a.Aside}} }
 
-// done: all files are as they are to be, and their contents are kept nowhere else.
+// done checks that all files match, and that the staging directory is gone.
 func (a PutFiles) done(context.Context, Env) (State, any, error) {
 	if left, err := exists(a.From); err != nil || left {
 		return No, nil, err
@@ -65,10 +65,10 @@ func (a PutFiles) done(context.Context, Env) (State, any, error) {
 	return Yes, PutFilesResult{found}, nil
 }
 
-// do may be interrupted between two files: the next time it passes over those that are in
-// their place, and does not set its own aside.
+// do can be interrupted between two files. The next call skips the files that are already installed,
+// so it never copies its own files aside.
 func (a PutFiles) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	if err := env.bare(ctx); err != nil {
+	if err := env.prepareToWrite(ctx); err != nil {
 		return nil, err
 	}
 	out, err := install.Put(a.Files, a.From, a.Aside, func(n int) { progress(int64(n), int64(len(a.Files)), "files") })
@@ -81,20 +81,20 @@ func (a PutFiles) do(ctx context.Context, env Env, progress Progress) (any, erro
 	return PutFilesResult{out}, os.RemoveAll(a.From)
 }
 
-// bare makes sure that no etcd runs on this machine, and that no kubelet can start one
-// while its files are written: it may have come back with the machine.
-func (env Env) bare(ctx context.Context) error {
+// prepareToWrite checks that no etcd is running on this host, and stops the kubelet so that it cannot
+// start one while files are written. A reboot may have started the kubelet again.
+func (env Env) prepareToWrite(ctx context.Context) error {
 	for _, m := range env.Config.Members {
 		if m.Host != env.Host {
 			continue
 		}
-		m.Run.Systemd = "" // what counts is the process table
+		m.Run.Systemd = "" // check the process table, not the unit
 		f, err := node.Find(ctx, m)
 		if err != nil {
 			return err
 		}
 		if f.Running {
-			return i18n.Errorf("process %d runs member %s of etcd on %s: this would take the files away on which it stands", f.PID, m.Name, env.Host)
+			return i18n.Errorf("process %d is running etcd member %s on %s, so its files cannot be replaced", f.PID, m.Name, env.Host)
 		}
 	}
 	if _, ok := env.Config.Node(env.Host); !ok {
@@ -107,15 +107,14 @@ func (env Env) bare(ctx context.Context) error {
 	return err
 }
 
-// KindTakeFilesBack names TakeFilesBack.
+// KindTakeFilesBack is the Kind of TakeFilesBack.
 const KindTakeFilesBack Kind = "take-files-back"
 
-// TakeFilesBack takes back what was put: what was replaced returns, and what was put is
-// kept beside it.
+// TakeFilesBack undoes PutFiles. It restores the replaced files, and keeps copies of the installed ones.
 type TakeFilesBack struct {
 	Files []hostfiles.Entry `json:"files"`
 	Aside string            `json:"aside"`
-	// Live does it under programs that run.
+	// Live restores the files while the components keep running.
 	Live bool `json:"live,omitempty"`
 }
 
@@ -133,19 +132,19 @@ func (a TakeFilesBack) Text() i18n.Text {
 	return i18n.New("action.take-files-back", len(a.Files), a.Aside)
 }
 
-// done: nothing of what was put is in its place.
+// done checks that none of the installed files is still in place.
 func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
 	if !hostfiles.TakenBack(a.Files) {
 		return No, nil, nil
 	}
-	return Yes, note{"nothing of what was put is in its place"}, nil
+	return Yes, note{"none of the installed files is still in place"}, nil
 }
 
 func (a TakeFilesBack) undone() string { return a.Aside + ".undone" }
 
 func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if !a.Live {
-		if err := env.bare(ctx); err != nil {
+		if err := env.prepareToWrite(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -156,11 +155,11 @@ func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error)
 	return PutFilesResult{out}, operate.ReloadUnits(ctx)
 }
 
-// KindStopKubelet names StopKubelet.
+// KindStopKubelet is the Kind of StopKubelet.
 const KindStopKubelet Kind = "stop-kubelet"
 
-// StopKubelet stops the kubelet of the step's host; its pods run on. It starts again with
-// the machine, or with whoever starts it.
+// StopKubelet stops the kubelet on the step's host. Its pods keep running. The kubelet is not disabled,
+// so it starts again after a reboot.
 type StopKubelet struct{}
 
 // Kind implements Action.
@@ -177,7 +176,7 @@ func (StopKubelet) Text() i18n.Text { return i18n.New("action.stop-kubelet") }
 
 func (StopKubelet) undo() []Action { return []Action{StartKubelet{}} }
 
-// done: it does not run, nor is it about to.
+// done checks that the kubelet is neither running nor starting.
 func (StopKubelet) done(ctx context.Context, env Env) (State, any, error) {
 	n, err := env.node()
 	if err != nil {
@@ -200,16 +199,16 @@ func (StopKubelet) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	if err := operate.StopKubelet(ctx, n); err != nil {
-		return nil, i18n.Errorf("%w; nothing was written there", err)
+		return nil, i18n.Errorf("%w; nothing was written on that host", err)
 	}
 	return Stopped{Note: "stopped"}, nil
 }
 
-// KindStartKubelet names StartKubelet.
+// KindStartKubelet is the Kind of StartKubelet.
 const KindStartKubelet Kind = "start-kubelet"
 
-// StartKubelet starts the kubelet of the step's host and does not wait for it: on a machine
-// that was installed anew it has nothing to be well with.
+// StartKubelet starts the kubelet on the step's host. It does not wait, because on a reinstalled host
+// the kubelet lacks the files that it needs to become healthy.
 type StartKubelet struct{}
 
 // Kind implements Action.
@@ -227,7 +226,7 @@ func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet") }
 func (StartKubelet) done(ctx context.Context, env Env) (State, any, error) {
 	switch stopped, result, err := (StopKubelet{}).done(ctx, env); stopped {
 	case No:
-		return Yes, note{"it runs"}, nil
+		return Yes, note{"running"}, nil
 	case Yes:
 		return No, nil, nil
 	default:

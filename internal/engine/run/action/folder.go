@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -21,26 +20,26 @@ type Moved struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 	Note string `json:"note,omitempty"`
-	// Empty tells that the folder which was set aside holds no file, as a wiped
-	// disk does: no member can be started on it.
+	// Empty is true if the directory that was moved aside has no files, as on a wiped disk. No member
+	// can be started on it.
 	Empty bool `json:"empty,omitempty"`
 }
 
+// nothingThere is stored in journals and compared later, so it must not change.
 const nothingThere = "nothing there"
 
-// NothingThere tells whether there was nothing to set aside.
+// NothingThere reports whether there was no directory to move aside.
 func (m Moved) NothingThere() bool { return m.Note == nothingThere }
 
-// KindSetAside names SetAside.
+// KindSetAside is the Kind of SetAside.
 const KindSetAside Kind = "set-aside"
 
-// SetAside renames a folder out of the way. Nothing is deleted; an absent
-// folder is a success.
+// SetAside renames a directory out of the way. It deletes nothing, and also succeeds if the directory
+// does not exist.
 type SetAside struct {
 	From string `json:"from"`
 	To   string `json:"to"`
-	// LogFiles is true where From is a WAL dir that cannot be renamed: the files of
-	// the log are moved instead.
+	// LogFiles is true if From is a WAL dir that cannot be renamed. The WAL files are moved instead.
 	LogFiles bool `json:"logFiles,omitempty"`
 }
 
@@ -61,11 +60,10 @@ func (a SetAside) Text() i18n.Text {
 	return i18n.New("action.set-aside", a.From, a.To)
 }
 
-// done: To exists. A rename is atomic and To belongs to this case alone,
-// so that a From beside it is a later one. Where there was nothing to set aside
-// a note in the case folder says so: without it, a resume from a mirror that
-// has missed this step's end would take what came of the recovery for the old
-// folder.
+// done checks that To exists. A rename is atomic and only this case uses To, so if From exists too, it
+// was created later. If there was nothing to move, a marker in the case directory records that.
+// Without the marker, a resume from a journal mirror that lacks the end of this step would mistake the
+// recovered directory for the old one.
 func (a SetAside) done(_ context.Context, env Env) (State, any, error) {
 	to, err := exists(a.To)
 	if err != nil {
@@ -74,7 +72,7 @@ func (a SetAside) done(_ context.Context, env Env) (State, any, error) {
 	if to {
 		return Yes, Moved{From: a.From, To: a.To, Empty: !holdsFiles(a.To)}, nil
 	}
-	noted, err := exists(env.absence(a))
+	noted, err := exists(env.absenceMarker(a))
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -84,13 +82,13 @@ func (a SetAside) done(_ context.Context, env Env) (State, any, error) {
 	return No, nil, nil
 }
 
-// absence is the note that there was nothing to set aside.
-func (env Env) absence(a SetAside) string {
+// absenceMarker returns the path of the file that records that there was nothing to move aside.
+func (env Env) absenceMarker(a SetAside) string {
 	sum := sha256.Sum256([]byte(a.To))
 	return filepath.Join(env.CaseDir, "nothing-there-"+hex.EncodeToString(sum[:8])+".json")
 }
 
-func (env Env) noteAbsence(a SetAside) (any, error) {
+func (env Env) recordAbsence(a SetAside) (any, error) {
 	result := Moved{From: a.From, To: a.To, Note: nothingThere}
 	b, err := encode(result)
 	if err != nil {
@@ -99,7 +97,7 @@ func (env Env) noteAbsence(a SetAside) (any, error) {
 	if err := durable.MakeDir(env.CaseDir); err != nil {
 		return nil, err
 	}
-	return result, durable.WriteFile(env.absence(a), append(b, '\n'), 0o600)
+	return result, durable.WriteFile(env.absenceMarker(a), append(b, '\n'), 0o600)
 }
 
 func (a SetAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -109,33 +107,32 @@ func (a SetAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	from, err := exists(a.From)
 	if err == nil && !from {
-		result, err = env.noteAbsence(a)
+		result, err = env.recordAbsence(a)
 		if err == nil {
 			return result, nil
 		}
 	}
 	if err != nil {
-		return nil, i18n.Errorf("set %s aside: %w", a.From, err)
+		return nil, i18n.Errorf("move %s aside: %w", a.From, err)
 	}
 	move := env.move
 	if a.LogFiles {
-		move = env.gatherLog
+		move = env.moveWALOut
 	}
 	if err := move(ctx, a.From, a.To); err != nil {
-		return nil, i18n.Errorf("set %s aside: %w", a.From, err)
+		return nil, i18n.Errorf("move %s aside: %w", a.From, err)
 	}
 	return Moved{From: a.From, To: a.To, Empty: !holdsFiles(a.To)}, nil
 }
 
-// KindPutInPlace names PutInPlace.
+// KindPutInPlace is the Kind of PutInPlace.
 const KindPutInPlace Kind = "put-in-place"
 
-// PutInPlace renames a built folder to its final place.
+// PutInPlace renames a built directory to its final path.
 type PutInPlace struct {
 	From string `json:"from"`
 	To   string `json:"to"`
-	// LogFiles is true where To is a WAL dir that cannot be replaced: the files of
-	// the log are moved into it.
+	// LogFiles is true if To is a WAL dir that cannot be replaced. The WAL files are moved into it.
 	LogFiles bool `json:"logFiles,omitempty"`
 }
 
@@ -151,8 +148,8 @@ func (a PutInPlace) Traits() Traits { return Traits{Fills: a.To, Spare: NeededFo
 // Text implements Action.
 func (a PutInPlace) Text() i18n.Text { return i18n.New("action.put-in-place", a.To) }
 
-// done: From is gone and To is there. Both there is for a person, unless
-// To is an empty folder, which a service manager may have made.
+// done checks that From is gone and To exists. If both exist, the state is Unsure, unless To is an
+// empty directory, which a service manager may have created.
 func (a PutInPlace) done(_ context.Context, _ Env) (State, any, error) {
 	from, err := exists(a.From)
 	if err != nil {
@@ -164,15 +161,15 @@ func (a PutInPlace) done(_ context.Context, _ Env) (State, any, error) {
 	}
 	switch {
 	case a.LogFiles && to:
-		return a.logPlaced(from)
+		return a.walPlaced(from)
 	case !from && to:
 		return Yes, Moved{From: a.From, To: a.To}, nil
 	case from && to && !durable.EmptyDir(a.To):
-		return Unsure, note{fmt.Sprintf("both %s and %s exist: something made the second one anew; look what it is and move it away", a.From, a.To)}, nil
+		return Unsure, unsuref("both %s and %s exist: something has recreated the latter; inspect it and move it away", a.From, a.To), nil
 	case from:
 		return No, nil, nil
 	}
-	return Unsure, note{fmt.Sprintf("neither %s nor %s exists", a.From, a.To)}, nil
+	return Unsure, unsuref("neither %s nor %s exists", a.From, a.To), nil
 }
 
 func (a PutInPlace) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -180,23 +177,23 @@ func (a PutInPlace) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil || state == Yes {
 		return result, err
 	}
-	if n, ok := result.(note); ok {
-		return nil, i18n.Errorf("put %s in place: %s", a.To, n.Note)
+	if n, ok := result.(unsureNote); ok {
+		return nil, i18n.Errorf("move %s into place: %s", a.To, n.NoteText)
 	}
 	move := env.move
 	if a.LogFiles {
-		move = env.placeLog
+		move = env.moveWALIn
 	}
 	if err := move(ctx, a.From, a.To); err != nil {
-		return nil, i18n.Errorf("put %s in place: %w", a.To, err)
+		return nil, i18n.Errorf("move %s into place: %w", a.To, err)
 	}
 	return Moved{From: a.From, To: a.To}, nil
 }
 
-// move renames a folder and makes that durable. It never replaces anything but
-// an empty folder, and refuses while a process runs a member from either.
+// move renames a directory durably. It replaces only an empty directory, and refuses while a member is
+// running from either path.
 func (env Env) move(ctx context.Context, from, to string) error {
-	if err := env.idle(ctx, from, to); err != nil {
+	if err := env.checkNotInUse(ctx, from, to); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
@@ -207,30 +204,30 @@ func (env Env) move(ctx context.Context, from, to string) error {
 	case errors.Is(err, syscall.EBUSY):
 		return i18n.Errorf("%w: it is a mount point, which cannot be renamed", err)
 	case errors.Is(err, syscall.EXDEV):
-		return i18n.Errorf("%w: the two lie on different file systems", err)
+		return i18n.Errorf("%w: the two paths are on different file systems", err)
 	}
 	return err
 }
 
-// idle refuses when a process runs a member whose folders are concerned.
-func (env Env) idle(ctx context.Context, paths ...string) error {
+// checkNotInUse returns an error if a running member uses any of the paths.
+func (env Env) checkNotInUse(ctx context.Context, paths ...string) error {
 	for _, m := range env.Config.Members {
-		if m.Host != env.Host || !concerns(m.DataDir, m.WALDir, paths) {
+		if m.Host != env.Host || !usesAnyPath(m.DataDir, m.WALDir, paths) {
 			continue
 		}
-		m.Run.Systemd = "" // what counts is the process table
+		m.Run.Systemd = "" // check the process table, not the unit
 		f, err := node.Find(ctx, m)
 		if err != nil {
 			return err
 		}
 		if f.Running {
-			return i18n.Errorf("process %d still runs member %s: stop it first", f.PID, m.Name)
+			return i18n.Errorf("process %d is still running member %s; stop it first", f.PID, m.Name)
 		}
 	}
 	return nil
 }
 
-func concerns(dataDir, walDir string, paths []string) bool {
+func usesAnyPath(dataDir, walDir string, paths []string) bool {
 	for _, p := range paths {
 		p = filepath.Clean(p)
 		if p == filepath.Clean(dataDir) || p == filepath.Join(dataDir, "member") || (walDir != "" && p == filepath.Clean(walDir)) {
@@ -248,16 +245,17 @@ func exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// holdsFiles tells whether there is anything but folders below a path; what
-// cannot be read counts as something.
+// holdsFiles reports whether there is anything other than directories under path. It also returns true
+// if something cannot be read.
 func holdsFiles(path string) bool {
 	err := filepath.WalkDir(path, func(_ string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
-			return errHolds
+			return errFileFound
 		}
 		return err
 	})
 	return err != nil
 }
 
-var errHolds = i18n.Errorf("it holds a file")
+// errFileFound ends the walk in holdsFiles. It is never shown.
+var errFileFound = i18n.Errorf("found a file")

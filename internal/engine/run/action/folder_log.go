@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,75 +10,75 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-// A WAL dir that is a mount point or a link stays where it is, and the log moves file by
-// file between it and a folder in it. Until the last file has moved, the name of that
-// folder has one of these endings: half a log is never taken for a whole one.
+// A WAL dir that is a mount point or a symbolic link cannot be renamed, so the WAL is moved file by
+// file between it and a subdirectory. Until the last file has moved, the subdirectory's name has one of
+// these suffixes, so that a partial WAL is never mistaken for a complete one.
 const (
-	gathering = ".gathering"
-	placing   = ".placing"
+	movingOutSuffix = ".gathering"
+	movingInSuffix  = ".placing"
 )
 
-// Unfinished is the folder that exists while only some files of a log are set aside.
-func (a SetAside) Unfinished() string { return a.To + gathering }
+// Unfinished returns the directory that exists while only some of the WAL files are moved aside.
+func (a SetAside) Unfinished() string { return a.To + movingOutSuffix }
 
-// gatherLog moves the log out of a WAL dir into a new folder.
-func (env Env) gatherLog(ctx context.Context, walDir, to string) error {
-	if err := env.idle(ctx, walDir); err != nil {
+// moveWALOut moves the WAL files from walDir into the new directory to.
+func (env Env) moveWALOut(ctx context.Context, walDir, to string) error {
+	if err := env.checkNotInUse(ctx, walDir); err != nil {
 		return err
 	}
-	if err := durable.MakeDir(to + gathering); err != nil {
+	if err := durable.MakeDir(to + movingOutSuffix); err != nil {
 		return err
 	}
-	if err := moveLog(walDir, to+gathering); err != nil {
+	if err := moveWALFiles(walDir, to+movingOutSuffix); err != nil {
 		return err
 	}
-	return durable.Rename(to+gathering, to)
+	return durable.Rename(to+movingOutSuffix, to)
 }
 
-// placeLog moves the log of a folder into a WAL dir; the emptied folder goes.
-func (env Env) placeLog(ctx context.Context, from, walDir string) error {
-	if err := env.idle(ctx, walDir); err != nil {
+// moveWALIn moves the WAL files from a directory into walDir, and removes the empty directory.
+func (env Env) moveWALIn(ctx context.Context, from, walDir string) error {
+	if err := env.checkNotInUse(ctx, walDir); err != nil {
 		return err
 	}
-	begun, err := exists(from + placing)
+	begun, err := exists(from + movingInSuffix)
 	if err == nil && !begun {
-		err = durable.Rename(from, from+placing)
+		err = durable.Rename(from, from+movingInSuffix)
 	}
 	if err != nil {
 		return err
 	}
-	if err := moveLog(from+placing, walDir); err != nil {
+	if err := moveWALFiles(from+movingInSuffix, walDir); err != nil {
 		return err
 	}
-	if err := os.Remove(from + placing); err != nil {
+	if err := os.Remove(from + movingInSuffix); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(from))
 }
 
-// logPlaced tells whether all files of a log are in their WAL dir; waits tells that From
-// exists. Two logs are never mixed.
-func (a PutInPlace) logPlaced(waits bool) (State, any, error) {
-	begun, err := exists(a.From + placing)
+// walPlaced checks whether all WAL files are in the WAL dir. fromExists says whether From still exists.
+// The files of two WALs are never mixed.
+func (a PutInPlace) walPlaced(fromExists bool) (State, any, error) {
+	begun, err := exists(a.From + movingInSuffix)
 	if err != nil {
 		return Unsure, nil, err
 	}
-	there, err := logFiles(a.To)
+	there, err := walFiles(a.To)
 	switch {
 	case err != nil:
 		return Unsure, nil, err
-	case waits && len(there) > 0:
-		return Unsure, note{fmt.Sprintf("both %s and %s hold a log: something made the second one anew; look what it is and move it away", a.From, a.To)}, nil
-	case waits, begun:
+	case fromExists && len(there) > 0:
+		return Unsure, unsuref("both %s and %s contain a WAL: something has recreated the latter; inspect it and move it away", a.From, a.To), nil
+	case fromExists, begun:
 		return No, nil, nil
 	case len(there) == 0:
-		return Unsure, note{fmt.Sprintf("neither %s nor %s holds a log", a.From, a.To)}, nil
+		return Unsure, unsuref("neither %s nor %s contains a WAL", a.From, a.To), nil
 	}
 	return Yes, Moved{From: a.From, To: a.To}, nil
 }
 
-func moveLog(from, to string) error {
-	files, err := logFiles(from)
+func moveWALFiles(from, to string) error {
+	files, err := walFiles(from)
 	if err != nil {
 		return err
 	}
@@ -91,9 +90,9 @@ func moveLog(from, to string) error {
 	return nil
 }
 
-// logFiles are etcd's files in a folder: segments, those that it has prepared, and its
-// copies of those that it has repaired (etcd: server/storage/wal).
-func logFiles(dir string) ([]os.DirEntry, error) {
+// walFiles returns etcd's files in a WAL dir: the segments, the preallocated segments, and the copies
+// of repaired segments (server/storage/wal).
+func walFiles(dir string) ([]os.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
 	return slices.DeleteFunc(entries, func(e os.DirEntry) bool {
 		prepared := e.Name() == "0.tmp" || e.Name() == "1.tmp"

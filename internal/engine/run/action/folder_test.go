@@ -97,11 +97,11 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 // the member, and nothing beside them does.
 func TestWhoseFoldersAreMoved(t *testing.T) {
 	for path, want := range map[string]bool{"/d/m1": true, "/d/m1/": true, "/d/m1/member": true, "/wal/m1": true, "/d": false, "/d/m10": false, "/d/m1/other": false, ".": false} {
-		if got := concerns("/d/m1", "/wal/m1/", []string{"/elsewhere", path}); got != want {
+		if got := usesAnyPath("/d/m1", "/wal/m1/", []string{"/elsewhere", path}); got != want {
 			t.Errorf("%s: %v", path, got)
 		}
 	}
-	if concerns("/d/m1", "", []string{"."}) {
+	if usesAnyPath("/d/m1", "", []string{"."}) {
 		t.Error("a member without a WAL dir has none")
 	}
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// KindSalvage names Salvage.
+// KindSalvage is the Kind of Salvage.
 const KindSalvage Kind = "salvage"
 
-// Salvage rebuilds the best provable state from a db and a log at rest and
-// writes it as a clean snapshot. The sources stay as they are.
+// Salvage replays a stopped member's WAL on a db, and writes the newest state that can be verified as a
+// clean snapshot. The source files are not changed.
 type Salvage struct {
-	// DB is empty where everything is made from the log.
+	// DB is empty if the state is built from the WAL alone.
 	DB string `json:"db"`
-	// WALDir is empty where there is no log.
+	// WALDir is empty if there is no WAL.
 	WALDir string `json:"walDir"`
 	// Out is the snapshot file that is written.
 	Out string `json:"out"`
-	// Served reports that the member was answering from this db and log when the plan was made.
+	// Served is true if the member was serving from this db and WAL when the plan was made.
 	Served bool `json:"served,omitempty"`
-	// Scattered collects records page by page from a db whose tree is broken.
+	// Scattered recovers records page by page from a db whose B+tree is broken.
 	Scattered bool `json:"scattered,omitempty"`
 }
 
@@ -55,9 +55,8 @@ func (a Salvage) Text() i18n.Text {
 	return i18n.New("action.salvage", a.DB, a.WALDir)
 }
 
-// done: the image lies at Out, whole, and is the one that the report
-// beside it (Out.json, written by datadir.Salvage) describes. The sources may
-// have been set aside since.
+// done checks that the image at Out is complete and matches the report that datadir.Salvage writes to
+// Out.json. It does not read the sources, which may have been moved aside since.
 func (a Salvage) done(ctx context.Context, _ Env) (State, any, error) {
 	raw, err := os.ReadFile(a.Out + ".json")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -68,24 +67,23 @@ func (a Salvage) done(ctx context.Context, _ Env) (State, any, error) {
 	}
 	r, sum, err := readReport(raw, a.Scattered)
 	if err != nil {
-		return No, nil, nil //nolint:nilerr // a torn report belongs to a salvage that did not end
+		return No, nil, nil //nolint:nilerr // a partial report means that the salvage did not finish
 	}
 	s, err := etcd.CheckTrailer(ctx, a.Out)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return No, nil, nil
 	case errors.Is(err, etcd.ErrNoTrailer):
-		return Unsure, note{a.Out + " exists but is no whole image"}, nil
+		return Unsure, unsuref("%s exists but is not a complete image", a.Out), nil
 	case err != nil:
 		return Unsure, nil, err
 	case s.SHA256 != sum:
-		return Unsure, note{a.Out + " is not the image that its report describes"}, nil
+		return Unsure, unsuref("%s does not match its salvage report", a.Out), nil
 	}
 	return Yes, r, nil
 }
 
-// readReport reads what a salvage left beside its image, with the image's
-// digest.
+// readReport decodes a salvage report, and returns it with the image's digest.
 func readReport(raw []byte, scattered bool) (report any, sha256 string, err error) {
 	if scattered {
 		var r datadir.RecoveredPages
@@ -112,7 +110,7 @@ func (a Salvage) do(ctx context.Context, _ Env, progress Progress) (any, error) 
 	return datadir.Salvage(ctx, source, a.Out, progress.bytes)
 }
 
-// Image is the result of CheckImage; Salvage gives the same fields and more.
+// Image is the result of CheckImage. The result of Salvage has the same fields, and more.
 type Image struct {
 	Image           string          `json:"image"`
 	SHA256          string          `json:"sha256"`
@@ -121,16 +119,16 @@ type Image struct {
 	CompactRevision int64           `json:"compactRevision"`
 	Keys            int64           `json:"keys"`
 	Content         cluster.Content `json:"content"`
-	// Landed tells that it was checked when it came to the machine, and not
-	// touched since.
+	// Landed is true if the snapshot was checked when it was copied to the host, and has not changed
+	// since.
 	Landed bool `json:"landed,omitempty"`
 }
 
-// KindCheckImage names CheckImage.
+// KindCheckImage is the Kind of CheckImage.
 const KindCheckImage Kind = "check-image"
 
-// CheckImage verifies a snapshot's trailer and structure and takes its content's
-// fingerprint; for a snapshot file it stands in the place of a salvage.
+// CheckImage verifies a snapshot's checksum and structure, and computes its content fingerprint. It
+// takes the place of Salvage when the source is a snapshot.
 type CheckImage struct {
 	Path string `json:"path"`
 	// SHA256 is the digest that the file had when the plan was made.
@@ -149,10 +147,10 @@ func (CheckImage) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a CheckImage) Text() i18n.Text { return i18n.New("action.check-image", a.Path) }
 
-// done: it only reads, and what it reads may change.
+// done always returns No, because the file may have changed since the last check.
 func (CheckImage) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-// do only reads; there is nothing that could be half done.
+// do only reads, so it cannot be left half done.
 func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	s, content, landed, err := inspect(ctx, a.Path)
 	if err != nil {
@@ -160,12 +158,12 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	}
 	switch {
 	case a.SHA256 != "" && s.SHA256 != a.SHA256:
-		return nil, i18n.Errorf("check image %s: it has changed since the plan was made (sha256 %s, planned %s): make a new plan", a.Path, s.SHA256, a.SHA256)
+		return nil, i18n.Errorf("check image %s: the file has changed since the plan was made (sha256 %s, expected %s); make a new plan", a.Path, s.SHA256, a.SHA256)
 	case s.Trailer != cluster.TrailerGood:
-		return nil, i18n.Errorf("check image %s: its sha256 trailer is %s: it is not the file that was saved", a.Path, s.Trailer)
+		return nil, i18n.Errorf("check image %s: its sha256 trailer is %s, so it cannot be verified as the file that was saved", a.Path, s.Trailer)
 	case len(s.Damage) > 0:
 		d := s.Damage[0]
-		return nil, i18n.Errorf("check image %s: damaged at %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
+		return nil, i18n.Errorf("check image %s: damaged in %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
 	case !s.DB.OK:
 		return nil, i18n.Errorf("check image %s: %s", a.Path, s.DB.Explain())
 	}
@@ -177,8 +175,8 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Landed: landed}, nil
 }
 
-// inspect checks a snapshot, or believes what was found when it landed if it was
-// not touched since.
+// inspect checks a snapshot. It reuses the result from when the file was fetched, if the file has not
+// changed since.
 func inspect(ctx context.Context, path string) (s cluster.SnapshotFacts, content cluster.Known[cluster.Content], landed bool, err error) {
 	if l, ok := datadir.LandedAt(path); ok {
 		return l.Snapshot, cluster.Is(l.Content), true, nil
@@ -187,10 +185,10 @@ func inspect(ctx context.Context, path string) (s cluster.SnapshotFacts, content
 	return s, content, false, err
 }
 
-// KindSaveSnapshot names SaveSnapshot.
+// KindSaveSnapshot is the Kind of SaveSnapshot.
 const KindSaveSnapshot Kind = "save-snapshot"
 
-// SaveSnapshot takes a snapshot from a live member; it works without quorum.
+// SaveSnapshot takes a snapshot from a running member. It does not need a quorum.
 type SaveSnapshot struct {
 	Member string `json:"member"`
 	// Out is the snapshot file that is written.
@@ -209,25 +207,25 @@ func (SaveSnapshot) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a SaveSnapshot) Text() i18n.Text { return i18n.New("action.save-snapshot", a.Member) }
 
-// done: the file is there and whole.
+// done checks that the file exists and is complete.
 func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
 	s, err := etcd.CheckTrailer(ctx, a.Out)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return No, nil, nil
 	case errors.Is(err, etcd.ErrNoTrailer):
-		return Unsure, note{a.Out + " exists but is no whole snapshot: move it away"}, nil
+		return Unsure, unsuref("%s exists but is not a complete snapshot; move it away", a.Out), nil
 	case err != nil:
 		return Unsure, nil, err
 	}
 	return Yes, s, nil
 }
 
-// spare is what a snapshot has to leave free on its disk: room for some WAL
-// segments of a member that lies there too.
-const spare = 256 << 20
+// reservedBytes is the space that a snapshot must leave free: enough for a few WAL segments of a member
+// on the same disk.
+const reservedBytes = 256 << 20
 
-// do asks this member and no other: it is its state that is saved.
+// do connects only to this member, because the snapshot must have this member's state.
 func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	state, result, err := a.done(ctx, env)
 	if err != nil || state == Yes {
@@ -245,9 +243,8 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 	if err != nil {
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
-	// The folder may share its disk with a member that serves: filling it would
-	// stop that one too.
-	if err := durable.Room(filepath.Dir(a.Out), own.DBSize+spare); err != nil {
+	// The directory may share its disk with a serving member, which a full disk would stop.
+	if err := durable.Room(filepath.Dir(a.Out), own.DBSize+reservedBytes); err != nil {
 		return nil, i18n.Errorf("save snapshot of %s: %w", a.Member, err)
 	}
 	return c.SaveSnapshot(ctx, a.Out, progress.bytes)

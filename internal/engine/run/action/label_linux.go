@@ -9,12 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// labelName is where SELinux keeps a file's context (xattr(7)).
+// labelName is the extended attribute that stores a file's SELinux context (xattr(7)).
 const labelName = "security.selinux"
 
-// labelOf reads a file's SELinux context; nil where it has none. A folder that
-// is made beside a member's own gets that of the folder around both, under
-// which a confined etcd may not be allowed to read it.
+// labelOf returns a file's SELinux context, or nil if it has none. A new data dir inherits the context
+// of its parent directory, which a confined etcd may not be allowed to read.
 func labelOf(path string) []byte {
 	b := make([]byte, 512)
 	n, err := unix.Lgetxattr(path, labelName, b)
@@ -24,8 +23,7 @@ func labelOf(path string) []byte {
 	return b[:n]
 }
 
-// setLabel gives a file a context. It is no error where the file system keeps
-// none.
+// setLabel sets a file's SELinux context. It does nothing if the file system does not support that.
 func setLabel(path string, label []byte) error {
 	if label == nil || bytes.Equal(labelOf(path), label) {
 		return nil

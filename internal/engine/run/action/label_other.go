@@ -2,7 +2,7 @@
 
 package action
 
-// labelOf: contexts are SELinux', which is Linux'.
+// labelOf returns nil, because SELinux exists only on Linux.
 func labelOf(string) []byte { return nil }
 
 func setLabel(string, []byte) error { return nil }

@@ -256,7 +256,7 @@ func TestAStaticPodIsStoppedWhenItsManifestIsOut(t *testing.T) {
 	e := cluster.Member{Name: "m1", DataDir: t.TempDir(), Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}}
 	machineOf(t, cluster.Node{CRI: dir + ".sock"}, e).once(StopMember{Member: "m1"})
 	for unit, want := range map[string]bool{"active": true, "activating": true, "failed": false} {
-		if runs(cluster.ProcessFacts{Unit: unit}) != want {
+		if isRunning(cluster.ProcessFacts{Unit: unit}) != want {
 			t.Errorf("a unit that is %s runs: want %v", unit, want)
 		}
 	}

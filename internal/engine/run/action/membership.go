@@ -3,7 +3,6 @@ package action
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,12 +12,12 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// KindRemoveMember names RemoveMember.
+// KindRemoveMember is the Kind of RemoveMember.
 const KindRemoveMember Kind = "remove-member"
 
-// RemoveMember takes a member out of a living cluster, by its ID.
+// RemoveMember removes a member from a live cluster, by its ID.
 type RemoveMember struct {
-	// Through is the member that is asked for it.
+	// Through is the member that the request is sent to.
 	Through string     `json:"through"`
 	ID      cluster.ID `json:"id"`
 	Name    string     `json:"name"`
@@ -38,9 +37,9 @@ func (RemoveMember) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a RemoveMember) Text() i18n.Text { return i18n.New("action.remove-member", a.Name, a.ID) }
 
-// done: the quorum's list has no member of this ID.
+// done checks that the quorum's member list does not have the ID.
 func (a RemoveMember) done(ctx context.Context, env Env) (State, any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -56,7 +55,7 @@ func hasID(list []cluster.MemberEntry, id cluster.ID) bool {
 }
 
 func (a RemoveMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return nil, i18n.Errorf("remove member %s: %w", a.Name, err)
 	}
@@ -70,16 +69,16 @@ func (a RemoveMember) do(ctx context.Context, env Env, _ Progress) (any, error) 
 	return note{"no member " + a.ID.String()}, nil
 }
 
-// KindAddLearner names AddLearner.
+// KindAddLearner is the Kind of AddLearner.
 const KindAddLearner Kind = "add-learner"
 
-// AddLearner announces a new member, without a vote, to a living cluster.
+// AddLearner adds a non-voting member to a live cluster.
 type AddLearner struct {
-	// Through is the member that is asked for it.
+	// Through is the member that the request is sent to.
 	Through  string   `json:"through"`
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peerURLs"`
-	// NotID is the removed member's ID, which does not count as present.
+	// NotID is the ID of the removed member. An entry with this ID is not the new learner.
 	NotID cluster.ID `json:"notID"`
 }
 
@@ -95,10 +94,10 @@ func (AddLearner) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a AddLearner) Text() i18n.Text { return i18n.New("action.add-learner", a.Name) }
 
-// done: a member with these peer URLs exists that is not the removed
-// one, whether it has started or been promoted since or not.
+// done checks for a member with these peer URLs, other than the removed one. It may have started or
+// been promoted since.
 func (a AddLearner) done(ctx context.Context, env Env) (State, any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -110,14 +109,14 @@ func (a AddLearner) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 func (a AddLearner) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return nil, i18n.Errorf("add learner %s: %w", a.Name, err)
 	}
 	defer c.Close()
 	if e, ok := etcd.ByPeerURLs(list, a.PeerURLs); ok {
 		if e.ID == a.NotID {
-			return nil, i18n.Errorf("add learner %s: the old member %s with the peer URLs %s is still there: remove it first",
+			return nil, i18n.Errorf("add learner %s: the old member %s with the peer URLs %s is still in the member list; remove it first",
 				a.Name, e.ID, strings.Join(a.PeerURLs, ","))
 		}
 		return e, nil
@@ -129,13 +128,12 @@ func (a AddLearner) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return e, nil
 }
 
-// KindPromoteLearner names PromoteLearner.
+// KindPromoteLearner is the Kind of PromoteLearner.
 const KindPromoteLearner Kind = "promote-learner"
 
-// PromoteLearner gives the learner with these peer URLs its vote as soon as it
-// has caught up.
+// PromoteLearner promotes the learner with these peer URLs to a voter once it has caught up.
 type PromoteLearner struct {
-	// Through is the member that is asked for it.
+	// Through is the member that the request is sent to.
 	Through  string   `json:"through"`
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peerURLs"`
@@ -153,9 +151,9 @@ func (PromoteLearner) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a PromoteLearner) Text() i18n.Text { return i18n.New("action.promote-learner", a.Name) }
 
-// done: the member with these peer URLs has a vote.
+// done checks that the member with these peer URLs is a voter.
 func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -163,16 +161,16 @@ func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
 	e, ok := etcd.ByPeerURLs(list, a.PeerURLs)
 	switch {
 	case !ok:
-		return Unsure, note{fmt.Sprintf("the cluster has no member with the peer URLs %s", strings.Join(a.PeerURLs, ","))}, nil
+		return Unsure, unsuref("the cluster has no member with the peer URLs %s", strings.Join(a.PeerURLs, ",")), nil
 	case e.Learner:
 		return No, nil, nil
 	}
 	return Yes, e, nil
 }
 
-// do waits for as long as the learner moves on, and counts raft entries.
+// do waits as long as the learner makes progress, which it reports in raft entries.
 func (a PromoteLearner) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	c, list, err := env.reach(ctx, a.Through)
+	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return nil, i18n.Errorf("promote learner %s: %w", a.Name, err)
 	}
@@ -185,7 +183,7 @@ func (a PromoteLearner) do(ctx context.Context, env Env, progress Progress) (any
 		return e, nil
 	}
 	err = c.Promote(ctx, e.ID, func(ctx context.Context) uint64 {
-		return env.caught(ctx, c, a.Name, progress)
+		return env.learnerIndex(ctx, c, a.Name, progress)
 	})
 	if err != nil {
 		return nil, err
@@ -194,8 +192,8 @@ func (a PromoteLearner) do(ctx context.Context, env Env, progress Progress) (any
 	return e, nil
 }
 
-// caught asks the learner itself how far it is.
-func (env Env) caught(ctx context.Context, through *etcd.Client, name string, progress Progress) uint64 {
+// learnerIndex returns the learner's applied index, or 0 if it does not respond, and reports progress.
+func (env Env) learnerIndex(ctx context.Context, through *etcd.Client, name string, progress Progress) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	c, err := env.dial(ctx, name)

@@ -2,8 +2,6 @@ package action
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"slices"
@@ -17,42 +15,37 @@ import (
 )
 
 const (
-	// nodesLimit is how long nodes may take: a kubelet renews its lease every
-	// 10 s, and one that was started anew says after some seconds how it is.
-	nodesLimit = 120 * time.Second
-	// oldNode is how long a node must have been out of service before it counts
-	// as one that was so before, and oldNodeLimit how long it is waited for
-	// nevertheless.
-	oldNode      = 2 * time.Minute
-	oldNodeLimit = 30 * time.Second
-	// leaseLimit is how old a lease may be (KubeletConfiguration,
-	// nodeLeaseDurationSeconds).
-	leaseLimit = 40 * time.Second
+	// nodesTimeout is how long nodes may take to become Ready. A kubelet renews its lease every 10s,
+	// and reports its status a few seconds after a restart.
+	nodesTimeout = 120 * time.Second
+	// A node that has been NotReady for longDownAge was already down before the recovery. It is still
+	// waited for, but only for longDownTimeout.
+	longDownAge     = 2 * time.Minute
+	longDownTimeout = 30 * time.Second
+	// leaseDuration is the maximum age of a node lease (KubeletConfiguration, nodeLeaseDurationSeconds).
+	leaseDuration = 40 * time.Second
 )
 
 // NodesReady is the result of AwaitNodes.
 type NodesReady struct {
 	Nodes     []string `json:"nodes"`
 	Endpoints []string `json:"endpoints"`
-	// Unready are nodes that are not Ready and were not so before either, each
-	// with the reason.
+	// Unready lists the nodes that were already not Ready before the recovery, each with the reason.
 	Unready []string `json:"unready,omitempty"`
 }
 
-// KindAwaitNodes names AwaitNodes.
+// KindAwaitNodes is the Kind of AwaitNodes.
 const KindAwaitNodes Kind = "await-nodes"
 
-// AwaitNodes waits, through the API server of the step's host, until these
-// nodes are Ready with leases that were renewed since, and until the endpoints
-// of the service "kubernetes" lead to these API servers and nowhere that nobody
-// answers. Nodes that were out of service long before are waited for only for a
-// while.
+// AwaitNodes waits, through the API server on the step's host, until the nodes are Ready and have
+// renewed their leases. It also waits until the endpoints of the "kubernetes" Service include the API
+// servers and no dead address. Nodes that were down long before are waited for only briefly.
 type AwaitNodes struct {
 	Nodes      []string `json:"nodes"`
 	APIServers int      `json:"apiServers"`
-	// URLs are those of the API servers; without them they are only counted.
+	// URLs are the URLs of the API servers. Without them, the endpoints are only counted.
 	URLs []string `json:"urls,omitempty"`
-	// All excuses none.
+	// All waits for every node, including those that were down before.
 	All bool `json:"all,omitempty"`
 }
 
@@ -70,8 +63,8 @@ func (a AwaitNodes) Text() i18n.Text {
 	return i18n.New("action.await-nodes", strings.Join(a.Nodes, ", "))
 }
 
-func (a AwaitNodes) with(host string, l Left) (Action, string) {
-	if len(l.APIServers) > 0 { // else no step has awaited any
+func (a AwaitNodes) adapt(host string, l Left) (Action, string) {
+	if len(l.APIServers) > 0 { // the list is empty if no step waits for an API server
 		a.URLs, host = l.urls(host)
 		a.APIServers = len(a.URLs)
 	}
@@ -79,7 +72,7 @@ func (a AwaitNodes) with(host string, l Left) (Action, string) {
 	return a, host
 }
 
-// done: what it waits for is true only at the time.
+// done always returns No, because an earlier result says nothing about the present.
 func (AwaitNodes) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, error) {
@@ -89,9 +82,9 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 	}
 	defer c.Close()
 	var out NodesReady
-	var begin time.Time // by the API server's clock
+	var begin time.Time // on the API server's clock
 	local := time.Now()
-	err = until(ctx, nodesLimit, func(ctx context.Context) error {
+	err = retry(ctx, nodesTimeout, func(ctx context.Context) error {
 		list, now, err := c.Nodes(ctx)
 		if err != nil {
 			return err
@@ -99,43 +92,47 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		if begin.IsZero() {
 			begin = now
 		}
-		// A lease may be some seconds old: that clock counts whole ones.
-		j := judgeNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-oldNode))
+		// Allow an extra second, because the API server's time has a resolution of one second.
+		j := classifyNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-longDownAge))
 		out.Nodes, out.Unready = j.Ready, j.Before
-		if len(j.Missing) > 0 || len(j.Before) > 0 && (a.All || time.Since(local) < oldNodeLimit) {
+		// Nodes that were down before get a short time to come back, unless all are required.
+		waitForOld := len(j.Before) > 0 && (a.All || time.Since(local) < longDownTimeout)
+		if len(j.Missing) > 0 || waitForOld {
 			progress(int64(len(j.Ready)), int64(len(a.Nodes)), "nodes")
-			return errors.New(strings.Join(slices.Concat(j.Missing, j.Before), "; "))
+			return i18n.Join(slices.Concat(j.MissingText, j.BeforeText), "; ").Err()
 		}
-		e, err := lookEndpoints(ctx, c, a.URLs)
+		e, err := checkEndpoints(ctx, c, a.URLs)
 		if err != nil {
 			return err
 		}
 		out.Endpoints = e.Addresses
 		if len(a.URLs) == 0 && len(e.Addresses) != a.APIServers {
-			return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, and there are %d API servers", strings.Join(e.Addresses, ", "), a.APIServers)
+			return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, but there are %d API servers", strings.Join(e.Addresses, ", "), a.APIServers)
 		}
-		return e.wrong()
+		return e.err()
 	})
 	if err != nil {
-		return nil, i18n.Errorf("await nodes: %w", err)
+		return nil, i18n.Errorf("wait for nodes: %w", err)
 	}
 	return out, nil
 }
 
-// JudgedNodes are nodes as their API server shows them.
+// NodeReadiness groups nodes by their status in the API.
 type JudgedNodes struct {
 	Ready []string `json:"ready,omitempty"`
-	// Before are those that are out of service and were so before, Missing those
-	// that are so since, each with the reason.
+	// Before lists the nodes that were already down before the recovery, and Missing those that have
+	// gone down since. Each entry includes the reason.
 	Before  []string `json:"before,omitempty"`
 	Missing []string `json:"missing,omitempty"`
+	// BeforeText and MissingText are Before and Missing as translatable messages.
+	BeforeText  []i18n.Text `json:"beforeText,omitempty"`
+	MissingText []i18n.Text `json:"missingText,omitempty"`
 }
 
-// judgeNodes tells which nodes are Ready with a lease that was renewed since a
-// time, and what is wrong with the others. One that has not been Ready since
-// before the other time, or that the cluster does not know, is not the
-// recovery's doing, as long as any node is Ready.
-func judgeNodes(list []kube.Node, want []string, since, before time.Time) JudgedNodes {
+// classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed its
+// lease after since. One that is unknown to the cluster, or became NotReady earlier than before, is not
+// blamed on the recovery, unless no node is ready at all.
+func classifyNodes(list []kube.Node, want []string, since, before time.Time) JudgedNodes {
 	byName := map[string]kube.Node{}
 	for _, n := range list {
 		byName[n.Name] = n
@@ -145,47 +142,53 @@ func judgeNodes(list []kube.Node, want []string, since, before time.Time) Judged
 		n, ok := byName[name]
 		switch {
 		case !ok:
-			j.Before = append(j.Before, name+" is no node of this cluster")
+			j.BeforeText = append(j.BeforeText, i18n.Textf("%s is not a node of this cluster", name))
 		case !n.Ready && !n.Changed.IsZero() && n.Changed.Before(before):
-			j.Before = append(j.Before, fmt.Sprintf("%s is not Ready since %s (%s)", name, n.Changed.UTC().Format(time.RFC3339), n.Why))
+			j.BeforeText = append(j.BeforeText, i18n.Textf("%s has not been Ready since %s (%s)", name, n.Changed.UTC().Format(time.RFC3339), n.Why))
 		case !n.Ready:
-			j.Missing = append(j.Missing, fmt.Sprintf("%s is not Ready (%s)", name, n.Why))
+			j.MissingText = append(j.MissingText, i18n.Textf("%s is not Ready (%s)", name, n.Why))
 		case n.Renewed.Before(since):
-			j.Missing = append(j.Missing, fmt.Sprintf("%s has not renewed its lease since %s", name, n.Renewed.UTC().Format(time.RFC3339)))
+			j.MissingText = append(j.MissingText, i18n.Textf("%s has not renewed its lease since %s", name, n.Renewed.UTC().Format(time.RFC3339)))
 		default:
 			j.Ready = append(j.Ready, name)
 		}
 	}
 	if len(j.Ready) == 0 {
-		j.Missing, j.Before = append(j.Missing, j.Before...), nil
+		j.MissingText, j.BeforeText = append(j.MissingText, j.BeforeText...), nil
 	}
+	j.Before, j.Missing = inEnglish(j.BeforeText), inEnglish(j.MissingText)
 	return j
 }
 
-// JudgedEndpoints is what stands behind the service "kubernetes".
+func inEnglish(texts []i18n.Text) (out []string) {
+	for _, t := range texts {
+		out = append(out, t.String())
+	}
+	return out
+}
+
+// EndpointStatus describes the endpoints of the "kubernetes" Service.
 type JudgedEndpoints struct {
 	Addresses []string `json:"addresses,omitempty"`
-	// Missing are the API servers to which no endpoint leads, Stale the
-	// endpoints at which nobody answers.
+	// Missing lists the API servers that have no endpoint, and Stale the endpoints that do not respond.
 	Missing []string `json:"missing,omitempty"`
 	Stale   []string `json:"stale,omitempty"`
 }
 
-func (e JudgedEndpoints) wrong() error {
+func (e JudgedEndpoints) err() error {
 	switch {
 	case len(e.Missing) > 0:
-		return i18n.Errorf("the service \"kubernetes\" has the endpoints %s; none leads to %s", strings.Join(e.Addresses, ", "), strings.Join(e.Missing, ", "))
+		return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, but none for %s", strings.Join(e.Addresses, ", "), strings.Join(e.Missing, ", "))
 	case len(e.Stale) > 0:
-		return i18n.Errorf("the service \"kubernetes\" has endpoints at which nobody answers: %s", strings.Join(e.Stale, ", "))
+		return i18n.Errorf("the service \"kubernetes\" has endpoints that do not respond: %s", strings.Join(e.Stale, ", "))
 	}
 	return nil
 }
 
-// lookEndpoints holds the endpoints of the service "kubernetes" against the API
-// servers at these URLs. They need not have the same address: an API server
-// that advertises another one is known by the certificate that it shows there.
-// An endpoint that answers is no fault, whosever it is.
-func lookEndpoints(ctx context.Context, c *kube.Client, urls []string) (JudgedEndpoints, error) {
+// checkEndpoints compares the endpoints of the "kubernetes" Service with the API servers at urls. An
+// API server that advertises a different address is recognized by its certificate. An additional
+// endpoint is not an error as long as it responds.
+func checkEndpoints(ctx context.Context, c *kube.Client, urls []string) (JudgedEndpoints, error) {
 	found, err := c.Endpoints(ctx)
 	if err != nil {
 		return JudgedEndpoints{}, err
@@ -203,7 +206,7 @@ func lookEndpoints(ctx context.Context, c *kube.Client, urls []string) (JudgedEn
 	digests := make([]string, len(at))
 	var wg sync.WaitGroup
 	for i := range at {
-		wg.Go(func() { digests[i], _ = shown(ctx, at[i]) })
+		wg.Go(func() { digests[i], _ = certificateDigest(ctx, at[i]) })
 	}
 	wg.Wait()
 	if err := ctx.Err(); err != nil {

@@ -8,12 +8,11 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// KindMakeObjects names MakeObjects.
+// KindMakeObjects is the Kind of MakeObjects.
 const KindMakeObjects Kind = "make-objects"
 
-// MakeObjects makes Kubernetes objects again that were deleted, through the API server of
-// the step's host. Their contents were brought there before. What stands in the place of
-// one is kept first.
+// MakeObjects recreates deleted Kubernetes objects through the API server on the step's host. Their
+// contents must already be on that host. An object that it replaces is saved first.
 type MakeObjects struct{ recreate.Work }
 
 // Kind implements Action.
@@ -32,7 +31,7 @@ func (a MakeObjects) Text() i18n.Text {
 
 func (a MakeObjects) undo() []Action { return []Action{TakeObjectsBack(a)} }
 
-// done: all were made, and are there.
+// done checks that all objects were written and still exist.
 func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
 	if left, err := exists(a.From); err != nil || left {
 		return No, nil, err
@@ -58,11 +57,11 @@ func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 	return apiwrite.Make(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
 }
 
-// KindTakeObjectsBack names TakeObjectsBack.
+// KindTakeObjectsBack is the Kind of TakeObjectsBack.
 const KindTakeObjectsBack Kind = "take-objects-back"
 
-// TakeObjectsBack takes objects back that were made again: what was made goes, and what
-// stood there returns. An object that somebody has changed since stays as it is.
+// TakeObjectsBack undoes MakeObjects. It deletes the recreated objects and restores the replaced ones.
+// An object that another client has changed since is left as it is.
 type TakeObjectsBack struct{ recreate.Work }
 
 // Kind implements Action.
@@ -79,7 +78,7 @@ func (a TakeObjectsBack) Text() i18n.Text {
 	return i18n.New("action.take-objects-back", len(a.Objects))
 }
 
-// done: nothing is there as it was made.
+// done checks that no recreated object is left to undo.
 func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.api()
 	if err != nil {
@@ -90,7 +89,7 @@ func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) 
 	if err != nil || some {
 		return No, nil, err
 	}
-	return Yes, note{"nothing is there as it was made"}, nil
+	return Yes, note{"no recreated object is left to undo"}, nil
 }
 
 func (a TakeObjectsBack) do(ctx context.Context, env Env, progress Progress) (any, error) {

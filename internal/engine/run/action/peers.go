@@ -6,9 +6,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// ForPeers tells whether a machine does an action for the healer of another, under its own
-// approval of some repairs. They only wait, ask of etcd what that healer could ask itself, or
-// keep a load balancer from a server that is silent.
+// AllowedForPeers reports whether a host runs an action for another host's healer, given the repairs
+// that its own configuration permits. The allowed actions only wait, send requests to etcd that the
+// healer could send itself, or switch a load balancer's server, which is disabled only if it is down.
 func ForPeers(a Action, may []cluster.Repair) bool {
 	switch a.(type) {
 	case AwaitQuorum, Canary, AwaitAPI, AwaitNodes, AwaitBalancer, SaveSnapshot:

@@ -2,7 +2,6 @@ package action
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -15,18 +14,17 @@ import (
 )
 
 const (
-	// heldUpLimit is how long a kubelet may take by itself to say of pods whose
-	// containers are ready that they are: it looks every 10 s.
-	heldUpLimit = 25 * time.Second
-	// freshLimit is how long one that was started anew may take for it.
-	freshLimit = 60 * time.Second
-	// kubeletConf holds a kubelet's own credentials where it is told no others.
+	// stuckPodsTimeout is how long a kubelet may take to mark a pod as ready once its containers
+	// are. It checks every 10s.
+	stuckPodsTimeout = 25 * time.Second
+	// stuckPodsRestartTimeout is how long that may take after a kubelet restart.
+	stuckPodsRestartTimeout = 60 * time.Second
+	// kubeletConf is the kubelet's kubeconfig, unless its command line names another.
 	kubeletConf = "/etc/kubernetes/kubelet.conf"
 )
 
-// HeldUp are pods whose containers are ready and that count as unready
-// nevertheless: no service leads to them. It happens after a restore, when a
-// kubelet goes by what it knows from before.
+// StuckPods returns the pods that are not ready although their containers are, so that no Service
+// routes to them. This happens after a restore, when a kubelet relies on status that it cached before.
 func HeldUp(list []kube.Pod) []string {
 	var out []string
 	for _, p := range list {
@@ -38,57 +36,56 @@ func HeldUp(list []kube.Pod) []string {
 	return out
 }
 
-// Freed is the result of a kubelet's restart for the sake of its pods.
+// KubeletRestarted is the result of restarting a kubelet because of stuck pods.
 type Freed struct {
 	Running
 	Pods []string `json:"pods"`
 }
 
-// restartHeldUp starts the kubelet anew if pods of its node stay held up, and only
-// then.
-func (env Env) restartHeldUp(ctx context.Context, patience time.Duration, progress Progress) (any, error) {
+// restartIfPodsStuck restarts the kubelet only if pods on its node are still stuck after the timeout.
+func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, progress Progress) (any, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
 	c, err := env.nodeAPI(ctx)
 	if err != nil {
-		return nil, i18n.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
+		return nil, i18n.Errorf("list the pods on %s: %w", n.NodeName(), err)
 	}
 	defer c.Close()
-	var held []string
-	free := func(ctx context.Context) error {
+	var stuck []string
+	checkPods := func(ctx context.Context) error {
 		list, err := c.Pods(ctx, n.NodeName())
 		if err != nil {
 			return err
 		}
-		if held = HeldUp(list); len(held) > 0 {
-			progress(int64(len(list)-len(held)), int64(len(list)), "pods")
-			return errors.New("their containers are ready, and they are not: " + strings.Join(held, ", "))
+		if stuck = HeldUp(list); len(stuck) > 0 {
+			progress(int64(len(list)-len(stuck)), int64(len(list)), "pods")
+			return i18n.Errorf("pods are not ready although their containers are: %s", strings.Join(stuck, ", "))
 		}
 		return nil
 	}
-	err = until(ctx, patience, free)
+	err = retry(ctx, timeout, checkPods)
 	switch {
 	case err == nil:
-		return note{"no pod is held up, so that the kubelet runs on"}, nil
-	case ctx.Err() != nil || len(held) == 0:
-		return nil, i18n.Errorf("ask for the pods of %s: %w", n.NodeName(), err)
+		return note{"no pod is stuck, so the kubelet was not restarted"}, nil
+	case ctx.Err() != nil || len(stuck) == 0:
+		return nil, i18n.Errorf("list the pods on %s: %w", n.NodeName(), err)
 	}
-	were := held
+	wereStuck := stuck
 	started, err := env.restartKubelet(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := until(ctx, freshLimit, free); err != nil {
-		return nil, i18n.Errorf("the kubelet was started anew for pods that are held up: %w", err)
+	if err := retry(ctx, stuckPodsRestartTimeout, checkPods); err != nil {
+		return nil, i18n.Errorf("wait for stuck pods after restarting the kubelet: %w", err)
 	}
 	r, _ := started.(Running)
-	return Freed{r, were}, nil
+	return Freed{r, wereStuck}, nil
 }
 
-// nodeAPI asks the API as this machine may: through its own API server, or as its
-// kubelet does.
+// nodeAPI returns a client for this host's own API server or, on other nodes, one that uses the
+// kubelet's kubeconfig.
 func (env Env) nodeAPI(ctx context.Context) (*kube.Client, error) {
 	n, err := env.node()
 	if err != nil {
@@ -99,24 +96,24 @@ func (env Env) nodeAPI(ctx context.Context) (*kube.Client, error) {
 	}
 	path := kubeletConf
 	if p, err := node.Kubelet(ctx, n); err == nil && p.Running {
-		path = toldConfig(p.PID, path)
+		path = kubeconfigFlag(p.PID, path)
 	}
 	return kube.Open(path, "")
 }
 
-// toldConfig gives the kubeconfig that a kubelet was started with.
-func toldConfig(pid int, otherwise string) string {
+// kubeconfigFlag returns the --kubeconfig of a process, or otherwise if it has none.
+func kubeconfigFlag(pid int, otherwise string) string {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if err != nil {
 		return otherwise
 	}
 	words := strings.Split(string(b), "\x00")
 	for i, w := range words {
-		name, value, told := strings.Cut(w, "=")
+		name, value, hasValue := strings.Cut(w, "=")
 		if name != "--kubeconfig" {
 			continue
 		}
-		if !told && i+1 < len(words) {
+		if !hasValue && i+1 < len(words) {
 			value = words[i+1]
 		}
 		if value != "" {
@@ -126,14 +123,14 @@ func toldConfig(pid int, otherwise string) string {
 	return otherwise
 }
 
-// KindRestartKubelet names RestartKubelet.
+// KindRestartKubelet is the Kind of RestartKubelet.
 const KindRestartKubelet Kind = "restart-kubelet"
 
-// RestartKubelet starts the kubelet of the step's host anew and waits until it
-// is well; pods run on meanwhile.
+// RestartKubelet restarts the kubelet on the step's host and waits until it is healthy. Pods keep
+// running.
 type RestartKubelet struct {
-	// HeldUp has it started anew only if pods of its node stay unready although
-	// their containers are ready.
+	// HeldUp restarts the kubelet only if pods on its node stay unready although their containers are
+	// ready.
 	HeldUp bool `json:"heldUp,omitempty"`
 }
 
@@ -154,14 +151,14 @@ func (a RestartKubelet) Text() i18n.Text {
 	return i18n.New("action.restart-kubelet")
 }
 
-// done: a kubelet that was started anew may be so again.
+// done always returns No, because another restart is harmless.
 func (RestartKubelet) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a RestartKubelet) undo() []Action { return []Action{a} }
 
 func (a RestartKubelet) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	if a.HeldUp {
-		return env.restartHeldUp(ctx, heldUpLimit, progress)
+		return env.restartIfPodsStuck(ctx, stuckPodsTimeout, progress)
 	}
 	return env.restartKubelet(ctx)
 }

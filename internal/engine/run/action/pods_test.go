@@ -24,7 +24,7 @@ func (r realAPI) heldUpPods() {
 	nodetest.KubeletHealth(r.T, func() int { return http.StatusOK })
 	r.own().Kubelet, r.own().API, r.own().Kubeconfig = r.name, "", r.server.Kubeconfig+".absent"
 	first := r.do(RestartKubelet{}).(Running)
-	r.soon("the kubelet runs", func() bool { return toldConfig(first.PID, "") != "" })
+	r.soon("the kubelet runs", func() bool { return kubeconfigFlag(first.PID, "") != "" })
 	r.pod("ready", r.name, "", readiness("True", "True"))
 	r.pod("starts", r.name, "", readiness("False", "False"))
 	r.pod("gated", r.name, `"readinessGates":[{"conditionType":"example.com/lb"}],`, readiness("True", "False"))
@@ -35,7 +35,7 @@ func (r realAPI) heldUpPods() {
 	r.waitsFor(RestartKubelet{HeldUp: true}, "ask for the pods of "+r.name+": their containers are ready, and they are not: "+r.name+"/held")
 	ctx := wait.Context(r)
 	looks := 0
-	got, err := r.env.restartHeldUp(ctx, -time.Second, func(done, total int64, _ string) {
+	got, err := r.env.restartIfPodsStuck(ctx, -time.Second, func(done, total int64, _ string) {
 		r.same("pods that are not held up, and all", []int64{done, total}, []int64{3, 4})
 		if looks++; looks == 2 { // the new kubelet has seen it
 			r.send(http.MethodPatch, held.Path()+"/status", `{"status":{%s}}`, readiness("True", "True"))
@@ -47,7 +47,7 @@ func (r realAPI) heldUpPods() {
 	}
 
 	r.own().API, r.own().Kubeconfig = "https://"+r.closedPort(), r.server.Kubeconfig
-	if _, err := r.env.restartHeldUp(ctx, -time.Second, unwatched); err == nil || !strings.HasPrefix(err.Error(), "ask for the pods") {
+	if _, err := r.env.restartIfPodsStuck(ctx, -time.Second, unwatched); err == nil || !strings.HasPrefix(err.Error(), "ask for the pods") {
 		r.Errorf("without an API server: got %v, want the kubelet left alone", err)
 	}
 }
@@ -75,7 +75,7 @@ func TestToldConfig(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := toldConfig(cmd.Process.Pid, "/otherwise")
+		got := kubeconfigFlag(cmd.Process.Pid, "/otherwise")
 		_ = in.Close()
 		_ = cmd.Wait()
 		if got != want {

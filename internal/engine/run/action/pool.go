@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// KindSetPool names SetPool.
+// KindSetPool is the Kind of SetPool.
 const KindSetPool Kind = "set-pool"
 
 // SetPool changes the server lines of the load balancer's backend on the step's host, and reloads it.
@@ -38,10 +38,10 @@ func (a SetPool) Text() i18n.Text {
 
 func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.From}} }
 
-// Pool is what SetPool finds when it is asked.
+// Pool is the current state of the backend, which Done returns for SetPool.
 type Pool struct {
 	Servers []string `json:"servers"`
-	// Refused is what HAProxy has against its file as it is.
+	// Refused is HAProxy's error if it rejects the current configuration file.
 	Refused    string `json:"refused,omitempty"`
 	file, text string
 }
@@ -59,7 +59,7 @@ func (env Env) pool() (p Pool, err error) {
 	return p, nil
 }
 
-// done: the file does not tell whether it was reloaded.
+// done always returns No, because the file does not show whether HAProxy was reloaded.
 func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
 	p, err := env.pool()
 	if err != nil {
@@ -73,14 +73,15 @@ func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
 
 func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	p, err := env.pool()
-	if err != nil || !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To) {
-		return nil, cmp.Or(err, i18n.Errorf("somebody has changed the servers in %s since the plan was made", p.file))
+	changedByOthers := !slices.Equal(p.Servers, a.From) && !slices.Equal(p.Servers, a.To)
+	if err != nil || changedByOthers {
+		return nil, cmp.Or(err, i18n.Errorf("the servers in %s have changed since the plan was made", p.file))
 	}
-	return p.become(ctx, env, a.To)
+	return p.setServers(ctx, env, a.To)
 }
 
-// become writes other server lines, and reloads HAProxy.
-func (p Pool) become(ctx context.Context, env Env, servers []string) (any, error) {
+// setServers writes the server lines and reloads HAProxy.
+func (p Pool) setServers(ctx context.Context, env Env, servers []string) (any, error) {
 	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, servers)
 	if err != nil {
 		return nil, err
@@ -92,19 +93,19 @@ func (p Pool) become(ctx context.Context, env Env, servers []string) (any, error
 	if len(reload) == 0 {
 		reload = []string{"systemctl", "reload", "haproxy"}
 	}
-	said, err := operate.RunHook(ctx, reload)
-	if err != nil { // the file says what runs
+	output, err := operate.RunHook(ctx, reload)
+	if err != nil { // restore the file, so that it matches the running configuration
 		err = errors.Join(err, operate.ConfigureHAProxy(context.WithoutCancel(ctx), p.file, p.text))
 	}
-	return note{said}, err
+	return note{output}, err
 }
 
-// KindSwitchServer names SwitchServer.
+// KindSwitchServer is the Kind of SwitchServer.
 const KindSwitchServer Kind = "switch-server"
 
-// SwitchServer enables or disables the server with an address in the load balancer's backend on
-// the step's host. It adds none, since the pool may be a standby's by now, and disables none that
-// answers there.
+// SwitchServer enables or disables one server in the load balancer's backend on the step's host. It
+// never adds a server, because the pool may point to a standby by now. It refuses to disable a server
+// that is reachable from the load balancer.
 type SwitchServer struct {
 	Address string `json:"address"`
 	On      bool   `json:"on"`
@@ -129,7 +130,7 @@ func (a SwitchServer) Text() i18n.Text {
 
 func (a SwitchServer) undo() []Action { return []Action{SwitchServer{a.Address, !a.On}} }
 
-// done: the file does not tell whether it was reloaded.
+// done always returns No, because the file does not show whether HAProxy was reloaded.
 func (SwitchServer) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -141,7 +142,7 @@ func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) 
 		return nil, i18n.Errorf("%s has no server %s", p.file, a.Address)
 	}
 	if !a.On && nodehealth.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
-		return nil, i18n.Errorf("%s answers the load balancer, and stays in its pool", a.Address)
+		return nil, i18n.Errorf("%s is reachable from the load balancer, so it stays in the pool", a.Address)
 	}
-	return p.become(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
+	return p.setServers(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
 }

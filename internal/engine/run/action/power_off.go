@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Life is one start of a machine. What is to be stopped in it is done once it is over, so that
-// a step that is tried again stops no machine that has come back.
+// BootSession identifies one boot of a host. An action that embeds it counts as done once the host has
+// a different boot ID, so a retried step does not stop a host that has already come back.
 type Life struct {
 	Boot string `json:"boot,omitempty"`
 }
@@ -26,14 +26,14 @@ func (l Life) done(context.Context, Env) (State, any, error) {
 	return stateOf(now != l), now, err
 }
 
-// RoleKubelet is for Halt.
+// RoleKubelet selects the kubelet in Halt.
 const RoleKubelet cluster.Role = "kubelet"
 
-// KindHalt names Halt.
+// KindHalt is the Kind of Halt.
 const KindHalt Kind = "halt"
 
-// Halt stops a process of the step's host until the machine, or Wake, starts it. A static
-// pod's kubelet has to be halted before.
+// Halt stops a component on the step's host until the next boot, or until Wake starts it. For a static
+// pod, the kubelet must be halted first.
 type Halt struct {
 	Life
 	Role cluster.Role `json:"role"`
@@ -52,14 +52,14 @@ func (Halt) Traits() Traits { return Traits{Spare: Dispensable} }
 func (a Halt) Text() i18n.Text { return i18n.New("action.halt", a.Role) }
 
 func (a Halt) do(ctx context.Context, env Env, _ Progress) (_ any, err error) {
-	for _, c := range env.runs(a.Role) {
+	for _, c := range env.componentsWithRole(a.Role) {
 		err = errors.Join(err, env.halt(ctx, c))
 	}
 	return nil, err
 }
 
-// runs gives what has a role on this machine.
-func (env Env) runs(role cluster.Role) (out []node.Component) {
+// componentsWithRole returns the components on this host that have the role.
+func (env Env) componentsWithRole(role cluster.Role) (out []node.Component) {
 	n, isNode := env.Config.Node(env.Host)
 	for _, m := range env.Config.Members {
 		if role == RoleEtcd && m.Host == env.Host {
@@ -96,17 +96,18 @@ func (env Env) halt(ctx context.Context, c node.Component) error {
 	return operate.StopPod(ctx, runtime, c.InRuntime(pod), grace)
 }
 
-// KindHaltPods names HaltPods.
+// KindHaltPods is the Kind of HaltPods.
 const KindHaltPods Kind = "halt-pods"
 
-// HaltPods stops pods in their place, after their kubelet. It starts them again.
+// HaltPods stops pods without deleting them. The kubelet must be halted first, and starts them again
+// when it is back.
 type HaltPods struct {
 	Life
 	// Wave is stateless, stateful or system.
 	Wave string `json:"wave"`
-	// Except are the UIDs of those that stop later. Static pods are left too.
+	// Except lists the UIDs of the pods that a later step stops. Static pods are skipped too.
 	Except []string `json:"except,omitempty"`
-	// Grace bounds the pods' own grace periods.
+	// Grace is the upper limit for the pods' own grace periods.
 	Grace cluster.Duration `json:"grace"`
 }
 
@@ -127,7 +128,7 @@ func (a HaltPods) Text() i18n.Text {
 	return i18n.New("action.halt-pods")
 }
 
-// Killed is the result of HaltPods: those that did not end by themselves.
+// Killed is the result of HaltPods: the pods that did not exit within their grace period.
 type Killed struct {
 	Pods []string `json:"killed,omitempty"`
 }
@@ -152,10 +153,10 @@ func (a HaltPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return Killed{killed}, errors.Join(err, failed)
 }
 
-// KindSwitchOff names SwitchOff.
+// KindSwitchOff is the Kind of SwitchOff.
 const KindSwitchOff Kind = "switch-off"
 
-// SwitchOff shuts the step's machine down, some seconds later.
+// SwitchOff powers off or reboots the step's host after a delay of a few seconds.
 type SwitchOff struct {
 	Life
 	Reboot bool `json:"reboot,omitempty"`

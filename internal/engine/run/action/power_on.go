@@ -16,14 +16,15 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// BootLimit is how long a machine may take to start.
+// BootTimeout is how long a host may take to boot.
 const BootLimit = 10 * time.Minute
 
-// KindSwitchOn names SwitchOn.
+// KindSwitchOn is the Kind of SwitchOn.
 const KindSwitchOn Kind = "switch-on"
 
-// SwitchOn runs a command of the operator's until another machine's sshd answers: one that is
-// still shutting down ignores it. Without an address it is run once.
+// SwitchOn runs an operator's power-on command until the other host's sshd responds. The command is
+// repeated because a host that is still shutting down ignores it. Without an address, it runs until it
+// succeeds once.
 type SwitchOn struct {
 	Command []string `json:"command"`
 	Address string   `json:"address,omitempty"`
@@ -50,34 +51,34 @@ func (a SwitchOn) answers(ctx context.Context) bool {
 }
 
 func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
-	said, err := operate.RunHook(ctx, a.Command)
-	for tries := 0; err != nil && tries < 12 && sleep(ctx, 10*time.Second) == nil; tries++ { // its controller may be starting too
+	output, err := operate.RunHook(ctx, a.Command)
+	for tries := 0; err != nil && tries < 12 && sleep(ctx, 10*time.Second) == nil; tries++ { // its management controller may be starting too
 		if a.answers(ctx) {
-			return note{"it is on"}, nil
+			return note{"the host is on"}, nil
 		}
-		said, err = operate.RunHook(ctx, a.Command)
+		output, err = operate.RunHook(ctx, a.Command)
 	}
 	if err != nil || a.Address == "" {
-		return note{said}, err
+		return note{output}, err
 	}
 	last := time.Now()
-	return note{said}, until(ctx, BootLimit, func(ctx context.Context) error {
+	return note{output}, retry(ctx, BootLimit, func(ctx context.Context) error {
 		if a.answers(ctx) {
 			return nil
 		}
 		if time.Since(last) > 15*time.Second {
-			_, err = operate.RunHook(ctx, a.Command) // some fail for a machine that is on
+			_, err = operate.RunHook(ctx, a.Command) // some commands fail if the host is already on
 			last = time.Now()
 		}
-		return errors.Join(i18n.Errorf("%s does not answer", a.Address), err)
+		return errors.Join(i18n.Errorf("%s does not respond", a.Address), err)
 	})
 }
 
-// KindAwaitBoot names AwaitBoot.
+// KindAwaitBoot is the Kind of AwaitBoot.
 const KindAwaitBoot Kind = "await-boot"
 
-// AwaitBoot waits until the step's machine answers, in another life than this if one is given.
-// Its result is the machine's Life.
+// AwaitBoot waits until the step's host responds, with a different boot ID if one is given. Its result
+// is the host's current BootSession.
 type AwaitBoot struct {
 	Life
 }
@@ -102,13 +103,13 @@ func (a AwaitBoot) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 func (AwaitBoot) do(context.Context, Env, Progress) (any, error) {
-	return nil, i18n.Errorf("the machine has not started anew")
+	return nil, i18n.Errorf("the host has not rebooted")
 }
 
-// KindWake names Wake.
+// KindWake is the Kind of Wake.
 const KindWake Kind = "wake"
 
-// Wake starts what Halt stops on the step's host, and keeps the machine on.
+// Wake starts what Halt stopped on the step's host, and cancels a pending power-off.
 type Wake struct{}
 
 // Kind implements Action.
@@ -130,7 +131,7 @@ func (Wake) done(context.Context, Env) (State, any, error) { return No, nil, nil
 func (Wake) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	err := operate.StayOn(ctx)
 	for _, role := range append([]cluster.Role{RoleEtcd, RoleKubelet}, cluster.Roles()...) {
-		for _, c := range env.runs(role) {
+		for _, c := range env.componentsWithRole(role) {
 			if c.Run.Systemd != "" {
 				err = errors.Join(err, operate.WakeUnit(ctx, c.Run.Systemd))
 			}
@@ -139,11 +140,11 @@ func (Wake) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, err
 }
 
-// KindAwaitPods names AwaitPods.
+// KindAwaitPods is the Kind of AwaitPods.
 const KindAwaitPods Kind = "await-pods"
 
-// AwaitPods waits until some pods of a node are ready with containers that were started since a
-// time: the API shows them as ready from before for a while.
+// AwaitPods waits until the given pods on a node are ready, with containers that started after Since.
+// The start time matters because the API shows the status from before the reboot for a while.
 type AwaitPods struct {
 	Node  string    `json:"node"`
 	UIDs  []string  `json:"uids,omitempty"`
@@ -169,7 +170,7 @@ func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		started, _ := time.Parse(time.RFC3339, edit.Text(container, "state", "running", "startedAt"))
 		return started.Before(a.Since)
 	}
-	return nil, env.askAPI(ctx, BootLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, BootLimit, func(ctx context.Context, c *kube.Client) error {
 		pods, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("status.phase!=Succeeded,spec.nodeName="+a.Node))
 		for _, p := range pods {
 			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&

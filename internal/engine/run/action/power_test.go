@@ -23,7 +23,7 @@ func (r realAPI) onlyOwnCordonsAreLifted() {
 		r.create(edit.Ref{Resource: "nodes", Name: "cordon-unnamed"}, `"spec":{}`)}
 	state := func() (out []string) {
 		for _, n := range nodes {
-			out = append(out, fmt.Sprint(r.get(n, "spec", "unschedulable") == true, " ", r.get(n, "metadata", "annotations", cordonMark)))
+			out = append(out, fmt.Sprint(r.get(n, "spec", "unschedulable") == true, " ", r.get(n, "metadata", "annotations", cordonAnnotation)))
 		}
 		return out
 	}

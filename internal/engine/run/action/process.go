@@ -18,10 +18,10 @@ import (
 type Started struct {
 	PID  int    `json:"pid"`
 	Unit string `json:"unit,omitempty"`
-	// InitialCluster is what the member was told for this start.
+	// InitialCluster is the --initial-cluster that the member was given for this start.
 	InitialCluster string `json:"initialCluster,omitempty"`
-	// Files are environment files of its unit that have this initial cluster now,
-	// the old ones kept beside them; Note says why they have not.
+	// Files are the unit's environment files that now have this initial cluster. The originals are
+	// kept next to them. Note explains a failure to update them.
 	Files []string `json:"files,omitempty"`
 	Note  string   `json:"note,omitempty"`
 }
@@ -29,20 +29,19 @@ type Started struct {
 // Stopped is the result of StopMember.
 type Stopped struct {
 	Note string `json:"note"`
-	// Idle tells that the member, a systemd unit, did not run when the step
-	// began: there is nothing to start again.
+	// Idle is true if the systemd unit was not running when the step began, so a rollback has nothing
+	// to restart.
 	Idle bool `json:"idle,omitempty"`
 }
 
-// KindStopMember names StopMember.
+// KindStopMember is the Kind of StopMember.
 const KindStopMember Kind = "stop-member"
 
-// StopMember stops a member's process and makes sure that it stays down: its manifest or
-// its unit is disabled until the member is started. Stopping what does not run is a
-// success.
+// StopMember stops a member and keeps it down, by disabling its manifest or unit until the member is
+// started. It also succeeds if the member is not running.
 type StopMember struct {
 	Member string `json:"member"`
-	// Enabled leaves its unit to be started by whoever wants to.
+	// Enabled leaves the unit enabled, so that the operator can start it.
 	Enabled bool `json:"loose,omitempty"`
 }
 
@@ -68,10 +67,10 @@ func (a StopMember) Text() i18n.Text {
 	return i18n.New("action.stop-member", a.Member)
 }
 
-// done: no process runs the member, and its unit cannot be started. It was
-// not watched for coming back; Do does that.
+// done checks that the member is not running and that its unit is disabled, or enabled if that was
+// requested. Unlike do, it does not watch for the member coming back.
 func (a StopMember) done(ctx context.Context, env Env) (State, any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -79,24 +78,24 @@ func (a StopMember) done(ctx context.Context, env Env) (State, any, error) {
 		if err != nil {
 			return Unsure, nil, err
 		}
-		return down(ctx, pod)
+		return disabledState(ctx, pod)
 	}
 	f, err := node.Find(ctx, m)
 	switch {
 	case err != nil:
 		return Unsure, nil, err
-	case runs(f), m.Run.Systemd != "" && node.MemberDisabled(m) == a.Enabled:
+	case isRunning(f), m.Run.Systemd != "" && node.MemberDisabled(m) == a.Enabled:
 		return No, nil, nil
 	}
 	return Yes, Stopped{Note: "not running"}, nil
 }
 
-func runs(f cluster.ProcessFacts) bool {
+func isRunning(f cluster.ProcessFacts) bool {
 	return f.Running || f.Unit == "active" || f.Unit == "activating"
 }
 
 func (a StopMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +108,7 @@ func (a StopMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	default:
 		var f cluster.ProcessFacts
 		f, err = node.Find(ctx, m)
-		out.Idle = err == nil && m.Run.Systemd != "" && !runs(f)
+		out.Idle = err == nil && m.Run.Systemd != "" && !isRunning(f)
 		if err == nil {
 			err = operate.Stop(ctx, m)
 		}
@@ -123,30 +122,30 @@ func (a StopMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return out, nil
 }
 
-// KindStartMember names StartMember.
+// KindStartMember is the Kind of StartMember.
 const KindStartMember Kind = "start-member"
 
 // StartMember starts a member and waits until its process runs and its client
 // port accepts connections.
 type StartMember struct {
 	Member string `json:"member"`
-	// InitialCluster, when set, replaces the member's own flags for this one
-	// start, with initial-cluster-state "existing": a learner needs it. After
-	// that etcd ignores these flags. A static pod's manifest keeps it.
+	// InitialCluster, if set, overrides the member's flags for this start, together with the initial
+	// cluster state "existing". A learner needs this. etcd ignores both flags once it has data. A
+	// static pod's manifest keeps them.
 	InitialCluster string `json:"initialCluster,omitempty"`
-	// Clients, instead of InitialCluster, are client URLs of the living cluster
-	// from which the member list is taken as it is at run time.
+	// Clients is an alternative to InitialCluster: client URLs of the live cluster, from which the
+	// member list is read when the step runs.
 	Clients []string `json:"clients,omitempty"`
-	// Original is a case that may have rewritten the static pod's manifest; the
-	// one from before returns.
+	// Original is a case that may have rewritten the static pod's manifest. The manifest from before
+	// that case is restored.
 	Original string `json:"original,omitempty"`
-	// Back are the address changes that a rollback has made in the member's files.
+	// Back lists the address changes that a rollback has made in the member's files.
 	Back cluster.Moves `json:"back,omitempty"`
 }
 
-// member returns the member with all URLs at which it may answer once it runs.
+// member returns the member with all URLs at which it may respond once it is running.
 func (a StartMember) member(env Env) (cluster.Member, error) {
-	m, err := env.here(a.Member)
+	m, err := env.localMember(a.Member)
 	m.ClientURLs, m.PeerURLs = a.Back.Extend(m.ClientURLs), a.Back.Extend(m.PeerURLs)
 	return m, err
 }
@@ -165,7 +164,7 @@ func (a StartMember) Traits() Traits {
 // Text implements Action.
 func (a StartMember) Text() i18n.Text { return i18n.New("action.start-member", a.Member) }
 
-// done: a process runs the member and its client port accepts.
+// done checks that the member is running and accepts connections on its client port.
 func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {
 	m, err := a.member(env)
 	if err != nil {
@@ -181,8 +180,8 @@ func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {
 	return Yes, Started{PID: f.PID, Unit: f.Unit}, nil
 }
 
-// do is safe to repeat: a member that runs is only waited for, and etcd
-// ignores the override once it has data.
+// do is idempotent: it only waits for a member that is already running, and etcd ignores the override
+// once it has data.
 func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	m, err := a.member(env)
 	if err != nil {
@@ -190,7 +189,7 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	list := a.InitialCluster
 	if len(a.Clients) > 0 {
-		if list, err = env.joinList(ctx, m, a.Clients); err != nil {
+		if list, err = env.initialClusterToJoin(ctx, m, a.Clients); err != nil {
 			return nil, i18n.Errorf("start %s: %w", m.Name, err)
 		}
 	}
@@ -207,26 +206,26 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	operate.AwaitPeers(ctx, m, peerPatience)
+	operate.AwaitPeers(ctx, m, peerTimeout)
 	out := Started{PID: f.PID, Unit: f.Unit, InitialCluster: list}
 	if out.Files, err = operate.KeepInitialCluster(ctx, m, o); err != nil {
-		// The member runs: its environment file is for the day when it has no data.
+		// The member is running. Its environment file matters only if it loses its data later.
 		out.Note = err.Error()
 	}
 	return out, nil
 }
 
-// peerPatience is how long the next member to start waits for this one to answer
-// its peers; past it both go on, only slower.
-const peerPatience = 20 * time.Second
+// peerTimeout is how long to wait for this member to respond to its peers before the next one starts.
+// After a timeout, both still start, only more slowly.
+const peerTimeout = 20 * time.Second
 
-// joinList composes the initial cluster for a member that joins a living one,
-// from the list of the first client URL whose quorum knows the member's peer
-// URLs. Any other cluster that answers is passed over.
-func (env Env) joinList(ctx context.Context, m cluster.Member, urls []string) (string, error) {
+// initialClusterToJoin returns the --initial-cluster for a member that joins a live cluster. It uses the
+// member list from the first client URL whose cluster has the member's peer URLs, and skips any other
+// cluster that responds.
+func (env Env) initialClusterToJoin(ctx context.Context, m cluster.Member, urls []string) (string, error) {
 	var why []error
 	for _, url := range urls {
-		list, err := env.listAt(ctx, url)
+		list, err := env.memberListAt(ctx, url)
 		if err != nil {
 			why = append(why, i18n.Errorf("%s: %w", url, err))
 			continue
@@ -236,12 +235,12 @@ func (env Env) joinList(ctx context.Context, m cluster.Member, urls []string) (s
 			why = append(why, i18n.Errorf("%s: its cluster has no member with the peer URLs %s", url, strings.Join(m.PeerURLs, ",")))
 			continue
 		}
-		return env.named(list, own.ID, m.Name), nil
+		return env.formatInitialCluster(list, own.ID, m.Name), nil
 	}
-	return "", i18n.Errorf("ask the living cluster for its members: %w", errors.Join(why...))
+	return "", i18n.Errorf("get the member list of the live cluster: %w", errors.Join(why...))
 }
 
-func (env Env) listAt(ctx context.Context, url string) ([]cluster.MemberEntry, error) {
+func (env Env) memberListAt(ctx context.Context, url string) ([]cluster.MemberEntry, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	c, err := etcd.Dial(ctx, []string{url}, env.Config.Client)
@@ -252,10 +251,9 @@ func (env Env) listAt(ctx context.Context, url string) ([]cluster.MemberEntry, e
 	return c.MemberList(ctx)
 }
 
-// named writes a member list as etcd's --initial-cluster. etcd matches by peer
-// URLs; a member that has not started has no name yet and gets the configured
-// one, or its ID.
-func (env Env) named(list []cluster.MemberEntry, own cluster.ID, name string) string {
+// formatInitialCluster formats a member list as --initial-cluster. etcd matches the entries by peer URL.
+// A member that has not started has no name yet, so it gets its configured name or one based on its ID.
+func (env Env) formatInitialCluster(list []cluster.MemberEntry, own cluster.ID, name string) string {
 	var parts []string
 	for _, e := range list {
 		n := e.Name

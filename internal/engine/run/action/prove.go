@@ -18,14 +18,14 @@ type Quorum struct {
 	Voters   []string   `json:"voters"`
 }
 
-// quorumLimit is how long AwaitQuorum waits.
-const quorumLimit = 60 * time.Second
+// quorumTimeout is how long AwaitQuorum waits.
+const quorumTimeout = 60 * time.Second
 
-// KindAwaitQuorum names AwaitQuorum.
+// KindAwaitQuorum is the Kind of AwaitQuorum.
 const KindAwaitQuorum Kind = "await-quorum"
 
-// AwaitQuorum waits until a linearizable read through the member succeeds and
-// the member list has this many started voters.
+// AwaitQuorum waits until a linearizable read through the member succeeds, and the member list has at
+// least Voters started voters.
 type AwaitQuorum struct {
 	Member string `json:"member"`
 	Voters int    `json:"voters"`
@@ -43,10 +43,10 @@ func (AwaitQuorum) Traits() Traits { return Traits{Awaits: RoleEtcd} }
 // Text implements Action.
 func (a AwaitQuorum) Text() i18n.Text { return i18n.New("action.await-quorum", a.Member, a.Voters) }
 
-func (a AwaitQuorum) with(host string, l Left) (Action, string) {
+func (a AwaitQuorum) adapt(host string, l Left) (Action, string) {
 	if len(l.Members) > 0 {
 		a.Voters = min(a.Voters, l.Quorum)
-		host, a.Member = l.instead(host, a.Member)
+		host, a.Member = l.memberOrFirst(host, a.Member)
 	}
 	return a, host
 }
@@ -55,34 +55,34 @@ func (a AwaitQuorum) with(host string, l Left) (Action, string) {
 func (a AwaitQuorum) done(ctx context.Context, env Env) (State, any, error) {
 	q, err := env.quorum(ctx, a)
 	if err != nil {
-		return No, nil, nil //nolint:nilerr // waiting is what Do is for
+		return No, nil, nil //nolint:nilerr // do waits and reports the error
 	}
 	return Yes, q, nil
 }
 
 func (a AwaitQuorum) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	// Files that cannot be used today will not become better by waiting.
+	// Fail early on unusable client certificates, which waiting would not fix.
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
-		return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
+		return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
 	}
 	_ = c.Close()
-	for end := time.Now().Add(quorumLimit); ; {
+	for end := time.Now().Add(quorumTimeout); ; {
 		q, err := env.quorum(ctx, a)
 		if err == nil {
 			return q, nil
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
+			return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
 		}
 		if serr := sleep(ctx, 100*time.Millisecond); serr != nil {
-			return nil, i18n.Errorf("await quorum through %s: %w", a.Member, err)
+			return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
 		}
 	}
 }
 
-// quorum asks this very member, and counts the voters that have started: a
-// member has a name from then on.
+// quorum queries the named member and counts the started voters. A member has a name in the member list
+// only once it has started.
 func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -114,24 +114,23 @@ func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 	return q, nil
 }
 
-// Sung is the result of Canary.
+// CanaryResult is the result of Canary.
 type Sung struct {
 	Key      string   `json:"key"`
 	Revision int64    `json:"revision"`
 	Members  []string `json:"members"`
 }
 
-// canaryLife is when etcd itself removes the key again.
-const canaryLife = 60 * time.Second
+// canaryTTL is the time after which etcd deletes the key.
+const canaryTTL = 60 * time.Second
 
-// KindCanary names Canary.
+// KindCanary is the Kind of Canary.
 const KindCanary Kind = "canary"
 
-// Canary proves that the cluster serves: it writes a key under
-// /salvor/canary/, reads it back linearizably through every member and sees it
-// in a watch.
+// Canary verifies that the cluster is serving. It writes a key under /salvor/canary/, observes the write
+// in a watch, and reads the key back linearizably through every member.
 type Canary struct {
-	// Through is the member that takes the write.
+	// Through is the member that receives the write.
 	Through string   `json:"through"`
 	Members []string `json:"members"`
 	Case    string   `json:"case"`
@@ -149,52 +148,52 @@ func (Canary) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a Canary) Text() i18n.Text { return i18n.New("action.canary", a.Through) }
 
-func (a Canary) with(host string, l Left) (Action, string) {
+func (a Canary) adapt(host string, l Left) (Action, string) {
 	if len(l.Members) > 0 {
 		a.Members = slices.DeleteFunc(slices.Clone(a.Members), func(name string) bool {
 			return !slices.ContainsFunc(l.Members, func(m cluster.Member) bool { return m.Name == name })
 		})
-		host, a.Through = l.instead(host, a.Through)
+		host, a.Through = l.memberOrFirst(host, a.Through)
 	}
 	return a, host
 }
 
-// done: what it proves is true only at the time.
+// done always returns No, because an earlier result says nothing about the present.
 func (Canary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-// do may be repeated: each run writes a value of its own.
+// do can be repeated, because each call writes a different value.
 func (a Canary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	key := "/salvor/canary/" + a.Case
 	value := time.Now().UTC().Format(time.RFC3339Nano)
-	c, _, err := env.reach(ctx, a.Through)
+	c, _, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return nil, i18n.Errorf("canary: %w", err)
 	}
 	defer c.Close()
 	one, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	rev, err := c.PutSeen(one, key, value, canaryLife)
+	rev, err := c.PutSeen(one, key, value, canaryTTL)
 	if err != nil {
 		return nil, i18n.Errorf("canary: %w", err)
 	}
 	for _, name := range a.Members {
-		if err := env.hears(ctx, name, key, value); err != nil {
-			return nil, i18n.Errorf("canary: through %s: %w", name, err)
+		if err := env.awaitCanary(ctx, name, key, value); err != nil {
+			return nil, i18n.Errorf("canary: read through %s: %w", name, err)
 		}
 	}
 	return Sung{Key: key, Revision: rev, Members: a.Members}, nil
 }
 
-// hears reads the canary linearizably through one member; one that has just
-// started gets some seconds.
-func (env Env) hears(ctx context.Context, name, key, value string) error {
+// awaitCanary reads the canary key linearizably through one member. It retries for a few seconds, in
+// case the member has just started.
+func (env Env) awaitCanary(ctx context.Context, name, key, value string) error {
 	c, err := env.dial(ctx, name)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	for end := time.Now().Add(15 * time.Second); ; {
-		err := heard(ctx, c, key, value)
+		err := readCanary(ctx, c, key, value)
 		if err == nil || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
@@ -204,7 +203,7 @@ func (env Env) hears(ctx context.Context, name, key, value string) error {
 	}
 }
 
-func heard(ctx context.Context, c *etcd.Client, key, value string) error {
+func readCanary(ctx context.Context, c *etcd.Client, key, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	got, found, err := c.Read(ctx, key)
@@ -212,9 +211,9 @@ func heard(ctx context.Context, c *etcd.Client, key, value string) error {
 	case err != nil:
 		return err
 	case !found:
-		return i18n.Errorf("it does not find the key that was just written: it is in another cluster, or serves stale data")
+		return i18n.Errorf("the key that was just written is missing, so the member is in another cluster or serves stale data")
 	case got != value:
-		return i18n.Errorf("it finds another value than was just written: it is in another cluster, or serves stale data")
+		return i18n.Errorf("the value differs from the one just written, so the member is in another cluster or serves stale data")
 	}
 	return nil
 }

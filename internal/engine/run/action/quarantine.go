@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-// KindAwaitQuarantine names AwaitQuarantine.
+// KindAwaitQuarantine is the Kind of AwaitQuarantine.
 const KindAwaitQuarantine Kind = "await-quarantine"
 
-// AwaitQuarantine proves by dry runs that the API server of the step's host enforces the
-// policies of some waves, or, once they are lifted, that it does no longer.
+// AwaitQuarantine uses dry-run requests to check that the API server on the step's host enforces the
+// policies of the given waves. With Lifted, it checks that they are no longer enforced.
 type AwaitQuarantine struct {
 	Waves  []quarantine.Wave `json:"waves"`
 	Lifted bool              `json:"lifted,omitempty"`
@@ -44,7 +44,7 @@ func (a AwaitQuarantine) Text() i18n.Text {
 func (AwaitQuarantine) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.askAPI(ctx, editLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) error {
 		for _, w := range a.Waves {
 			switch is, err := quarantine.Enforced(ctx, c, w); {
 			case err != nil && !(a.Lifted && refusedByPolicy(err)):
@@ -52,21 +52,21 @@ func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, erro
 			case is && a.Lifted:
 				return i18n.Errorf("the policy %s is still enforced", w.Name())
 			case !is && !a.Lifted:
-				return i18n.Errorf("the policy %s is not enforced: is the admission plugin ValidatingAdmissionPolicy switched off?", w.Name())
+				return i18n.Errorf("the policy %s is not enforced; check that the admission plugin ValidatingAdmissionPolicy is enabled", w.Name())
 			}
 		}
 		return nil
 	})
 }
 
-// KindRecordPods names RecordPods.
+// KindRecordPods is the Kind of RecordPods.
 const KindRecordPods Kind = "record-pods"
 
-// RecordPods writes down all that the container runtime knows of pods which the restored
-// data lacks: images, commands, environment, mounts, labels. That may hold secrets, so it
-// stays on the machine, for root alone.
+// RecordPods saves what the container runtime knows about pods that the restored data lacks: images,
+// commands, environment, mounts and labels. That may include secrets, so the file stays on the host and
+// only root can read it.
 type RecordPods struct {
-	// UIDs name the pods.
+	// UIDs identify the pods.
 	UIDs []string `json:"uids"`
 	// Out is the file that is written.
 	Out string `json:"out"`
@@ -89,7 +89,7 @@ func (a RecordPods) done(context.Context, Env) (State, any, error) {
 	return stateOf(is), nil, err
 }
 
-// do keeps a record that is there: its pods may have been ended since.
+// do keeps an existing record, because its pods may have been terminated since.
 func (a RecordPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if is, err := exists(a.Out); is || err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// dial makes a client of one configured member.
+// dial returns a client for one configured member.
 func (env Env) dial(ctx context.Context, name string) (*etcd.Client, error) {
 	m, err := env.member(name)
 	if err != nil {
@@ -19,12 +19,11 @@ func (env Env) dial(ctx context.Context, name string) (*etcd.Client, error) {
 	return etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
 }
 
-// reach finds a member through which the cluster can be changed: the named one
-// or, when that does not reach a quorum, another configured one whose quorum
-// counts the named one in. The latter keeps a member that came back as a cluster
-// of its own from being taken for the cluster. list is the
-// quorum's member list. A quorum that is electing gets some seconds.
-func (env Env) reach(ctx context.Context, through string) (c *etcd.Client, list []cluster.MemberEntry, err error) {
+// dialQuorum returns a client through which the cluster can be changed, and the quorum's member list.
+// It tries the named member first, and then the other configured members. Their member list must
+// include the named member, so that a member that came back as a separate cluster is not mistaken for
+// the real one. It retries for a few seconds, in case an election is in progress.
+func (env Env) dialQuorum(ctx context.Context, through string) (c *etcd.Client, list []cluster.MemberEntry, err error) {
 	named, err := env.member(through)
 	if err != nil {
 		return nil, nil, err
@@ -35,7 +34,7 @@ func (env Env) reach(ctx context.Context, through string) (c *etcd.Client, list 
 			candidates = append(candidates, m)
 		}
 	}
-	for end := time.Now().Add(reachLimit); ; {
+	for end := time.Now().Add(leaderTimeout); ; {
 		var why []error
 		for _, m := range candidates {
 			c, list, err := env.quorumThrough(ctx, m, named)
@@ -45,16 +44,16 @@ func (env Env) reach(ctx context.Context, through string) (c *etcd.Client, list 
 			why = append(why, i18n.Errorf("%s: %w", m.Name, err))
 		}
 		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, nil, i18n.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
+			return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
 		}
 		if err := sleep(ctx, 250*time.Millisecond); err != nil {
-			return nil, nil, i18n.Errorf("reach the cluster of %s: %w", through, errors.Join(why...))
+			return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
 		}
 	}
 }
 
-// reachLimit is how long a cluster may take to have a leader again.
-const reachLimit = 10 * time.Second
+// leaderTimeout is how long a cluster may take to elect a new leader.
+const leaderTimeout = 10 * time.Second
 
 func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etcd.Client, []cluster.MemberEntry, error) {
 	c, err := etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
@@ -68,7 +67,7 @@ func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etc
 		// A restore with only --data-dir lists a cluster's sole member under etcdutl's default URL.
 		sole := len(list) == 1 && len(env.Config.Members) == 1
 		if _, ok := etcd.ByPeerURLs(list, named.PeerURLs); !ok && !sole {
-			err = i18n.Errorf("it is in a cluster that does not know %s", named.Name)
+			err = i18n.Errorf("its cluster has no member %s", named.Name)
 		}
 	}
 	if err != nil {

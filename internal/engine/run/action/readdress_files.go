@@ -16,13 +16,13 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/readdress"
 )
 
-// KindReaddressFiles names ReaddressFiles.
+// KindReaddressFiles is the Kind of ReaddressFiles.
 const KindReaddressFiles Kind = "readdress-files"
 
 // ReaddressFiles writes the new addresses into the files and certificates of the step's host.
 // The old files are kept.
 type ReaddressFiles struct {
-	// Files are the only ones that it may change.
+	// Files are the only files that the action may change.
 	Files []string `json:"files"`
 	// Aside is the directory below which the old files are kept, with their full paths.
 	Aside string `json:"aside"`
@@ -48,7 +48,7 @@ func (a ReaddressFiles) Text() i18n.Text {
 func (a ReaddressFiles) pending(ctx context.Context, env Env) ([]readdress.Change, error) {
 	facts, changes, err := readdress.Host{Config: env.Config, Name: env.Host}.Look(ctx)
 	if err == nil && len(facts.Unsignable) > 0 {
-		err = i18n.Errorf("sign %s: the key of its CA is not on this host", facts.Unsignable[0])
+		err = i18n.Errorf("sign %s: the CA key is not on this host", facts.Unsignable[0])
 	}
 	return slices.DeleteFunc(changes, func(c readdress.Change) bool { return !slices.Contains(a.Files, c.Path) }), err
 }
@@ -71,10 +71,10 @@ func (a ReaddressFiles) do(ctx context.Context, env Env, _ Progress) (any, error
 	return nil, operate.ReloadUnits(ctx)
 }
 
-// KindRestoreAddresses names RestoreAddresses.
+// KindRestoreAddresses is the Kind of RestoreAddresses.
 const KindRestoreAddresses Kind = "restore-addresses"
 
-// RestoreAddresses puts back the files that were kept when the addresses were changed.
+// RestoreAddresses restores the files that were saved when the addresses were changed.
 type RestoreAddresses ReaddressFiles
 
 // Kind implements Action.
@@ -89,7 +89,7 @@ func (RestoreAddresses) Traits() Traits { return Traits{Spare: NeededForQuorum} 
 // Text implements Action.
 func (a RestoreAddresses) Text() i18n.Text { return i18n.New("action.restore-addresses", a.Aside) }
 
-// pending returns the files that are missing or differ from their kept versions.
+// pending returns the files that are missing or differ from their saved versions.
 func (a RestoreAddresses) pending() (out []string, err error) {
 	for _, path := range a.Files {
 		old, err := os.ReadFile(filepath.Join(a.Aside, path))

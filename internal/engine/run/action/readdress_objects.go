@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// KindReaddressObjects names ReaddressObjects.
+// KindReaddressObjects is the Kind of ReaddressObjects.
 const KindReaddressObjects Kind = "readdress-objects"
 
 // ReaddressObjects writes the new addresses into the ConfigMaps kubeadm-config, kube-proxy and
@@ -32,16 +32,16 @@ func (ReaddressObjects) Traits() Traits {
 // Text implements Action.
 func (a ReaddressObjects) Text() i18n.Text { return i18n.New("action.readdress-objects", a.Moves) }
 
-func (a ReaddressObjects) with(host string, l Left) (Action, string) {
+func (a ReaddressObjects) adapt(host string, l Left) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
 
-// done: nothing shows which configuration a kube-proxy pod has read.
+// done always returns No, because nothing shows which configuration a kube-proxy pod has read.
 func (ReaddressObjects) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a ReaddressObjects) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.askAPI(ctx, apiLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, apiTimeout, func(ctx context.Context, c *kube.Client) error {
 		if _, err := a.update(ctx, c, "kube-system", "kubeadm-config"); err != nil {
 			return err
 		}

@@ -13,14 +13,14 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// KindReplaceFiles names ReplaceFiles.
+// KindReplaceFiles is the Kind of ReplaceFiles.
 const KindReplaceFiles Kind = "replace-files"
 
-// ReplaceFiles writes files that were brought to the machine, under programs that run. The
-// old ones are copied aside first.
+// ReplaceFiles installs files that were copied to the host, while the components keep running. The old
+// files are copied aside first.
 type ReplaceFiles struct {
 	PutFiles
-	// Passing tells that a later step writes some of the files again.
+	// Passing is true if a later step overwrites some of the files, so they are not verified.
 	Passing bool `json:"passing,omitempty"`
 }
 
@@ -51,13 +51,13 @@ func (a ReplaceFiles) do(context.Context, Env, Progress) (any, error) {
 	return PutFilesResult{out}, os.RemoveAll(a.From)
 }
 
-// KindRestartPods names RestartPods.
+// KindRestartPods is the Kind of RestartPods.
 const KindRestartPods Kind = "restart-pods"
 
-// RestartPods ends the containers of some pods on the step's host, for the kubelet to start
-// them again: they know the API by a CA that is gone.
+// RestartPods stops the containers of pods on the step's host, so that the kubelet restarts them. It is
+// for pods that still trust a CA that has been replaced.
 type RestartPods struct {
-	// Pods are NAMESPACE/NAME.
+	// Pods lists the pods as NAMESPACE/NAME.
 	Pods []string `json:"pods"`
 }
 
@@ -90,7 +90,7 @@ func (a RestartPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	defer c.Close()
 	if _, err := c.Pods(ctx, n.NodeName()); err != nil {
-		return nil, i18n.Errorf("the pods run on, since this node cannot ask the API and would not start them again: %w", err)
+		return nil, i18n.Errorf("pods not restarted, because this node cannot reach the API and would not start them again: %w", err)
 	}
 	_, err = env.restartPods(ctx, func(p cri.Running) bool { return slices.Contains(a.Pods, p.Namespace+"/"+p.Name) })
 	return nil, err

@@ -10,11 +10,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 )
 
-// KindRestartComponent names RestartComponent.
+// KindRestartComponent is the Kind of RestartComponent.
 const KindRestartComponent Kind = "restart-component"
 
-// RestartComponent stops a process of the control plane on the step's host and lets it run
-// again at once, without the pause that a kubelet makes after crashes.
+// RestartComponent restarts a control plane component on the step's host immediately, without the
+// kubelet's crash backoff.
 type RestartComponent struct {
 	Role cluster.Role `json:"role"`
 }
@@ -33,23 +33,23 @@ func (a RestartComponent) Text() i18n.Text { return i18n.New("action.restart-com
 
 func (a RestartComponent) undo() []Action { return []Action{a} }
 
-// done: one that was started anew may have to be so again.
+// done always returns No, because an earlier restart may not have been enough.
 func (RestartComponent) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-// releaseLimit is how long a process may take to run again, whoever waits for it.
-const releaseLimit = 2 * time.Minute
+// reenableTimeout is how long the component may take to start again, even if the step is canceled.
+const reenableTimeout = 2 * time.Minute
 
 func (a RestartComponent) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, err := env.component(a.Role)
 	if err != nil {
 		return nil, err
 	}
-	stopped := operate.Disable(ctx, c)
-	// Whatever became of that: it is not left disabled.
-	free, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseLimit)
+	stopErr := operate.Disable(ctx, c)
+	// Enable the component even if that failed or was canceled, so that it is never left disabled.
+	enableCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reenableTimeout)
 	defer cancel()
-	p, err := operate.Enable(free, c, operate.Override{})
-	if err := errors.Join(stopped, err); err != nil {
+	p, err := operate.Enable(enableCtx, c, operate.Override{})
+	if err := errors.Join(stopErr, err); err != nil {
 		return nil, err
 	}
 	return Running{p.PID, p.Since}, nil

@@ -7,30 +7,28 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// ServiceWanted is what a control plane ought to give to its clients.
+// ServiceWanted describes what a control plane should provide to its clients.
 type ServiceWanted struct {
 	Nodes      []string `json:"nodes"`
 	APIServers []string `json:"apiServers"`
-	// Balancer is the load balancer's URL; empty when there is none.
+	// Balancer is the load balancer's URL, or empty if there is none.
 	Balancer string `json:"balancer,omitempty"`
-	// Before is when the recovery began: what was broken by then is not its
-	// doing.
+	// Before is when the recovery began. What was already broken then is not blamed on it.
 	Before time.Time `json:"before"`
 }
 
-// Service is what it gives them, as one of its machines sees it.
+// Service is what the control plane provides to its clients, as seen from one of its hosts.
 type Service struct {
 	Nodes     cluster.Known[JudgedNodes]     `json:"nodes"`
 	Endpoints cluster.Known[JudgedEndpoints] `json:"endpoints"`
 	Balancer  cluster.Known[Balanced]        `json:"balancer"`
 }
 
-// balancerGlance is how long a look at the load balancer may take that waits
-// for nothing to change.
-const balancerGlance = 5 * time.Second
+// balancerCheckTimeout limits a check of the load balancer that does not wait for a change.
+const balancerCheckTimeout = 5 * time.Second
 
-// LookService judges the service once, through this machine's own API server.
-// It changes nothing and waits for nothing.
+// CheckService checks the nodes, endpoints and load balancer once, through this host's own API server.
+// It changes nothing, and does not wait for them to recover.
 func LookService(ctx context.Context, env Env, w ServiceWanted) (Service, error) {
 	c, err := env.api()
 	if err != nil {
@@ -39,12 +37,12 @@ func LookService(ctx context.Context, env Env, w ServiceWanted) (Service, error)
 	defer c.Close()
 	var s Service
 	list, now, err := c.Nodes(ctx)
-	s.Nodes = cluster.From(judgeNodes(list, w.Nodes, now.Add(-leaseLimit), w.Before), err)
-	s.Endpoints = cluster.From(lookEndpoints(ctx, c, w.APIServers))
+	s.Nodes = cluster.From(classifyNodes(list, w.Nodes, now.Add(-leaseDuration), w.Before), err)
+	s.Endpoints = cluster.From(checkEndpoints(ctx, c, w.APIServers))
 	if w.Balancer == "" {
-		s.Balancer = cluster.Unknown[Balanced]("there is none")
+		s.Balancer = cluster.Unknown[Balanced]("no load balancer is configured")
 		return s, nil
 	}
-	s.Balancer = cluster.From(env.balance(ctx, AwaitBalancer{URL: w.Balancer, APIServers: w.APIServers}, balancerGlance))
+	s.Balancer = cluster.From(env.checkBalancer(ctx, AwaitBalancer{URL: w.Balancer, APIServers: w.APIServers}, balancerCheckTimeout))
 	return s, nil
 }

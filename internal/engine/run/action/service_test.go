@@ -32,7 +32,7 @@ func TestWhoseFaultANodeIs(t *testing.T) {
 		"ready,silent,mute":            {nil, {"silent has not renewed", "mute is not Ready"}},
 		"broken-before":                {nil, {"broken-before is not Ready since"}}, // nobody is Ready: that excuses nothing
 	} {
-		j := judgeNodes(list, strings.Split(want, ","), now.Add(-40*time.Second), begin)
+		j := classifyNodes(list, strings.Split(want, ","), now.Add(-40*time.Second), begin)
 		for i, got := range [][]string{j.Before, j.Missing} {
 			if !slices.EqualFunc(got, by[i], strings.HasPrefix) {
 				t.Errorf("%s: got %q, want %q", want, got, by[i])

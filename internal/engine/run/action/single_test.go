@@ -60,7 +60,7 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	stranger.Name = "m3"
 	m.env.Config.Members = append(m.env.Config.Members, stranger)
 	m.refuses(StartMember{Member: "m3", Clients: m.env.Config.Members[0].ClientURLs}, "its cluster has no member with the peer URLs")
-	list, err := m.env.listAt(t.Context(), m.env.Config.Members[0].ClientURLs[0])
+	list, err := m.env.memberListAt(t.Context(), m.env.Config.Members[0].ClientURLs[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
 	e.Name = "m2"
 	m.env.Config.Members = append(m.env.Config.Members, e)
 	m.once(AddLearner{Through: "m1", Name: "m2", PeerURLs: e.PeerURLs})
-	list, err := m.env.joinList(t.Context(), e, m.env.Config.Members[0].ClientURLs)
+	list, err := m.env.initialClusterToJoin(t.Context(), e, m.env.Config.Members[0].ClientURLs)
 	m.must(err)
 	cmd := exec.Command(e.Run.Process.Command[0], append(e.Run.Process.Command[1:], "--name=m2", "--initial-cluster="+list, "--initial-cluster-state=existing")...)
 	m.must(child.Start(t, cmd))
@@ -121,9 +121,9 @@ func TestUpkeepOfOneMember(t *testing.T) {
 	c, err := m.env.dial(t.Context(), "m1")
 	m.must(err)
 	defer c.Close()
-	m.must(until(t.Context(), reachLimit, func(ctx context.Context) error {
+	m.must(retry(t.Context(), leaderTimeout, func(ctx context.Context) error {
 		told := int64(0)
-		if at := m.env.caught(ctx, c, "m1", func(done, _ int64, _ string) { told = done }); at == 0 || told != int64(at) {
+		if at := m.env.learnerIndex(ctx, c, "m1", func(done, _ int64, _ string) { told = done }); at == 0 || told != int64(at) {
 			return fmt.Errorf("it has caught up to entry %d, and %d was told", at, told)
 		}
 		return nil
@@ -175,9 +175,9 @@ func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
 		a     Action
 		limit time.Duration
 	}{
-		"await quorum through m1":          {AwaitQuorum{Member: "m1"}, quorumLimit},
-		"compact: reach the cluster of m1": {Compact{Through: "m1", Revision: 2}, reachLimit},
-		"NOSPACE: reach the cluster of m1": {DisarmAlarm{Through: "m1", Type: "NOSPACE"}, reachLimit},
+		"await quorum through m1":          {AwaitQuorum{Member: "m1"}, quorumTimeout},
+		"compact: reach the cluster of m1": {Compact{Through: "m1", Revision: 2}, leaderTimeout},
+		"NOSPACE: reach the cluster of m1": {DisarmAlarm{Through: "m1", Type: "NOSPACE"}, leaderTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
@@ -197,7 +197,7 @@ func TestAMemberThatDoesNotHearTheCanaryIsGivenUp(t *testing.T) {
 		m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
-		if err, took := m.env.hears(ctx, "m1", "key", "value"), time.Since(begin); err == nil || took < 15*time.Second || took > 25*time.Second {
+		if err, took := m.env.awaitCanary(ctx, "m1", "key", "value"), time.Since(begin); err == nil || took < 15*time.Second || took > 25*time.Second {
 			t.Errorf("got %v after %s, want an error after some seconds", err, took)
 		}
 	})

@@ -114,7 +114,7 @@ func (s story) unheard(key string) {
 	}
 	defer c.Close()
 	for at, want := range map[string]string{key: "another value", key + "-gone": "does not find"} {
-		if err := s.patiently(func() error { return heard(s.ctx, c, at, "a value from elsewhere") }); err == nil || !strings.Contains(err.Error(), want) {
+		if err := s.patiently(func() error { return readCanary(s.ctx, c, at, "a value from elsewhere") }); err == nil || !strings.Contains(err.Error(), want) {
 			s.Errorf("%s: got %v, want %q", at, err, want)
 		}
 	}

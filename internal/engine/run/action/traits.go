@@ -6,110 +6,112 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Traits are what an order of steps, a resume and a run without some of its machines
-// go by: they need not know the actions.
+// Traits describes an action generically, so that the code that orders, resumes and skips steps does
+// not need to know each action type.
 type Traits struct {
-	// Stops is the process that does not run from then on, Frees the one that may run
-	// again; Starts tells that this one does run when the action is done.
+	// Stops is the process that the action stops and disables. Enables is the process that it allows
+	// to run again, and Starts is true if that process is running when the action is done.
 	Stops, Frees Process
 	Starts       bool
-	// Reads tells that it reads files of a member that was stopped for it.
+	// Reads is true if the action reads the files of a member that was stopped for this purpose.
 	Reads bool
-	// Empties is the folder that it moves out of its place, Fills the one that it moves
-	// there.
+	// Empties is the path that the action moves a directory away from. Fills is the path that it
+	// moves a directory to.
 	Empties, Fills string
-	// Changes tells that it changes a living cluster, in which one thing changes at a time.
+	// ChangesCluster is true if the action changes a live cluster. Such actions run one at a time.
 	Changes bool
-	// Awaits is what it only waits for: processes that others start.
+	// Awaits is the role of the processes that the action waits for. Other steps start them.
 	Awaits cluster.Role
-	// Asks is what it needs one of, whichever is left.
+	// Queries is a role of which the action needs any one working process.
 	Asks cluster.Role
-	// Completes is the kind of step without which, on the same machine, it makes no sense.
+	// Completes is the kind of a preceding step on the same host. If that step is skipped or fails,
+	// this one is pointless and is skipped too.
 	Completes Kind
-	// From is another host that takes part.
+	// From is another host that the action involves.
 	From string
-	// Spare tells when a run may go on without it; Once is the process that has to be
-	// stopped before that.
+	// Optional says when a run may continue without the action. If OnceStopped is set, that process
+	// must also have been stopped.
 	Spare Spare
 	Once  Process
-	// Partly tells that it may have had a part of its effect when it is not done: a way
-	// back begins with what was begun.
+	// NonAtomic is true if the action can take partial effect, so a rollback must undo it as soon as
+	// it has started.
 	Partly bool
-	// Lasts tells that a verdict asks again whether it is still done.
+	// Persists is true if verification checks that the effect is still present.
 	Lasts bool
-	// Minor tells that a machine on which there is nothing else to do may be away.
+	// Minor is true if a host that has only such actions may be unreachable when the run starts.
 	Minor bool
-	// Boots tells that its machine may be off: the run waits for it, and keeps no mirror there.
+	// Boots is true if the host may be powered off. The run waits for it, and does not mirror the
+	// journal there.
 	Boots bool
-	// Whole names steps that count only together: while one is missing, a resume does all again.
+	// Group names a set of steps that count only together. If one is not done, a resume repeats all.
 	Whole string
 }
 
-// Process is one of a control plane's, on the step's host.
+// Process identifies a control plane process on the step's host.
 type Process struct {
 	Role cluster.Role
-	// Member is the name of one of etcd's.
+	// Member is the member's name, if Role is RoleEtcd.
 	Member string
 }
 
-// RoleEtcd is what a member of etcd is, beside the roles of what stands on it.
+// RoleEtcd is the role of an etcd member, in addition to the roles of the Kubernetes components.
 const RoleEtcd cluster.Role = "etcd"
 
 func member(name string) Process { return Process{Role: RoleEtcd, Member: name} }
 
-// Spare tells when a run may go on without an action.
+// Optionality says when a run may continue without an action.
 type Spare int
 
-// The cases.
+// The values of Optionality.
 const (
-	// Needed: never.
+	// Required means that the run never continues without the action.
 	Needed Spare = iota
-	// NeededForQuorum: as long as a quorum of members is left.
+	// OptionalWithQuorum means that the run continues as long as a quorum of members remains.
 	NeededForQuorum
-	// Dispensable: always. It concerns what stands on etcd, and verification tells what
-	// is missing.
+	// AlwaysOptional means that the run always continues. etcd does not depend on the action, and
+	// verification reports what is missing.
 	Dispensable
 )
 
-// Left is who a run goes on with after machines or steps have failed it.
+// Remaining describes what a run still has to work with after hosts or steps have failed.
 type Left struct {
 	Case string
-	// Members are those that are left of the expected ones, and Quorum is how many a
-	// majority of all is. Without any, none is missing.
+	// Members are the expected members that remain. The list is empty if none is missing. Quorum is
+	// the majority of all configured members.
 	Members []cluster.Member
 	Quorum  int
-	// APIServers are the nodes whose API servers came up or are to; First is the host
-	// of the first of them.
+	// APIServers are the nodes whose API servers are up or still to be started. First is the host of
+	// the first of them.
 	APIServers []cluster.Node
 	First      string
-	// Lost are the names of nodes that are missing.
+	// Lost is the set of the names of missing nodes.
 	Lost map[string]bool
 }
 
-// fewer is an action that speaks through others or waits for them: it can do with those
-// that are left, perhaps from another host.
-type fewer interface {
-	with(host string, l Left) (Action, string)
+// adapter is an action that uses or waits for other hosts. It can be adapted to those that remain, and
+// may then run on a different host.
+type adapter interface {
+	adapt(host string, l Left) (Action, string)
 }
 
-// With gives an action, and its host, as they are with those that are left.
+// Adapt returns the action and its host, adapted to the remaining members, API servers and nodes.
 func With(a Action, host string, l Left) (Action, string) {
-	if f, ok := a.(fewer); ok {
-		return f.with(host, l)
+	if f, ok := a.(adapter); ok {
+		return f.adapt(host, l)
 	}
 	return a, host
 }
 
-// instead gives the member through which the cluster is spoken to, and its host.
-func (l Left) instead(host, name string) (h, m string) {
+// memberOrFirst returns the given host and member if it remains, or else the first remaining member.
+func (l Left) memberOrFirst(host, name string) (h, m string) {
 	if len(l.Members) == 0 || slices.ContainsFunc(l.Members, func(m cluster.Member) bool { return m.Name == name }) {
 		return host, name
 	}
 	return l.Members[0].Host, l.Members[0].Name
 }
 
-// urls are those of the API servers that are left, with the host through which they
-// are spoken to.
+// urls returns the URLs of the remaining API servers, and the host to query: the given one if its API
+// server remains, or else the first that does.
 func (l Left) urls(host string) (urls []string, through string) {
 	for _, n := range l.APIServers {
 		urls = append(urls, n.API)
@@ -120,10 +122,10 @@ func (l Left) urls(host string) (urls []string, through string) {
 	return urls, host
 }
 
-// undoer is an action whose opposite needs no look at the whole plan.
+// undoer is an action that can be undone without knowing the rest of the plan.
 type undoer interface{ undo() []Action }
 
-// Undo gives the actions that take an action back, if it has any.
+// Undo returns the actions that undo a, or nil if it has none.
 func Undo(a Action) []Action {
 	if u, ok := a.(undoer); ok {
 		return u.undo()

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// KindUpdateMember names UpdateMember.
+// KindUpdateMember is the Kind of UpdateMember.
 const KindUpdateMember Kind = "update-member"
 
 // UpdateMember changes the peer URLs of a member in the member list of a running cluster.
@@ -19,7 +19,7 @@ type UpdateMember struct {
 	ID       cluster.ID `json:"id"`
 	Name     string     `json:"name"`
 	PeerURLs []string   `json:"peerURLs"`
-	// Before are the peer URLs that the list has until then.
+	// Before are the member's previous peer URLs.
 	Before []string `json:"before"`
 }
 
@@ -41,15 +41,15 @@ func (a UpdateMember) undo() []Action {
 	return []Action{UpdateMember{ID: a.ID, Name: a.Name, PeerURLs: a.Before, Before: a.PeerURLs}}
 }
 
-// electionLimit is how long members that were just started may take to elect a leader.
-const electionLimit = time.Minute
+// electionTimeout is how long members that were just started may take to elect a leader.
+const electionTimeout = time.Minute
 
 // quorum returns a client URL whose quorum lists the member, and whether the list has the
-// new peer URLs. It goes by ID, because every member's URLs may have changed.
+// new peer URLs. It matches by ID, because every member's URLs may have changed.
 func (a UpdateMember) quorum(ctx context.Context, env Env) (url string, updated bool, err error) {
 	for _, m := range env.Config.Members {
 		for _, url := range m.ClientURLs {
-			list, why := env.listAt(ctx, url)
+			list, why := env.memberListAt(ctx, url)
 			if why == nil && hasID(list, a.ID) {
 				e, ok := etcd.ByPeerURLs(list, a.PeerURLs)
 				return url, ok && e.ID == a.ID, nil
@@ -60,14 +60,14 @@ func (a UpdateMember) quorum(ctx context.Context, env Env) (url string, updated 
 	return "", false, errors.Join(i18n.Errorf("find a quorum that lists member %s", a.ID), err)
 }
 
-// done: without a quorum the answer is no, because do waits for one.
+// done returns No if there is no quorum, because do waits for one.
 func (a UpdateMember) done(ctx context.Context, env Env) (State, any, error) {
 	_, updated, _ := a.quorum(ctx, env)
 	return stateOf(updated), nil, nil
 }
 
 func (a UpdateMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, until(ctx, electionLimit, func(ctx context.Context) error {
+	return nil, retry(ctx, electionTimeout, func(ctx context.Context) error {
 		url, updated, err := a.quorum(ctx, env)
 		if err != nil || updated {
 			return err

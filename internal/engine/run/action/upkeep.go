@@ -10,12 +10,12 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// KindCompact names Compact.
+// KindCompact is the Kind of Compact.
 const KindCompact Kind = "compact"
 
 // Compact discards the history below a revision.
 type Compact struct {
-	// Through is the member that is asked for it.
+	// Through is the member that the request is sent to.
 	Through  string `json:"through"`
 	Revision int64  `json:"revision"`
 }
@@ -32,12 +32,12 @@ func (Compact) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a Compact) Text() i18n.Text { return i18n.New("action.compact", a.Revision) }
 
-// done: what lies below the revision cannot be read any more.
+// done checks that the previous revision can no longer be read.
 func (a Compact) done(ctx context.Context, env Env) (State, any, error) {
 	if a.Revision <= 1 {
 		return Yes, note{"there is nothing below revision 1"}, nil
 	}
-	c, _, err := env.reach(ctx, a.Through)
+	c, _, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return Unsure, nil, err
 	}
@@ -57,7 +57,7 @@ type compacted struct {
 }
 
 func (a Compact) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	c, _, err := env.reach(ctx, a.Through)
+	c, _, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
 		return nil, i18n.Errorf("compact: %w", err)
 	}
@@ -74,11 +74,11 @@ type Defragmented struct {
 	BytesAfter  int64 `json:"bytesAfter"`
 }
 
-// KindDefragment names Defragment.
+// KindDefragment is the Kind of Defragment.
 const KindDefragment Kind = "defragment"
 
-// Defragment rewrites a member's db without its free pages. The member does
-// not answer meanwhile; a leader hands its office over first.
+// Defragment rewrites a member's db without its free pages. The member does not respond in the
+// meantime, so a leader transfers its leadership first.
 type Defragment struct {
 	Member string `json:"member"`
 }
@@ -95,9 +95,8 @@ func (Defragment) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a Defragment) Text() i18n.Text { return i18n.New("action.defragment", a.Member) }
 
-// done: there is hardly a free page left to give back. A db near its
-// quota is never done: a compaction may not have freed its pages yet, and
-// defragmenting once more harms nothing.
+// done checks that few free pages are left. A db close to its quota is never done, because a compaction
+// may not have freed its pages yet, and defragmenting again is harmless.
 func (a Defragment) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
@@ -120,20 +119,20 @@ func worthDefragmenting(s cluster.LiveMember) bool {
 	return full || !dense && s.DBSize-s.DBInUse >= 1<<20
 }
 
-// do rewrites the db of one member. A leader hands its office over
-// first, so that the cluster is without one for no longer than that takes.
+// do defragments one member. A leader transfers its leadership first, so that the cluster is leaderless
+// only during the transfer.
 func (a Defragment) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
 		return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 	}
 	defer c.Close()
-	before, err := settled(ctx, c)
+	before, err := awaitCompaction(ctx, c)
 	if err != nil {
 		return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 	}
 	if before.Leader == before.MemberID {
-		if err := env.handOver(ctx, c, before); err != nil {
+		if err := env.transferLeadership(ctx, c, before); err != nil {
 			return nil, i18n.Errorf("defragment %s: %w", a.Member, err)
 		}
 	}
@@ -147,10 +146,9 @@ func (a Defragment) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return Defragmented{BytesBefore: before.DBSize, BytesAfter: after.DBSize}, nil
 }
 
-// settled waits until the member has freed what a compaction gave up, which
-// each does in its own time: until the pages in use grow no fewer, at most a
-// minute.
-func settled(ctx context.Context, c *etcd.Client) (cluster.LiveMember, error) {
+// awaitCompaction waits for up to a minute until the member's size in use stops shrinking. Each member
+// frees the pages of a compaction in the background.
+func awaitCompaction(ctx context.Context, c *etcd.Client) (cluster.LiveMember, error) {
 	last, err := c.Status(ctx)
 	if err != nil {
 		return last, err
@@ -172,9 +170,9 @@ func settled(ctx context.Context, c *etcd.Client) (cluster.LiveMember, error) {
 	return last, nil
 }
 
-// handOver moves the leadership to the voter that is up and furthest. Without
-// one, as in a cluster of one, the leader stays.
-func (env Env) handOver(ctx context.Context, c *etcd.Client, leader cluster.LiveMember) error {
+// transferLeadership moves the leadership to the running voter with the highest applied index. If there
+// is none, as in a single-member cluster, it does nothing.
+func (env Env) transferLeadership(ctx context.Context, c *etcd.Client, leader cluster.LiveMember) error {
 	var best cluster.LiveMember
 	for _, m := range env.Config.Members {
 		s, err := env.statusOf(ctx, m)
@@ -205,10 +203,10 @@ type Disarmed struct {
 	Alarms []cluster.Alarm `json:"alarms"`
 }
 
-// alarms lists the alarms of one type that the cluster has raised. A member
-// that has just answered for the quorum has applied every earlier alarm.
+// alarms returns the cluster's alarms of one type. A member that has just served a quorum read has
+// applied every earlier alarm.
 func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, []cluster.Alarm, error) {
-	c, _, err := env.reach(ctx, through)
+	c, _, err := env.dialQuorum(ctx, through)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -228,12 +226,12 @@ func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, 
 	return c, of, nil
 }
 
-// KindDisarmAlarm names DisarmAlarm.
+// KindDisarmAlarm is the Kind of DisarmAlarm.
 const KindDisarmAlarm Kind = "disarm-alarm"
 
-// DisarmAlarm clears an alarm of all members after its cause is gone.
+// DisarmAlarm clears one type of alarm on all members, once its cause is gone.
 type DisarmAlarm struct {
-	// Through is the member that is asked for it.
+	// Through is the member that the request is sent to.
 	Through string `json:"through"`
 	Type    string `json:"type"`
 }
@@ -250,7 +248,7 @@ func (DisarmAlarm) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a DisarmAlarm) Text() i18n.Text { return i18n.New("action.disarm-alarm", a.Type) }
 
-// done: no member has this alarm.
+// done checks that no member has this alarm.
 func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {
 	c, of, err := env.alarms(ctx, a.Through, a.Type)
 	if err != nil {

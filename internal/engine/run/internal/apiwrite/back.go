@@ -12,110 +12,118 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// Taken is what became of a way back.
+// UndoResult is the result of Undo.
 type Taken struct {
 	Removed  int `json:"removed"`
 	Restored int `json:"restored"`
-	// Left are those that stay, each with the reason.
+	// Left lists the objects that were left as they are, each with the reason.
 	Left []string `json:"left,omitempty"`
+	// LeftText is Left as translatable messages.
+	LeftText []i18n.Text `json:"leftText,omitempty"`
 }
 
-// TakeBack removes what Make has made, and puts back what stood there, the last first. An
-// object that somebody has changed since stays, and so do a namespace and a definition in
-// which there is something else. It is safe to repeat.
+func (t *Taken) leave(why i18n.Text) {
+	t.Left, t.LeftText = append(t.Left, why.String()), append(t.LeftText, why)
+}
+
+// Undo deletes the objects that Create created and restores those that it replaced, in reverse order.
+// It leaves an object that another client has changed since, and a namespace or CRD that contains other
+// objects. It is idempotent.
 func TakeBack(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (Taken, error) {
-	n, err := readNotes(w.Aside)
+	n, err := readWriteLog(w.Aside)
 	if err != nil {
 		return Taken{}, err
 	}
 	if !n.begun {
 		some, err := Standing(ctx, c, w)
 		if err != nil || !some {
-			return Taken{}, err // nothing was made
+			return Taken{}, err // nothing was created
 		}
-		return Taken{Left: []string{"all that was brought back: how it was before is not known any more, " + w.Aside + " is gone"}}, nil
+		var result Taken
+		result.leave(i18n.Textf("all recreated objects: their previous state is unknown, because %s is missing", w.Aside))
+		return result, nil
 	}
-	b := back{maker: maker{Work: w, api: recreate.Ask(c), notes: n}}
+	b := undoer{creator: creator{Work: w, api: recreate.Ask(c), log: n}}
 	for k, i := range slices.Backward(w.Objects) {
-		if err := b.one(ctx, i); err != nil {
-			return b.taken, errors.Join(i18n.Errorf("take %s back: %w", i.Ref, err), n.close())
+		if err := b.undoOne(ctx, i); err != nil {
+			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), n.close())
 		}
 		count(len(w.Objects) - k)
 	}
-	return b.taken, n.close()
+	return b.result, n.close()
 }
 
-type back struct {
-	maker
-	taken Taken
-	// dry only looks whether there is something to be done.
-	dry  bool
-	some bool
+type undoer struct {
+	creator
+	result Taken
+	// dry only checks whether there is anything to undo, and sets found if so.
+	dry   bool
+	found bool
 }
 
-// Standing tells whether anything that was made is still there as it was made.
+// NeedsUndo reports whether any object still exists as Create wrote it.
 func Standing(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
-	n, err := readNotes(w.Aside)
+	n, err := readWriteLog(w.Aside)
 	if err != nil {
 		return false, err
 	}
-	b := back{maker: maker{Work: w, api: recreate.Ask(c), notes: n}, dry: true}
+	b := undoer{creator: creator{Work: w, api: recreate.Ask(c), log: n}, dry: true}
 	for _, i := range slices.Backward(w.Objects) {
-		if err := b.one(ctx, i); err != nil || b.some {
-			return b.some, err
+		if err := b.undoOne(ctx, i); err != nil || b.found {
+			return b.found, err
 		}
 	}
 	return false, nil
 }
 
-// conflicts is how often an object is looked at again that changes while it is taken back.
-const conflicts = 5
+// maxConflicts is the number of attempts to undo an object that keeps changing.
+const maxConflicts = 5
 
-func (b *back) one(ctx context.Context, i recreate.Item) error {
+func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 	if i.Change == recreate.Kept {
 		return nil
 	}
-	for range conflicts {
-		living, there, err := b.api.Living(ctx, i.Ref)
-		if err != nil || !there || recreate.Ending(living) {
+	for range maxConflicts {
+		live, there, err := b.api.Living(ctx, i.Ref)
+		if err != nil || !there || recreate.Ending(live) {
 			return err
 		}
-		note, ours := b.notes.all[i.Ref]
-		if !ours && recreate.Wrote(living, b.Manager) && !b.dry { // it was interrupted before it was noted
-			if err := b.adopt(i, living); err != nil {
+		note, ours := b.log.all[i.Ref]
+		if !ours && recreate.Wrote(live, b.Manager) && !b.dry { // Create was interrupted before it recorded the object
+			if err := b.adopt(i, live); err != nil {
 				return err
 			}
-			note, ours = b.notes.all[i.Ref], true
+			note, ours = b.log.all[i.Ref], true
 		}
 		if !ours {
-			b.some = b.some || recreate.Wrote(living, b.Manager)
+			b.found = b.found || recreate.Wrote(live, b.Manager)
 			return nil
 		}
-		if is, err := b.isBack(note, living); err != nil || is {
+		if is, err := b.isRestored(note, live); err != nil || is {
 			return err
 		}
-		if why, err := b.stays(ctx, note, living); err != nil || why != "" {
-			if why != "" {
-				b.taken.Left = append(b.taken.Left, i.String()+": "+why)
+		if why, err := b.reasonToKeep(ctx, note, live); err != nil || !why.IsZero() {
+			if !why.IsZero() {
+				b.result.leave(i18n.Textf("%s: %s", i.String(), why))
 			}
 			return err
 		}
-		if b.some = true; b.dry {
+		if b.found = true; b.dry {
 			return nil
 		}
-		if err := b.take(ctx, note, living); !kube.Answered(err, http.StatusConflict) {
+		if err := b.undo(ctx, note, live); !kube.Answered(err, http.StatusConflict) {
 			return err
 		}
 	}
-	return i18n.Errorf("it changes all the time")
+	return i18n.Errorf("the object keeps changing")
 }
 
-// isBack tells whether the object that stood there before stands there again.
-func (b *back) isBack(n Note, living map[string]any) (bool, error) {
+// isRestored reports whether the object is back in the state from before Create.
+func (b *undoer) isRestored(n Note, live map[string]any) (bool, error) {
 	if !n.Before {
 		return false, nil
 	}
-	former, there, err := b.notes.kept(n.Item)
+	former, there, err := b.log.loadSaved(n.Item)
 	if err != nil || !there {
 		return false, err
 	}
@@ -123,57 +131,57 @@ func (b *back) isBack(n Note, living map[string]any) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	is, err := recreate.Mark(n.Ref, living)
+	is, err := recreate.Mark(n.Ref, live)
 	return is == was, err
 }
 
-// stays tells why an object is not taken back; empty when it is.
-func (b *back) stays(ctx context.Context, n Note, living map[string]any) (string, error) {
-	uid, _ := recreate.Identity(living)
-	mark, err := recreate.Mark(n.Ref, living)
+// reasonToKeep returns why an object must not be undone, or the zero Text if it can be.
+func (b *undoer) reasonToKeep(ctx context.Context, n Note, live map[string]any) (i18n.Text, error) {
+	uid, _ := recreate.Identity(live)
+	mark, err := recreate.Mark(n.Ref, live)
 	switch {
 	case err != nil:
-		return "", err
+		return i18n.Text{}, err
 	case uid != n.UID:
-		return "somebody has made it anew since", nil
+		return i18n.Textf("it has since been deleted and created again"), nil
 	case mark != n.Mark:
-		return "somebody has changed it since", nil
+		return i18n.Textf("it has since been modified"), nil
 	case n.Before:
-		return "", nil
+		return i18n.Text{}, nil
 	}
-	held, err := b.api.Holds(ctx, n.Ref, living)
+	held, err := b.api.Holds(ctx, n.Ref, live)
 	if err != nil || len(held) == 0 {
-		return "", err
+		return i18n.Text{}, err
 	}
-	return "there is something else in it: " + strings.Join(held, ", "), nil
+	return i18n.Textf("it contains other objects: %s", strings.Join(held, ", ")), nil
 }
 
-func (b *back) take(ctx context.Context, n Note, living map[string]any) error {
+func (b *undoer) undo(ctx context.Context, n Note, live map[string]any) error {
 	if n.Before {
-		former, _, err := b.notes.kept(n.Item)
+		former, _, err := b.log.loadSaved(n.Item)
 		if err != nil {
 			return err
 		}
-		_, _, err = b.api.Replace(ctx, n.Path(), recreate.Onto(n.Ref, former, living), kube.Written{Manager: b.Manager})
+		_, _, err = b.api.Replace(ctx, n.Path(), recreate.Onto(n.Ref, former, live), kube.Written{Manager: b.Manager})
 		if err == nil {
-			b.taken.Restored++
+			b.result.Restored++
 		}
 		return err
 	}
-	if err := b.retain(ctx, n.Ref, living); err != nil {
+	if err := b.retain(ctx, n.Ref, live); err != nil {
 		return err
 	}
-	uid, version := recreate.Identity(living)
+	uid, version := recreate.Identity(live)
 	err := b.api.Delete(ctx, n.Path(), uid, version)
 	if err == nil {
-		b.taken.Removed++
+		b.result.Removed++
 	}
 	return err
 }
 
-// retain keeps the volume of a claim that goes: something may have been written to it since.
-func (b *back) retain(ctx context.Context, r recreate.Ref, living map[string]any) error {
-	of, bound := recreate.VolumeOf(r, living)
+// retain keeps the volume of a PVC that is about to be deleted, because it may have new data.
+func (b *undoer) retain(ctx context.Context, r recreate.Ref, live map[string]any) error {
+	of, bound := recreate.VolumeOf(r, live)
 	if !bound {
 		return nil
 	}

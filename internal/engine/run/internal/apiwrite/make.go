@@ -1,6 +1,6 @@
-// Package apiwrite makes deleted objects again through this machine's API server, and takes
-// them back. The API server itself keeps who made which object, so that it can be
-// interrupted anywhere. It touches nothing that others have made or changed since.
+// Package apiwrite recreates deleted objects through this host's API server, and undoes that. The API
+// server records which field manager wrote each object, so both can be interrupted at any point. Objects
+// that other clients have created or changed since are not touched.
 package apiwrite
 
 import (
@@ -15,92 +15,112 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// Made is what became of them.
+// CreateResult is the result of Create.
 type Made struct {
 	Made int `json:"made"`
-	// There are those that somebody else has made meanwhile.
+	// There lists the objects that another client has created in the meantime.
 	There []string `json:"there,omitempty"`
 }
 
-// Make makes all objects, in their order. What the API server refuses is tried again after
-// the others, because it may wait for them; what it still refuses is the error.
+// Create recreates all objects, in order. Objects that the API server rejects are retried after the
+// others, because they may depend on them. It returns an error for those that are still rejected.
 func Make(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (Made, error) {
-	n, err := readNotes(w.Aside)
+	n, err := readWriteLog(w.Aside)
 	if err == nil {
 		err = n.begin()
 	}
 	if err != nil {
 		return Made{}, err
 	}
-	m := maker{Work: w, api: recreate.Ask(c), notes: n}
-	if m.contents, err = unpack(w.From); err != nil {
+	m := creator{Work: w, api: recreate.Ask(c), log: n}
+	if m.contents, err = readContents(w.From); err != nil {
 		return Made{}, errors.Join(err, n.close())
 	}
 	left, refused := w.Objects, []error(nil)
-	for try := range tries {
+	for try := range maxAttempts {
 		if try > 0 {
 			if err := pause(ctx, time.Duration(try)*500*time.Millisecond); err != nil {
-				return m.made, errors.Join(err, n.close())
+				return m.result, errors.Join(err, n.close())
 			}
 		}
-		left, refused, err = m.pass(ctx, left, func() { count(m.made.Made + len(m.made.There)) })
-		if err != nil || len(left) == 0 || try >= 2 && m.denied == len(left) {
+		left, refused, err = m.pass(ctx, left, func() { count(m.result.Made + len(m.result.There)) })
+		// Webhook denials are unlikely to pass later, so they get fewer attempts.
+		onlyDenied := try >= 2 && m.denied == len(left)
+		if err != nil || len(left) == 0 || onlyDenied {
 			break
 		}
 	}
 	if err := errors.Join(err, n.close()); err != nil {
-		return m.made, err
+		return m.result, err
 	}
 	if len(refused) > 0 {
-		return m.made, i18n.Errorf("%d of %d objects could not be made: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
+		return m.result, i18n.Errorf("%d of %d objects could not be created: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
 	}
-	return m.made, os.RemoveAll(w.From)
+	return m.result, os.RemoveAll(w.From)
 }
 
-// tries is how often an object is tried.
-const tries = 5
+// maxAttempts is the number of attempts for each object.
+const maxAttempts = 5
 
-type maker struct {
+type creator struct {
 	recreate.Work
-	api   *recreate.API
-	notes *notes
-	made  Made
-	// contents are those of the objects by their digests.
+	api    *recreate.API
+	log    *writeLog
+	result Made
+	// contents maps digests to object contents.
 	contents map[string][]byte
-	// refused are those that this pass could not make.
+	// refused is the set of objects that the current pass could not create.
 	refused map[recreate.Need]bool
-	// denied counts those of them that were bad requests, as a webhook's "no" is: waiting
-	// long does not help them.
+	// denied counts those that failed as bad requests, which is how a webhook denies an object.
 	denied int
 }
 
-// pass makes what it can. What is refused is given back with the reasons; an API server
-// that does not answer ends it.
-func (m *maker) pass(ctx context.Context, all []recreate.Item, told func()) (left []recreate.Item, refused []error, err error) {
+// rejection is a problem with one object that Salvor detects itself. It is handled like an API server
+// response with the same status code.
+type rejection struct {
+	code int
+	text i18n.Text
+}
+
+func rejectf(code int, format string, args ...any) error {
+	return &rejection{code, i18n.Textf(format, args...)}
+}
+
+func (e *rejection) Text() i18n.Text { return e.text }
+func (e *rejection) Error() string   { return e.Text().String() }
+func (e *rejection) Unwrap() error   { return &kube.StatusError{Code: e.code, Message: e.Error()} }
+
+// pass tries to create each object once, and returns the rejected ones with the reasons. It stops at any
+// other error, such as an API server that does not respond.
+func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()) (left []recreate.Item, refused []error, err error) {
 	m.refused, m.denied = map[recreate.Need]bool{}, 0
 	for _, i := range all {
-		err := m.one(ctx, i)
+		err := m.createOne(ctx, i)
 		var status *kube.StatusError
 		switch {
 		case err == nil:
-			told()
+			progress()
 		case errors.As(err, &status):
 			if m.refused[i.ID()] = true; status.Code == http.StatusBadRequest {
 				m.denied++
 			}
-			left, refused = append(left, i), append(refused, i18n.Errorf("%s: %s", i.Ref, status.Message))
+			reason := i18n.Verbatim(status.Message)
+			if own := (*rejection)(nil); errors.As(err, &own) {
+				reason = own.text
+			}
+			left, refused = append(left, i), append(refused, i18n.Errorf("%s: %s", i.Ref, reason))
 		default:
-			return left, refused, i18n.Errorf("make %s: %w", i.Ref, err)
+			return left, refused, i18n.Errorf("create %s: %w", i.Ref, err)
 		}
 	}
 	return left, refused, nil
 }
 
-// one makes an object. A new one is made without a look: whether there is one already, the
-// API server says.
-func (m *maker) one(ctx context.Context, i recreate.Item) error {
-	if _, done := m.notes.all[i.Ref]; done {
-		m.made.Made++
+// createOne writes one object. It creates a new object without reading it first, because the API server
+// reports a conflict if it exists.
+func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
+	if _, done := m.log.all[i.Ref]; done {
+		m.result.Made++
 		return nil
 	}
 	if i.Change == recreate.Created {
@@ -108,28 +128,28 @@ func (m *maker) one(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 	}
-	living, there, err := m.api.Living(ctx, i.Ref)
+	live, there, err := m.api.Living(ctx, i.Ref)
 	switch {
 	case err != nil:
 		return err
-	case there && recreate.Ending(living):
-		return &kube.StatusError{Code: http.StatusConflict, Message: "one of that name is still being deleted"}
-	case there && recreate.Wrote(living, m.Manager): // and was interrupted before it was noted
-		return m.adopt(i, living)
+	case there && recreate.Ending(live):
+		return rejectf(http.StatusConflict, "an object with this name is still being deleted")
+	case there && recreate.Wrote(live, m.Manager): // an earlier attempt was interrupted before it recorded the object
+		return m.adopt(i, live)
 	case i.Change == recreate.Kept:
-		return m.keepVolume(ctx, i, living, there)
+		return m.keepVolume(ctx, i, live, there)
 	case there && i.Change == recreate.Created:
-		m.made.There = append(m.made.There, i.String())
+		m.result.There = append(m.result.There, i.String())
 		return nil
 	}
-	return m.write(ctx, i, living, there)
+	return m.write(ctx, i, live, there)
 }
 
-// body is what is to be sent, linked to the owners of today.
-func (m *maker) body(ctx context.Context, i recreate.Item) (map[string]any, error) {
+// body returns the object to send, with owner references that point to the current owners.
+func (m *creator) body(ctx context.Context, i recreate.Item) (map[string]any, error) {
 	content, has := m.contents[i.SHA256]
 	if !has {
-		return nil, i18n.Errorf("its content was brought to %s for this case, and is not there", m.From)
+		return nil, i18n.Errorf("its content is missing from %s, where it was copied for this case", m.From)
 	}
 	body, err := decode(content)
 	if err != nil {
@@ -137,21 +157,21 @@ func (m *maker) body(ctx context.Context, i recreate.Item) (map[string]any, erro
 	}
 	for _, n := range recreate.Awaited(recreate.Object{Ref: i.Ref, Body: body}) {
 		if m.refused[n] {
-			return nil, &kube.StatusError{Code: http.StatusFailedDependency, Message: "it waits for " + n.Kind + " " + n.Name}
+			return nil, rejectf(http.StatusFailedDependency, "it depends on %s %s", n.Kind, n.Name)
 		}
 	}
 	_, err = recreate.Link(body, i.Namespace, func(w recreate.Owned) (string, bool, error) { return m.api.UID(ctx, w) })
 	return body, err
 }
 
-// write makes an object, or changes the living one, which is kept first, and notes that.
-func (m *maker) write(ctx context.Context, i recreate.Item, living map[string]any, there bool) error {
+// write creates an object, or saves the live one and changes it. It then records the write.
+func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]any, there bool) error {
 	body, err := m.body(ctx, i)
 	if err != nil {
 		return err
 	}
 	if there {
-		if err := m.notes.keep(i, living); err != nil {
+		if err := m.log.save(i, live); err != nil {
 			return err
 		}
 	}
@@ -160,10 +180,10 @@ func (m *maker) write(ctx context.Context, i recreate.Item, living map[string]an
 	case i.Change == recreate.Merged:
 		after, _, err = m.api.Merge(ctx, i.Path(), body, w)
 	case there:
-		after, _, err = m.api.Replace(ctx, i.Path(), recreate.Onto(i.Ref, body, living), w)
+		after, _, err = m.api.Replace(ctx, i.Path(), recreate.Onto(i.Ref, body, live), w)
 	default:
 		after, _, err = m.api.Create(ctx, i.Collection(), body, w)
-		for range tries { // somebody came first since the plan was made
+		for range maxAttempts { // give up addresses and ports that another Service has taken since
 			if len(recreate.Yield(body, err)) == 0 {
 				break
 			}
@@ -174,69 +194,68 @@ func (m *maker) write(ctx context.Context, i recreate.Item, living map[string]an
 		return err
 	}
 	if i.Kind == "CustomResourceDefinition" {
-		if err := m.established(ctx, i); err != nil {
+		if err := m.awaitEstablished(ctx, i); err != nil {
 			return err
 		}
 	}
-	return m.note(i, after)
+	return m.record(i, after)
 }
 
-func (m *maker) note(i recreate.Item, made map[string]any) error {
+func (m *creator) record(i recreate.Item, made map[string]any) error {
 	mark, err := recreate.Mark(i.Ref, made)
 	if err != nil {
 		return err
 	}
-	return m.noteAs(i, made, mark)
+	return m.recordAs(i, made, mark)
 }
 
-// adopt notes an object that was made, but not noted, before an interruption.
-func (m *maker) adopt(i recreate.Item, living map[string]any) error {
-	if recreate.Overwritten(living, m.Manager) {
-		return m.noteAs(i, living, "")
+// adopt records an object that an interrupted attempt wrote but did not record.
+func (m *creator) adopt(i recreate.Item, live map[string]any) error {
+	if recreate.Overwritten(live, m.Manager) {
+		return m.recordAs(i, live, "")
 	}
-	return m.note(i, living)
+	return m.record(i, live)
 }
 
-func (m *maker) noteAs(i recreate.Item, made map[string]any, mark string) error {
+func (m *creator) recordAs(i recreate.Item, made map[string]any, mark string) error {
 	uid, _ := recreate.Identity(made)
-	_, before, err := m.notes.kept(i)
+	_, before, err := m.log.loadSaved(i)
 	if err != nil {
 		return err
 	}
-	m.made.Made++
-	return m.notes.add(Note{Item: i, UID: uid, Mark: mark, Before: before && i.SHA256 != ""})
+	m.result.Made++
+	return m.log.add(Note{Item: i, UID: uid, Mark: mark, Before: before && i.SHA256 != ""})
 }
 
-// keepVolume lets a volume wait for its claim. That is never taken back: the volume would
-// be deleted.
-func (m *maker) keepVolume(ctx context.Context, i recreate.Item, living map[string]any, there bool) error {
+// keepVolume retains a volume for its PVC. This is never undone, because the volume would be deleted.
+func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[string]any, there bool) error {
 	if !there {
-		return &kube.StatusError{Code: http.StatusNotFound, Message: "the volume is gone since the plan was made"}
+		return rejectf(http.StatusNotFound, "the volume has been deleted since the plan was made")
 	}
-	recreate.Keep(living)
-	after, _, err := m.api.Replace(ctx, i.Path(), living, kube.Written{Manager: m.Manager})
+	recreate.Keep(live)
+	after, _, err := m.api.Replace(ctx, i.Path(), live, kube.Written{Manager: m.Manager})
 	if err != nil {
 		return err
 	}
-	return m.note(i, after)
+	return m.record(i, after)
 }
 
-// definitionLimit is how long a definition may take until its kind is served.
-const definitionLimit = 30 * time.Second
+// crdTimeout is how long a CRD may take to become established.
+const crdTimeout = 30 * time.Second
 
-// established waits until objects of a new definition can be made.
-func (m *maker) established(ctx context.Context, i recreate.Item) error {
-	for end := time.Now().Add(definitionLimit); ; {
-		living, there, err := m.api.Living(ctx, i.Ref)
+// awaitEstablished waits until objects of a new CRD can be created.
+func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
+	for end := time.Now().Add(crdTimeout); ; {
+		live, there, err := m.api.Living(ctx, i.Ref)
 		if err != nil {
 			return err
 		}
-		if there && recreate.Established(living) {
+		if there && recreate.Established(live) {
 			m.api.Forget()
 			return nil
 		}
 		if time.Now().After(end) {
-			return &kube.StatusError{Code: http.StatusConflict, Message: "its kind is not served after " + definitionLimit.String()}
+			return rejectf(http.StatusConflict, "the CRD is not established after %s", crdTimeout)
 		}
 		if err := pause(ctx, 100*time.Millisecond); err != nil {
 			return err
@@ -253,19 +272,19 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// There tells whether all objects are there, and those that were there before are changed.
+// AllPresent reports whether all objects exist, and those that existed before have been changed.
 func There(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
-	n, err := readNotes(w.Aside)
+	n, err := readWriteLog(w.Aside)
 	if err != nil || !n.begun {
 		return false, err
 	}
 	api := recreate.Ask(c)
 	for _, i := range w.Objects {
-		living, there, err := api.Living(ctx, i.Ref)
+		live, there, err := api.Living(ctx, i.Ref)
 		if err != nil || !there {
 			return false, err
 		}
-		if _, noted := n.all[i.Ref]; i.Change != recreate.Created && !noted && !recreate.Wrote(living, w.Manager) {
+		if _, noted := n.all[i.Ref]; i.Change != recreate.Created && !noted && !recreate.Wrote(live, w.Manager) {
 			return false, nil
 		}
 	}

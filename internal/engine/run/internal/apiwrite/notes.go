@@ -14,32 +14,32 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// Note says what was made of an object, for who takes it back.
+// Record describes one write of an object, so that it can be undone.
 type Note struct {
 	recreate.Item
 	UID string `json:"uid"`
-	// Mark is that of the object as it was made; empty where somebody has changed it before
-	// that could be noted.
+	// Mark is the fingerprint of the object as it was written. It is empty if another client changed
+	// the object before the write was recorded.
 	Mark string `json:"mark"`
-	// Before tells that it stood in the place of another one, which is kept.
+	// Before is true if the write replaced an existing object, which was saved.
 	Before bool `json:"before,omitempty"`
 }
 
-// notes is the file of them in a folder that only its owner can enter. A line that a
-// power cut has taken is written anew: the API server knows, too, who made what.
-type notes struct {
-	folder string
-	all    map[recreate.Ref]Note
-	begun  bool // there is a file
-	file   *os.File
+// writeLog is the file of Records, in a directory that only its owner can read. A line that is lost in a
+// power failure is written again, because the API server also knows who wrote each object.
+type writeLog struct {
+	dir   string
+	all   map[recreate.Ref]Note
+	begun bool // the file exists
+	file  *os.File
 }
 
-func notesFile(folder string) string { return filepath.Join(folder, "made.jsonl") }
+func writeLogPath(dir string) string { return filepath.Join(dir, "made.jsonl") }
 
-// readNotes reads what is there; nothing where there is no file.
-func readNotes(folder string) (*notes, error) {
-	n := &notes{folder: folder, all: map[recreate.Ref]Note{}}
-	b, err := os.ReadFile(notesFile(folder))
+// readWriteLog reads the log. It returns an empty one if the file does not exist.
+func readWriteLog(dir string) (*writeLog, error) {
+	n := &writeLog{dir: dir, all: map[recreate.Ref]Note{}}
+	b, err := os.ReadFile(writeLogPath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return n, nil
 	}
@@ -49,30 +49,30 @@ func readNotes(folder string) (*notes, error) {
 	n.begun = true
 	for lines := bufio.NewScanner(bytes.NewReader(b)); lines.Scan(); {
 		var one Note
-		if json.Unmarshal(lines.Bytes(), &one) == nil { // the last one may be cut
+		if json.Unmarshal(lines.Bytes(), &one) == nil { // the last line may be truncated
 			n.all[one.Ref] = one
 		}
 	}
 	return n, nil
 }
 
-// begin opens the file, and makes it if there is none.
-func (n *notes) begin() error {
+// begin opens the file, and creates it if necessary.
+func (n *writeLog) begin() error {
 	if n.file != nil {
 		return nil
 	}
-	if err := durable.MakeDir(n.folder); err != nil {
+	if err := durable.MakeDir(n.dir); err != nil {
 		return err
 	}
 	var err error
-	if n.file, err = os.OpenFile(notesFile(n.folder), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
+	if n.file, err = os.OpenFile(writeLogPath(n.dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return err
 	}
 	n.begun = true
-	return durable.SyncDir(n.folder) // without the file nothing is ever taken back
+	return durable.SyncDir(n.dir) // without the file, nothing can be undone
 }
 
-func (n *notes) add(one Note) error {
+func (n *writeLog) add(one Note) error {
 	if err := n.begin(); err != nil {
 		return err
 	}
@@ -81,41 +81,41 @@ func (n *notes) add(one Note) error {
 		return err
 	}
 	if _, err := n.file.Write(append([]byte{'\n'}, b...)); err != nil {
-		return i18n.Errorf("note what was made: %w", err)
+		return i18n.Errorf("record the written object: %w", err)
 	}
 	n.all[one.Ref] = one
 	return nil
 }
 
-// close makes sure that the notes last.
-func (n *notes) close() error {
+// close syncs and closes the file.
+func (n *writeLog) close() error {
 	if n.file == nil {
 		return nil
 	}
 	err := errors.Join(n.file.Sync(), n.file.Close())
 	n.file = nil
-	return errors.Join(err, durable.SyncDir(n.folder))
+	return errors.Join(err, durable.SyncDir(n.dir))
 }
 
-// former is where an object is kept in whose place another one was put.
-func (n *notes) former(i recreate.Item) string {
-	return filepath.Join(n.folder, "former-"+i.SHA256+".json")
+// savedPath returns the file in which a replaced object is saved.
+func (n *writeLog) savedPath(i recreate.Item) string {
+	return filepath.Join(n.dir, "former-"+i.SHA256+".json")
 }
 
-func (n *notes) keep(i recreate.Item, living map[string]any) error {
-	if err := durable.MakeDir(n.folder); err != nil {
+func (n *writeLog) save(i recreate.Item, live map[string]any) error {
+	if err := durable.MakeDir(n.dir); err != nil {
 		return err
 	}
-	b, err := recreate.Encode(living)
+	b, err := recreate.Encode(live)
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(n.former(i), b, 0o600)
+	return durable.WriteFile(n.savedPath(i), b, 0o600)
 }
 
-// kept reads a former object; false where there was none.
-func (n *notes) kept(i recreate.Item) (map[string]any, bool, error) {
-	body, err := read(n.former(i))
+// loadSaved reads a replaced object. It returns false if there was none.
+func (n *writeLog) loadSaved(i recreate.Item) (map[string]any, bool, error) {
+	body, err := read(n.savedPath(i))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
 	}
@@ -133,24 +133,24 @@ func read(path string) (map[string]any, error) {
 func decode(b []byte) (map[string]any, error) {
 	out, err := recreate.Decode(b)
 	if err != nil {
-		return nil, i18n.Errorf("read a kept object: %w", err)
+		return nil, i18n.Errorf("decode saved object: %w", err)
 	}
 	return out, nil
 }
 
-// unpack reads the contents of objects, by their digests: whatever was changed in a file
-// is in none of them.
-func unpack(folder string) (map[string][]byte, error) {
+// readContents returns the object contents in a directory, keyed by digest. Content that was modified on
+// disk has a different digest, so it is never used.
+func readContents(dir string) (map[string][]byte, error) {
 	out := map[string][]byte{}
-	files, err := os.ReadDir(folder)
+	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return out, nil // all are made, or none has any
+		return out, nil // all objects were already written, or none has content
 	}
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
-		b, err := os.ReadFile(filepath.Join(folder, f.Name()))
+		b, err := os.ReadFile(filepath.Join(dir, f.Name()))
 		if err != nil {
 			return nil, err
 		}

@@ -109,7 +109,7 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	if all, err := There(ctx, c.Client, c.Work); err != nil || all {
 		t.Errorf("half of it counts as all: %v, %v", all, err)
 	}
-	c.must(os.Truncate(notesFile(c.Aside), 0)) // as after a power cut
+	c.must(os.Truncate(writeLogPath(c.Aside), 0)) // as after a power cut
 	made, err := Make(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
 	if made.Made != 6 || len(made.There) > 0 {
@@ -218,7 +218,7 @@ func TestIntegrationAdopted(t *testing.T) {
 	time.Sleep(1100 * time.Millisecond) // the API server's record has whole seconds
 	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.Written{Manager: "people"})
 	c.must(err)
-	c.must(os.Truncate(notesFile(c.Aside), 0))
+	c.must(os.Truncate(writeLogPath(c.Aside), 0))
 	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
 	if err != nil || taken.Removed != 1 || len(taken.Left) != 1 || !strings.Contains(taken.Left[0], "default/changed") {
 		t.Errorf("taken back: %+v, %v", taken, err)

@@ -1,7 +1,6 @@
-// Package install puts files in their place on this machine: those of a backup's bundle, and
-// new certificates. It writes what is missing, and replaces only what it was told to, after a
-// copy of that was set aside. It deletes nothing that it did not make, and follows no path out
-// of the one that it was given.
+// Package install writes files on this host, such as those of a backup's bundle and new certificates. It
+// creates missing files, and replaces a file only on request, after copying it aside. It deletes nothing
+// that it did not create, and does not follow a path out of the one that it was given.
 package install
 
 import (
@@ -20,33 +19,33 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Keep writes contents into a folder that only its owner can enter, each named by its
-// digest, for Put to take them from there.
-func Keep(files []bundle.File, folder string) error {
-	if err := durable.MakeDir(folder); err != nil {
+// Stage writes the contents of files to a directory that only its owner can read, each named by its
+// digest. Put installs them from there.
+func Keep(files []bundle.File, dir string) error {
+	if err := durable.MakeDir(dir); err != nil {
 		return err
 	}
 	for _, f := range files {
 		if f.Link != "" {
 			continue
 		}
-		if err := durable.WriteFile(filepath.Join(folder, hostfiles.Digest(f.Data)), f.Data, 0o600); err != nil {
+		if err := durable.WriteFile(filepath.Join(dir, hostfiles.Digest(f.Data)), f.Data, 0o600); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Put writes the files that are missing, with contents from a folder that Keep has
-// filled, and replaces those that differ and may be replaced; what was there is copied
-// below aside first, a folder that only its owner can enter, with its whole path. It
-// stops at the first error. It is safe to repeat. count is told how many it has passed.
+// Put writes the missing files, and replaces those that differ and have Replace set. The contents come
+// from a directory that Stage has filled. A replaced file is first copied, with its full path, under
+// aside, which only its owner can read. Put stops at the first error, and is idempotent. It calls count
+// with the number of files processed so far.
 func Put(files []hostfiles.Entry, from, aside string, count func(int)) ([]hostfiles.State, error) {
 	var done []hostfiles.State
 	for i, e := range files {
 		s, err := put(e, from, aside)
 		if err != nil {
-			return done, i18n.Errorf("put back %s: %w", e.Path, err)
+			return done, i18n.Errorf("install %s: %w", e.Path, err)
 		}
 		done = append(done, s)
 		count(i + 1)
@@ -58,11 +57,11 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 	if err := e.Check(); err != nil {
 		return hostfiles.State{}, err
 	}
-	s := e.Compare() // again: two paths may lead to one file, and time has passed
+	s := e.Compare() // compare again: two paths may lead to one file, or it may have changed
 	switch {
 	case s.Standing == hostfiles.Missing:
 		s.Standing = hostfiles.Written
-		if err := noteMissing(e.Path, aside); err != nil {
+		if err := markMissing(e.Path, aside); err != nil {
 			return s, err
 		}
 		if err := os.MkdirAll(filepath.Dir(e.Path), 0o755); err != nil {
@@ -71,7 +70,7 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 	case s.Standing == hostfiles.Differs && e.Replace:
 		s.Standing = hostfiles.Replaced
 		var err error
-		if s.Aside, err = setAside(e.Path, aside); err != nil {
+		if s.Aside, err = copyAside(e.Path, aside); err != nil {
 			return s, err
 		}
 	default:
@@ -80,22 +79,21 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 	return s, write(e, from)
 }
 
-// TakeBack undoes Put: what it replaced returns from aside, and what it put is kept below
-// undone. A file that Put found as it was to be, or that somebody has changed since, stays.
-// It is safe to repeat.
+// Undo undoes Put. It restores the replaced files from aside, and keeps the installed ones under undone.
+// It leaves a file that already matched before Put, or that has been modified since. It is idempotent.
 func TakeBack(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State, error) {
 	var done []hostfiles.State
 	for _, e := range slices.Backward(files) {
-		s, err := takeBack(e, aside, undone)
+		s, err := undo(e, aside, undone)
 		if err != nil {
-			return done, i18n.Errorf("take back %s: %w", e.Path, err)
+			return done, i18n.Errorf("restore %s: %w", e.Path, err)
 		}
 		done = append(done, s)
 	}
 	return done, nil
 }
 
-func takeBack(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
+func undo(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
 	if err := e.Check(); err != nil {
 		return hostfiles.State{}, err
 	}
@@ -106,15 +104,15 @@ func takeBack(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) 
 	old := filepath.Join(aside, e.Path)
 	info, err := os.Lstat(old)
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Lstat(missingNote(e.Path, aside)); errors.Is(err, fs.ErrNotExist) {
-			return s, nil // nobody put it
+		if _, err := os.Lstat(missingMarker(e.Path, aside)); errors.Is(err, fs.ErrNotExist) {
+			return s, nil // Put did not write this file
 		} else if err != nil {
 			return s, err
 		}
 	} else if err != nil {
 		return s, err
 	}
-	if s.Aside, err = setAside(e.Path, undone); err != nil {
+	if s.Aside, err = copyAside(e.Path, undone); err != nil {
 		return s, err
 	}
 	if info == nil {
@@ -125,42 +123,42 @@ func takeBack(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) 
 	return s, copyOver(old, e.Path, info)
 }
 
-// missingNote is the file that says that a path was empty before Put.
-func missingNote(p, aside string) string { return filepath.Join(aside, ".missing", p) }
+// missingMarker returns the file that records that a path did not exist before Put.
+func missingMarker(p, aside string) string { return filepath.Join(aside, ".missing", p) }
 
-func noteMissing(p, aside string) error {
-	note := missingNote(p, aside)
+func markMissing(p, aside string) error {
+	note := missingMarker(p, aside)
 	if err := durable.MakeDir(filepath.Dir(note)); err != nil {
 		return err
 	}
 	return durable.WriteFile(note, nil, 0o600)
 }
 
-// setAside copies what is at a path below a folder, durably. It stays at its
-// place until the new file takes it.
-func setAside(p, folder string) (string, error) {
+// copyAside durably copies the file at p into a directory, under its full path. The original stays until
+// the new file replaces it.
+func copyAside(p, dir string) (string, error) {
 	info, err := os.Lstat(p)
 	if err != nil {
 		return "", err
 	}
-	to := filepath.Join(folder, p)
+	to := filepath.Join(dir, p)
 	if err := durable.MakeDir(filepath.Dir(to)); err != nil {
 		return "", err
 	}
-	for n := 2; ; n++ { // a copy that is there may be the only one
+	for n := 2; ; n++ { // never overwrite an earlier copy, which may be the only one
 		_, err := os.Lstat(to)
 		if errors.Is(err, fs.ErrNotExist) {
 			return to, copyOver(p, to, info)
 		}
-		if same, err := alike(p, to); err != nil || same {
+		if same, err := sameContent(p, to); err != nil || same {
 			return to, err
 		}
-		to = fmt.Sprintf("%s.%d", filepath.Join(folder, p), n)
+		to = fmt.Sprintf("%s.%d", filepath.Join(dir, p), n)
 	}
 }
 
-// alike tells whether two paths hold the same content, or links to the same.
-func alike(a, b string) (bool, error) {
+// sameContent reports whether two paths are files with the same content, or links to the same target.
+func sameContent(a, b string) (bool, error) {
 	var of [2]string
 	for i, p := range []string{a, b} {
 		info, err := os.Lstat(p)
@@ -181,7 +179,7 @@ func alike(a, b string) (bool, error) {
 	return of[0] == of[1], nil
 }
 
-// copyOver copies a file or a link to a path, whole or not at all.
+// copyOver atomically copies a file or symbolic link.
 func copyOver(from, to string, info fs.FileInfo) error {
 	uid, gid := os.Getuid(), os.Getgid()
 	if own, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -204,7 +202,7 @@ func copyOver(from, to string, info fs.FileInfo) error {
 		}
 		return writeLink(to, link, uid, gid)
 	}
-	return i18n.Errorf("it is a folder or a device: look at it and move it away by hand")
+	return i18n.Errorf("the path is a directory or a device; inspect it and move it away manually")
 }
 
 func write(e hostfiles.Entry, from string) error {
@@ -213,13 +211,13 @@ func write(e hostfiles.Entry, from string) error {
 	}
 	b, err := os.ReadFile(filepath.Join(from, e.SHA256))
 	if errors.Is(err, fs.ErrNotExist) {
-		return i18n.Errorf("its content is no longer kept on this machine: begin again with `salvor vault put-back` (%w)", err)
+		return i18n.Errorf("its content is no longer staged on this host; start again with `salvor vault put-back` (%w)", err)
 	}
 	if err != nil {
 		return err
 	}
 	if hostfiles.Digest(b) != e.SHA256 {
-		return i18n.Errorf("%s is not what was brought here: begin again with `salvor vault put-back`", filepath.Join(from, e.SHA256))
+		return i18n.Errorf("%s has changed since it was staged; start again with `salvor vault put-back`", filepath.Join(from, e.SHA256))
 	}
 	if err := writeFile(e.Path, b, e.Mode.Perm(), e.UID, e.GID); err != nil || e.Modified.IsZero() {
 		return err
@@ -228,7 +226,7 @@ func write(e hostfiles.Entry, from string) error {
 }
 
 func writeLink(p, link string, uid, gid int) error {
-	temp, err := beside(p)
+	temp, err := tempPath(p)
 	if err != nil {
 		return err
 	}
@@ -241,9 +239,8 @@ func writeLink(p, link string, uid, gid int) error {
 	return durable.SyncDir(filepath.Dir(p))
 }
 
-// beside gives the name under which a file is written before it takes its place.
-// What a run that was killed has left there is our own, and goes.
-func beside(p string) (string, error) {
+// tempPath returns the temporary name for writing p. It removes any file that a killed run left there.
+func tempPath(p string) (string, error) {
 	temp := filepath.Join(filepath.Dir(p), ".salvor-"+hostfiles.Digest([]byte(p))[:16])
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
@@ -251,11 +248,10 @@ func beside(p string) (string, error) {
 	return temp, nil
 }
 
-// writeFile writes a file with its owner, whole or not at all. Until it has its name
-// nobody else can read it, and a kubelet, which passes over names that begin with
-// a dot, does not take it for a manifest.
+// writeFile atomically writes a file with the given owner. Until it is renamed, no other user can read
+// it, and the kubelet does not treat it as a manifest, because its name starts with a dot.
 func writeFile(p string, b []byte, mode fs.FileMode, uid, gid int) error {
-	temp, err := beside(p)
+	temp, err := tempPath(p)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// closeOnExec marks every file of this process that a child would inherit: what
-// salvor itself was started with must not stay open in an etcd for years.
+// closeOnExec sets close-on-exec on all file descriptors above stderr. Otherwise those that Salvor
+// inherited would stay open in a long-running etcd.
 func closeOnExec() {
 	fds, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
@@ -21,11 +21,11 @@ func closeOnExec() {
 	}
 }
 
-// detached makes a child the leader of a session of its own, which no
-// terminal's hang-up or interrupt reaches.
+// detached returns attributes that start a child in its own session, out of reach of the terminal's
+// SIGHUP and SIGINT.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// become has a detached command run as another user.
-func become(cmd *exec.Cmd, uid, gid int) {
+// setCredential makes a detached command run as another user.
+func setCredential(cmd *exec.Cmd, uid, gid int) {
 	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 }

@@ -11,4 +11,4 @@ func closeOnExec() {}
 
 func detached() *syscall.SysProcAttr { return nil }
 
-func become(*exec.Cmd, int, int) {}
+func setCredential(*exec.Cmd, int, int) {}

@@ -12,25 +12,22 @@ import (
 )
 
 const (
-	// etcdGrace and otherGrace are how long a member, and what works through an
-	// API server, may take to end on SIGTERM. An API server without etcd never
-	// ends its open requests, and keeps nothing that could be lost.
+	// etcdGrace and otherGrace are how long a member and the other components may take to exit after
+	// SIGTERM. An API server without etcd never finishes its open requests, and has no state to lose.
 	etcdGrace  = 3 * time.Second
 	otherGrace = time.Second
-	// disableSettle is how long a component must stay down.
-	disableSettle = time.Second
-	// disableLimit is how long everything of it may take to be gone.
-	disableLimit = 60 * time.Second
+	// disableStableTime is how long a component must stay down.
+	disableStableTime = time.Second
+	// disableTimeout is how long the process, port and sandbox may take to disappear.
+	disableTimeout = 60 * time.Second
 )
 
-// Disable stops a component and makes sure that nothing starts it again: its manifest is
-// taken out of the kubelet's folder first, or its unit gets a drop-in that lets no start
-// succeed, both of which last over a restart of the machine; then its containers are
-// stopped through the runtime, or its process by a signal where the runtime does not
-// answer. It returns when process, port and sandbox are gone and have stayed so for a
-// second. Disabling what is disabled is a success.
+// Disable stops a component and prevents it from starting again, even after a reboot. It first moves the
+// manifest out of the kubelet's directory, or gives the unit a drop-in that makes every start fail. It
+// then stops the containers through the runtime, or signals the process if the runtime does not respond.
+// It returns once the process, port and sandbox have been gone for a second. It is idempotent.
 func Disable(ctx context.Context, c node.Component) error {
-	ctx, cancel := context.WithTimeout(ctx, disableLimit)
+	ctx, cancel := context.WithTimeout(ctx, disableTimeout)
 	defer cancel()
 	stop := func() error { return stopUnit(ctx, node.UnitName(c.Run.Systemd), grace(c)) }
 	var err error
@@ -47,14 +44,14 @@ func Disable(ctx context.Context, c node.Component) error {
 	return awaitGone(ctx, c, stop)
 }
 
-// disableManifest takes a component's manifest out of the kubelet's folder, and tells how
-// the container runtime calls its pod.
+// disableManifest moves a component's manifest out of the kubelet's directory, and returns the pod's
+// identity in the container runtime.
 func disableManifest(c node.Component) (cri.Pod, error) {
 	m, pod, err := c.Manifest()
 	if err != nil {
 		return cri.Pod{}, err
 	}
-	return c.InRuntime(pod), takeOut(m, pod)
+	return c.InRuntime(pod), moveOut(m, pod)
 }
 
 func grace(c node.Component) time.Duration {
@@ -64,7 +61,7 @@ func grace(c node.Component) time.Duration {
 	return otherGrace
 }
 
-// stopStaticPod stops what runs of a static pod whose manifest is out already.
+// stopStaticPod stops a static pod whose manifest has already been moved out.
 func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod) error {
 	runtime, err := cri.Dial(ctx, c.Node.Socket())
 	if err != nil {
@@ -77,36 +74,34 @@ func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod) error {
 	if c.Member == nil {
 		return nil
 	}
-	// A member that something else than this runtime has started: it holds the
-	// files that are at stake.
-	return kill(ctx, c, i18n.Errorf("the container runtime at %s does not know it", c.Node.Socket()))
+	// A member that was started outside this runtime must stop too, because it has the data dir open.
+	return kill(ctx, c, i18n.Errorf("the container runtime at %s does not manage this process", c.Node.Socket()))
 }
 
-// kill ends the process itself: the way when the runtime cannot do it. why is
-// what stood in the way of the runtime.
+// kill stops the process with a signal, when the runtime cannot stop it. why is the runtime's error.
 func kill(ctx context.Context, c node.Component, why error) error {
 	p, err := c.Process()
 	if err != nil || !p.Running {
 		return err
 	}
 	if own := c.Command(); c.Member == nil && own != nil && !slices.Equal(own, p.Command) {
-		return i18n.Errorf("process %d (%.120s) is not what its manifest describes, so it is left alone: end it yourself (%w)", p.PID, strings.Join(p.Command, " "), why)
+		return i18n.Errorf("process %d (%.120s) does not match the manifest, so Salvor will not kill it; stop it manually (%w)", p.PID, strings.Join(p.Command, " "), why)
 	}
 	if c.Member != nil && !isMember(*c.Member, p.Command) {
-		return i18n.Errorf("process %d holds its files, but is not etcd, so it is left alone: end it yourself (%w)", p.PID, why)
+		return i18n.Errorf("process %d has the member's files open but is not etcd, so Salvor will not kill it; stop it manually (%w)", p.PID, why)
 	}
-	if err := end(ctx, p, grace(c)); err != nil {
+	if err := terminate(ctx, p, grace(c)); err != nil {
 		return i18n.Errorf("%w (%w)", err, why)
 	}
 	return nil
 }
 
-// awaitGone stops the component until nothing has been left of it for a while.
+// awaitGone calls stop repeatedly until the component has been gone for disableStableTime.
 func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 	var since time.Time
 	var last error
 	for {
-		pause := 3 * look
+		pause := 3 * pollInterval
 		t, err := c.Traces(ctx)
 		switch {
 		case err != nil:
@@ -114,20 +109,20 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 		case !t.Gone():
 			since = time.Time{}
 			if last = stop(); last == nil {
-				pause = look
+				pause = pollInterval
 			}
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) > disableSettle:
+		case time.Since(since) > disableStableTime:
 			return nil
 		default:
-			pause = min(pause, disableSettle-time.Since(since))
+			pause = min(pause, disableStableTime-time.Since(since))
 		}
 		if serr := sleep(ctx, pause); serr != nil {
 			if last != nil {
-				return i18n.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, last)
+				return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, last)
 			}
-			return i18n.Errorf("disable %s: after %s %s: %w", c.Name, disableLimit, t, serr)
+			return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, serr)
 		}
 	}
 }

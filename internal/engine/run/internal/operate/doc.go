@@ -1,5 +1,4 @@
-// Package operate starts and stops what package node finds: members of etcd, the other
-// processes of a control plane, kubelets. What is stopped is disabled first, so that nothing
-// starts it again, not even a restart of the machine. Only what lies below package run can
-// import it; that is what keeps everybody else from changing a machine.
+// Package operate starts and stops the processes that package node finds: etcd members, the other control
+// plane components, and kubelets. It disables a process before it stops it, so that not even a reboot
+// starts it again. Only packages under run can import it, which keeps all other code from changing a host.
 package operate

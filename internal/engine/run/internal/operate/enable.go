@@ -18,24 +18,24 @@ import (
 )
 
 const (
-	// enableLimit is how long a component may take until it runs: a kubelet
-	// may have to be started, and sandboxes made.
-	enableLimit = 150 * time.Second
-	// enableKick is how long a kubelet may take to notice a manifest. One that
-	// waits for an API server, or counts the failures of the pod's earlier life,
-	// takes minutes; started anew it does so at once.
-	enableKick = 3 * time.Second
-	// kubeletYouth is how long a kubelet is left alone after its start: it may
-	// still be taking stock of what it found.
-	kubeletYouth = 45 * time.Second
+	// enableTimeout is how long a component may take to start. That can include starting the kubelet
+	// and creating a sandbox.
+	enableTimeout = 150 * time.Second
+	// manifestPickupTimeout is how long a kubelet may take to start a manifest before it is restarted.
+	// One that waits for an API server, or applies the pod's earlier crash backoff, takes minutes. A
+	// restarted kubelet starts the pod immediately.
+	manifestPickupTimeout = 3 * time.Second
+	// kubeletMinUptime is how long a kubelet must have been running before it is restarted, because
+	// it may still be initializing.
+	kubeletMinUptime = 45 * time.Second
 )
 
-// Enable lets a component run again and waits until its process has lived for a second
-// and, for an etcd member, one of its client ports accepts. The manifest returns by rename;
-// with an override it is a new one, and the old is kept. A kubelet that does not run, or does
-// not notice, is started (anew). What runs already is only waited for.
+// Enable enables a component, and waits until its process has been running for a second and, for an etcd
+// member, a client port accepts connections. The manifest is renamed back; an override rewrites it and
+// keeps the old one. The kubelet is started if it is stopped, and restarted if it ignores the manifest.
+// If the component is already running, Enable only waits for it.
 func Enable(ctx context.Context, c node.Component, o Override) (cluster.ProcessFacts, error) {
-	ctx, cancel := context.WithTimeout(ctx, enableLimit)
+	ctx, cancel := context.WithTimeout(ctx, enableTimeout)
 	defer cancel()
 	var facts cluster.ProcessFacts
 	var err error
@@ -55,7 +55,7 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 	if err := enableUnit(ctx, name); err != nil {
 		return cluster.ProcessFacts{}, err
 	}
-	_ = systemctl(ctx, "reset-failed", name) // nothing to reset is no error worth a word
+	_ = systemctl(ctx, "reset-failed", name) // fails harmlessly if there is nothing to reset
 	begin := time.Now()
 	if err := systemctl(ctx, "start", "--no-block", name); err != nil {
 		return cluster.ProcessFacts{}, err
@@ -72,11 +72,11 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 		if err != nil {
 			return p, err
 		}
-		if p.Unit = u.Active; p.Running && time.Since(p.Since) > startSettle {
+		if p.Unit = u.Active; p.Running && time.Since(p.Since) > startStableTime {
 			return p, nil
 		}
-		if err := sleep(ctx, 4*look); err != nil {
-			return p, i18n.Errorf("unit %s is %s after %s", name, u.Active, enableLimit)
+		if err := sleep(ctx, 4*pollInterval); err != nil {
+			return p, i18n.Errorf("unit %s is %s after %s", name, u.Active, enableTimeout)
 		}
 	}
 }
@@ -97,11 +97,11 @@ func startPod(ctx context.Context, c node.Component, o Override) (cluster.Proces
 	return awaitPod(ctx, c, c.InRuntime(pod))
 }
 
-// enableManifest brings the manifest to the kubelet's folder, rewritten if it has to
-// be. A manifest that is there and would be rewritten is taken out first.
+// enableManifest moves the manifest into the kubelet's directory, after rewriting it if the override
+// requires that. A manifest that is already enabled is moved out before it is rewritten.
 func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 	if o.Original != "" {
-		if err := returnManifest(m, pod, o.Original); err != nil {
+		if err := restoreManifest(m, pod, o.Original); err != nil {
 			return err
 		}
 	}
@@ -110,7 +110,7 @@ func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 	}
 	b, err := staticpod.ReadFile(m.Path())
 	if errors.Is(err, os.ErrNotExist) {
-		return i18n.Errorf("%w: neither %s nor %s exists; put a copy there, from a backup or from another machine with its names and addresses changed", node.ErrNoManifest, m.Enabled(), m.Disabled())
+		return i18n.Errorf("%w: neither %s nor %s exists; restore the manifest from a backup, or copy it from another host and change the names and addresses in it", node.ErrNoManifest, m.Enabled(), m.Disabled())
 	}
 	if err != nil {
 		return err
@@ -123,11 +123,11 @@ func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 		if same && exists(m.Enabled()) {
 			return nil
 		}
-		if err := takeOut(m, pod); err != nil {
+		if err := moveOut(m, pod); err != nil {
 			return err
 		}
 		if !same {
-			if err := keepFor(m, o.Case); err != nil {
+			if err := saveOriginal(m, o.Case); err != nil {
 				return err
 			}
 			if err := replaceManifest(m, next); err != nil {
@@ -135,12 +135,12 @@ func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 			}
 		}
 	}
-	return putBack(m)
+	return moveIn(m)
 }
 
-// returnManifest takes back what a case has written into the manifest, if it has.
-func returnManifest(m node.Manifest, pod staticpod.Pod, of string) error {
-	was, err := staticpod.ReadFile(before(m, of))
+// restoreManifest undoes a case's changes to the manifest, if there were any.
+func restoreManifest(m node.Manifest, pod staticpod.Pod, caseName string) error {
+	was, err := staticpod.ReadFile(originalPath(m, caseName))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -152,75 +152,74 @@ func returnManifest(m node.Manifest, pod staticpod.Pod, of string) error {
 			return nil
 		}
 	}
-	if err := takeOut(m, pod); err != nil {
+	if err := moveOut(m, pod); err != nil {
 		return err
 	}
 	return replaceManifest(m, was)
 }
 
-// awaitPod waits for the process, and starts a kubelet anew that does not do
-// its work.
+// awaitPod waits for the pod's process, and restarts the kubelet if it does not start the pod.
 func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.ProcessFacts, error) {
 	begin := time.Now()
-	var deaths []int
+	var seenPIDs []int
 	for {
 		p, err := c.Process()
 		if err != nil {
 			return p, err
 		}
-		if p.Running && !slices.Contains(deaths, p.PID) {
-			deaths = append(deaths, p.PID)
+		if p.Running && !slices.Contains(seenPIDs, p.PID) {
+			seenPIDs = append(seenPIDs, p.PID)
 		}
-		if p.Running && time.Since(p.Since) > startSettle && (c.Member == nil || node.Accepts(ctx, *c.Member)) {
+		if p.Running && time.Since(p.Since) > startStableTime && (c.Member == nil || node.Accepts(ctx, *c.Member)) {
 			return p, nil
 		}
-		if len(deaths) > 0 && !p.Running && refusesItsData(node.PodLastWords(pod)) {
-			return p, i18n.Errorf("it has ended: %s", node.PodLastWords(pod))
+		if len(seenPIDs) > 0 && !p.Running && isFatalDataError(node.PodLastWords(pod)) {
+			return p, i18n.Errorf("the process exited: %s", node.PodLastWords(pod))
 		}
-		if len(deaths) > 3 {
-			return p, i18n.Errorf("it ends again and again: %s", node.PodLastWords(pod))
+		if len(seenPIDs) > 3 {
+			return p, i18n.Errorf("the process keeps crashing: %s", node.PodLastWords(pod))
 		}
-		if !p.Running && len(deaths) == 0 && time.Since(begin) > enableKick {
-			if err := kick(ctx, c.Node); err != nil {
+		if !p.Running && len(seenPIDs) == 0 && time.Since(begin) > manifestPickupTimeout {
+			if err := nudgeKubelet(ctx, c.Node); err != nil {
 				return p, err
 			}
 		}
-		if err := sleep(ctx, 2*look); err != nil {
-			return p, why(c.Node, pod, len(deaths))
+		if err := sleep(ctx, 2*pollInterval); err != nil {
+			return p, explainStartTimeout(c.Node, pod, len(seenPIDs))
 		}
 	}
 }
 
-// refusesItsData tells last words that every further start would repeat, after ever longer pauses.
-func refusesItsData(words string) bool {
-	return strings.Contains(words, "found data inconsistency with peers") || strings.Contains(words, "is out of range [lastIndex")
+// isFatalDataError reports whether etcd's last log line is an error that every restart would repeat.
+func isFatalDataError(logLine string) bool {
+	return strings.Contains(logLine, "found data inconsistency with peers") || strings.Contains(logLine, "is out of range [lastIndex")
 }
 
-// kick starts a kubelet anew that has been there for a while.
-func kick(ctx context.Context, n cluster.Node) error {
+// nudgeKubelet starts the kubelet, or restarts it if it has been running for kubeletMinUptime.
+func nudgeKubelet(ctx context.Context, n cluster.Node) error {
 	k, err := node.Kubelet(ctx, n)
 	switch {
 	case err != nil:
 		return err
 	case !k.Running:
 		return StartKubelet(ctx, n)
-	case time.Since(k.Since) < kubeletYouth:
+	case time.Since(k.Since) < kubeletMinUptime:
 		return nil
 	}
 	return RestartKubelet(ctx, n)
 }
 
-// why says what kept a pod from running, as far as this machine tells.
-func why(n cluster.Node, pod cri.Pod, deaths int) error {
-	if deaths > 0 {
-		return i18n.Errorf("it does not stay, or does not answer, for %s: %s", enableLimit, node.PodLastWords(pod))
+// explainStartTimeout returns an error that says why a pod is not running, as far as this host shows.
+func explainStartTimeout(n cluster.Node, pod cri.Pod, starts int) error {
+	if starts > 0 {
+		return i18n.Errorf("the process crashed or did not respond within %s: %s", enableTimeout, node.PodLastWords(pod))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if runtime, err := cri.Dial(ctx, n.Socket()); err != nil {
-		return i18n.Errorf("after %s its kubelet has not started it, because the container runtime does not answer: %w: look at its unit, such as `systemctl status containerd`", enableLimit, err)
+		return i18n.Errorf("the kubelet did not start the pod within %s, because the container runtime does not respond: %w; check its unit, for example with `systemctl status containerd`", enableTimeout, err)
 	} else if err := runtime.Close(); err != nil {
 		return err
 	}
-	return i18n.Errorf("after %s its kubelet has not started it: %s", enableLimit, node.UnitLastWords(ctx, n.Unit(), time.Now().Add(-time.Minute)))
+	return i18n.Errorf("the kubelet did not start the pod within %s: %s", enableTimeout, node.UnitLastWords(ctx, n.Unit(), time.Now().Add(-time.Minute)))
 }

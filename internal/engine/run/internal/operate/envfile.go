@@ -12,12 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// KeepInitialCluster writes a member's initial cluster, with the state
-// "existing", into the environment files of its unit that name one already
-// (kubespray's /etc/etcd.env): what was right when the cluster was made lets a
-// member that loses its disk later make another one. The old file is kept beside
-// it under the case's name, and the new one replaces it whole. It gives the
-// files that were changed. A running member does not notice.
+// PersistInitialCluster writes a member's initial cluster, with the state "existing", to those of its
+// unit's environment files that already set one, such as kubespray's /etc/etcd.env. With the original
+// values, a member that later loses its disk would bootstrap a separate cluster. Each file is replaced
+// atomically, and the old one is kept next to it under the case's name. A running member is not affected.
+// It returns the changed files.
 func KeepInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]string, error) {
 	if m.Run.Systemd == "" || o.InitialCluster == "" {
 		return nil, nil
@@ -31,9 +30,9 @@ func KeepInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]st
 		if filepath.Base(path) == node.OnceEnv {
 			continue
 		}
-		is, err := change(path, o.Case, func(text string) string { return startup.JoinEnvFile(text, o.InitialCluster) })
+		is, err := editFile(path, o.Case, func(text string) string { return startup.JoinEnvFile(text, o.InitialCluster) })
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return changed, i18n.Errorf("write the initial cluster into %s: %w", path, err)
+			return changed, i18n.Errorf("write the initial cluster to %s: %w", path, err)
 		}
 		if is {
 			changed = append(changed, path)

@@ -27,7 +27,7 @@ func TestEnvironmentFileOfKubespray(t *testing.T) {
 		return startup.JoinEnvFile(text, "etcd1=https://10.0.0.1:2380,etcd2=https://10.0.0.2:2380")
 	}
 	for _, first := range []bool{true, false} {
-		if changed, err := change(link, "case-1", join); changed != first || err != nil {
+		if changed, err := editFile(link, "case-1", join); changed != first || err != nil {
 			t.Fatalf("changed %v, want %v (%v)", changed, first, err)
 		}
 		b, err := os.ReadFile(path)

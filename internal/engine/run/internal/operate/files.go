@@ -9,11 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-func keptName(path, of string) string { return path + ".salvor-" + filepath.Base(of) }
+func savedPath(path, caseName string) string { return path + ".salvor-" + filepath.Base(caseName) }
 
-// change gives a file another text, if that differs, and keeps the old one
-// beside it under the case's name.
-func change(path, of string, to func(string) string) (bool, error) {
+// editFile applies edit to a file's content, and reports whether it changed. The old file is kept next to
+// it under the case's name.
+func editFile(path, caseName string, edit func(string) string) (bool, error) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return false, err
@@ -22,11 +22,11 @@ func change(path, of string, to func(string) string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	next := to(string(b))
+	next := edit(string(b))
 	if next == string(b) {
 		return false, nil
 	}
-	if kept := keptName(path, of); !exists(kept) {
+	if kept := savedPath(path, caseName); !exists(kept) {
 		if err := os.Link(path, kept); err != nil {
 			return false, err
 		}
@@ -34,7 +34,7 @@ func change(path, of string, to func(string) string) (bool, error) {
 	return true, replace(filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".salvor-new"), path, []byte(next))
 }
 
-// replace replaces a file whole, with the owner and the mode of the old one.
+// replace atomically replaces a file, and preserves its owner and mode.
 func replace(temp, path string, content []byte) error {
 	var st unix.Stat_t
 	if err := unix.Stat(path, &st); err != nil {
@@ -43,7 +43,7 @@ func replace(temp, path string, content []byte) error {
 	if err := durable.WriteFile(temp, content, os.FileMode(st.Mode&0o777)); err != nil {
 		return err
 	}
-	_ = os.Chown(temp, int(st.Uid), int(st.Gid)) // root's own anyway where this fails
+	_ = os.Chown(temp, int(st.Uid), int(st.Gid)) // fails only without root, which cannot change owners anyway
 	if err := os.Rename(temp, path); err != nil {
 		return err
 	}

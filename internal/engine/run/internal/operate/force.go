@@ -16,16 +16,15 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// RemoveForce takes --force-new-cluster out of the files from which the member is
-// started, and gives those that were changed. What was there before is kept for the
-// case. A member that runs does not notice, unless it is a static pod whose
-// manifest lies in the kubelet's folder: that is started anew.
-func RemoveForce(ctx context.Context, m cluster.Member, of string) ([]string, error) {
+// RemoveForce removes --force-new-cluster from the member's startup files, and returns the files that it
+// changed. The originals are kept for the case. A running member is not affected, unless it is a static
+// pod with an enabled manifest, which the kubelet restarts.
+func RemoveForce(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
 	s, err := startup.Read(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	changed, err := removeForce(s, m, of)
+	changed, err := removeForce(s, m, caseName)
 	if err != nil {
 		return changed, err
 	}
@@ -35,12 +34,12 @@ func RemoveForce(ctx context.Context, m cluster.Member, of string) ([]string, er
 		}
 	}
 	if now, err := startup.Next(ctx, m); err != nil || len(now.Forced) > 0 {
-		return changed, errors.Join(err, i18n.Errorf("--%s is still in %s: take it out by hand", cmdline.ForceNewCluster, strings.Join(now.Forced, ", ")))
+		return changed, errors.Join(err, i18n.Errorf("--%s is still in %s; remove it manually", cmdline.ForceNewCluster, strings.Join(now.Forced, ", ")))
 	}
 	return changed, nil
 }
 
-func removeForce(s startup.Start, m cluster.Member, of string) ([]string, error) {
+func removeForce(s startup.Start, m cluster.Member, caseName string) ([]string, error) {
 	was, err := s.Next(m)
 	if err != nil {
 		return nil, err
@@ -49,12 +48,12 @@ func removeForce(s startup.Start, m cluster.Member, of string) ([]string, error)
 	for _, f := range was.Forced {
 		var is bool
 		if m.Run.StaticPod != "" {
-			is, err = removeForceOfPod(m.Run.StaticPod, f, of)
+			is, err = removeForceOfPod(m.Run.StaticPod, f, caseName)
 		} else {
-			is, err = change(f, of, startup.WithoutForce)
+			is, err = editFile(f, caseName, startup.WithoutForce)
 		}
 		if err != nil {
-			return nil, i18n.Errorf("take --%s out of what starts %s: %w", cmdline.ForceNewCluster, m.Name, err)
+			return nil, i18n.Errorf("remove --%s from the startup files of %s: %w", cmdline.ForceNewCluster, m.Name, err)
 		}
 		if is {
 			changed = append(changed, f)
@@ -63,10 +62,10 @@ func removeForce(s startup.Start, m cluster.Member, of string) ([]string, error)
 	return changed, nil
 }
 
-// removeForceOfPod changes a file that says it of a static pod: the manifest, another file
-// that defines the same pod and leaves the kubelet's folder for that, since which of the two
-// would be started is chance, or etcd's configuration file.
-func removeForceOfPod(manifest, file, of string) (bool, error) {
+// removeForceOfPod handles one file that sets the flag for a static pod. The manifest and etcd's
+// configuration file are edited. A second file that defines the same pod is moved out of the kubelet's
+// directory instead, because the kubelet could start either of the two.
+func removeForceOfPod(manifest, file, caseName string) (bool, error) {
 	m, err := node.FindManifest(manifest)
 	if err != nil {
 		return false, err
@@ -79,45 +78,45 @@ func removeForceOfPod(manifest, file, of string) (bool, error) {
 		pod, _ := staticpod.Identify(b)
 		doubles, err := m.Doubles(pod)
 		if _, is := doubles[filepath.Base(file)]; is && filepath.Dir(file) == m.Dir {
-			return true, keep(m, filepath.Base(file))
+			return true, moveFileOut(m, filepath.Base(file))
 		}
 		if err != nil {
 			return false, err
 		}
-		return change(file, of, startup.WithoutForce)
+		return editFile(file, caseName, startup.WithoutForce)
 	}
 	next, same, err := staticpod.WithFlags(b, func(flag string) bool { return flag == cmdline.ForceNewCluster }, nil)
 	if err != nil || same {
 		return false, err
 	}
-	if err := keepFor(m, of); err != nil {
+	if err := saveOriginal(m, caseName); err != nil {
 		return false, err
 	}
 	return true, replaceManifest(m, next)
 }
 
-// ReturnFiles puts the files back that RemoveForce has changed for a case.
-func ReturnFiles(ctx context.Context, m cluster.Member, of string) ([]string, error) {
+// RestoreFiles restores the files that RemoveForce changed for a case.
+func ReturnFiles(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
 	s, err := startup.Read(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	files := s.Files()
 	if m.Run.StaticPod != "" {
-		files = slices.Delete(files, 0, 1) // a manifest returns when its member is started
+		files = slices.Delete(files, 0, 1) // the manifest is restored when the member is started
 	}
 	var changed []string
 	for _, f := range files {
-		was, err := os.ReadFile(keptName(f, of))
+		was, err := os.ReadFile(savedPath(f, caseName))
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return changed, err
 		}
-		is, err := change(f, of, func(string) string { return string(was) })
+		is, err := editFile(f, caseName, func(string) string { return string(was) })
 		if err != nil {
-			return changed, i18n.Errorf("put %s back: %w", f, err)
+			return changed, i18n.Errorf("restore %s: %w", f, err)
 		}
 		if is {
 			changed = append(changed, f)

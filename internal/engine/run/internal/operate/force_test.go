@@ -88,7 +88,7 @@ func TestManifestsLoseForceNewCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			if disabled {
-				if err := takeOut(s, pod); err != nil {
+				if err := moveOut(s, pod); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-// ConfigureHAProxy has HAProxy check a text, and only then puts that in its file's place.
+// ConfigureHAProxy validates a configuration with HAProxy, and only then replaces the file with it.
 func ConfigureHAProxy(ctx context.Context, file, text string) error {
 	file, err := filepath.EvalSymlinks(file)
 	if err != nil {
@@ -32,7 +32,7 @@ func ConfigureHAProxy(ctx context.Context, file, text string) error {
 	return cmp.Or(os.Rename(next, file), durable.SyncDir(filepath.Dir(file)))
 }
 
-// CheckHAProxy asks HAProxy whether it would take a file.
+// CheckHAProxy validates a configuration file with HAProxy.
 func CheckHAProxy(ctx context.Context, file string) error {
 	program, _ := exec.LookPath("haproxy")
 	_, err := RunHook(ctx, []string{cmp.Or(program, "/usr/sbin/haproxy"), "-c", "-f", file})

@@ -12,44 +12,49 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// kubeletHealth is where a kubelet says how it is
-// (KubeletConfiguration.healthzPort).
+// kubeletHealth is the kubelet's default health endpoint (KubeletConfiguration.healthzPort).
 const kubeletHealth = "http://127.0.0.1:10248/healthz"
 
-// kubeletLimit is how long a kubelet may take until it says that it is well.
-const kubeletLimit = 40 * time.Second
+// kubeletTimeout is how long a kubelet may take to become healthy.
+const kubeletTimeout = 40 * time.Second
 
-// kubeletQuiet is how long a kubelet that says nothing on that port must have
-// run to count as well: the port can be switched off (healthzPort: 0) or moved.
-const kubeletQuiet = 10 * time.Second
+// kubeletUptimeWithoutHealthz is how long a kubelet must have been running to count as healthy if its
+// health port is closed. The port can be disabled (healthzPort: 0) or changed.
+const kubeletUptimeWithoutHealthz = 10 * time.Second
 
-// RestartKubelet starts the node's kubelet anew. Pods run on meanwhile.
+// RestartKubelet restarts the node's kubelet. Pods keep running.
 func RestartKubelet(ctx context.Context, n cluster.Node) error {
 	return kubelet(ctx, n, "restart")
 }
 
-// StartKubelet starts the node's kubelet; one that runs is left alone.
+// StartKubelet starts the node's kubelet, unless it is already running.
 func StartKubelet(ctx context.Context, n cluster.Node) error {
 	return kubelet(ctx, n, "start")
 }
 
 func kubelet(ctx context.Context, n cluster.Node, verb string) error {
+	fail := func(err error) error {
+		if verb == "restart" {
+			return i18n.Errorf("restart kubelet: %w", err)
+		}
+		return i18n.Errorf("start kubelet: %w", err)
+	}
 	name := node.UnitName(n.Unit())
 	u, err := node.AskUnit(ctx, name)
 	if err != nil {
-		return i18n.Errorf("%s kubelet: %w", verb, err)
+		return fail(err)
 	}
 	if u.Load != "" && u.Load != "loaded" {
-		return i18n.Errorf("%s kubelet: systemd says that unit %s is %s: `systemctl unmask %s`, or put it back", verb, name, u.Load, name)
+		return fail(i18n.Errorf("systemd reports unit %s as %s; run `systemctl unmask %s`, or restore the unit file", name, u.Load, name))
 	}
-	_ = systemctl(ctx, "reset-failed", name) // nothing to reset is no error worth a word
+	_ = systemctl(ctx, "reset-failed", name) // fails harmlessly if there is nothing to reset
 	if err := systemctl(ctx, verb, "--no-block", name); err != nil {
-		return i18n.Errorf("%s kubelet: %w", verb, err)
+		return fail(err)
 	}
 	return nil
 }
 
-// StopKubelet stops the node's kubelet. Its pods run on; no other begins.
+// StopKubelet stops the node's kubelet. Its pods keep running, but no new ones start.
 func StopKubelet(ctx context.Context, n cluster.Node) error {
 	if err := stopUnit(ctx, node.UnitName(n.Unit()), 20*time.Second); err != nil {
 		return i18n.Errorf("stop kubelet: %w", err)
@@ -57,31 +62,31 @@ func StopKubelet(ctx context.Context, n cluster.Node) error {
 	return nil
 }
 
-// AwaitKubelet waits until the node's kubelet runs and says that it is well.
+// AwaitKubelet waits until the node's kubelet is running and healthy.
 func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, error) {
-	ctx, cancel := context.WithTimeout(ctx, kubeletLimit)
+	ctx, cancel := context.WithTimeout(ctx, kubeletTimeout)
 	defer cancel()
 	begin := time.Now()
 	for {
 		p, err := node.Kubelet(ctx, n)
 		if err != nil {
-			return p, i18n.Errorf("await kubelet: %w", err)
+			return p, i18n.Errorf("wait for kubelet: %w", err)
 		}
 		if p.Running {
-			err := kubeletWell(ctx)
-			if err == nil || errors.Is(err, syscall.ECONNREFUSED) && time.Since(p.Since) > kubeletQuiet {
+			err := checkKubeletHealth(ctx)
+			if err == nil || errors.Is(err, syscall.ECONNREFUSED) && time.Since(p.Since) > kubeletUptimeWithoutHealthz {
 				return p, nil
 			}
 		}
-		if err := sleep(ctx, 2*look); err != nil {
-			return p, i18n.Errorf("await kubelet: after %s unit %s is %s: %s", kubeletLimit, n.Unit(), p.Unit,
+		if err := sleep(ctx, 2*pollInterval); err != nil {
+			return p, i18n.Errorf("wait for kubelet: after %s, unit %s is %s: %s", kubeletTimeout, n.Unit(), p.Unit,
 				node.UnitLastWords(context.WithoutCancel(ctx), n.Unit(), begin))
 		}
 	}
 }
 
-// kubeletWell asks the kubelet how it is.
-func kubeletWell(ctx context.Context) error {
+// checkKubeletHealth queries the kubelet's health endpoint.
+func checkKubeletHealth(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, kubeletHealth, nil)
@@ -93,7 +98,7 @@ func kubeletWell(ctx context.Context) error {
 		return err
 	}
 	if res.StatusCode != http.StatusOK {
-		return errors.Join(errors.New("the kubelet says "+res.Status), res.Body.Close())
+		return errors.Join(i18n.Errorf("the kubelet's health check returned %s", res.Status), res.Body.Close())
 	}
 	return res.Body.Close()
 }

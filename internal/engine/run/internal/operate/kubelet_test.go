@@ -27,8 +27,8 @@ func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
 	says(t, StartKubelet(t.Context(), n), "is not-found")
 	says(t, StopKubelet(t.Context(), n), "stop kubelet")
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
-	must(t, kick(t.Context(), n))
-	if p, err := AwaitKubelet(within(t, time.Second), n); err == nil && time.Since(p.Since) < kubeletQuiet {
+	must(t, nudgeKubelet(t.Context(), n))
+	if p, err := AwaitKubelet(within(t, time.Second), n); err == nil && time.Since(p.Since) < kubeletUptimeWithoutHealthz {
 		t.Fatal("a young kubelet that says nothing counts as well")
 	}
 	var asked atomic.Int32
@@ -42,8 +42,8 @@ func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
 	if err != nil || !p.Running || asked.Load() < 3 {
 		t.Fatalf("%+v after %d answers, %v", p, asked.Load(), err)
 	}
-	must(t, kick(t.Context(), n))
-	if now, err := AwaitKubelet(t.Context(), n); err != nil || now.PID != p.PID && time.Since(p.Since) < kubeletYouth {
+	must(t, nudgeKubelet(t.Context(), n))
+	if now, err := AwaitKubelet(t.Context(), n); err != nil || now.PID != p.PID && time.Since(p.Since) < kubeletMinUptime {
 		t.Fatalf("a young kubelet was not left alone: %+v, %v", now, err)
 	}
 	if must(t, StopKubelet(t.Context(), n)); node.Alive(p) {
@@ -72,7 +72,7 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 	}
 	c := podMember(t, "test -e $manifest && $etcd")
 	p, err := Enable(wait.Context(t), c, Override{})
-	if err != nil || !node.Alive(p) || time.Since(p.Since) < startSettle {
+	if err != nil || !node.Alive(p) || time.Since(p.Since) < startStableTime {
 		t.Fatalf("enabled %+v, %v", p, err)
 	}
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
@@ -90,7 +90,7 @@ func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
 	c := podMember(t, "mkdir /run/once || $etcd")
 	begin := time.Now()
 	p, err := Enable(wait.Context(t), c, Override{})
-	if err != nil || !p.Running || time.Since(begin) < enableKick {
+	if err != nil || !p.Running || time.Since(begin) < manifestPickupTimeout {
 		t.Errorf("enabled %+v after %s, %v", p, time.Since(begin), err)
 	}
 }

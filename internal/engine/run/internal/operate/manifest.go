@@ -11,27 +11,27 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// takeOut takes the manifest, and every other file that defines its pod, out of the
-// kubelet's folder by rename. A manifest that is out already stays.
-func takeOut(m node.Manifest, p staticpod.Pod) error {
+// moveOut renames the manifest, and every other file that defines its pod, out of the kubelet's
+// directory. It is idempotent.
+func moveOut(m node.Manifest, p staticpod.Pod) error {
 	doubles, err := m.Doubles(p)
 	if err != nil {
 		return err
 	}
 	for name := range doubles {
-		if err := keep(m, name); err != nil {
+		if err := moveFileOut(m, name); err != nil {
 			return err
 		}
 	}
 	if !exists(m.Enabled()) {
 		return nil
 	}
-	return keep(m, m.Name)
+	return moveFileOut(m, m.Name)
 }
 
-// keep moves one file from the kubelet's folder into the one beside it. What lies there
-// under its name gets another one: nothing is replaced.
-func keep(m node.Manifest, name string) error {
+// moveFileOut moves one file from the kubelet's directory to the directory for disabled manifests. An
+// existing file with the same name is renamed, not replaced.
+func moveFileOut(m node.Manifest, name string) error {
 	to := filepath.Join(m.Kept, name)
 	err := durable.MakeDir(m.Kept)
 	if err == nil && exists(to) {
@@ -41,49 +41,49 @@ func keep(m node.Manifest, name string) error {
 		err = durable.Rename(filepath.Join(m.Dir, name), to)
 	}
 	if err != nil {
-		return i18n.Errorf("take manifest out of the kubelet's folder: %w", err)
+		return i18n.Errorf("move manifest out of the kubelet's directory: %w", err)
 	}
 	return nil
 }
 
 func olderTag() string { return ".older-" + time.Now().UTC().Format("20060102T150405.000000Z") }
 
-// putBack puts the manifest back into the kubelet's folder by rename.
-func putBack(m node.Manifest) error {
+// moveIn renames the manifest back into the kubelet's directory.
+func moveIn(m node.Manifest) error {
 	if err := durable.Rename(m.Disabled(), m.Enabled()); err != nil {
-		return i18n.Errorf("put manifest back: %w", err)
+		return i18n.Errorf("move manifest back: %w", err)
 	}
 	return nil
 }
 
-// before is where the manifest from before a case is kept.
-func before(m node.Manifest, of string) string {
-	return m.Disabled() + ".older-case-" + filepath.Base(of)
+// originalPath returns the path at which the manifest from before a case is saved.
+func originalPath(m node.Manifest, caseName string) string {
+	return m.Disabled() + ".older-case-" + filepath.Base(caseName)
 }
 
-// keepFor keeps a manifest, wherever it lies, as the one from before a case; the first one
-// stays.
-func keepFor(m node.Manifest, of string) error {
-	if of == "" || exists(before(m, of)) {
+// saveOriginal saves the manifest, enabled or not, as the original from before a case. It never replaces
+// an original that was saved earlier.
+func saveOriginal(m node.Manifest, caseName string) error {
+	if caseName == "" || exists(originalPath(m, caseName)) {
 		return nil
 	}
 	if err := durable.MakeDir(m.Kept); err != nil {
 		return err
 	}
-	if err := os.Link(m.Path(), before(m, of)); err != nil {
-		return i18n.Errorf("keep the manifest from before: %w", err)
+	if err := os.Link(m.Path(), originalPath(m, caseName)); err != nil {
+		return i18n.Errorf("save the original manifest: %w", err)
 	}
 	return durable.SyncDir(m.Kept)
 }
 
-// replaceManifest gives a manifest new content where it lies, and keeps the old one under
-// another name: a kubelet sees the old one or the new one, never half of it.
+// replaceManifest atomically replaces the manifest at its current path, so that the kubelet never reads a
+// partial file. The old one is kept under another name.
 func replaceManifest(m node.Manifest, content []byte) error {
 	if err := durable.MakeDir(m.Kept); err != nil {
 		return err
 	}
 	if err := os.Link(m.Path(), m.Disabled()+olderTag()); err != nil {
-		return i18n.Errorf("keep an older manifest: %w", err)
+		return i18n.Errorf("save the previous manifest: %w", err)
 	}
 	if err := replace(filepath.Join(m.Kept, "."+m.Name+".new"), m.Path(), content); err != nil {
 		return i18n.Errorf("replace manifest: %w", err)

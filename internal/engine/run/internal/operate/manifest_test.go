@@ -40,7 +40,7 @@ func TestEverythingThatDefinesThePodIsTakenOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // again is harmless
-		if err := takeOut(s, pod); err != nil {
+		if err := moveOut(s, pod); err != nil {
 			t.Fatal(err)
 		}
 		if got := names(t, dir); got != ".etcd.swp broken.yaml other.yaml" {
@@ -74,13 +74,13 @@ func TestNoDisabledManifestIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := takeOut(s, pod); err != nil {
+	if err := moveOut(s, pod); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(s.Enabled(), []byte(nodetest.Etcd+"# newer\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := takeOut(s, pod); err != nil {
+	if err := moveOut(s, pod); err != nil {
 		t.Fatal(err)
 	}
 	if got := names(t, s.Kept); got != "etcd.yaml etcd.yaml" {
@@ -158,7 +158,7 @@ func TestARewrittenManifestReturns(t *testing.T) {
 		want bool
 	}{{"case-0", false, false}, {"case-1", true, true}, {"case-1", false, true}} {
 		if step.out {
-			if err := takeOut(s, pod); err != nil {
+			if err := moveOut(s, pod); err != nil {
 				t.Fatal(err)
 			}
 		}

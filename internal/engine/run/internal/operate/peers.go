@@ -12,10 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// AwaitPeers waits until the member answers on one of its peer ports, its
-// process is gone, or limit has passed; it tells whether the port answers. etcd
-// opens the port long before it answers there: only after it has read its data
-// and, with --initial-corrupt-check, asked every peer for its hash.
+// AwaitPeers waits until the member responds on a peer port, its process exits, or limit has passed. It
+// reports whether the port responds. etcd opens the port long before it responds there, which it does
+// only after it has loaded its data and, with --initial-corrupt-check, asked every peer for its hash.
 func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -28,14 +27,14 @@ func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool
 		if f, err := node.Process(m); err == nil && !f.Running {
 			return false
 		}
-		if sleep(ctx, 2*look) != nil {
+		if sleep(ctx, 2*pollInterval) != nil {
 			return false
 		}
 	}
 }
 
-// answersPeers tells whether somebody reads what arrives on a peer port: any
-// answer counts, a refusal for want of a certificate too.
+// answersPeers reports whether a peer port responds. Any response counts, including a TLS alert about the
+// missing client certificate.
 func answersPeers(ctx context.Context, e endpoint.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, e.Network, e.Address)
@@ -45,7 +44,7 @@ func answersPeers(ctx context.Context, e endpoint.Endpoint) bool {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
 	if e.TLS {
-		// Nothing secret passes, and nothing that is said is believed.
+		// No secrets are sent, and the response is not trusted.
 		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}).HandshakeContext(ctx) //nolint:gosec // see above
 		var refused tls.AlertError
 		var remote *net.OpError

@@ -18,24 +18,24 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Nothing in this file lasts over a start of the machine: one that only gets its power back
-// comes up whole.
+// Nothing in this file persists across a reboot, so restoring power is enough to bring a host back.
 
 // HaltUnit stops a unit.
 func HaltUnit(ctx context.Context, unit string) error {
 	return stopUnit(ctx, node.UnitName(unit), 20*time.Second)
 }
 
-// WakeUnit starts one, and does not wait: a member of etcd waits for the others.
+// WakeUnit starts a unit. It does not wait, because an etcd member in turn waits for its peers.
 func WakeUnit(ctx context.Context, unit string) error {
 	return systemctl(ctx, "start", "--no-block", node.UnitName(unit))
 }
 
-// HaltPods stops the containers of some pods side by side: preStop command, stop signal, and
-// SIGKILL after the pod's grace period, or after most. It names those that were killed.
-func HaltPods(ctx context.Context, c *cri.Client, uids []string, most time.Duration) (killed []string, err error) {
+// HaltPods stops the containers of the given pods in parallel: it runs the preStop command, sends the stop
+// signal, and sends SIGKILL after the pod's grace period or maxGrace, whichever is shorter. It returns the
+// pods that were killed.
+func HaltPods(ctx context.Context, c *cri.Client, uids []string, maxGrace time.Duration) (killed []string, err error) {
 	act := runtime.NewRuntimeServiceClient(c.Connection())
-	ctx, cancel := context.WithTimeout(ctx, most+15*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, maxGrace+15*time.Second)
 	defer cancel()
 	list, err := act.ListContainers(ctx, &runtime.ListContainersRequest{})
 	var mu sync.Mutex
@@ -45,7 +45,7 @@ func HaltPods(ctx context.Context, c *cri.Client, uids []string, most time.Durat
 			continue
 		}
 		wg.Go(func() {
-			failed := haltContainer(ctx, act, k, most)
+			failed := haltContainer(ctx, act, k, maxGrace)
 			end, _ := act.ContainerStatus(ctx, &runtime.ContainerStatusRequest{ContainerId: k.Id})
 			mu.Lock()
 			defer mu.Unlock()
@@ -58,7 +58,8 @@ func HaltPods(ctx context.Context, c *cri.Client, uids []string, most time.Durat
 	return killed, err
 }
 
-// haltContainer goes by what the kubelet notes on it (pkg/kubelet/kuberuntime/labels.go).
+// haltContainer stops a container according to the kubelet's annotations on it
+// (pkg/kubelet/kuberuntime/labels.go).
 func haltContainer(ctx context.Context, act runtime.RuntimeServiceClient, k *runtime.Container, grace time.Duration) error {
 	if own, err := time.ParseDuration(k.Annotations["io.kubernetes.pod.terminationGracePeriod"] + "s"); err == nil {
 		grace = min(grace, own)
@@ -67,13 +68,13 @@ func haltContainer(ctx context.Context, act runtime.RuntimeServiceClient, k *run
 	left := func() int64 { return max(2, int64(time.Until(end).Seconds())) }
 	var preStop struct{ Exec struct{ Command []string } }
 	if json.Unmarshal([]byte(k.Annotations["io.kubernetes.container.preStopHandler"]), &preStop) == nil && len(preStop.Exec.Command) > 0 {
-		_, _ = act.ExecSync(ctx, &runtime.ExecSyncRequest{ContainerId: k.Id, Cmd: preStop.Exec.Command, Timeout: left()}) // a kubelet goes on too
+		_, _ = act.ExecSync(ctx, &runtime.ExecSyncRequest{ContainerId: k.Id, Cmd: preStop.Exec.Command, Timeout: left()}) // the kubelet ignores a failure too
 	}
 	_, err := act.StopContainer(ctx, &runtime.StopContainerRequest{ContainerId: k.Id, Timeout: left()})
 	return err
 }
 
-// Flush writes out what volumes still have in memory, while their storage is there.
+// Flush syncs all file systems, so that volumes are written out while their storage is still running.
 func Flush(ctx context.Context, limit time.Duration) error {
 	done := make(chan struct{})
 	go func() { syscall.Sync(); close(done) }()
@@ -83,14 +84,14 @@ func Flush(ctx context.Context, limit time.Duration) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-time.After(limit):
-		return i18n.Errorf("the volumes are not written after %s", limit)
+		return i18n.Errorf("syncing the volumes timed out after %s", limit)
 	}
 }
 
 const powerTimer = "salvor-power.timer"
 
-// SwitchOff has systemd do a poweroff or reboot in a moment: the step has to be answered and
-// journaled first.
+// SwitchOff schedules a poweroff or reboot with systemd. The delay leaves time to return the step's result
+// and journal it.
 func SwitchOff(ctx context.Context, verb string) error {
 	if err := StayOn(ctx); err != nil {
 		return err
@@ -99,13 +100,13 @@ func SwitchOff(ctx context.Context, verb string) error {
 	return err
 }
 
-// StayOn takes SwitchOff back.
+// CancelSwitchOff cancels a pending SwitchOff.
 func StayOn(ctx context.Context) error {
-	return systemctl(ctx, "stop", powerTimer+"*") // a pattern may match nothing
+	return systemctl(ctx, "stop", powerTimer+"*") // unlike a name, a pattern may match nothing
 }
 
-// ShuttingDown tells whether the machine is on its way off.
+// ShuttingDown reports whether the host is shutting down.
 func ShuttingDown(ctx context.Context) bool {
-	out, _ := exec.CommandContext(ctx, "systemctl", "is-system-running").Output() // most answers exit with 1
+	out, _ := exec.CommandContext(ctx, "systemctl", "is-system-running").Output() // exits with 1 for most states
 	return strings.TrimSpace(string(out)) == "stopping"
 }

@@ -48,7 +48,7 @@ func TestUnitsAreReadAnew(t *testing.T) {
 	}
 	systemd.Service(t, "store", "ExecStart=/bin/sleep 300")
 	must(t, systemctl(t.Context(), "start", "store"))
-	must(t, writeDisable(node.DisablePaths("store")))
+	must(t, writeDisableDropIn(node.DisablePaths("store")))
 	must(t, ReloadUnits(t.Context()))
 	if u, err := node.AskUnit(t.Context(), "store"); err != nil || len(u.DropIns) != 1 {
 		t.Errorf("systemd knows the drop-ins %v, %v", u.DropIns, err)

@@ -73,7 +73,7 @@ func TestStubborn(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin := time.Now()
-	if err := end(t.Context(), f, 300*time.Millisecond); err != nil {
+	if err := terminate(t.Context(), f, 300*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
 	if node.Alive(f) {

@@ -20,7 +20,7 @@ func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	}
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
-	_, err := Enable(within(t, enableKick), c, Override{})
+	_, err := Enable(within(t, manifestPickupTimeout), c, Override{})
 	says(t, err, "is not-found")
 }
 
@@ -38,8 +38,8 @@ func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	m, pod, err := node.Component{Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}}.Manifest()
 	must(t, err)
-	must(t, keepFor(m, "case"))
-	if must(t, returnManifest(m, pod, "case")); !exists(m.Enabled()) {
+	must(t, saveOriginal(m, "case"))
+	if must(t, restoreManifest(m, pod, "case")); !exists(m.Enabled()) {
 		t.Error("it was taken out, which ends its pod")
 	}
 }
@@ -48,7 +48,7 @@ func TestOnesOwnUserNeedsNoChange(t *testing.T) {
 	me, err := user.Current()
 	must(t, err)
 	cmd, dir := exec.Command("true"), filepath.Join(t.TempDir(), "etcd")
-	if must(t, as(cmd, dir, me.Username)); exists(dir) || cmd.SysProcAttr != nil {
+	if must(t, runAs(cmd, dir, me.Username)); exists(dir) || cmd.SysProcAttr != nil {
 		t.Errorf("as user %d it is run with %+v", os.Geteuid(), cmd.SysProcAttr)
 	}
 }
@@ -58,10 +58,10 @@ func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
 	p, err := Start(t.Context(), nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes"), Override{})
 	must(t, err)
 	ctx := &pollCounter{Context: t.Context()}
-	if err := end(ctx, p, look); err != nil || node.Alive(p) {
+	if err := terminate(ctx, p, pollInterval); err != nil || node.Alive(p) {
 		t.Errorf("it lives: %v, %v", node.Alive(p), err)
 	}
-	if ctx.polls > int(killLimit/look)/2 {
+	if ctx.polls > int(killTimeout/pollInterval)/2 {
 		t.Errorf("it was polled %d times after a grace period of one poll", ctx.polls)
 	}
 }

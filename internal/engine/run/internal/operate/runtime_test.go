@@ -187,5 +187,5 @@ func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
 
 func TestAPodThatNeverCameIsLaidToTheKubeletIfTheRuntimeAnswers(t *testing.T) {
 	r, _ := serveRuntime(t)
-	says(t, why(cluster.Node{CRI: r.socket}, cri.Pod{}, 0), "its kubelet has not started it: ")
+	says(t, explainStartTimeout(cluster.Node{CRI: r.socket}, cri.Pod{}, 0), "its kubelet has not started it: ")
 }

@@ -15,35 +15,32 @@ import (
 )
 
 const (
-	// startLimit is how long a member may take until its client port accepts:
-	// etcd opens it before it reads its data.
-	startLimit = 60 * time.Second
-	// startSettle is how long a process must have lived: etcd refuses wrong
-	// flags, a taken port or a strange cluster within that time.
-	startSettle = time.Second
-	look        = 50 * time.Millisecond
+	// startTimeout is how long a member may take to accept connections on its client port. etcd opens
+	// the port before it loads its data.
+	startTimeout = 60 * time.Second
+	// startStableTime is how long a process must have been running. Within that time, etcd exits on
+	// invalid flags, a port that is in use, or a cluster mismatch.
+	startStableTime = time.Second
+	pollInterval    = 50 * time.Millisecond
 )
 
-// Override replaces the member's own flags for one start. etcd reads them only
-// while it has no data.
+// Override replaces the member's own flags for one start. etcd uses these flags only while it has no data.
 type Override struct {
-	// InitialCluster is etcd's name=peerURL list; the cluster's state is
-	// "existing". Empty overrides nothing.
+	// InitialCluster is etcd's name=peerURL list, used with the cluster state "existing". If it is
+	// empty, nothing is overridden.
 	InitialCluster string
-	// Case is the case for which a static pod's manifest is rewritten: the one
-	// from before is kept under its name.
+	// Case is the case that rewrites a static pod's manifest. The original is saved under its name.
 	Case string
-	// Original is a case whose rewriting of a static pod's manifest is taken back.
+	// Original is a case whose changes to a static pod's manifest are undone.
 	Original string
 }
 
-// Start starts the member and waits until its process has lived for a second
-// and one of its client ports accepts. When the process dies meanwhile, the
-// error is the last fatal line of its log. A member that runs already is only
-// waited for. The started process outlives this one.
+// Start starts the member, and waits until its process has been running for a second and a client port
+// accepts connections. If the process exits before that, the error includes the last fatal line of its
+// log. If the member is already running, Start only waits for it. The process outlives Salvor.
 func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFacts, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, i18n.Errorf("its client port %s does not accept after %s",
-		strings.Join(m.ClientURLs, ","), startLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, i18n.Errorf("client port %s does not accept connections after %s",
+		strings.Join(m.ClientURLs, ","), startTimeout))
 	defer cancel()
 	facts, err := node.Process(m)
 	if err != nil {
@@ -51,11 +48,11 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	}
 	if o.InitialCluster != "" && !facts.Running {
 		if err := makeDataDir(ctx, m, o.Case); err != nil {
-			return facts, i18n.Errorf("start %s: make its data dir: %w", m.Name, err)
+			return facts, i18n.Errorf("start %s: create data dir: %w", m.Name, err)
 		}
 	}
-	why := func() string { return "it was running and went away" }
-	file, settle := "", startSettle
+	why := func() i18n.Text { return i18n.Textf("the process was running, but has exited") }
+	file, settle := "", startStableTime
 	switch {
 	case m.Run.Systemd != "":
 		return startUnit(ctx, m, o)
@@ -74,9 +71,9 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	return facts, endOverride(file)
 }
 
-// launch starts the command, detached, and gives its process, a function that
-// explains its death and the configuration file that was written for it, if any.
-func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func() string, file string, err error) {
+// launch starts the command, detached. It returns the process, a function that explains why it exited,
+// and the temporary configuration file that was written for it, if any.
+func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func() i18n.Text, file string, err error) {
 	p, file, err := o.process(m)
 	if err != nil {
 		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
@@ -96,10 +93,10 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 	if cmd.Dir == "" {
 		cmd.Dir = "/"
 	}
-	// Files, not pipes: the process writes on when salvor is gone.
+	// Use files, not pipes, because the process keeps writing after Salvor exits.
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = detached()
-	if err := as(cmd, m.DataDir, p.User); err != nil {
+	if err := runAs(cmd, m.DataDir, p.User); err != nil {
 		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	closeOnExec()
@@ -109,26 +106,26 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 	facts = cluster.ProcessFacts{Running: true, PID: cmd.Process.Pid, Since: node.StartOf(cmd.Process.Pid), Command: p.Command}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	why = func() string {
-		state := "it ended"
+	why = func() i18n.Text {
+		state := i18n.Textf("the process exited")
 		select {
 		case err := <-ended:
 			if err != nil {
-				state = "it ended with " + err.Error()
+				state = i18n.Textf("the process exited (%v)", err)
 			}
 		case <-time.After(time.Second):
 		}
 		line := node.LastWords(p.Log, from)
 		if line == "" {
-			return state + " and left no word in its log"
+			return i18n.Textf("%s without logging anything", state)
 		}
-		return state + ": " + line
+		return i18n.Textf("%s: %s", state, line)
 	}
 	return facts, why, file, nil
 }
 
-// process gives a member's command for this one start. File is "" or a
-// configuration file that was written for it.
+// process returns a member's command for this start. file is the temporary configuration file that was
+// written for it, or "".
 func (o Override) process(m cluster.Member) (p cluster.Process, file string, err error) {
 	if o.InitialCluster == "" {
 		return *m.Run.Process, "", nil
@@ -140,26 +137,25 @@ func (o Override) process(m cluster.Member) (p cluster.Process, file string, err
 	return j.Process(*m.Run.Process), j.File, writeConfig(j)
 }
 
-// writeConfig writes etcd's configuration file for one start. It names files and addresses
-// but holds no secret; a unit's own user has to read it.
+// writeConfig writes etcd's configuration file for one start. It is world-readable because the unit's
+// user must read it. It contains paths and addresses, but no secrets.
 func writeConfig(j startup.Joining) error {
 	if j.File == "" {
 		return nil
 	}
 	if err := os.WriteFile(j.File, j.Config, 0o644); err != nil {
-		return i18n.Errorf("write etcd's configuration for one start: %w", err)
+		return i18n.Errorf("write temporary etcd configuration: %w", err)
 	}
 	return nil
 }
 
-// endOverride removes a configuration file that was written for one start;
-// etcd has read it.
+// endOverride removes a temporary configuration file once etcd has read it.
 func endOverride(file string) error {
 	if file == "" {
 		return nil
 	}
 	if err := os.Remove(file); err != nil {
-		return i18n.Errorf("end override: %w", err)
+		return i18n.Errorf("remove temporary etcd configuration: %w", err)
 	}
 	return nil
 }
@@ -178,9 +174,9 @@ func openLog(path string) (*os.File, error) {
 	return f, nil
 }
 
-// await waits until the process has settled and its port accepts. A command may
-// hand over to another process and end.
-func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, settle time.Duration, why func() string) (cluster.ProcessFacts, error) {
+// await waits until the process has been running for settle and its port accepts connections. The command
+// may start another process and exit.
+func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, settle time.Duration, why func() i18n.Text) (cluster.ProcessFacts, error) {
 	for begin := time.Now(); ; {
 		if !node.Alive(facts) {
 			other, err := node.Process(m)
@@ -195,11 +191,11 @@ func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, se
 		if time.Since(begin) > settle && node.Accepts(ctx, m) && node.Alive(facts) {
 			break
 		}
-		if err := sleep(ctx, look); err != nil {
+		if err := sleep(ctx, pollInterval); err != nil {
 			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
-	// The command may be a wrapper around the process that counts.
+	// The command may be a wrapper around the real etcd process.
 	if inner, err := node.Process(m); err == nil && inner.Running {
 		return inner, nil
 	}

@@ -13,9 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// startUnit starts a unit without waiting for systemd's own idea of "started":
-// an etcd that notifies readiness does so only with a quorum, for which other
-// members may have to be started first.
+// startUnit starts a unit without waiting for systemd to report it as started. etcd notifies systemd
+// only once it has a quorum, which may require starting other members first.
 func startUnit(ctx context.Context, m cluster.Member, o Override) (started cluster.ProcessFacts, failed error) {
 	name := node.UnitName(m.Run.Systemd)
 	fail := func(err error) (cluster.ProcessFacts, error) {
@@ -29,15 +28,15 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 		return fail(err)
 	}
 	if u.Load != "" && u.Load != "loaded" {
-		return fail(i18n.Errorf("systemd says that unit %s is %s", name, u.Load))
+		return fail(i18n.Errorf("systemd reports unit %s as %s", name, u.Load))
 	}
 	if o.InitialCluster != "" {
-		file, err := writeOnce(ctx, u, o.InitialCluster, m.DataDir)
-		// Whatever comes of it, the next start is the unit's own again.
+		file, err := writeUnitOverride(ctx, u, o.InitialCluster, m.DataDir)
+		// Always remove the override, so that the next start uses the unit's own settings.
 		defer func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 			defer cancel()
-			if err := errors.Join(removeOnce(ctx, name), endOverride(file)); err != nil && failed == nil {
+			if err := errors.Join(removeUnitOverride(ctx, name), endOverride(file)); err != nil && failed == nil {
 				_, failed = fail(err)
 			}
 		}()
@@ -45,8 +44,8 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 			return fail(err)
 		}
 	}
-	// A unit that failed too often refuses to start; one that did not fail
-	// has nothing to reset, which is no error worth a word.
+	// A unit that has failed too often refuses to start. The reset fails harmlessly if there is nothing
+	// to reset.
 	_ = systemctl(ctx, "reset-failed", name)
 	begin := time.Now()
 	if err := systemctl(ctx, "start", "--no-block", name); err != nil {
@@ -61,7 +60,7 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 		if err != nil {
 			return cluster.ProcessFacts{}, i18n.Errorf("start %s: %w", m.Name, err)
 		}
-		if u.Active == "failed" || u.Sub == "auto-restart" || (u.Active == "inactive" && time.Since(begin) > startSettle) {
+		if u.Active == "failed" || u.Sub == "auto-restart" || (u.Active == "inactive" && time.Since(begin) > startStableTime) {
 			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("start %s: unit %s is %s (%s, %s): %s",
 				m.Name, name, u.Active, u.Sub, u.Result, node.UnitLastWords(ctx, name, begin))
 		}
@@ -70,18 +69,18 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 			return facts, err
 		}
 		facts.Unit = u.Active
-		if facts.Running && time.Since(begin) > startSettle && node.Accepts(ctx, m) {
+		if facts.Running && time.Since(begin) > startStableTime && node.Accepts(ctx, m) {
 			return facts, nil
 		}
-		if err := sleep(ctx, 4*look); err != nil {
+		if err := sleep(ctx, 4*pollInterval); err != nil {
 			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
 }
 
-// writeOnce has the unit's next start join another cluster. File is "" or a configuration
-// file of etcd that was written for that.
-func writeOnce(ctx context.Context, u node.Unit, initialCluster, dataDir string) (file string, err error) {
+// writeUnitOverride writes a drop-in that makes the unit's next start join an existing cluster. file is
+// the temporary etcd configuration file that was written for that, or "".
+func writeUnitOverride(ctx context.Context, u node.Unit, initialCluster, dataDir string) (file string, err error) {
 	s, err := startup.OfUnit(u)
 	if err != nil {
 		return "", err
@@ -99,7 +98,7 @@ func writeOnce(ctx context.Context, u node.Unit, initialCluster, dataDir string)
 		return j.File, i18n.Errorf("override unit: %w", err)
 	}
 	for file, content := range map[string]string{node.OnceEnv: env, node.OnceConf: conf} {
-		// Only systemd reads them; variables of the unit are written out in them.
+		// Only systemd reads these files, and they contain the expanded variables of the unit.
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(content), 0o600); err != nil {
 			return j.File, i18n.Errorf("override unit: %w", err)
 		}
@@ -107,14 +106,14 @@ func writeOnce(ctx context.Context, u node.Unit, initialCluster, dataDir string)
 	return j.File, systemctl(ctx, "daemon-reload")
 }
 
-// removeOnce removes what writeOnce wrote, and the folder if nothing else is in it.
-func removeOnce(ctx context.Context, name string) error {
+// removeUnitOverride removes the drop-in of writeUnitOverride, and its directory if that is empty.
+func removeUnitOverride(ctx context.Context, name string) error {
 	dir := filepath.Join(node.RunUnits, name+".d")
 	for _, file := range []string{node.OnceConf, node.OnceEnv} {
 		if err := os.Remove(filepath.Join(dir, file)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return i18n.Errorf("end override of unit: %w", err)
+			return i18n.Errorf("remove unit override: %w", err)
 		}
 	}
-	_ = os.Remove(dir) // fails when others use it
+	_ = os.Remove(dir) // fails if it has other drop-ins
 	return systemctl(ctx, "daemon-reload")
 }

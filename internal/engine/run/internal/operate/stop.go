@@ -16,64 +16,63 @@ import (
 )
 
 const (
-	// stopLimit is how long a member may take to end on SIGTERM: one without a
-	// quorum waits for requests that nobody will answer. What it acknowledged
-	// is in its log, synced, so that SIGKILL after that loses nothing.
-	stopLimit = 3 * time.Second
-	// killLimit is how long it may take to vanish after SIGKILL.
-	killLimit = 15 * time.Second
-	// stopSettle is how long a stopped member must stay down.
-	stopSettle = 1500 * time.Millisecond
+	// stopTimeout is how long a member may take to exit after SIGTERM. Without a quorum, it waits for
+	// requests that never complete. SIGKILL loses nothing, because acknowledged writes are synced to
+	// the WAL.
+	stopTimeout = 3 * time.Second
+	// killTimeout is how long a process may take to exit after SIGKILL.
+	killTimeout = 15 * time.Second
+	// stopStableTime is how long a stopped member must stay down.
+	stopStableTime = 1500 * time.Millisecond
 )
 
-// Stop ends the member and makes sure that it stays down: SIGTERM (or systemd's
-// own stop, after its unit was disabled until Start or EnableMember), and SIGKILL after 3 s; then nothing may hold its files for
-// another 1.5 s. When something else starts it again, the error names that
-// process and its parent, and the member runs. Stopping what does not run is a
-// success.
+// Stop stops the member and checks that it stays down. It sends SIGTERM, or disables and stops the unit,
+// and sends SIGKILL after stopTimeout. A unit stays disabled until Start or EnableMember. If something
+// restarts the member within stopStableTime, it is left running, and the error names the process and its
+// parent. Stop also succeeds if the member is not running.
 func Stop(ctx context.Context, m cluster.Member) error {
 	if m.Run.Systemd != "" {
 		if err := disableUnit(ctx, m.Run.Systemd); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
-		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), stopLimit); err != nil {
+		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), stopTimeout); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
-		return staysDown(ctx, m, nil)
+		return checkStaysDown(ctx, m, nil)
 	}
 	all, err := node.Processes(m)
 	if err != nil {
 		return err
 	}
 	if len(all) == 0 {
-		return staysDown(ctx, m, nil)
+		return checkStaysDown(ctx, m, nil)
 	}
 	if !isMember(m, all[0].Command) {
-		return i18n.Errorf("stop %s: process %d (%.200s, started by %s) holds its files, but it is neither etcd nor the command in salvor.yaml, so it is left alone: end it yourself",
+		return i18n.Errorf("stop %s: process %d (%.200s, started by %s) has the member's files open, but is neither etcd nor the command in salvor.yaml, so Salvor will not kill it; stop it manually",
 			m.Name, all[0].PID, strings.Join(all[0].Command, " "), node.Parent(all[0].PID))
 	}
-	if err := end(ctx, all[0], stopLimit); err != nil {
+	if err := terminate(ctx, all[0], stopTimeout); err != nil {
 		return i18n.Errorf("stop %s: %w", m.Name, err)
 	}
-	// The others are wrappers, which end with it, or look after it: then they
-	// start it again, and that is for a person to stop.
+	// The other processes are wrappers, which exit with the member, or supervisors. A supervisor
+	// restarts the member, and the operator has to stop it.
 	wrappers := all[1:]
-	if err := staysDown(ctx, m, wrappers); err != nil {
+	if err := checkStaysDown(ctx, m, wrappers); err != nil {
 		return err
 	}
 	for _, p := range wrappers {
 		if !isMember(m, p.Command) {
 			continue
 		}
-		if err := end(ctx, p, stopLimit); err != nil {
+		if err := terminate(ctx, p, stopTimeout); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}
 	return nil
 }
 
-// EnableMember lets a stopped member be started again by whoever wants to; it starts
-// nothing itself. Only units are disabled so.
+// EnableMember enables the unit of a stopped member, without starting it. It does nothing for a member
+// that is not a systemd unit.
 func EnableMember(ctx context.Context, m cluster.Member) error {
 	if m.Run.Systemd == "" {
 		return nil
@@ -81,9 +80,8 @@ func EnableMember(ctx context.Context, m cluster.Member) error {
 	return enableUnit(ctx, m.Run.Systemd)
 }
 
-// isMember tells whether a process may be signalled as the member: it runs
-// etcd, or the very program that salvor.yaml gives for it. A backup job or an
-// operator's copy has the member's files open too, and is nobody's to kill.
+// isMember reports whether a process may be signaled as the member: its binary is etcd, or the one in
+// salvor.yaml. A backup job or an operator's copy command also has the files open, but must not be killed.
 func isMember(m cluster.Member, command []string) bool {
 	if len(command) == 0 {
 		return false
@@ -95,16 +93,15 @@ func isMember(m cluster.Member, command []string) bool {
 	return m.Run.Process != nil && len(m.Run.Process.Command) > 0 && program == filepath.Base(m.Run.Process.Command[0])
 }
 
-// end ends one process, by SIGTERM and, after limit, by SIGKILL. The handle that
-// os.FindProcess opens keeps naming the same process even if its number is given to
-// another.
-func end(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) error {
+// terminate sends SIGTERM to a process, and SIGKILL after limit. The handle from os.FindProcess keeps
+// referring to the same process even if its PID is reused.
+func terminate(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) error {
 	p, err := os.FindProcess(old.PID)
 	if err != nil {
 		return i18n.Errorf("process %d: %w", old.PID, err)
 	}
 	defer p.Release()
-	// Asked after the handle was opened: it still names the member.
+	// Checking after the handle is opened ensures that it refers to the member.
 	if !node.Alive(old) {
 		return nil
 	}
@@ -113,38 +110,37 @@ func end(ctx context.Context, old cluster.ProcessFacts, limit time.Duration) err
 			return i18n.Errorf("send %s to process %d: %w", signal, old.PID, err)
 		}
 		if signal == syscall.SIGKILL {
-			limit = killLimit
+			limit = killTimeout
 		}
 		for end := time.Now().Add(limit); time.Now().Before(end); {
 			if !node.Alive(old) {
 				return nil
 			}
-			if err := sleep(ctx, look); err != nil {
+			if err := sleep(ctx, pollInterval); err != nil {
 				return i18n.Errorf("process %d: %w", old.PID, err)
 			}
 		}
 	}
-	return i18n.Errorf("process %d does not end even on SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps", old.PID)
+	return i18n.Errorf("process %d survived SIGKILL: it is stuck in the kernel, probably on disk I/O; reboot the host", old.PID)
 }
 
-// staysDown watches for a while that nothing but its known wrappers runs the
-// member.
-func staysDown(ctx context.Context, m cluster.Member, wrappers []cluster.ProcessFacts) error {
-	for end := time.Now().Add(stopSettle); ; {
+// checkStaysDown checks for stopStableTime that no process runs the member, other than the known wrappers.
+func checkStaysDown(ctx context.Context, m cluster.Member, wrappers []cluster.ProcessFacts) error {
+	for end := time.Now().Add(stopStableTime); ; {
 		all, err := node.Processes(m)
 		if err != nil {
 			return err
 		}
 		for _, f := range all {
 			if !slices.ContainsFunc(wrappers, func(w cluster.ProcessFacts) bool { return w.PID == f.PID && w.Since.Equal(f.Since) }) {
-				return i18n.Errorf("stop %s: it does not stay down: process %d (%.200s) runs it, started by %s; stop that first",
+				return i18n.Errorf("stop %s: it was restarted as process %d (%.200s) by %s; stop that supervisor first",
 					m.Name, f.PID, strings.Join(f.Command, " "), node.Parent(f.PID))
 			}
 		}
 		if time.Now().After(end) {
 			return nil
 		}
-		if err := sleep(ctx, 3*look); err != nil {
+		if err := sleep(ctx, 3*pollInterval); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}

@@ -20,13 +20,13 @@ func systemctl(ctx context.Context, args ...string) error {
 	if err == nil {
 		return nil
 	}
-	if said := strings.TrimSpace(string(out)); said != "" {
-		err = errors.New(said)
+	if output := strings.TrimSpace(string(out)); output != "" {
+		err = i18n.Verbatim(output).Err()
 	}
 	return i18n.Errorf("systemctl %s: %w", strings.Join(args, " "), err)
 }
 
-// ReloadUnits has systemd read its units anew; without systemd it does nothing.
+// ReloadUnits runs systemctl daemon-reload. It does nothing on a host without systemd.
 func ReloadUnits(ctx context.Context) error {
 	if !node.HasSystemd() {
 		return nil
@@ -34,24 +34,24 @@ func ReloadUnits(ctx context.Context) error {
 	return systemctl(ctx, "daemon-reload")
 }
 
-// disableUnit sees to it that nobody can start a unit, not even the next start of the
-// machine. What runs of it runs on. Disabling what is disabled is a success.
+// disableUnit prevents a unit from starting, even after a reboot. It does not stop the unit. It is
+// idempotent.
 func disableUnit(ctx context.Context, unit string) error {
 	if !node.UnitDisabled(unit) {
-		if err := writeDisable(node.DisablePaths(unit)); err != nil {
+		if err := writeDisableDropIn(node.DisablePaths(unit)); err != nil {
 			return i18n.Errorf("disable unit %s: %w", unit, err)
 		}
 	}
-	return systemctl(ctx, "daemon-reload") // it may be what an earlier attempt did not come to
+	return systemctl(ctx, "daemon-reload") // an earlier attempt may have been interrupted before this
 }
 
-// writeDisable writes the drop-in to the first of its places that can be written.
-func writeDisable(paths []string) error {
+// writeDisableDropIn writes the drop-in to the first of the paths that is writable.
+func writeDisableDropIn(paths []string) error {
 	var why []error
 	for _, path := range paths {
 		err := os.MkdirAll(filepath.Dir(path), 0o755)
 		if err == nil {
-			err = durable.WriteFile(path, []byte(disableText(path)), 0o644)
+			err = durable.WriteFile(path, []byte(disableDropIn(path)), 0o644)
 		}
 		if err == nil {
 			return nil
@@ -61,19 +61,19 @@ func writeDisable(paths []string) error {
 	return errors.Join(why...)
 }
 
-// disableText is a drop-in that asserts its own absence (systemd.unit(5),
-// AssertPathExists): a start fails and names the file, whoever asks for it, and
-// succeeds as soon as the file is gone, even without daemon-reload.
-func disableText(path string) string {
-	return "# Salvor keeps this unit from being started in the middle of a case.\n" +
-		"# `salvor resume` goes on with the case, `salvor rollback` takes it back; both\n" +
-		"# remove this file. Without them: remove it, then systemctl daemon-reload.\n" +
+// disableDropIn returns a drop-in that asserts its own absence (systemd.unit(5), AssertPathExists). Every
+// start then fails with a message that names the file, and succeeds as soon as the file is gone, even
+// without daemon-reload.
+func disableDropIn(path string) string {
+	return "# Salvor has disabled this unit while a case is in progress.\n" +
+		"# `salvor resume` continues the case and `salvor rollback` undoes it; both\n" +
+		"# remove this file. To do that manually, delete it and run systemctl daemon-reload.\n" +
 		"[Unit]\nAssertPathExists=!" + strings.ReplaceAll(path, "%", "%%") + "\n"
 }
 
-// enableUnit lets a unit be started again; it starts nothing itself.
+// enableUnit allows a unit to start again, without starting it.
 func enableUnit(ctx context.Context, unit string) error {
-	had, err := removeDisable(node.DisablePaths(unit))
+	had, err := removeDisableDropIn(node.DisablePaths(unit))
 	if err != nil {
 		return i18n.Errorf("enable unit %s: %w", unit, err)
 	}
@@ -83,7 +83,7 @@ func enableUnit(ctx context.Context, unit string) error {
 	return systemctl(ctx, "daemon-reload")
 }
 
-func removeDisable(paths []string) (had bool, err error) {
+func removeDisableDropIn(paths []string) (had bool, err error) {
 	for _, path := range paths {
 		if !exists(path) {
 			continue
@@ -95,7 +95,7 @@ func removeDisable(paths []string) (had bool, err error) {
 		if err := durable.SyncDir(filepath.Dir(path)); err != nil {
 			return had, err
 		}
-		_ = os.Remove(filepath.Dir(path)) // fails when others use it
+		_ = os.Remove(filepath.Dir(path)) // fails if it has other drop-ins
 	}
 	return had, nil
 }
@@ -105,8 +105,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// stopUnit stops a unit; what has not ended after grace is killed, without
-// waiting for the unit's own time-out (90 s, or infinity).
+// stopUnit stops a unit, and kills it after grace. It does not wait for the unit's own timeout, which is
+// 90s by default and can be infinite.
 func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 	if err := systemctl(ctx, "stop", "--no-block", name); err != nil {
 		return err
@@ -121,14 +121,14 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 		case u.MainPID == 0 && (u.Active == "inactive" || u.Active == "failed"):
 			return nil
 		case waited > grace && !killed:
-			// It may have ended by itself just now; the next look tells.
+			// This fails if the unit has just exited, which the next check shows.
 			_ = systemctl(ctx, "kill", "--signal=SIGKILL", name)
 			killed = true
-		case waited > grace+killLimit:
-			return i18n.Errorf("unit %s is still %s (%s) %s after SIGKILL: it hangs in the kernel, probably on a disk; only a restart of the machine helps",
-				name, u.Active, u.Sub, killLimit)
+		case waited > grace+killTimeout:
+			return i18n.Errorf("unit %s is still %s (%s) %s after SIGKILL: it is stuck in the kernel, probably on disk I/O; reboot the host",
+				name, u.Active, u.Sub, killTimeout)
 		}
-		if err := sleep(ctx, 2*look); err != nil {
+		if err := sleep(ctx, 2*pollInterval); err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,7 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 	}
 	etcd := paths("etcd.service")
 	for range 2 {
-		if err := writeDisable(etcd); err != nil {
+		if err := writeDisableDropIn(etcd); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -25,10 +25,10 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 	if err != nil || !strings.Contains(string(b), "\n[Unit]\nAssertPathExists=!"+etcd[0]+"\n") || exists(etcd[1]) {
 		t.Errorf("%q, %v", b, err)
 	}
-	if had, err := removeDisable(etcd); !had || err != nil || exists(filepath.Dir(etcd[0])) {
+	if had, err := removeDisableDropIn(etcd); !had || err != nil || exists(filepath.Dir(etcd[0])) {
 		t.Errorf("removed: %v, %v", had, err)
 	}
-	if had, err := removeDisable(etcd); had || err != nil {
+	if had, err := removeDisableDropIn(etcd); had || err != nil {
 		t.Errorf("removed twice: %v, %v", had, err)
 	}
 	// /etc cannot be written: the machine's memory has to do. What others put
@@ -39,13 +39,13 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 	nodetest.Write(t, filepath.Join(root, "etc"), "")
 	api := paths("kube-apiserver.service")
 	own := nodetest.Write(t, filepath.Join(filepath.Dir(api[1]), "10-own.conf"), "")
-	if err := writeDisable(api); err != nil || !exists(api[1]) {
+	if err := writeDisableDropIn(api); err != nil || !exists(api[1]) {
 		t.Errorf("without /etc: %v", err)
 	}
-	if had, err := removeDisable(api); !had || err != nil || !exists(own) {
+	if had, err := removeDisableDropIn(api); !had || err != nil || !exists(own) {
 		t.Errorf("removed: %v, %v, and the other drop-in is there: %v", had, err, exists(own))
 	}
-	if got := disableText("/etc/systemd/system/etcd@50%.service.d/x"); !strings.Contains(got, "50%%.service.d") {
+	if got := disableDropIn("/etc/systemd/system/etcd@50%.service.d/x"); !strings.Contains(got, "50%%.service.d") {
 		t.Errorf("a percent sign is no specifier: %s", got)
 	}
 }

@@ -55,7 +55,7 @@ func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 	m := unitMember(t, "--stubborn=yes --initial-cluster=old=http://a", "TimeoutStopSec=infinity")
 	begin := time.Now()
 	p, err := Start(t.Context(), m, Override{InitialCluster: "new=http://b"})
-	if err != nil || !strings.Contains(strings.Join(p.Command, " "), "new=http://b") || !node.Accepts(t.Context(), m) || time.Since(begin) < startSettle {
+	if err != nil || !strings.Contains(strings.Join(p.Command, " "), "new=http://b") || !node.Accepts(t.Context(), m) || time.Since(begin) < startStableTime {
 		t.Fatalf("started %+v, %v", p, err)
 	}
 	u, err := node.AskUnit(t.Context(), "etcd")
@@ -89,7 +89,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 	systemd.Service(t, "etcd", "ExecStart=/bin/true")
 	begin := time.Now()
 	_, err := Start(t.Context(), m, Override{})
-	if says(t, err, "is inactive"); time.Since(begin) < startSettle {
+	if says(t, err, "is inactive"); time.Since(begin) < startStableTime {
 		t.Error("it was given up before systemd had the time to start it")
 	}
 	m.Run.Systemd = "absent"
@@ -105,7 +105,7 @@ func TestAUnitIsNotStartedUntilItsPortAccepts(t *testing.T) {
 	m := unitMember(t, "")
 	must(t, systemctl(t.Context(), "start", "etcd"))
 	m.ClientURLs = []string{"http://127.0.0.1:1"}
-	if p, err := Start(within(t, 2*startSettle), m, Override{}); err == nil {
+	if p, err := Start(within(t, 2*startStableTime), m, Override{}); err == nil {
 		t.Errorf("it counts as started: %+v", p)
 	}
 }
@@ -118,12 +118,12 @@ func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	c := node.OfNode(cluster.Node{Scheduler: cluster.Component{Systemd: "scheduler"}}, cluster.RoleScheduler)
 	must(t, disableUnit(t.Context(), "scheduler"))
 	p, err := Enable(wait.Context(t), c, Override{})
-	if err != nil || !node.Alive(p) || time.Since(p.Since) < startSettle {
+	if err != nil || !node.Alive(p) || time.Since(p.Since) < startStableTime {
 		t.Fatalf("enabled %+v, %v", p, err)
 	}
 	begin := time.Now()
 	must(t, Disable(t.Context(), c))
-	if time.Since(begin) < disableSettle || node.Alive(p) || systemctl(t.Context(), "start", "scheduler") == nil {
+	if time.Since(begin) < disableStableTime || node.Alive(p) || systemctl(t.Context(), "start", "scheduler") == nil {
 		t.Error("it was not watched, runs on, or can be started")
 	}
 }

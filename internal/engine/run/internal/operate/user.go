@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// as has a command run as a user, and gives that user a data dir where there is
-// none: a user seldom may make one beside others'.
-func as(cmd *exec.Cmd, dataDir, name string) error {
+// runAs makes a command run as the named user. It creates a missing data dir for that user, who usually
+// lacks the permission to create it.
+func runAs(cmd *exec.Cmd, dataDir, name string) error {
 	if name == "" {
 		return nil
 	}
@@ -26,20 +26,20 @@ func as(cmd *exec.Cmd, dataDir, name string) error {
 		return err
 	}
 	if os.Geteuid() != 0 {
-		return i18n.Errorf("run it as %s: only root can, and salvor runs as user %d", name, os.Geteuid())
+		return i18n.Errorf("run as user %s: this requires root, but Salvor is running as UID %d", name, os.Geteuid())
 	}
-	become(cmd, uid, gid)
+	setCredential(cmd, uid, gid)
 	if err := os.Mkdir(dataDir, 0o700); errors.Is(err, fs.ErrExist) {
 		return nil
 	} else if err != nil {
-		return i18n.Errorf("make data dir: %w", err)
+		return i18n.Errorf("create data dir: %w", err)
 	}
 	return os.Chown(dataDir, uid, gid)
 }
 
-// makeDataDir gives a member that joins a folder in the place of the one that was set aside.
-// etcd would make it, but its user may not be allowed to, and systemd may have to enter it first.
-// It gets its name last: one that is there with the wrong owner would stay so on a resume.
+// makeDataDir creates an empty data dir for a joining member, in place of the one that was moved aside.
+// etcd would create it, but its user may lack the permission, and systemd may need to enter it first. The
+// rename comes last, because a resume would not correct the owner of an existing data dir.
 func makeDataDir(ctx context.Context, m cluster.Member, caseName string) error {
 	if _, err := os.Lstat(m.DataDir); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -49,22 +49,22 @@ func makeDataDir(ctx context.Context, m cluster.Member, caseName string) error {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(next), 0o755), os.MkdirAll(next, 0o700)); err != nil {
 		return err
 	}
-	if err := giveToEtcd(ctx, m, next, aside); err != nil {
+	if err := chownToEtcd(ctx, m, next, aside); err != nil {
 		return err
 	}
 	return durable.Rename(next, m.DataDir)
 }
 
-// giveToEtcd gives a folder to the member's user. Where only its command may change the user,
-// that is who has the old data, or else the folder above.
-func giveToEtcd(ctx context.Context, m cluster.Member, dir, old string) error {
+// chownToEtcd makes the member's user the owner of dir. If the user is unknown or root, the command may
+// switch users itself, so it uses the owner of the old data dir, or else of the parent directory.
+func chownToEtcd(ctx context.Context, m cluster.Member, dir, old string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
 	if uid, gid, ok := node.User(ctx, m); ok && uid != 0 {
 		return os.Chown(dir, uid, gid)
 	}
-	if err := ctx.Err(); err != nil { // systemd was not heard
+	if err := ctx.Err(); err != nil { // the query to systemd was cut short
 		return err
 	}
 	info, err := os.Stat(old)

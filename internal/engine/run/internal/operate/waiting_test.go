@@ -51,7 +51,7 @@ func TestAProcessStartsInItsFolderAndHasToAccept(t *testing.T) {
 	begin := time.Now()
 	p, err := Start(t.Context(), m, Override{})
 	must(t, err)
-	if dir, _ := os.Readlink("/proc/" + strconv.Itoa(p.PID) + "/cwd"); dir != m.Run.Process.Dir || time.Since(begin) < startSettle {
+	if dir, _ := os.Readlink("/proc/" + strconv.Itoa(p.PID) + "/cwd"); dir != m.Run.Process.Dir || time.Since(begin) < startStableTime {
 		t.Errorf("it runs in %s and was watched for %s", dir, time.Since(begin))
 	}
 	m.ClientURLs = []string{"http://127.0.0.1:1"}
@@ -75,7 +75,7 @@ func TestAConfigurationForOneStartComesAndGoes(t *testing.T) {
 }
 
 func TestAnUnknownUserIsNotRoot(t *testing.T) {
-	says(t, as(exec.Command("true"), t.TempDir(), "nobody-of-this-name"), "nobody-of-this-name")
+	says(t, runAs(exec.Command("true"), t.TempDir(), "nobody-of-this-name"), "nobody-of-this-name")
 }
 
 func TestWhatIsGoneIsWatchedAWhile(t *testing.T) {
@@ -83,7 +83,7 @@ func TestWhatIsGoneIsWatchedAWhile(t *testing.T) {
 	dir := nodetest.Manifests(t, nil)
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/none.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
 	begin := time.Now()
-	if must(t, Disable(t.Context(), c)); time.Since(begin) < disableSettle {
+	if must(t, Disable(t.Context(), c)); time.Since(begin) < disableStableTime {
 		t.Errorf("it was watched for %s only", time.Since(begin))
 	}
 	c.Member = &cluster.Member{DataDir: t.TempDir()}

@@ -1,12 +1,12 @@
-// Package permit holds what a call needs that changes a machine. Only package run, and
-// what lies below it, can import it: no other code can make such a call.
+// Package permit defines the token that every call that changes a host requires. Only package run and its
+// subpackages can import it, so no other code can make such a call.
 package permit
 
-// Permit is shown to whatever changes a machine.
-type Permit struct{ given bool }
+// Permit authorizes a call that changes a host.
+type Permit struct{ granted bool }
 
-// Give makes one, for an action whose step was journaled.
+// Grant returns a valid Permit. Call it only for an action whose step has been journaled.
 func Give() Permit { return Permit{true} }
 
-// Given tells a permit that was made from one that was not.
-func (p Permit) Given() bool { return p.given }
+// Granted reports whether p came from Grant, and is not the zero value.
+func (p Permit) Given() bool { return p.granted }
